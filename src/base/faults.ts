@@ -159,7 +159,7 @@ export class Boundary {
     }
   }
 
-  /** Clears the fault of a subject that has recovered or no longer exists. */
+  /** Clears the fault recorded for `subject` (such as a key, route or peer) once it recovers or no longer exists. */
   clear(subject: string): void {
     const fault = this.faults.size > 0 ? this.faults.get(subject) : undefined;
     if (!fault) return;

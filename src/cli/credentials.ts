@@ -5,8 +5,8 @@ import { CommandError, CommandExit } from './exit-codes.js';
 import type { Terminal } from './terminal.js';
 
 /**
- * Validates the credentials and makes them reusable across connections by reading a pipe once, here. The password may
- * still be missing.
+ * Validates the credentials and returns them in a form that several connections can use. A password or token that comes
+ * from a pipe is read now, because a pipe can be read only once. The password may still be missing.
  */
 export function credentialsOf(given: Credentials, terminal: Terminal): Credentials {
   if (given.tokenFile && (given.user || given.passwordFile))

@@ -10,7 +10,10 @@ import type { StoredState } from './store.js';
 
 const MARK = 'outdated';
 
-/** Returns where the member's previous run ended, or undefined if it is new or already recovering from data loss. */
+/**
+ * Returns the term and index that the member's previous incarnation reached, or undefined if the member is new or
+ * already recovering from data loss.
+ */
 export function lastRunOf({ fresh, hardState, lastIndex, previousIncarnation }: StoredState) {
   if (fresh || hardState.recovering || previousIncarnation === undefined) return undefined;
   return { incarnation: previousIncarnation, term: hardState.term, index: lastIndex };

@@ -20,7 +20,7 @@ export interface Outcome {
   readonly auth: ImportedUsers | undefined;
 }
 
-/** @throws CommandError unless both sides are equal */
+/** @throws CommandError unless the cluster matches the source */
 export function report(outcome: Outcome, context: CopyContext, format: Format, terminal: Terminal): void {
   const { check } = outcome;
   printResult(terminal, format, documentOf(outcome, context), () => linesOf(outcome, context).join('\n'));

@@ -65,7 +65,10 @@ export class CodeCache {
     });
   }
 
-  /** The file descriptor stays open, so another process can safely replace the file. */
+  /**
+   * Reads the cache file's header. Entries are read later through the same file descriptor, so they still match the
+   * header if another process replaces the file.
+   */
   private index(file: number): void {
     const { size } = fstatSync(file);
     // Read every chunk into the start of one buffer, because touching fresh memory pages is slow.

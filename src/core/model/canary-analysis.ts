@@ -49,7 +49,7 @@ export interface Evidence {
   readonly doubt: string;
   /** The minimum step duration. A shorter step would end before the canaries' health checks could fail. */
   readonly leastMs: number;
-  /** Set only for `pinned` releases. */
+  /** Present only if `Release.pinned` is set. */
   readonly baseline?: Baseline | undefined;
 }
 

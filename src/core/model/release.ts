@@ -11,7 +11,7 @@ export const RELEASE_ROOT = '/quorate/release/';
 const ID_DIGITS = 16;
 
 /**
- * A consumer's place is a 48-bit hash that orders it for canary selection. As a limit, this value selects all
+ * A consumer's place (rank) is a 48-bit hash that orders it for canary selection. As a limit, this value selects all
  * consumers.
  */
 export const LAST_PLACE = 2 ** 48 - 1;
@@ -93,7 +93,8 @@ export interface Release {
   /** The history of canary selections. An entry is appended for each step and each refill. */
   readonly admissions: readonly Admission[];
   /**
-   * Set from feature level `canaryAccuracy` on. Older releases select only by limits and labels, and have no baseline.
+   * True if the release can list (pin) its canaries individually. Set from feature level `canaryAccuracy` on. Older
+   * releases select only by limits and labels, and have no baseline.
    */
   readonly pinned?: true;
   /** Mixed into the hash of every place, so that different releases pick different canaries. */

@@ -16,7 +16,7 @@ export interface ReleasePlan extends Rollout, Selection {
 
 /**
  * Returns the limit that admits as many consumers as the step asks for, which is the kth lowest place. Only for
- * releases that are not `pinned`.
+ * releases in the older format, without `Release.pinned`.
  * @param places the places of the step's audience, ascending
  * @param tooMany true if `places` was truncated
  */

@@ -315,7 +315,8 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   }
 
   /**
-   * Turns an exception into an error status for the client. The hub would only cancel the watch of a sink that throws.
+   * Turns an exception into an error status for the client. If the exception reached the watch hub, the hub would
+   * cancel the watch without notifying the client.
    */
   private catching(step: () => void): void {
     try {

@@ -103,7 +103,7 @@ export class ConsistencyCheck {
     if (this.responsePending && this.query?.index === index) this.respond();
   }
 
-  /** The peer may have restarted, so its part in the current round is discarded. */
+  /** A peer that reconnects may have restarted, so discard its response to the consistency check in progress. */
   onConnected(peer: MemberId): void {
     const { round } = this;
     if (round?.evaluated) this.round = undefined;

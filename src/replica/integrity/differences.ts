@@ -50,9 +50,10 @@ export interface ComparisonResult {
 }
 
 /**
- * Only a majority of all voters can decide which data is correct, because members that are down or too old to compare
- * could be on either side. After such a decision, members that matched the majority stand in for it while others are
- * down. Earlier findings about members that did not respond are kept.
+ * Determines which members have diverged. Only a majority of all voters can decide which data is correct, because
+ * members that are down or too old to compare could have either version. Later comparisons that lack a majority trust
+ * the members that are not known to have diverged, provided that they agree and no tie is unresolved. Earlier findings
+ * about members that did not respond are kept.
  */
 export function findDifferences(comparison: Comparison, known: readonly Difference[]): ComparisonResult {
   const groups = groupsOf(comparison.hashes);

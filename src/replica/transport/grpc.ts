@@ -27,7 +27,7 @@ export interface GrpcTransportOptions {
   readonly incarnation: number;
   /** Returns this member's status for each handshake. */
   readonly peerStatus: () => PeerStatus;
-  /** Where this member's previous run ended according to its data directory, if known. */
+  /** The term and index that this member's previous incarnation reached, according to its data directory. */
   readonly lastRun?: Run | undefined;
   /**
    * Called if a peer has seen this member get further than `lastRun`. The transport stops, and the member should too.

@@ -15,7 +15,7 @@ export interface Handshake extends PeerStatus {
   readonly incarnation: number;
   /** The sender's peer address as "host:port", or empty if not given. */
   readonly address: string;
-  /** Where the sender's previous run ended according to its data directory, if given. */
+  /** The term and index that the sender's previous incarnation reached, according to its data directory. */
   readonly lastRun?: Run | undefined;
 }
 
@@ -132,7 +132,8 @@ export function hasDuplicateFlag(metadata: Metadata): boolean {
 }
 
 /**
- * Encodes the sender's previous run. The request carries it as stored on disk, and the response as the receiver saw it.
+ * Encodes the sender's previous incarnation. The request carries it as stored on disk, and the response as the receiver
+ * saw it.
  */
 export function lastRunMetadata(run: Run | undefined): SentMetadata {
   return run ? { [LAST_RUN]: `${run.incarnation},${run.term},${run.index}` } : {};

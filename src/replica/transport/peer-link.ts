@@ -46,7 +46,8 @@ export interface LinkEvents {
   onDisconnected(peer: MemberId, refused: boolean): void;
   onRemoved?(): void;
   /**
-   * Called when the peer first accepts this member, with the previous run that it has seen. Returns whether to proceed.
+   * Called when the peer first accepts this member's handshake. Returns false to abandon the connection.
+   * @param seen the peer's record of this member's previous incarnation, used to detect an outdated data directory
    */
   onFirstAccepted(seen: Run | undefined): boolean;
   /** Called if the peer is already connected to another process with this member's ID. */

@@ -23,7 +23,7 @@ export function isOutdated(stored: Run, seen: Run): boolean {
 
 interface Caller extends Pick<PeerStatus, 'bootstrapped' | 'recovering'> {
   readonly incarnation: number;
-  /** The previous run according to the sender's data directory. */
+  /** The sender's previous incarnation, according to its data directory. */
   readonly lastRun?: Run | undefined;
 }
 

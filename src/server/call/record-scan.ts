@@ -22,8 +22,8 @@ export interface RecordRules {
   /** Returns why the record is invalid, or undefined if it is valid. Never throws. */
   problemOf(version: KeyVersion): string | undefined;
   /**
-   * Returns true if an invalid record cannot be used at all. Otherwise readers convert or ignore the invalid field.
-   * Never throws.
+   * Returns true if an invalid record cannot be used at all, and false if readers can convert or ignore its invalid
+   * field. Never throws.
    */
   isUnusable(version: KeyVersion): boolean;
   /** Deletes the record and the records that belong to it. */

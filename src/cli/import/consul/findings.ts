@@ -32,7 +32,7 @@ export class Findings {
   }
 }
 
-/** The result of comparing both sides. */
+/** The result of comparing the cluster with the source. */
 export class Comparison {
   keys = 0;
   nodes = 0;

@@ -11,13 +11,13 @@ interface Summary {
   /** Additional fields of the JSON output. */
   readonly fields: object;
   readonly overwritten: Findings;
-  /** Printed if both sides are equal. */
+  /** Printed if the cluster matches the source. */
   readonly equal: string;
-  /** Advice to print if the sides differ. */
+  /** Advice to print if the cluster differs from the source. */
   readonly advice: string;
 }
 
-/** @throws CommandError unless both sides are equal */
+/** @throws CommandError unless the cluster matches the source */
 export function report(comparison: Comparison, summary: Summary, format: Format, terminal: Terminal): void {
   const { keys, nodes, services, differences, leftAlone, notImported, incomplete } = comparison;
   const same = differences.count === 0 && incomplete.size === 0;

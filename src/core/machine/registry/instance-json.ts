@@ -100,7 +100,10 @@ function sameEndpoint(a: JsonObject, b: JsonObject): boolean {
   );
 }
 
-/** Used only below feature level `since.marks`. From that level on, see instance-status-json.ts. */
+/**
+ * Returns the status reason and timestamp, which are kept from the previous registration if the status is unchanged.
+ * Used only below feature level `since.marks`; for later levels, see instance-status-json.ts.
+ */
 function statusSince(
   instance: JsonObject,
   known: JsonObject | undefined,
@@ -113,7 +116,10 @@ function statusSince(
   };
 }
 
-/** Used only below feature level `since.marks`. Returns undefined if the registration is not a JSON object. */
+/**
+ * Returns the registration with a new status, or undefined if it is not a JSON object. Used only below feature level
+ * `since.marks`.
+ */
 export function withStatus(json: Uint8Array, status: string, reason: string, atMs: number): Uint8Array | undefined {
   const instance = parseObject(json);
   if (instance === undefined) return undefined;

@@ -146,7 +146,8 @@ export class CanaryAnalyzer {
   }
 
   /**
-   * Raises the rank limit of a release that is not `pinned`, if its step selected nobody or all its canaries are gone.
+   * Raises the rank limit if the step selected nobody or all its canaries are gone. Only for releases in the older
+   * format, without `Release.pinned`.
    */
   private async higherLimit(release: Release, { chosen, doubt }: Evidence): Promise<Selection | undefined> {
     const before = currentLimit(release);

@@ -18,11 +18,12 @@ import { concerns, type DocumentReadScope } from './served-version.js';
 
 export interface ConsumerSource {
   /**
-   * Returns the distinct ranks, in ascending order, of the consumers that watch one of the keys and are in the step's
-   * audience. Only for releases that are not `pinned`.
+   * Returns the distinct ranks, in ascending order, of the consumers that watch one of the keys and match the step's
+   * filters. A rank (`place`) is the hash that orders consumers for canary selection. Only for releases in the older
+   * format, without `Release.pinned`.
    */
   places(query: RanksQuery): Promise<Ranks & Coverage>;
-  /** @param step the index of the step used to rank the consumers; only for `pinned` releases */
+  /** @param step the index of the step used to rank the consumers; only if `Release.pinned` is set */
   followers(namespace: string, release: number, step?: number): Promise<ConsumerList>;
 }
 
@@ -79,7 +80,7 @@ export interface ReleaseConsumer extends Pick<Consumer, 'name' | 'service' | 'in
   readonly isUnconfirmed?: boolean;
 }
 
-/** Collected only for `pinned` releases. */
+/** Collected only if `Release.pinned` is set. */
 interface Details {
   /** The consumer's rank in the canary order, or undefined if it is not in the step's audience. */
   readonly place: number | undefined;
