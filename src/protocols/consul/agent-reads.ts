@@ -69,7 +69,7 @@ function onService(request: ConsulRequest): void {
     const view = version && serviceOf(version);
     if (view?.agent.id !== id || isCopiedService(machine, host.node, id))
       throw consulError(404, `unknown service ID: ${id}`);
-    // The request remembers each required permission and rechecks it before every read.
+    // Require the permission only once per instance: the request remembers it and rechecks it before every read.
     if (view.key !== authorized) call.require(instancePermission('read', view.key));
     authorized = view.key;
     const service = agentServiceJson(view, request.settings.datacenter);

@@ -28,7 +28,7 @@ export interface QueryResult {
   readonly index: number;
   /** Set if the index is a hash and therefore unordered: any different value means that the result has changed. */
   readonly isHash?: true;
-  /** Set by endpoints that block on `?hash=`. It is sent in place of the index. */
+  /** A hash of the result, set by endpoints that block on `?hash=`. The response carries it in place of the index. */
   readonly contentHash?: string;
   readonly body: string | Uint8Array;
   readonly status?: number;
@@ -114,7 +114,8 @@ class BlockingQuery implements Requester, Waiter, Waiting {
 
   onResponse(response: EncodedResponse, revision: Revision): void {
     const { call } = this;
-    // The caller's permissions changed while the query ran, or its token expired just before, so run the query again.
+    // Run the query again if the caller's permissions changed while it ran, or if the caller's token had already
+    // expired when it started.
     if (this.rights !== call.rights || this.rights === Rights.none) {
       this.wake();
       return;

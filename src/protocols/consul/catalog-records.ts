@@ -56,7 +56,8 @@ export class CatalogWriter {
     const node: NodeRecord = {
       name,
       address,
-      // A node that was created through the agent API does not become external.
+      // Nodes that are created through the catalog are external. A node that was created through the agent API stays
+      // non-external.
       ...((!known || known.external) && { external: true }),
       ...(id && { id }),
       ...(meta && { meta }),
@@ -71,7 +72,10 @@ export class CatalogWriter {
     return node;
   }
 
-  /** Creates or replaces a service. It keeps its existing checks, unless it is written as an imported copy. */
+  /**
+   * Creates or replaces a service. The service keeps its existing checks, unless it is being imported from a Consul
+   * cluster (`kind` is 'copy').
+   */
   setService(
     { name, address }: NodeRecord,
     service: CatalogService,

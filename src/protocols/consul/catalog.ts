@@ -74,7 +74,10 @@ function onNodes(request: ConsulRequest): void {
   });
 }
 
-/** @param unknown the response body if the node does not exist */
+/**
+ * Serves a query for one node and its services.
+ * @param unknown the response body if the node does not exist
+ */
 function serveNode(
   request: ConsulRequest,
   unknown: string,

@@ -13,7 +13,7 @@ import { serviceKey } from './names.js';
 import { nodeOfVersion, serviceOf } from './views.js';
 
 const aliasMs = 1_000;
-/** Retry interval for storing the critical status of an invalid check. */
+/** How often to retry marking a check as critical when its stored definition is invalid. */
 const invalidIntervalMs = 60_000;
 const defaultHeaders = { 'User-Agent': ['Consul Health Check'], Accept: ['text/plain, text/*, */*'] };
 
@@ -97,7 +97,8 @@ function aliasTarget(
 ): ReturnType<AliasCheck['read']> {
   const version = current(machine, nodeKey(node));
   const ofNode = version ? nodeOfVersion(version).checks : [];
-  // A caller who can read the alias check may lack permission to read its target.
+  // With authentication enabled, treat the target's details as confidential: a caller who can read an alias check may
+  // lack permission to read the check that it mirrors.
   const isConfidential = machine.auth.enabled;
   if (serviceId === undefined) return { checks: ofNode, isConfidential };
   const index = current(machine, serviceKey(node, serviceId));

@@ -96,7 +96,7 @@ export class CheckSource implements InstanceSubscriber {
       const version = current(machine, key);
       if (version) this.onVersion(version);
     }
-    // After a compaction, deletions may have been missed.
+    // Drop nodes that no longer exist, because the watch may have missed deletions that were compacted.
     for (const key of this.holders.keys()) if (key.startsWith(allNodes.key) && !current(machine, key)) this.drop(key);
     for (const handle of this.byTtlKey.values()) handle.checkTtl();
   }
@@ -115,7 +115,7 @@ export class CheckSource implements InstanceSubscriber {
     const { name, address, checks = [] } = nodeRecordOf(version);
     const own = checks.filter(({ id }) => id !== 'serfHealth');
     this.reconcile(version.key, name, own);
-    // Checks of "localhost" follow the node to a new address.
+    // Checks that target "localhost" probe the node's address, so reconcile them when that address changes.
     for (const key of [...(this.onNode.get(name) ?? [])]) {
       const holder = this.holders.get(key);
       if (!holder || holder.nodeAddress === address) continue;
@@ -177,7 +177,7 @@ export class CheckSource implements InstanceSubscriber {
   }
 
   private remove(key: Key, { node, checks, results }: Holder, id: string): void {
-    // Another service may have taken over the check ID.
+    // Remove the TTL entry only if it is still this check's, because another service may have taken over the check ID.
     if (this.byTtlKey.get(ttlKey(node, id)) === checks.get(id)?.handle) this.byTtlKey.delete(ttlKey(node, id));
     checks.delete(id);
     results.delete(id);

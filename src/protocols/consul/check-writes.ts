@@ -46,7 +46,10 @@ export function addChecks(
   setChecks(txn, owner, [...checksOfOwner(owner).filter(({ id }) => !ids.has(id)), ...checks], now, maxBytes);
 }
 
-/** @param maxBytes the record size limit; undefined when storing a check result, which is never rejected */
+/**
+ * Replaces one check of a service or node.
+ * @param maxBytes the record size limit; undefined when storing a check result, which is never rejected
+ */
 export function replaceCheck(
   txn: RecordTxn,
   place: OwnedCheck,
@@ -89,7 +92,10 @@ export function withLastResults(txn: RecordTxn, node: string, checks: readonly C
   });
 }
 
-/** @param maxBytes the record size limit; undefined for check results and removals, which are never rejected */
+/**
+ * Replaces all checks of a service or node.
+ * @param maxBytes the record size limit; undefined for check results and removals, which are never rejected
+ */
 export function setChecks(
   txn: RecordTxn,
   owner: Owner,
@@ -170,7 +176,10 @@ function storeChecks(txn: RecordTxn, owner: Owner, checks: readonly CheckRecord[
   }
 }
 
-/** Deletes the owner's leftover check index records. A check with an invalid ID is indexed under a different ID. */
+/**
+ * Deletes the index records that still point to a service or node for checks that it no longer has. They are found by
+ * scanning, because a check with an invalid ID is indexed under a different ID.
+ */
 function deleteStrayCheckIndexes(txn: RecordTxn, node: string, owner: Key | '', kept: ReadonlySet<string>): void {
   const needed = new Set([...kept].map((id) => checkKey(node, id)));
   for (const { key } of recordsIn(txn.machine, checksOf(node)))

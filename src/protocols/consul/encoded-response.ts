@@ -11,12 +11,15 @@ export interface ResponseFormat {
   readonly consistency: string | undefined;
 }
 
-/** Stands in for a response while a blocking query waits, so that waiting does not keep the response in memory. */
+/**
+ * A compact identity of a response. A waiting blocking query keeps this instead of the whole response, to detect
+ * changes with little memory.
+ */
 export interface Fingerprint {
   readonly text: string;
 }
 
-/** Shorter bodies are compared directly, which is faster than hashing them. */
+/** The minimum length of a response body that is hashed. Shorter bodies are compared directly, which is faster. */
 const minHashedLength = 1024;
 
 /** A query result that is fingerprinted and encoded only once, however many clients receive it. */

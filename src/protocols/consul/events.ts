@@ -24,7 +24,7 @@ const maxEvents = 256;
 const all = prefixRange(eventRoot as Key);
 const digits = 16;
 
-/** Compiling the filters is the expensive part of reading an event. */
+/** Caches parsed events, because compiling their filters is expensive. */
 const parsed = new WeakMap<KeyVersion, ReturnType<typeof parseEvent>>();
 
 function cachedEvent(version: KeyVersion): ReturnType<typeof parseEvent> {

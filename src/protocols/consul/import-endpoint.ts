@@ -96,7 +96,10 @@ function onWrite(request: ConsulRequest): void {
   );
 }
 
-/** Writes imported copies of catalog entries. Each method returns true if it wrote or deleted a copy. */
+/**
+ * Writes the catalog entries that are imported from a Consul cluster. Each method returns true if it wrote or deleted
+ * an imported copy.
+ */
 class CopyWriter {
   private readonly catalog: CatalogWriter;
 

@@ -38,7 +38,8 @@ export function takeOverService(
 ): void {
   const { node, id } = definition.agent;
   if (isCopiedService(txn.machine, node, id)) retireCopy(request, txn, node, id);
-  // A service that re-registers has already replaced its own copy, and must not replace another instance's.
+  // Look for an imported copy only on the first registration. A service that re-registers has already replaced its
+  // copy, and any further match would belong to another instance.
   else if (!registrationOf(txn, node, id)) {
     const copy = findCopy(request, txn, definition, nodeAddress);
     if (copy) retireCopy(request, txn, copy.node, copy.id);

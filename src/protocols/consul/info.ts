@@ -47,8 +47,8 @@ function publicHandler(about: (request: ConsulRequest) => Json): Handler {
 function rejectAcl(message: string): Handler {
   return ({ call }) => {
     call.require();
-    // List responses do not tell an anonymous client that they were filtered, so the importer needs this flag to know
-    // that they may be.
+    // Flag anonymous callers in the error. Their list responses are filtered without notice, so `quorate import` needs
+    // this flag to know that its results may be incomplete.
     const isAnonymous = call.caller.isAnonymous && !call.rights.isAdmin;
     throw consulError(401, message, isAnonymous ? { anonymous: 'true' } : {});
   };
@@ -91,8 +91,8 @@ function servers({ call: { replica } }: ConsulRequest): readonly Agent[] {
 }
 
 /**
- * Returns the agent for the node that owns the caller's registrations. It is a client agent, unless a member has the
- * same name.
+ * Describes the calling host as a Consul agent: a server agent if a cluster member has the same node name, and a client
+ * agent if none does.
  */
 function ownAgent(request: ConsulRequest): Agent {
   const { call, clientHost } = request;

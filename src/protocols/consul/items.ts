@@ -194,7 +194,7 @@ export class Items {
 
   private write(key: Key, item: Partial<Item> & Pick<Item, 'value' | 'flags'>, lease: LeaseId): void {
     const { value, flags, lockIndex = 0, session } = item;
-    // The indexes are assigned when the txn is applied.
+    // Use 0 as a placeholder, because new create and modify indexes are assigned only when the txn is applied.
     const [createIndex, modifyIndex] = [item.createIndex ?? 0, 0];
     this.changed.set(key, { key, value, flags, lockIndex, session, lease, createIndex, modifyIndex });
     this.txn.put(key, value, lease);

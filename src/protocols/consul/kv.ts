@@ -206,8 +206,9 @@ function onDelete(request: ConsulRequest): void {
 }
 
 /**
- * Whether a key matches a check-and-set index, where 0 means that the key must not exist. Compaction discards the index
- * of a released lock, so a compacted index after the key's own is accepted too.
+ * Whether a key matches a check-and-set index, where 0 means that the key must not exist. Releasing a lock raises the
+ * key's modify index, but compaction forgets that release. An index between the key's modify index and the compacted
+ * revision is therefore accepted too.
  */
 export function matchesCas({ compactedRevision }: StateMachine, item: Item | undefined, index: number): boolean {
   if (!item) return index === 0;

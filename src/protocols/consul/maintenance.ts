@@ -15,7 +15,8 @@ export const maintenanceOperator = 'consul';
  * do not count.
  */
 export function isInMaintenance(txn: RecordTxn, instance: Key): boolean {
-  // Read outside the txn, or deleting a large node would need one more comparison per service.
+  // Read the status override outside the txn. Each read inside it adds a comparison, and deleting a large node would
+  // need one per service.
   const mark = current(txn.machine, overrideKey(instance));
   return mark !== undefined && parseOverride(mark.value)?.operatorName === maintenanceOperator;
 }
@@ -26,6 +27,7 @@ export function isInMaintenance(txn: RecordTxn, instance: Key): boolean {
  */
 export function deregisterAndEndMaintenance(txn: RecordTxn, instance: Key): void {
   txn.deregister(instance);
-  // Now read through the txn, so that an override which concurrently replaces this one is not deleted.
+  // Read the status override through the txn before deleting it, so that the txn retries if the override is replaced
+  // concurrently.
   if (isInMaintenance(txn, instance) && txn.get(overrideKey(instance))) txn.delete(overrideKey(instance));
 }

@@ -1,4 +1,7 @@
-/** Read-only cluster views for `consul operator`, built from the same member status survey that the console uses. */
+/**
+ * Read-only cluster views for `consul operator`, built from the same status reports of all members that the console
+ * shows.
+ */
 
 import { limits } from '../../base/limits.js';
 import { need } from '../../core/model/grant.js';
@@ -73,7 +76,10 @@ function onState(request: ConsulRequest, cluster: Cluster): void {
   });
 }
 
-/** Reports the survey's fixed thresholds as autopilot configuration. Dead members are never removed automatically. */
+/**
+ * Reports Quorate's fixed thresholds for member health as Consul's autopilot configuration. Dead members are never
+ * removed automatically.
+ */
 function onAutopilotConfiguration(request: ConsulRequest, survey: Survey): void {
   request.call.require(need.status);
   request.reply({

@@ -30,7 +30,7 @@ function rangeOfService({ namespace }: ConsulRequest, service: string): Key {
 }
 
 function membersOf({ call }: ConsulRequest): readonly Located[] {
-  // A member has no name until its first start.
+  // Skip members that have never started, because they have no name yet.
   return call.replica.members
     .filter(({ name }) => name !== '')
     .map(({ name, clientAddress, peerAddress }) => {
@@ -101,7 +101,10 @@ function toList({ namespace }: ConsulRequest): RequiredPermission {
   return need.some(need.services('read', namespace));
 }
 
-/** The memory quota keeps the catalog small enough to list, unless version 0.2.0 filled it with large records. */
+/**
+ * The error for a catalog listing that exceeds its memory limit. The memory quota normally prevents this, but version
+ * 0.2.0 could store very large records.
+ */
 function tooManyInstances(): QuorateError {
   return new QuorateError(
     'ANSWER_TOO_LARGE',

@@ -11,7 +11,7 @@ import { consulError } from './errors.js';
 export const maxChecks = 256;
 /** Consul's default `check_output_max_size`. */
 const maxOutputBytes = 4 * 1024;
-/** Shared by the checks of one service or node. */
+/** The maximum combined output of all checks of one service or node. */
 const maxTotalOutputBytes = 32 * 1024;
 
 /** @throws QuorateError 413 */

@@ -13,7 +13,7 @@ import type { SharedResponses } from './shared-responses.js';
 
 export interface ConsulSettings {
   readonly datacenter: string;
-  /** The default namespace for services. */
+  /** The namespace that services are in if the request does not specify one. */
   readonly namespace: string;
 }
 

@@ -11,7 +11,7 @@ export class ResultBatch {
   private readonly pending = new Map<string, { readonly result: Report; readonly done: () => void }>();
   private isBusy = false;
 
-  /** @param write must call `done` whether or not it succeeds */
+  /** @param write stores one batch of check results. It must call `done` whether or not it succeeds. */
   constructor(private readonly write: (results: ReadonlyMap<string, Report>, done: () => void) => void) {}
 
   add(id: string, result: Report, done: () => void): void {

@@ -95,7 +95,7 @@ export class ResultWriter {
 
   private transact(subject: string, done: () => void, plan: (txn: RecordTxn) => void): void {
     transactAsMember(this.replica, this.queue, plan, (error) => {
-      // No retry is needed, because the next probe produces the result again.
+      // A failed write is not retried, because the check's next probe produces the result again.
       if (error instanceof QuorateError) this.log.debug({ subject, err: error }, 'failed to write a check update');
       else if (error) this.boundary.report(subject, error);
       done();

@@ -86,8 +86,8 @@ export class Router {
   }
 
   /**
-   * A redirect would echo a token from the query string, so such a request is served directly from the redirect's
-   * target.
+   * Returns the path to route. A request with `?token=` is served directly from the path that it would be redirected
+   * to, because the redirect's Location header would expose the token.
    */
   private pathToServe(rawPath: string, query: string): string {
     if (this.calls.replica.machine.auth.users.size === 0 || !new URLSearchParams(query).has('token')) return rawPath;

@@ -58,7 +58,10 @@ export class ServicePermissions {
     this.request.call.require(instancePermission('register', key), ...ofChecks);
   }
 
-  /** @param registration the service that gets the checks, or undefined for node checks */
+  /**
+   * Authorizes adding checks to a service or node.
+   * @param registration the service that gets the checks, or undefined for node checks
+   */
   addChecks(node: string, registration: Registration | undefined, checks: readonly CheckRecord[]): void {
     this.request.call.require(registration ? instancePermission('register', registration.key) : toChangeNodes);
     this.defineChecks(node, checks);
@@ -109,7 +112,8 @@ export class ServicePermissions {
     const { aliasNode, aliasService } = definition;
     if (aliasService === undefined) return aliasNode === undefined ? [] : [this.toReadNode(aliasNode)];
     const target = registrationOf(this.txn, aliasNode ?? own, aliasService);
-    // If the target does not exist yet, any service could register with its ID later.
+    // If the alias check's target does not exist yet, require read access to all services, because any of them could
+    // register with that ID later.
     return [target ? instancePermission('read', target.key) : need.services('read')];
   }
 
@@ -123,8 +127,8 @@ export class ServicePermissions {
   }
 
   /**
-   * Returns the key of the instance that owns a check, or '' for the node. It uses the index record that would be
-   * overwritten, because different IDs can map to the same key.
+   * Returns the key of the instance that owns a check, or '' for the node. Different check IDs can map to the same
+   * index key, so the owner is taken from the index record that a write would overwrite.
    */
   private ownerOf(node: string, id: string): Key | '' | undefined {
     const pointer = this.txn.get(checkKey(node, id));

@@ -24,7 +24,7 @@ import { checkGrowth } from './record-limits.js';
 import { ensureNode, nodeIn, type Registration, registrationAt, registrationOf, sized } from './registrations.js';
 import { endSessionsOn } from './sessions.js';
 
-/** The registry's weight for a Consul weight of 1. */
+/** The scale factor for weights: a Consul weight of 1 equals this weight in Quorate's registry. */
 const weightUnit = 100;
 const maxWeight = 10_000;
 
@@ -106,8 +106,8 @@ function deleteStrayIndexes(txn: RecordTxn, { key, json }: Registration, kept: r
 }
 
 /**
- * Returns the keys of a node's instances. The txn compares only the index, so concurrent check results do not make it
- * fail.
+ * Returns the keys of a node's instances. Only the node's service index is read through the txn, so check results that
+ * are written concurrently cause no conflict.
  */
 export function instancesOn(txn: RecordTxn, node: string): readonly Key[] {
   return txn.list(servicesOf(node)).flatMap((index) => {

@@ -102,7 +102,8 @@ function requireHealthyChecks(
   const record = nodeIn(txn, node);
   if (!record && node !== request.clientHost.node) throw consulError(500, 'Missing node registration');
   for (const id of [...(nodeChecks ?? []), ...(serviceChecks ?? []).map(({ ID }) => ID)]) {
-    // The calling host is alive, even if its node was registered through the catalog.
+    // `serfHealth` passes for an agent's node. It also passes for the calling host, which is evidently alive, even if
+    // its node was registered through the catalog.
     if (id === 'serfHealth' && (!record?.external || node === request.clientHost.node)) continue;
     new ServicePermissions(request, txn).readCheck(node, id);
     const check = findCheck(txn, node, id)?.check;

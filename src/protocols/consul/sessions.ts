@@ -126,9 +126,9 @@ export function heldBy(machine: StateMachine, { lease }: SessionRecord): readonl
   return (machine.lease(lease)?.keys ?? []).filter((key) => !key.startsWith(sessionRoot));
 }
 
-/** A session that holds more keys releases them in several steps. */
+/** The maximum number of keys that an ending session releases in one step. More keys take several steps. */
 const keysPerStep = 200;
-/** The number of records that belong to the session itself. */
+/** The number of records stored for each session, not counting those of its locks. */
 const recordsPerSession = 4;
 
 /** Ends a session and releases or deletes its keys. They can be locked again after the lock delay. */

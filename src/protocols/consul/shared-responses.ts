@@ -10,7 +10,10 @@ import { SharedWatches } from './shared-watches.js';
 export interface Requester {
   readonly call: Pick<HttpCall, 'over' | 'wait' | 'fail'>;
   readonly queryKey: string;
-  /** The permissions that the query runs with. Any permission change gives every caller a new object. */
+  /**
+   * The permissions that the query runs with. They are compared by identity, because any permission change creates new
+   * Rights objects.
+   */
   readonly rights: Rights;
   readonly runQuery: Query;
   onResponse(response: EncodedResponse, revision: Revision): void;
@@ -94,8 +97,8 @@ export class SharedResponses {
   }
 
   /**
-   * Accounts for a cached response. The newest one is always kept, however large, because more requests for it are
-   * about to wake.
+   * Adds a response to the cache's size and evicts all other responses if the cache is over its limit. The new response
+   * is kept however large it is, because more blocking queries are about to need it.
    */
   private account(rights: Rights, queryKey: string, response: EncodedResponse): void {
     const bytes = queryKey.length + response.found.body.length + entryOverheadBytes;

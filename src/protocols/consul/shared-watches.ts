@@ -18,8 +18,9 @@ interface Watch {
 }
 
 /**
- * Maximum blocking queries woken per event loop turn. Each client re-polls immediately, and reading its request costs
- * more than responding, so many are woken before any is read. The cap keeps heartbeats from being delayed.
+ * The maximum number of blocking queries woken per event loop turn. It is high because woken clients poll again
+ * immediately, and reading those requests would delay the remaining responses. It is bounded so that Raft heartbeats
+ * are not delayed.
  */
 export const maxWokenPerTurn = 1024;
 
@@ -40,8 +41,8 @@ export class SharedWatches {
       known.waiters.add(waiter);
       return;
     }
-    // A query that took several event loop turns may predate the existing watch, so restart the watch from its
-    // revision.
+    // Start the watch at this query's revision, replacing any existing watch. A slow query may have read a revision
+    // from before the existing watch started, and would miss the changes in between.
     const onChange = (): boolean => {
       this.onChange(queryKey);
       return true;
@@ -80,7 +81,8 @@ export class SharedWatches {
     }
     this.isWaking = this.due.size > 0;
     if (this.isWaking) setImmediate(this.wakeSome);
-    // Replace the Set, because one in the old generation keeps its removed entries alive (see StreamTable).
+    // Replace the empty Set, because a Set in V8's old generation keeps its removed entries from being collected (see
+    // StreamTable).
     else this.due = new Set();
   };
 }

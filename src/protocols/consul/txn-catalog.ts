@@ -147,8 +147,8 @@ export class CatalogOperations {
   }
 
   /**
-   * Sets a check. If its owner is unchanged it keeps its definition, so that tools such as consul-esm can report
-   * results.
+   * Creates or updates a check. A check that stays with the same service or node keeps its definition, so that tools
+   * such as consul-esm can report results without resending it.
    */
   private setCheck(node: string, given: TxnCheck, place: OwnedCheck | undefined): void {
     const ownerId = place && ('registration' in place ? place.registration.json.agent.id : '');
@@ -169,8 +169,8 @@ export class CatalogOperations {
   }
 
   /**
-   * Fails for an unknown verb or a stale CAS index. Checks share their owner's record, so the index is compared with
-   * its value from before the txn.
+   * Validates an operation's verb and CAS index. A check is stored in the record of its service or node, which an
+   * earlier operation may have written, so the CAS index is compared with the record's index from before the txn.
    * @param name identifies the node, service or check in `written`
    */
   private checkVerb(

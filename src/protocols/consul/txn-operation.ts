@@ -2,7 +2,10 @@
 import * as z from 'zod';
 import type { ReadFilter } from '../../core/model/read-filter.js';
 
-/** Does not use z.int, because an index is a uint64 and may exceed JavaScript's safe integers. */
+/**
+ * The schema of a Consul index. It avoids z.int, because an index is a uint64 and may exceed JavaScript's safe
+ * integers.
+ */
 export const indexField = z
   .number('expected an index')
   .refine((index) => Number.isInteger(index) && index >= 0, 'expected an index');

@@ -42,7 +42,7 @@ export function unlessAllFiltered(
     return;
   }
   request.call.caller.requireOrFilter(lacked);
-  // This member may not have applied a recent grant yet.
+  // Catch up before filtering, because this member may not have applied a recently granted permission yet.
   request.call.readAt(undefined, () => {
     if (!isAllFiltered()) return run();
     const readable = new ReadFilter(request.call.rights);
