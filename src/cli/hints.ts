@@ -76,7 +76,7 @@ function commandsMatching(word: string, within: Command): Command[] {
     .map((all) => all.filter(isMeant))
     .find(({ length }) => length > 0);
   if (found || !within.parent) return found ?? [];
-  // etcdctl users expect `quorate member add`.
+  // etcdctl users type `quorate member add`, so look for the word under `quorate cluster`.
   const cluster = within.name() === 'member' && within.parent.commands.find((each) => each.name() === 'cluster');
   return commandsMatching(word, cluster || within.parent);
 }

@@ -13,7 +13,7 @@ export interface Newcomer {
   readonly stayLearner?: boolean | undefined;
 }
 
-/** A running member responds well within this time. */
+/** The timeout for checking whether a member is running. A running member responds much sooner. */
 const probeMs = 2_000;
 
 const authorityHint =

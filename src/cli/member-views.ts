@@ -5,7 +5,7 @@ import type { ClusterMember, MemberStatus, QuorateClient } from '../client/index
 import type { Servers } from './call.js';
 import { connect } from './connect/connect.js';
 
-/** A running member responds well within this time. Only hashing a large state takes longer. */
+/** The timeout of a status request. A running member responds much sooner, unless it has to hash a large state. */
 export const probeMs = 2_000;
 
 /** A member and, if it responded, its status. */

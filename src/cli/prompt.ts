@@ -13,7 +13,7 @@ export async function prompt(question: string, echo: 'shown' | 'hidden'): Promis
   if (!input) return undefined;
   const isHidden = echo === 'hidden';
   const output = isHidden ? new Writable({ write: (_chunk, _encoding, done) => done() }) : process.stderr;
-  // This turns off terminal echo before the prompt appears.
+  // Creating the readline interface turns off terminal echo, so do it before showing the prompt.
   const lines = createInterface({ input, output, terminal: true, historySize: 0 });
   if (isHidden) process.stderr.write(question);
   let answer: string | undefined;

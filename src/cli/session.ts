@@ -72,7 +72,10 @@ export async function announceCluster(
     );
 }
 
-/** Returns empty strings if the cluster requires a login for this, because anonymous clients may still write. */
+/**
+ * Returns the cluster's ID and name. Both are empty if reading them requires a login, as anonymous writes may still
+ * work.
+ */
 export async function clusterIdentity(client: QuorateClient): Promise<{ readonly id: string; readonly name: string }> {
   try {
     const { id, name } = await client.cluster.identity();

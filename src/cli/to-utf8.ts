@@ -59,7 +59,7 @@ function detectEncoding(name: string, bytes: Uint8Array): string {
   if (utf16) return utf16;
   if (isAscii(bytes)) return 'utf-8';
   const label = xmlEncoding.exec(asBuffer(bytes).toString('latin1', 0, 256))?.[2];
-  // A declaration that is readable as ASCII is wrong if it names UTF-16.
+  // Ignore a declared UTF encoding. A declaration that is readable as ASCII cannot really be UTF-16.
   const declared = label === undefined || /^utf/i.test(label) ? undefined : (encodingNamed(label) ?? label);
   if (isUtf8(bytes)) {
     if (declared === undefined || decode(bytes, declared) === undefined) return 'utf-8';

@@ -6,7 +6,9 @@ import { isReason } from '../../client/errors.js';
 import { readMessage, withSocketPath } from '../../member/reset-socket.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 
-/** Longer than the member's own timeout. */
+/**
+ * How long to wait for the response to a reset. Longer than the member's own timeout, so that its error arrives first.
+ */
 const responseTimeoutMs = 30_000;
 
 /** Returns the first data directory in which a member is listening on the socket. */

@@ -162,7 +162,8 @@ function joining(
 }
 
 /**
- * Uses the member's own certificate for the join request. Returns undefined if the endpoints decide whether to use TLS.
+ * Returns the member's own certificate for the join request. Returns undefined if there are no TLS settings, in which
+ * case an https:// endpoint enables TLS.
  */
 function tlsOf(settings: string | undefined, name: string): TlsOptions | undefined {
   return settings === undefined ? undefined : loadSettings(settings).tls?.credentialsOf(name).read();

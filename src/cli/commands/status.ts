@@ -155,7 +155,7 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
   return table(header, rows);
 }
 
-/** Alarms that the leader may not know of. */
+/** Kinds of alarm that a member raises locally, so the leader may not know of them. */
 const localAlarms = new Set(['snapshot', 'fault', 'record', 'masterkey']);
 
 /** Returns the leader's alarms, which are the most current, plus local alarms. Without a leader, returns all alarms. */

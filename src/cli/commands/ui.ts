@@ -8,7 +8,9 @@ import { loggedIn } from '../one-login.js';
 import { unreachable } from '../session.js';
 import type { Terminal } from '../terminal.js';
 
-/** A failing opener exits immediately. If it is still running after this time, assume that the browser has started. */
+/**
+ * How long to wait for the command that opens the browser. It fails immediately, so one that is still running worked.
+ */
 const openingMs = 1_000;
 
 export function uiCommand(terminal: Terminal): Command {
@@ -26,7 +28,8 @@ Examples:
     .action(async ({ open }: { open: boolean }, self: Command) => {
       const { format, timeoutMs, ...servers } = callSettings(self, terminal);
       const asked = await queryMembers(await loggedIn(servers, timeoutMs), Math.min(timeoutMs, probeMs), false);
-      // A member that denies this request is still usable, because the console has its own login.
+      // Prefer a member that knows the leader. One that denies the status request also works, as the console has its
+      // own login.
       const member =
         asked.find(({ status }) => status?.leaderId) ?? asked.find(({ status, denial }) => status || denial);
       if (!member) throw unreachable(asked[0]?.failure ?? '', servers.endpoints);

@@ -19,7 +19,7 @@ import type { Terminal } from '../terminal.js';
 
 type Finder = (client: QuorateClient, typed: string) => Promise<string[]>;
 
-/** Short, because the user is waiting at the prompt. */
+/** The timeout for fetching completions. It is short because the user is waiting at the prompt. */
 const timeoutMs = 1_500;
 const maxDocuments = 10_000;
 

@@ -8,7 +8,7 @@ import { tree } from '../subcommands.js';
 interface CommandWords {
   /** For example " config list". Empty for the root command. */
   readonly path: string;
-  /** The path with the command's name, and with each alias. */
+  /** Every way to type the command's path: with its name, and with each alias. */
   readonly spellings: readonly string[];
   /** The subcommands and flags that may follow, including old names. */
   readonly words: string;

@@ -25,7 +25,7 @@ import {
   stateOf,
 } from './findings.js';
 
-/** Appears in the `of` field of the JSON output, which scripts may match on. */
+/** Names the local host in the `of` field of the JSON output. Scripts may match on this string. */
 export const thisHost = 'this machine';
 const memberBytes = 256 * MiB;
 const maxSyncs = 50;

@@ -7,7 +7,7 @@ import { decodeTextFile } from '../../base/text-file.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 
 export interface Base {
-  /** The ID or the name is empty if unknown. */
+  /** The cluster that the directory was synced with. Its ID or name is empty if unknown. */
   readonly cluster: { readonly id: string; readonly name: string };
   readonly prefix: string;
   /** A revision that the cluster had reached at the last sync. */
@@ -45,7 +45,7 @@ export async function writeBase(directory: string, base: Base): Promise<void> {
   await replaceFile(path.join(directory, fileName), `${JSON.stringify({ ...base, documents }, undefined, 2)}\n`);
 }
 
-/** Records that both sides have this value, or that neither has the document. */
+/** Records that the directory and the cluster both have this value, or that neither has the document. */
 export function markSynced({ documents }: Base, name: string, sha256: string | undefined): void {
   if (sha256 === undefined) documents.delete(name);
   else documents.set(name, sha256);

@@ -22,7 +22,7 @@ export interface Differing {
 
 export interface Comparison {
   readonly folder: Folder;
-  /** Already updated for every document that is the same on both sides. */
+  /** The state at the last sync, already updated for documents that are now equal in the directory and the cluster. */
   readonly base: Base;
   /** True if the directory was pulled from another cluster or prefix. Its recorded base is then left unchanged. */
   readonly isForeign: boolean;

@@ -33,6 +33,7 @@ export interface Check {
 }
 
 /**
+ * Compares the cluster with etcd's current revision.
  * @param keepExtra treat extra keys that the import may not delete as belonging to other clients
  * @throws Refused if the revision is compacted during the comparison
  */

@@ -1,6 +1,6 @@
 /**
- * Syncs the cluster to etcd's current state by comparing both sides with the ledger. It does not rely on etcd's
- * history, so it also works after a compaction, a restore or an interrupted run.
+ * Syncs the cluster to etcd's current state by comparing both with the ledger, the record of keys that the import
+ * wrote. It does not rely on etcd's history, so it also works after a compaction, a restore or an interrupted import.
  */
 import type { QuorateClient } from '../../client/index.js';
 import type { KeyValue } from '../../wire/proto/gen/etcd.js';
@@ -151,7 +151,7 @@ class Puts {
     if (target?.value.equals(value) && target.lease === lease) return false;
     // The copied lease can expire between two runs, which deletes its keys.
     if (!target && lease !== '0') return true;
-    // Only another client has changed the key. Report that instead of overwriting it, except in the first full copy.
+    // The key changed in the cluster but not in etcd. Only the first full copy overwrites it; later ones report it.
     return state.progress.revision === '0';
   }
 }

@@ -1,12 +1,13 @@
-/** Seeds a new ledger for a cluster that an earlier import may have written to. */
+/** Initializes a new ledger (the record of imported keys) for a cluster that an earlier import may have written to. */
 import type { CopyContext } from './copy.js';
 import { Refused } from './etcd-server.js';
 import { fingerprintOf, unknownOrigin } from './ledger.js';
 import { countKeys, pairs, scan } from './pages.js';
 
 /**
- * A state file without a ledger, or an unrecorded key that both sides have, suggests an earlier import. A key that only
- * the cluster has may then be a copy of a key since deleted in etcd, so it is marked as being of unknown origin.
+ * Detects an earlier import from a state file without a ledger, or from an unrecorded key that both etcd and the
+ * cluster have. A key that only the cluster has may then be a copy of a key since deleted in etcd, so it is marked as
+ * being of unknown origin.
  */
 export async function recordEarlierImports(context: CopyContext): Promise<void> {
   const { etcd, cluster, range, state, ledger } = context;

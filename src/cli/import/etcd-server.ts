@@ -13,7 +13,7 @@ import { CommandError, CommandExit } from '../exit-codes.js';
 
 const pauseMs = 200;
 const attemptMs = 5_000;
-/** etcd returns most of these errors as INVALID_ARGUMENT, so they can only be recognized by their text. */
+/** Authentication errors are recognized by their text, because etcd returns most of them as INVALID_ARGUMENT. */
 const needsLogin = /^etcdserver: (user name is empty|invalid auth token|revision of auth store is old)/;
 const permanentAuthError = /^(etcdserver|auth): (permission denied|authentication failed|too many wrong passwords)/;
 /** Maximum logins per request. A role change can invalidate a new etcd token immediately. */

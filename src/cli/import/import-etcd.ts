@@ -37,7 +37,7 @@ export interface EtcdOptions extends EtcdLoginOptions {
 }
 
 const reservedRoot = '/quorate/';
-/** Limits catch-up rounds, because the import can never catch up while etcd's writers are running. */
+/** Limits how often the import copies again to catch up, because it never can while etcd's writers are running. */
 const maxCatchUps = 3;
 
 function etcdServers({ fromEtcd, etcdCacert, etcdCert, etcdKey }: EtcdOptions): Servers {
@@ -209,7 +209,7 @@ class Import {
   /** Catches up before the final comparison. The watch may have lagged, and a copy reflects only its start revision. */
   private async catchUpAndCheck(): Promise<Check> {
     const { parties, options } = this;
-    // With --follow, Ctrl-C has already been pressed, so that signal is already aborted.
+    // With --follow, Ctrl-C has already aborted the interrupt signal, so the final copy needs a fresh signal.
     const signal = options.follow ? new AbortController().signal : this.interrupted;
     let previous: Check | undefined;
     for (let catchUps = 0; ; catchUps++) {

@@ -98,7 +98,7 @@ export class Leases {
   private async resume(lease: string, id: string): Promise<boolean> {
     const found = await this.cluster.call(leaseService.leaseTimeToLive, { ID: id });
     if (!exists(found)) return false;
-    // Renew now, because a lease in its last second could expire before the next round.
+    // Renew a lease in its last second now, because it could expire before the next periodic renewal.
     if (Number(found.TTL) <= 0) return this.keepAlive(lease, id);
     this.schedule(lease, Number(found.TTL));
     return true;
@@ -114,7 +114,7 @@ export class Leases {
       const isLive = exists(await this.etcd.call(leaseService.leaseTimeToLive, { ID: lease }, signal));
       if (id === undefined || !isLive || !(await this.keepAlive(lease, id))) this.due.delete(lease);
     } catch (error) {
-      // The next round retries. The copy loop hits the same error and reports it.
+      // Ignore the error and retry at the next renewal. The loop that copies keys hits the same error and reports it.
       if (!(error instanceof Error)) throw error;
     }
   }
@@ -170,7 +170,7 @@ export class Leases {
       const here = new Set(await keysAt(this.cluster));
       return here.size > 0 && (await keysAt(this.etcd)).some((key) => here.has(key));
     } catch (error) {
-      // The user may not read all keys of the lease.
+      // The user may not read all keys of the lease, so it cannot be identified as a copy.
       if (exitCodeOf(error) === CommandExit.DENIED) return false;
       throw error;
     }

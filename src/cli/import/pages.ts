@@ -8,7 +8,7 @@ import { isReserved, type KeyRange, rangeAfter } from './key-range.js';
 /** Kept small because a value can be 1.5 MiB and a page is held in memory. */
 const pageKeys = 100;
 const pageKeysWithoutValues = 1_000;
-/** A window that holds more pages than this is narrowed. */
+/** The key range of one request (the window) is narrowed if it holds more than this many pages. */
 const windowPages = 10;
 
 export interface PageOptions {
@@ -24,7 +24,7 @@ interface Page {
   readonly next: Window | undefined;
 }
 
-/** The keys, starting at `from`, that share the first `depth` bytes of `from`. */
+/** The key range of one request: the keys, starting at `from`, that share the first `depth` bytes of `from`. */
 interface Window {
   readonly from: Buffer;
   readonly depth: number;
@@ -44,7 +44,7 @@ export async function* pages(server: EtcdServer, range: KeyRange, options: PageO
     page.catch(() => {});
     return page;
   };
-  // All keys of the range share these bytes, so the first window is the whole range.
+  // Start with the prefix that all keys of the range share, so that the first request covers the whole range.
   const depth = Math.max(
     0,
     range.key.findIndex((byte, i) => byte !== range.range_end[i]),
@@ -87,7 +87,7 @@ export async function* scan(
   for await (const page of pages(server, range, options)) yield* page;
 }
 
-/** A key that exists on at least one side. */
+/** A key with its entries in etcd and in the cluster. One of the two may be missing. */
 export interface Pair {
   readonly key: Buffer;
   readonly source?: KeyValue;

@@ -20,7 +20,7 @@ export function cachedRequire(cache: CodeCache): (name: string) => object {
   const modules = new Map<string, { exports: object }>();
   function requireFrom(directory: string, name: string): object {
     const file = resolve(directory, name);
-    // A built-in module, or JSON.
+    // Leave built-in modules and JSON files to Node's own loader.
     if (!file.endsWith('.js')) return require(file);
     let found = modules.get(file);
     if (!found) {

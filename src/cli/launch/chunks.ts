@@ -10,7 +10,7 @@ export interface Runtime {
   now(): number;
 }
 
-/** For members and their threads, which run too long to benefit from a faster start. */
+/** Loads chunks without the code cache. Members and their threads run too long to benefit from a faster start. */
 export const plainRuntime: Runtime = {
   compile: (_, filename) => new Script(readFileSync(filename, 'utf8'), { filename }),
   require: (name) => require(name),

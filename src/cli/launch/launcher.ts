@@ -29,7 +29,8 @@ const oftenUsed = /^(?:protobufjs|yaml)(?:\/|$)/;
 function runCommand(cache: CodeCache): void {
   const requireCached = cachedRequire(cache);
   process.once('exit', (code) => code === 0 && cache.save());
-  // All output has been written by then, and exiting directly is faster than Node's own teardown.
+  // Exit as soon as the event loop is empty. All output is written by then, and this is faster than Node's own
+  // teardown.
   process.once('beforeExit', () => process.exit());
   runChunks(entryChunk, {
     compile: (name, filename) => cache.compile(name, filename),

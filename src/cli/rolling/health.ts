@@ -27,7 +27,7 @@ export function healthOf(views: readonly MemberView[], earlier?: Health): Health
 
 function problemOf(status: MemberStatus, leader: MemberStatus | undefined, committed: number): string | undefined {
   if (status.recovering) return 'is recovering from data loss';
-  // Other alarms do not stop a member from covering for another, and a restart may even clear them.
+  // Only a corruption alarm counts. With other alarms a member still serves, and a restart may even clear them.
   if (status.alarms.some(({ kind, memberId }) => kind === 'corrupt' && memberId === status.memberId))
     return 'has a corruption alarm';
   if (!leader) return undefined;

@@ -9,7 +9,7 @@ import { withConnection } from '../member-views.js';
 import { type Health, healthOf } from './health.js';
 
 export const pollMs = 100;
-/** A running member responds well within this time. */
+/** The timeout of a status request. A running member responds much sooner. */
 const responseTimeoutMs = 2_000;
 
 export class Observer {

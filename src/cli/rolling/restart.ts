@@ -13,7 +13,7 @@ export interface RollingOptions {
    * How long the cluster must then stay healthy. This lets clients reconnect, and catches a crash right after startup.
    */
   readonly settleMs: number;
-  /** May return before the member has stopped. */
+  /** Triggers a member's restart. May return before the member has stopped. */
   restart(member: ClusterMember): Promise<void>;
   report(line: string): void;
 }

@@ -7,7 +7,10 @@ import { signalChild } from '../../base/platform.js';
 import { cannotStart, shellExitCode } from './program.js';
 import { Signals } from './signals.js';
 
-/** The terminal already sends these signals to the program. Many programs treat a second Ctrl-C as a forced exit. */
+/**
+ * Signals that are not forwarded, because the terminal already sends them to the program. Many programs treat a second
+ * Ctrl-C as a forced exit.
+ */
 const terminalSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT', 'SIGWINCH'];
 
 /**
@@ -18,7 +21,7 @@ export async function runInForeground(file: string, start: () => ChildProcess): 
   let signals: Signals | undefined;
   try {
     const child = start();
-    // In a container, `docker kill` signals only PID 1, even with a terminal.
+    // As PID 1 in a container, forward every signal, because `docker kill` signals only PID 1, even with a terminal.
     const sharesSignals = process.pid !== 1 && [0, 1, 2].some(isatty);
     signals = new Signals((signal) => {
       if (!sharesSignals || !terminalSignals.includes(signal)) signalChild(child, signal);

@@ -60,7 +60,7 @@ export class Fleet {
     return this.firstFailure;
   }
 
-  /** After this call, one member's exit no longer stops the others. */
+  /** Marks startup as complete. From then on, one member's exit no longer stops the others. */
   markReady(): void {
     this.wasReady = true;
   }

@@ -70,7 +70,7 @@ function subdirectories(directory: string): string[] {
   try {
     return readdirSync(directory).map((name) => path.join(directory, name));
   } catch {
-    // The later attempt to connect to this directory reports the error.
+    // Ignore the error here. The later attempt to connect to the socket in this directory reports it.
     return [];
   }
 }

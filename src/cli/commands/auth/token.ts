@@ -47,7 +47,7 @@ Examples:
     .action((name: string, options: CreateOptions, command: Command) =>
       withClient(command, terminal, async ({ client, printResult }) => {
         const { out, grant: grants, ttl: ttlMs } = options;
-        // The output file is replaced, which must not happen to a device or a symlink.
+        // Writing the token replaces the --out path with a new file, which would destroy a device or a symlink.
         if (out !== undefined && lstatSync(out, { throwIfNoEntry: false })?.isFile() === false)
           throw new CommandError(`${out} is not a regular file; omit --out to print the token`, CommandExit.USAGE);
         const user = await ownerOf(client, options.for);
@@ -109,7 +109,8 @@ Example:
     )
     .action((name: string, options: { for?: string }, command: Command) =>
       withClient(command, terminal, async ({ client, printResult }) => {
-        // The cluster would repeat the secret in its error message and in the audit log.
+        // Reject a secret given in place of the name, because the cluster would repeat it in its error and in the audit
+        // log.
         if (isTokenSecret(name))
           throw new CommandError(
             'specify the token\'s name, not its secret: "quorate whoami --token-file FILE" shows the name',

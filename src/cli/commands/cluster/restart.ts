@@ -60,7 +60,8 @@ Examples:
             terminal.writeError('warning: with fewer than three voters, requests block while a voter restarts');
           const order = inRestartOrder(chosen, leader?.memberId);
           if (options.dryRun) return showPlan(session, program, order);
-          // A no-op transfer, so that a missing permission fails now rather than at the last member.
+          // Transfer leadership to the current leader. This no-op makes a missing permission fail now, not at the last
+          // member.
           await observer.cluster.transferLeadership(leader?.name);
           const restarted = await rollingRestart(observer, program, options, terminal).run(order);
           session.printResult({ restarted }, () => `restarted ${restarted.map(({ name }) => name).join(', ')}`);

@@ -7,7 +7,7 @@ import { withObserver } from '../../rolling/observer.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 
-/** How often the member list is refreshed. A member that is being replaced never comes back. */
+/** How often the wait refreshes the member list, so that it stops waiting for a member that has been replaced. */
 const roundMs = 3_000;
 
 export function waitCommand(terminal: Terminal): Command {

@@ -88,7 +88,7 @@ export async function checkedChange(
   stable: ConfigDocument | undefined,
   terminal: Terminal,
 ): Promise<Extract<PublishChange, { put: unknown }>> {
-  // The cluster keeps the existing type itself, but members of 0.2.0 store the default.
+  // Send the existing content type as the default, because 0.2.0 members store the default instead of keeping the type.
   const defaultContentType = stable?.contentType ?? contentTypeFor(name.key);
   const contentType = content.contentType ?? defaultContentType;
   const value = { name: fullName(name), bytes: content.put, contentType, secret: content.secret || stable?.secret };

@@ -75,7 +75,7 @@ async function newest(client: QuorateClient, name: DocumentName): Promise<Config
   return document;
 }
 
-/** Reads from the history, because it also contains the versions that are deletions. */
+/** Reads one version of a document. Uses the history, because it also contains the versions that are deletions. */
 async function version(client: QuorateClient, name: DocumentName, wanted: number): Promise<ConfigDocument> {
   const [document] = await client.config.history(name, { limit: 1, beforeVersion: wanted + 1 });
   if (document?.version !== wanted) throw notFound(name, wanted);

@@ -92,7 +92,7 @@ async function edit(draft: Draft, terminal: Terminal): Promise<Uint8Array | unde
     const problem =
       value && (await syntaxProblem({ ...edited, bytes: value }, terminal.interactive && !draft.before?.secret));
     if (!problem) return value;
-    // Other formats may hold templates, which parse only after substitution.
+    // Only a document typed as JSON must parse. Other formats may hold templates, which parse only after substitution.
     if (!draft.contentType || formatToCheck(edited) !== 'JSON') {
       terminal.writeError(`warning: ${problem}`);
       return value;
@@ -106,7 +106,7 @@ async function runEditor(file: string, { environment, interactive }: Terminal): 
   const editor = environment.VISUAL || environment.EDITOR || (interactive && platform.defaultEditor);
   if (!editor)
     throw new CommandError('cannot open an editor without a terminal: set EDITOR, or use "quorate config put"');
-  // As in Git, the variable is a shell command.
+  // As in Git, the editor setting is a shell command, so it may include arguments.
   const code = await runInForeground(editor, () => spawnShell(editor, file, { stdio: 'inherit', env: environment }));
   if (code !== 0)
     throw new CommandError(

@@ -3,7 +3,7 @@ import { reasonOf } from '../../../client/errors.js';
 import type { ConfigClient, ConfigDocument } from '../../../client/index.js';
 import type { DocumentName } from '../../parse.js';
 
-/** A caller may be allowed to write a document without reading it. */
+/** Errors that leave the previous version unknown. A caller may be allowed to write a document without reading it. */
 const unknown = new Set<string | undefined>(['CONFIG_NOT_FOUND', 'PERMISSION_DENIED', 'LOGIN_REQUIRED']);
 
 /** The stable version, without its value. Returns undefined if the document does not exist or may not be read. */

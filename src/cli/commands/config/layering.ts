@@ -42,7 +42,10 @@ export function warnOfSpringDifferences(
       );
 }
 
-/** For releases and proposals, whose responses do not list the merged documents. They report any error themselves. */
+/**
+ * Warns if Spring would resolve the merged layers differently. Releases and proposals need this dry run, because their
+ * responses do not list merged documents. Errors are ignored, because the real request reports them.
+ */
 export async function checkForSpringDifferences(changes: readonly PublishChange[], session: Session): Promise<void> {
   try {
     warnOfSpringDifferences((await session.client.config.check(changes)).merged, session);

@@ -79,7 +79,8 @@ async function applyChanges(
   directory: string,
 ): Promise<void> {
   try {
-    // In reverse order, `a/b` is written before `a`, so the directory gets the plain name.
+    // Go in reverse order so that `a/b` is written before `a`. The directory then gets the name `a`, and the file is
+    // escaped.
     for (const { name, document } of pending.toReversed()) {
       if (document) await folder.write(name, document.value);
       else folder.remove(name);

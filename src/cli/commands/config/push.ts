@@ -166,7 +166,7 @@ async function validateUpFront(
   try {
     for (const batch of batches) await client.config.check(batch.map(publishChange));
   } catch (error) {
-    // Older members do not support schemas, and a read-only user may still preview the changes.
+    // Skip validation if the member is too old for schemas, or if the user is read-only and is just previewing changes.
     const reason = reasonOf(error);
     if (reason !== 'UNIMPLEMENTED' && !(reason && isDenial(reason))) throw error;
   }

@@ -51,7 +51,7 @@ export async function syntaxProblem(value: Value, mayQuote: boolean): Promise<st
     return undefined;
   } catch (error) {
     if (!(error instanceof Malformed)) throw error;
-    // Layers cannot merge a custom tag such as !Ref, but it is valid YAML.
+    // A custom tag such as !Ref is valid YAML. The parser rejects it only because layers cannot merge it.
     if (/^the tag .* is not supported$/.test(error.detail)) return undefined;
     return escapeControls(`this ${error.message}${mayQuote && error.detail ? `: ${error.detail}` : ''}`);
   }
@@ -60,7 +60,7 @@ export async function syntaxProblem(value: Value, mayQuote: boolean): Promise<st
 function encodingProblem({ bytes, contentType }: Value): string | undefined {
   const problem = binaryType.test(contentType) ? undefined : strangeEncoding(bytes);
   if (problem) return `the value ${problem}; --encoding converts it`;
-  // A converted document keeps its content type, and HTTP clients decode the value by its charset.
+  // Catch a stale charset. A document converted to UTF-8 keeps its content type, so HTTP clients would misread it.
   const charset = /;\s*charset="?(?!utf-?8)([\w-]+)/i.exec(contentType)?.[1];
   if (charset === undefined || isAscii(bytes) || !isUtf8(bytes)) return undefined;
   return `the value is UTF-8, but its content type says charset=${charset}; change that with --content-type`;

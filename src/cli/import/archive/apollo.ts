@@ -44,7 +44,8 @@ function documentOf(path: string, entry: string, owners: ReadonlyMap<string, str
     throw unreadable(path, 'is not named owner/app/ENV/app+cluster+namespace.ext: is this an Apollo export?');
   const namespace = environment.toLowerCase();
   const owner = owners.get(file.replace(/\.properties$/, '')) ?? app;
-  // Apollo merges items, and every format but properties has a single item that holds the whole file.
+  // Apollo overrides a public namespace item by item. Only properties have an item per key; other formats have one per
+  // file.
   const associated =
     owner === app ? undefined : { name: `${namespace}/${owner}/${file}`, byKey: file.endsWith('.properties') };
   const text = contentOf(path, entry, associated !== undefined);

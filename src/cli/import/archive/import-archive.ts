@@ -40,7 +40,8 @@ export async function importArchive(
     if (!options.yes) await confirmed(`Publish ${documents}?`, terminal);
     const { author = await session.currentUser(), comment = `imported from ${path.basename(file)}` } = options;
     await publish(config, pending, { author, comment }, terminal);
-    // Nacos and Apollo serve Spring applications, which expect layers to have the precedence of separate files.
+    // Use Spring's merge rules, because applications of Nacos and Apollo expect layers to behave like separate Spring
+    // files.
     for (const namespace of new Set(pending.map(({ name }) => name.slice(0, name.indexOf('/')))))
       await importMergeRules(namespace, 'spring', session);
   }

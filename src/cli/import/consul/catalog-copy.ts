@@ -1,5 +1,6 @@
 /**
- * Copies Consul's nodes, services and check results, and compares both sides. The cluster runs no checks for a copy.
+ * Copies Consul's nodes, services and check results, and compares the cluster with Consul. The cluster runs no health
+ * checks for a copied service.
  */
 import * as z from 'zod';
 import { findSameInstance, hostsOf, type Placement } from '../../../core/model/same-instance.js';
@@ -165,7 +166,7 @@ export class CatalogCopy {
     const { node, id } = noun === 'services' ? nodeAndIdOf(key) : { node: key, id: undefined };
     const body = { Verb: 'delete', Node: node, ...(id !== undefined && { Service: { ID: id } }) };
     const { status, text } = await this.cluster.put(importPath, JSON.stringify(body));
-    // The cluster keeps a node that still has services.
+    // The cluster does not delete a node that still has services, so the node stays recorded as imported.
     if (status !== 200) return;
     written.delete(key);
     if (this.cluster.parse(importPath, text, resultSchema).Changed) this.copied[noun].deletes++;
@@ -197,7 +198,10 @@ function supportedServices({ services }: Catalog): ReadonlyMap<string, CatalogSe
   return new Map([...services].filter(([, { service }]) => service.Kind === ''));
 }
 
-/** The liveness check fails when Consul's agent is stopped, which is part of moving a host. */
+/**
+ * Returns true if a node check fails. Ignores serfHealth, which fails when the Consul agent is stopped to migrate a
+ * host.
+ */
 function hasFailingCheck(node: CatalogNode | undefined): boolean {
   return node?.checks.some(({ CheckID, Status }) => CheckID !== 'serfHealth' && Status !== 'passing') ?? false;
 }
@@ -207,7 +211,10 @@ function isCurrent(existing: Entry, entry: Entry): boolean {
   return existing.node.Address === entry.node.Address && entryDigest(existing) === entryDigest(entry);
 }
 
-/** The 0.2.0 import did not mark its copies, but it stored the node's checks with each of the node's services. */
+/**
+ * Detects a service that the 0.2.0 import copied. That version set no mark, but stored the node's checks with the
+ * service.
+ */
 function isUnmarkedCopy({ checks }: CatalogService): boolean {
   return checks.some(({ CheckID }) => CheckID === 'serfHealth');
 }
@@ -241,7 +248,7 @@ function movedServices(wanted: ReadonlyMap<string, CatalogService>, here: Table<
   }
   const moved = new Set<string>();
   for (const [key, entry] of here.entries) {
-    // The cluster itself detects a move if the node and ID are the same.
+    // Skip copies, and services with the same node and ID as in Consul, which the cluster itself marks as moved.
     if (wanted.has(key) || here.marks.get(key) === 'copy' || isUnmarkedCopy(entry)) continue;
     const candidates = new Set(hostKeys(entry).flatMap((host) => byHost.get(host) ?? []));
     const same = findSameInstance(placementOf(entry), [...candidates]);

@@ -1,4 +1,4 @@
-/** Reads a catalog through Consul's API, in a form in which both sides can be compared. */
+/** Reads a catalog through Consul's API, normalized so that Consul's and the cluster's catalogs can be compared. */
 import * as z from 'zod';
 import { membersService } from '../../../core/model/agent-record.js';
 import { type Blocking, type ConsulServer, pathOf } from './consul-server.js';

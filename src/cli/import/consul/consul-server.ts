@@ -174,7 +174,7 @@ export class ConsulServer {
     const { endpoints, tls, tlsVerification } = this.servers;
     const endpoint = endpoints[this.current] ?? '';
     const headers = { 'content-length': Buffer.byteLength(body), ...this.credential() };
-    // The path is an option, because parsing it as a URL would resolve ".." in the name of a key.
+    // Pass the path as an option instead of in a URL, because URL parsing would resolve ".." in the name of a key.
     const options = { method, path: `/v1/${path}`, headers, timeout: waitMs + graceMs, ...(signal && { signal }) };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const files = tls && { ca: pem(tls.ca), cert: pem(tls.cert), key: pem(tls.key) };

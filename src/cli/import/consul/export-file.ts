@@ -44,7 +44,7 @@ const entrySchema = z.object({
 });
 const exportSchema = z.array(z.preprocess(lowerCased, entrySchema), 'expected a JSON array');
 
-/** Deletes nothing, because the file does not say which prefix was exported. */
+/** Imports the keys of an export file. Deletes nothing, because the file does not say which prefix was exported. */
 export async function importConsulExport(
   options: ExportOptions,
   settings: CallSettings,
@@ -98,6 +98,6 @@ function commonFolder(keys: readonly string[]): string {
     while (shared < length && key[shared] === first[shared]) shared++;
     length = shared;
   }
-  // A path with an empty or a dot segment would be normalized by the server.
+  // End the prefix before an empty or dot segment, because the server would normalize such a path.
   return /^(?:(?!\.{1,2}\/)[^/]+\/)*/.exec(first.slice(0, length))?.[0] ?? '';
 }

@@ -12,7 +12,7 @@ export function startsJsonArray(text: string): boolean {
   return /^\s*\[\s*(?:[{\]]|$)/.test(text);
 }
 
-/** A file that cannot be read is left for the other import to report. */
+/** Fails with a hint if the file is a Consul KV export. Ignores read errors, which the import itself reports. */
 export async function checkNotConsulExport(file: string): Promise<void> {
   const head = await buffer(createReadStream(file, { start: 0, end: headBytes - 1 })).catch(() => Buffer.alloc(0));
   if (startsJsonArray(decodeTextFile(head).text))

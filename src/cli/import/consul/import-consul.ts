@@ -1,4 +1,6 @@
-/** `quorate import --from-consul`: copies keys and the catalog, follows their changes, and compares both sides. */
+/**
+ * `quorate import --from-consul`: copies keys and the catalog, follows changes, and compares the cluster with Consul.
+ */
 
 import type { CallSettings } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
@@ -17,7 +19,7 @@ import { report } from './report.js';
 import { ConsulImportState, defaultStateFile } from './state.js';
 import { whyIncomplete } from './visibility.js';
 
-/** Every round reads all keys or the whole catalog, so rounds are spaced out. */
+/** The pauses between syncs with --follow. Every sync reads all keys or the whole catalog, so syncs are spaced out. */
 const keysPauseMs = 100;
 const catalogPauseMs = 500;
 const waitMs = 60_000;
@@ -140,7 +142,7 @@ class ConsulImport {
     }
   }
 
-  /** Runs until the signal aborts. Waits for a side that is unavailable. */
+  /** Repeats `step` until the signal aborts. Keeps retrying while Consul or the cluster is unavailable. */
   private async repeat(step: () => Promise<void>, pauseMs: number, signal: AbortSignal): Promise<void> {
     const { terminal } = this;
     let isFailing = false;
@@ -163,7 +165,7 @@ class ConsulImport {
     }
   }
 
-  /** Reads both sides again, so that the result describes the source as it is now. */
+  /** Compares the cluster with Consul. Reads both again, so that the result describes the source as it is now. */
   private async compare(): Promise<Comparison> {
     let comparison: Comparison;
     for (let attempt = 1; ; attempt++) {

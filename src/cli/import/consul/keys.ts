@@ -1,4 +1,4 @@
-/** Copies Consul's keys with their flags, and compares both sides. */
+/** Copies Consul's keys with their flags, and compares the cluster's keys with Consul's. */
 import * as z from 'zod';
 import { limits } from '../../../base/limits.js';
 import { size } from '../../table.js';
@@ -45,7 +45,9 @@ export async function readKeys(
 export class KeyCopy {
   readonly copied: Copied = { puts: 0, deletes: 0 };
   readonly overwritten = new Findings();
-  /** The source's digest of each key that this run has handled. A key is written again only if that changes. */
+  /**
+   * The digest in Consul of each key that this import has processed. A key is written again only if its digest changes.
+   */
   private readonly handled = new Map<string, string>();
   /** The cluster's error for each key that it rejected. */
   private readonly rejected = new Map<string, string>();
@@ -70,7 +72,8 @@ export class KeyCopy {
     const gone = isComplete ? this.goneFrom(items) : [];
     if (changed.length + gone.length === 0) return;
     const { items: here, filtered } = await this.readCluster(gone);
-    // With no saved state, keys on both sides suggest an earlier import, which may have written the other keys too.
+    // With no saved state, a key that both Consul and the cluster have suggests an earlier import, which may have
+    // written the cluster's other keys too.
     if (this.written.size === 0 && changed.some(({ Key }) => here.has(Key)))
       for (const key of here.keys()) this.written.set(key, unknownOrigin);
 
@@ -86,12 +89,12 @@ export class KeyCopy {
         toSet.push(item);
       }
     }
-    // If the process is killed from here on, the next run still knows that these keys may be copies.
+    // Save the state before writing, so that after a crash the next import knows that these keys may be copies.
     if (this.written.size > recorded) await this.save();
     const toDelete: Item[] = [];
     for (const key of gone) {
       const existing = here.get(key);
-      // If the copy is only hidden from this user, a later run still has to delete it.
+      // Forget a missing key only if ACLs cannot have hidden it. A later import still has to delete a hidden copy.
       if (!existing && !filtered) this.written.delete(key);
       if (existing && this.isAsWritten(existing)) toDelete.push({ ...existing, Value: '' });
     }
@@ -127,7 +130,10 @@ export class KeyCopy {
     return [...this.written.keys()].filter((key) => !source.has(key));
   }
 
-  /** @param gone keys deleted at the source. An anonymous client cannot tell if a missing copy is deleted or hidden. */
+  /**
+   * Reads the cluster's keys, and whether ACLs may have hidden some.
+   * @param gone keys deleted at the source. An anonymous client cannot tell if a missing copy is deleted or hidden.
+   */
   private async readCluster(gone: readonly string[]): Promise<{ readonly items: Items; readonly filtered: boolean }> {
     const { items, filtered } = await readKeys(this.cluster, this.prefix);
     const isInDoubt = gone.some((key) => !items.has(key));

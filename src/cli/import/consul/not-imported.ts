@@ -5,9 +5,7 @@ import type { ConsulServer } from './consul-server.js';
 import type { Findings } from './findings.js';
 import { listOf, text } from './json.js';
 
-/**
- * Consul has no endpoint that lists the entries of all kinds. Older versions reject the kinds that they do not know.
- */
+/** The kinds of Consul config entries. No endpoint lists all kinds at once, and older versions reject unknown kinds. */
 const configKinds = [
   'api-gateway',
   'control-plane-request-limit',

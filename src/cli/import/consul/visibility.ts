@@ -68,7 +68,10 @@ async function whyUnknownWithoutTokenApi(consul: ConsulServer): Promise<string |
   return 'Consul does not show whether ACLs hide entries: use a management token, and allow /v1/acl/token/self in any proxy';
 }
 
-/** Servers are upgraded before client agents, so the agent's version is enough. */
+/**
+ * Returns true if Consul is new enough to report ACL filtering. Servers are upgraded before client agents, so checking
+ * the agent's version is enough.
+ */
 async function reportsFiltering(consul: ConsulServer): Promise<boolean> {
   // This request needs no permission. Agents before 1.13 do not know the peering resource and respond with 400.
   const body = JSON.stringify([{ Resource: 'peering', Access: 'read' }]);

@@ -18,9 +18,9 @@ const quotaRoot = '/zookeeper/quota' as Key;
 type StatOnly = Pick<CopiedNode, 'stat'>;
 
 export interface TreeCheck {
-  /** Nodes that have changed on either side since they were copied. */
+  /** Nodes that have changed in ZooKeeper or in the cluster since they were copied. */
   readonly differing: Listing;
-  /** Nodes that have more children at the source than it lists. */
+  /** Source nodes whose child count is higher than the number of children that ZooKeeper lists for them. */
   readonly hidden: Listing;
   /** Subtrees that only the cluster has. They were deleted at the source after an earlier run, or created here. */
   readonly extra: Listing;
@@ -59,7 +59,7 @@ export class TreeCopy {
     for (let level = [top]; level.length > 0; ) level = (await inGroups(level, (path) => this.copy(path))).flat();
   }
 
-  /** Reads both sides again and compares them in both directions. */
+  /** Reads ZooKeeper and the cluster again, and compares them in both directions. */
   async check(): Promise<TreeCheck> {
     const result = { differing: new Listing(), hidden: new Listing(), extra: new Listing(), others: new Listing() };
     await Promise.all([this.source.sync(ROOT), this.cluster.sync(ROOT)]);
@@ -73,7 +73,10 @@ export class TreeCopy {
     return result;
   }
 
-  /** Without authentication there are no administrators, so a copied ACL may leave only the node's Stat visible. */
+  /**
+   * Reads a node's copy in the cluster. Without authentication there are no administrators, so a copied ACL may leave
+   * only the node's Stat visible.
+   */
   private async readCopy(path: Key): Promise<CopiedNode | StatOnly | undefined> {
     try {
       return await this.cluster.read(path);
@@ -96,7 +99,7 @@ export class TreeCopy {
     await inGroups(uncopied, async (path) => {
       const child = await this.cluster.stat(path);
       if (!child) return;
-      // An import writes no ephemeral nodes, and a key from another protocol has no creation time.
+      // The import cannot have written an ephemeral node, or a key from another protocol, which has no creation time.
       const mayBeImported = child.owner === NO_LEASE && child.ctime !== 0;
       (mayBeImported ? extra : others).add(shownPath(path));
     });

@@ -26,7 +26,8 @@ export function moveCommand(move: ReleaseMove): (terminal: Terminal) => Command 
       .action(({ namespace, key }: DocumentName, options: ChangeOptions & { ifStep?: number }, self: Command) =>
         withClient(self, terminal, async ({ client, currentUser, printResult }) => {
           const { releases } = client.config;
-          // Includes ended releases, so that the server's error can explain how the release ended.
+          // Find the document's newest release even if it has ended, so that the server's error can explain how it
+          // ended.
           const { value: newest } = await releases.list(namespace, { key }).next();
           if (!newest) throw new CommandError(`${namespace}/${key} is not part of any release`, CommandExit.NOT_FOUND);
           const moved = await releases.move(newest, move, {
