@@ -6,7 +6,10 @@
 import { types } from 'node:util';
 import { stringifyExactJson } from './exact-json.js';
 
-/** @param rule Completes the sentence "FIELD must be …". */
+/**
+ * Creates the TypeError for an invalid argument.
+ * @param rule Completes the sentence "FIELD must be …".
+ */
 export function invalidArgument(field: string, rule: string, value: unknown): TypeError {
   return new TypeError(`${field} must be ${rule}, not ${describeValue(value)}`);
 }

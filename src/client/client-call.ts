@@ -187,7 +187,7 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
     if (++this.denials > this.ring.size || !this.identity.renew(error, shown)) this.fail(error);
     else if (this.denials === 1 || this.only) this.attempt(endpoint);
     else {
-      // The member may be partitioned and not know the current password.
+      // The member rejected a fresh session, so try another. It may be partitioned and not know the current password.
       this.ring.leave(endpoint, 'the member rejected a new session');
       this.attempt(this.idleAfter(endpoint) ?? endpoint);
     }
@@ -239,9 +239,7 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
     }
   }
 
-  /**
-   * Backs off before the next round, after all members have been tried or a member has asked the client to retry later.
-   */
+  /** Delays the next attempt, after all members have been tried or a member has asked the client to retry later. */
   private backOff(retryAfterMs: number | undefined): void {
     if (this.pause) return;
     this.backoff ??= this.ring.backoff();
@@ -278,8 +276,8 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
   }
 
   /**
-   * Fails the call at its deadline. Reports an earlier error instead of a timeout, unless an attempt has been pending
-   * for long.
+   * Fails the call at its deadline. Reports an earlier attempt's error, if any, because it says more than a timeout. If
+   * an attempt has been pending for a quarter of the timeout, only NO_QUORUM and OUTCOME_UNKNOWN are preferred.
    */
   private timeOut(): void {
     const { bestError } = this;

@@ -121,7 +121,10 @@ function changeMessage(change: PublishChange, i: number): ConfigChangeIn {
   return { ...named, delete: true };
 }
 
-/** On the wire an empty content type keeps the existing one, so clearing it needs the flag. */
+/**
+ * Builds the content type fields. On the wire an empty type keeps the existing one, so clearing it needs
+ * `keepContentType`.
+ */
 export function contentTypeFields(contentType: string | undefined, options?: ContentTypeOptions) {
   if (contentType === '') return { keepContentType: false };
   if (contentType != null || !options?.defaultContentType) return { contentType };

@@ -45,7 +45,7 @@ export class ConfigSource implements WatchSource<ConfigEvent> {
   private readonly selection: ConfigSelection & { readonly keys?: string[] };
   private readonly isBound: boolean;
   /**
-   * The releases that this watch has received. When resuming, it must not list a release that only another watch
+   * The canary releases that this watch has received. A resumed watch must not list those that only another watch
    * received.
    */
   private held = new HeldReleases();

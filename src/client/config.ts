@@ -291,7 +291,7 @@ export class ConfigClient {
   ): Promise<NamespaceSettings> {
     const request = { namespace, settings, requestId: this.connection.nextRequestId() };
     const stored = await this.connection.unary(putNamespace, request, options);
-    // An older member ignores the field.
+    // An older member ignores the `merge` setting, so check that it was stored.
     if (settings?.merge === 'spring' && stored.merge !== 'spring') throw mergeRulesNotKnown();
     return stored;
   }

@@ -137,7 +137,7 @@ export class Connection {
   login(user: string, password: string, options?: CallOptions, only?: Endpoint): Promise<LoginResponse> {
     return this.unary(login, { user, password }, options, only).catch((error: unknown) => {
       if (reasonOf(error) !== 'LOGIN_FAILED' || password === password.trim()) throw error;
-      // Surrounding whitespace is easy to miss in an editor.
+      // Point out whitespace around the password, because it is easy to miss in an editor.
       throw new QuorateError('LOGIN_FAILED', `${messageOf(error)} (the password has leading or trailing whitespace)`);
     });
   }

@@ -132,7 +132,8 @@ export class HeldReleases {
 
   note(documents: readonly ConfigDocument[]): void {
     for (const { name, namespace, release, since } of documents) {
-      // Ignore stale data from a lagging member. A release ID is the revision at which the release started.
+      // Ignore a document that predates its known release; it came from a lagging member. A release ID is its start
+      // revision.
       if (since < (this.held.get(name)?.release ?? 0)) continue;
       if (release === 0) this.held.delete(name);
       else this.held.set(name, { namespace, release });

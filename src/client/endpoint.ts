@@ -6,7 +6,7 @@ import type { Transport } from './transport.js';
 
 export class Endpoint {
   private opened: Transport | undefined;
-  /** The number of final requests in flight. */
+  /** The number of shutdown requests in flight, which close() waits for. */
   private finalRequests = 0;
   private onFinalRequestsDone: () => void = () => {};
 
@@ -22,7 +22,7 @@ export class Endpoint {
     return this.opened;
   }
 
-  /** Sends a final request that close() waits for. The response is ignored. */
+  /** Sends a shutdown request, such as a watch's last report, that close() waits for. The response is ignored. */
   sendFinal<Res extends object>(
     method: Method<object, object, object, Res>,
     request: Buffer,
@@ -36,7 +36,7 @@ export class Endpoint {
     });
   }
 
-  /** Closes the channel. Returns a promise if it must first wait for final requests. */
+  /** Closes the channel. Returns a promise if it must first wait for shutdown requests in flight. */
   close(): Promise<void> | undefined {
     const { opened } = this;
     this.opened = undefined;

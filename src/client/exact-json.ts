@@ -17,7 +17,7 @@ export function exactNumber(text: string): number | bigint | string {
   const digits = digitsOf(text);
   if (digits === '') return double;
   if (!Number.isFinite(double) || digits.length > 100) return text;
-  // The second form accepts doubles that were printed with 17 or more digits, such as 0.10000000000000001.
+  // toPrecision() also accepts doubles that were printed with 17 or more digits, such as 0.10000000000000001.
   return [String(double), double.toPrecision(digits.length)].some((form) => digitsOf(form) === digits) ? double : text;
 }
 
@@ -26,7 +26,7 @@ function digitsOf(text: string): string {
   return /[1-9](?:\d*[1-9])?/.exec(text.replace(/\.|e.*/gi, ''))?.[0] ?? '';
 }
 
-/** A double represents every number that has at most 15 digits and at most a two-digit exponent. */
+/** Matches numbers that may lose precision. A double is exact enough for up to 15 digits and a two-digit exponent. */
 const mayBeInexact = /[\d.]{16}|\d[eE][-+]?\d{3}/;
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|(-?\d[\d.eE+-]*)/g;
 

@@ -99,7 +99,7 @@ export function healthCheckMessage(check: HealthCheck): HealthCheckMessageIn {
     case 'grpc':
       return { ...timing, grpc: { service: check.service, tls: check.tls, ...tlsOptions(check) } };
     case 'http': {
-      // Passed on as given, so that encoding rejects a Map or Headers object instead of sending no headers.
+      // Pass `headers` on unchanged, so that encoding rejects a Map or Headers object instead of sending no headers.
       const { path, tls, method, headers, body, followRedirects }: HttpHealthCheckWithOptions = check;
       return { ...timing, http: { path, tls, ...tlsOptions(check), method, headers, body, followRedirects } };
     }

@@ -33,7 +33,7 @@ export class Identity {
    * and the client would silently become anonymous.
    */
   private loginAt = 0;
-  /** The logins in flight. A request pinned to one member logs in there, so that any error describes that member. */
+  /** The logins in flight. A request for one specific member logs in at that member, so that any error describes it. */
   private readonly logins = new Map<Endpoint | undefined, Promise<Failure | undefined>>();
   private blocked: { readonly failure: Failure; readonly until: number } | undefined;
   private waitMs = firstWaitMs;

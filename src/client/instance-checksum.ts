@@ -5,7 +5,7 @@ import type { ContentChecksum } from './resumable-watch.js';
 
 /** Computes the checksum of the instances that a watch has delivered. */
 export class InstanceChecksum implements ContentChecksum<Instance, RegistryChangesEvent> {
-  /** Each instance's term in the sum, or undefined if the full set of instances is not known. */
+  /** Each instance's contribution to the checksum, or undefined if the full set of instances is not known. */
   private shares: Map<string, number> | undefined;
   private sum = 0;
 

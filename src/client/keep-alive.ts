@@ -144,7 +144,10 @@ export class KeepAlives implements Closable {
     else this.reopenIn(0);
   }
 
-  /** Reports all leases as lost, since they will expire. Their owners re-register as soon as they have access again. */
+  /**
+   * Stops renewing after an access error and reports all leases as lost. Their owners re-register once they have
+   * access.
+   */
   private giveUp(why: string): void {
     this.connection.ring.log.error({ error: why }, 'access denied for lease keep-alives');
     const leases = [...this.leases.values()];

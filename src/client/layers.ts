@@ -35,7 +35,7 @@ export interface Merged {
   /** JSON Pointers to the first 20 values that were removed by a null. */
   readonly removed: readonly string[];
   /**
-   * With the patch rules, the first 20 properties that Spring would resolve differently if it read the separate files.
+   * With the `patch` merge rules, the first 20 properties that Spring would resolve differently from separate files.
    */
   readonly springDiffers?: readonly string[];
 }
@@ -67,7 +67,7 @@ export interface DocumentSource {
   readonly layers: readonly Layer[];
   /** The document's overrides, exactly as written. */
   readonly own: string;
-  /** The merge rules. Absent for `patch`. */
+  /** The merge rules. Absent if they are the default, `patch`. */
   readonly merge?: MergeRules;
   /** The origin of each value. Empty unless the `origins` option was set. */
   readonly origins: readonly Origin[];

@@ -79,7 +79,7 @@ export interface Tuning {
   readonly sweepMs: number;
   /** The minimum interval between membership refreshes. */
   readonly membersMs: number;
-  /** The initial and maximum backoff (with full jitter) between rounds over all endpoints. */
+  /** The initial and maximum backoff (with full jitter) after every endpoint has been tried. */
   readonly backoffStartMs: number;
   readonly backoffCapMs: number;
   /** The minimum delay before a view or binding retries after an access error. */

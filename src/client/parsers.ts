@@ -58,10 +58,7 @@ function parsing<Value>(document: ConfigDocument, parse: (text: string) => Value
   }
 }
 
-/**
- * Rejects multiple sections. They usually belong to different Spring profiles, and a binding has no profile to select
- * one.
- */
+/** Rejects a file with several `---` sections. They usually belong to Spring profiles, and a binding has no profile. */
 function onlySection<Section>(sections: readonly Section[]): Section | undefined {
   if (sections.length > 1)
     throw new Malformed(`has ${sections.length} sections separated by ---, and a binding needs one`);

@@ -138,7 +138,10 @@ export class Registration {
     );
   }
 
-  /** @param gone The error reason that means that the instance is no longer registered. */
+  /**
+   * Applies a change to the registered instance.
+   * @param gone The error reason that means that the instance is no longer registered.
+   */
   private async change(
     changes: Partial<InstanceData>,
     gone: Reason,
@@ -216,7 +219,8 @@ export class Registration {
     this.keepAlives.forget(this.leaseId);
     const { namespace, service, id } = this.data;
     this.connection.ring.log.warn({ namespace, service, id }, 'a registration was lost; re-registering');
-    // Start restoring before notifying, so that a listener that calls update() sees the re-registration in progress.
+    // Start re-registering before notifying, so that a listener that calls update() sees the re-registration in
+    // progress.
     this.restoring = this.restore();
     this.setState('lost');
   }
@@ -241,7 +245,7 @@ export class Registration {
     const backoff = new Backoff(retryStartMs, retryCapMs, this.connection.ring.random);
     let lease: string | undefined;
     let sent: InstanceData | undefined;
-    // Repeat with the new lease if the data changed during the request.
+    // Register again with the new lease if the instance data was updated while the request was in flight.
     while (sent !== this.data && !this.ending && !this.connection.closed) {
       const data = this.data;
       try {

@@ -47,7 +47,7 @@ export interface BeginReleaseOptions extends Omit<PublishOptions, 'waitMs'>, Can
 export interface BegunRelease extends Release {
   /** The number of processes that the first step selects. */
   readonly chosen: number;
-  /** The number of processes in the first step's audience. */
+  /** The number of processes that match the first step's filters, whether or not the step selects them. */
   readonly of: number;
   /** Members that did not respond. Their consumers are not counted. */
   readonly silent: readonly string[];

@@ -21,7 +21,7 @@ const unpaced: ReportPace = { spreadMs: 0, everyMs: 0 };
 const maxCount = 2 ** 32 - 1;
 
 export class Reporter implements Feedback {
-  /** True if the watch request set `reports`. */
+  /** True if the watch request told the member to expect reports from this consumer. */
   isOn = false;
   /** The member to report to. Undefined while disconnected or if the member does not accept reports. */
   private endpoint: Endpoint | undefined;
@@ -35,7 +35,7 @@ export class Reporter implements Feedback {
   private heldBack: HeldBack[] = [];
   private calls = 0;
   private errors = 0;
-  /** The counts for requests that were served before the last change was applied. */
+  /** The application's request and error counts from before the last config change was applied. */
   private earlier: { readonly calls: number; readonly errors: number } | undefined;
   private soon: Timer | undefined;
   private counting: Timer | undefined;
@@ -48,7 +48,7 @@ export class Reporter implements Feedback {
   onOpened(endpoint: Endpoint, after: number | undefined): void {
     if (this.isOn) this.endpoint = endpoint;
     this.resumedAfter = after ?? 0;
-    // Reset for a new snapshot, whose revision may be lower than before if the cluster was restored.
+    // A watch that starts with a snapshot resets the revisions, because a restored cluster may be at a lower one.
     if (after === undefined) [this.appliedRevision, this.latestRevision] = [0, 0];
     else this.sendSoon();
   }
@@ -125,12 +125,13 @@ export class Reporter implements Feedback {
   /** Builds the next report. Counts are sent at most once, because losing some does not change the error rate. */
   private takeReport(): ReportRequestIn {
     const { subscriber, appliedRevision, heldBack } = this;
-    // The member attributes counts to the previous revision, so requests since a change go into the next report.
+    // The member attributes a report's counts to the previously reported revision. Requests served since a config
+    // change therefore wait for the next report.
     const { calls, errors } = this.earlier ?? { calls: this.calls, errors: this.errors };
     this.earlier = undefined;
     this.calls -= calls;
     this.errors -= errors;
-    // No changes occurred between the last one received and the revision that the watch resumed after.
+    // A consumer that has applied every change is also current up to the revision that the watch resumed after.
     const revision =
       appliedRevision >= this.latestRevision ? Math.max(appliedRevision, this.resumedAfter) : appliedRevision;
     const { instances } = this.connection.consumer;

@@ -259,12 +259,13 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     }
     const items = this.parts;
     this.parts = undefined;
-    // It is also a resync if the caller asked for changes and received a snapshot instead.
+    // Flag a resync unless this is the initial snapshot that the caller expects. A caller that gave a revision expects
+    // none.
     const resync = snapshot.resync || this.hasStarted || this.revision !== undefined;
     this.hasStarted = true;
     this.protocol.sum?.onSnapshot(items);
     if (this.differs(checksum)) {
-      // Requesting another snapshot would return the same data, so accept this one.
+      // Accept a snapshot that fails its checksum, because requesting another would return the same data.
       this.onDrift(revision, 'a watch snapshot does not match its checksum');
       this.protocol.sum?.forget();
     }
@@ -349,7 +350,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     }
     const { ring } = this.connection;
     this.login.reset();
-    // Switch members, because this one may be partitioned and never learn of the change.
+    // Switch members, because this one may be partitioned and never learn of new credentials or permissions.
     this.endpoint = ring.after(this.endpoint);
     this.reopening = setLongTimeout(() => this.open(), this.backoff.next(ring.tuning.deniedMs));
   }

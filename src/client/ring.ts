@@ -88,7 +88,7 @@ export class Ring {
     return new Backoff(this.tuning.backoffStartMs, this.tuning.backoffCapMs, this.random);
   }
 
-  /** Closes all endpoints. Returns a promise if it must first wait for final requests. */
+  /** Closes all endpoints. Returns a promise if it must first wait for shutdown requests in flight. */
   close(): Promise<unknown> | undefined {
     const finalRequests = [...this.endpoints, ...this.retired].flatMap((endpoint) => endpoint.close() ?? []);
     return finalRequests.length === 0 ? undefined : Promise.all(finalRequests);

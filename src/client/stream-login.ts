@@ -50,11 +50,11 @@ export class StreamLogin {
   /** Renews the credentials after an access error. Returns true if the stream should be reopened. */
   renew(denial: QuorateError): boolean {
     const { ring, identity } = this.connection;
-    // Allow one more retry than there are members, because an idle stream may outlive two sessions.
+    // Allow one retry per member plus one, because an idle stream may outlive two login sessions.
     return this.denials++ <= ring.size && identity.renew(denial, this.sentMetadata);
   }
 
-  /** Call after each response and when the stream is closed. */
+  /** Resets the count of access errors and abandons any wait for a login. Call it after each response and on close. */
   reset(): void {
     this.denials = 0;
     this.wait = undefined;

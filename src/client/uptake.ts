@@ -21,13 +21,15 @@ export interface ConsumerState {
   readonly name: string;
   /** The member that serves the consumer's watch. */
   readonly member: string;
-  /** True if the consumer uses its target version. */
+  /**
+   * True if the consumer uses the version that it should: the stable version, or that of a release that selected it.
+   */
   readonly current: boolean;
   /** The version that the consumer uses, or 0 if it has none or the version is unknown. */
   readonly version: number;
   /** The ID of the release that this version belongs to, or 0. */
   readonly release: number;
-  /** Why the consumer rejected its target version. Empty if it did not. */
+  /** Why the consumer rejected the version that it should use. Empty if it did not. */
   readonly refusal: string;
   /** How long the consumer took to apply the last change after receiving it. */
   readonly tookMs: number;
@@ -42,7 +44,7 @@ export interface Uptake {
    * selected them.
    */
   readonly current: number;
-  /** The number of consumers that rejected their target version. */
+  /** The number of consumers that rejected the version that they should use. */
   readonly refused: number;
   /** Consumer counts by version, highest version first. Empty if the request covered several documents. */
   readonly versions: readonly { readonly version: number; readonly consumers: number }[];

@@ -146,8 +146,8 @@ export class Balancer<T> {
   }
 
   /**
-   * Returns true if this request stays in the local zone. For a given hash key, the result changes only with the local
-   * share.
+   * Returns true if this request stays in the local zone. A hash key always gets the same result, until the fraction of
+   * local traffic changes.
    */
   private staysLocal(hash: number): boolean {
     if (this.localShare === 1) return true;

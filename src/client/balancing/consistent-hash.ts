@@ -1,10 +1,8 @@
 /**
  * Weighted rendezvous hashing (Thaler and Ravishankar 1998; Schindelhauer and Schomaker 2005): each key goes to the
- * slot with the highest score for that key. When a slot leaves, only its keys move, and they spread across the other
- * slots. A new slot takes keys evenly from all others.
- *
- * Loads are bounded: a slot with more than its share of in-flight requests is skipped, so a hot key cannot overload one
- * instance.
+ * instance with the highest score for that key. When an instance leaves, only its keys move, and they spread across the
+ * others. A new instance takes keys evenly from all others. Loads are bounded: an instance with more than its share of
+ * in-flight requests is skipped, so a hot key cannot overload it.
  */
 import { mix } from '../../base/hash.js';
 import type { Avoid, Picker, Slot } from './slot.js';
@@ -14,7 +12,7 @@ export class ConsistentHash<T> implements Picker<T> {
   private totalWeight = 0;
   private equalWeights = true;
 
-  /** @param loadFactor The factor, at least 1, by which a slot's in-flight requests may exceed its fair share. */
+  /** @param loadFactor The factor, at least 1, by which an instance's in-flight requests may exceed its fair share. */
   constructor(private readonly loadFactor: number) {}
 
   update(slots: readonly Slot<T>[]): void {
@@ -32,12 +30,14 @@ export class ConsistentHash<T> implements Picker<T> {
     for (const slot of this.slots) calls += slot.inFlight;
     const capacity = (this.loadFactor * calls) / this.totalWeight;
     let best = this.best(key, capacity, undefined, avoid);
-    // Each retry takes the slot with the next highest score for this key.
+    // Each retry goes to the instance with the next highest hash score for this key.
     for (let i = 0; i < attempt && best; i++) best = this.best(key, capacity, best, avoid) ?? best;
     return best ?? this.best(key, Number.POSITIVE_INFINITY, undefined, avoid);
   }
 
-  /** Returns the highest-scoring slot that has spare capacity and scores lower than `after`. */
+  /**
+   * Returns the instance with the highest hash score for the key that has spare capacity and scores lower than `after`.
+   */
   private best(
     key: number,
     capacity: number,

@@ -1,4 +1,6 @@
-/** Draws two slots by weight and picks the one with fewer requests in flight. Idle slots are thus picked by weight. */
+/**
+ * Draws two instances by weight and picks the one with fewer requests in flight. Idle instances are picked by weight.
+ */
 import type { Random } from '../../base/random.js';
 import type { Avoid, Picker, Slot } from './slot.js';
 

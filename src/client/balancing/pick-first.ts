@@ -1,4 +1,4 @@
-/** Sticks to one slot while it is available. The slot is chosen at random so that consumers spread across instances. */
+/** Sticks to one instance while it is available. It is chosen at random so that consumers spread across instances. */
 import type { Random } from '../../base/random.js';
 import type { Avoid, Picker, Slot } from './slot.js';
 
@@ -17,7 +17,7 @@ export class PickFirst<T> implements Picker<T> {
     if (this.current && !avoid?.(this.current)) return this.current;
     const choice = avoid ? this.slots.filter((slot) => !avoid(slot)) : this.slots;
     const chosen = choice[Math.floor(this.random() * choice.length)];
-    // A retry that avoids the current slot does not replace it.
+    // A retry that avoids the current instance does not change which instance later requests use.
     if (!this.current) this.current = chosen;
     return chosen;
   }

@@ -1,6 +1,6 @@
 /**
- * Weighted round robin, scheduled earliest deadline first: a slot's next deadline is its last one plus 1/weight. Slots
- * of equal weight alternate strictly, and heavier slots are interleaved evenly with the others.
+ * Weighted round robin, scheduled earliest deadline first: an instance's next deadline is its last one plus 1/weight.
+ * Instances of equal weight alternate strictly, and heavier ones are interleaved evenly with the others.
  */
 import type { Random } from '../../base/random.js';
 import type { Avoid, Picker, Slot } from './slot.js';
@@ -10,13 +10,13 @@ export class RoundRobin<T> implements Picker<T> {
   private now = 0;
   private updates = 0;
 
-  /** @param random Randomizes each slot's first deadline, so that consumers do not all start with the same slot. */
+  /** @param random Randomizes the first deadlines, so that consumers do not all start with the same instance. */
   constructor(private readonly random: Random) {}
 
   update(slots: readonly Slot<T>[]): void {
     for (const slot of slots) {
       const period = 1 / slot.weight;
-      // A slot that returns after an absence starts fresh, so it does not get a burst for the turns it missed.
+      // An instance that returns after an absence starts fresh, so it does not get a burst for the turns it missed.
       const stays = slot.update === this.updates && this.updates > 0;
       const left = stays ? (slot.due - this.now) / slot.period : this.random();
       slot.due = Math.min(1, Math.max(0, left)) * period;

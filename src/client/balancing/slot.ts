@@ -6,11 +6,11 @@ export class Slot<T> {
   inFlight = 0;
   /** The effective weight: the configured weight, scaled down during slow start. */
   weight = 0;
-  /** For round robin, the deadline of the slot's next turn, in the picker's virtual time. */
+  /** For round robin, when this instance's next turn is due, in the scheduler's virtual time. */
   due = 0;
   /** For round robin, the virtual time between two turns. */
   period = 0;
-  /** For round robin, the number of the last picker update that included this slot. */
+  /** For round robin, the number of the last update that listed this instance. Shows whether it has been absent. */
   update = 0;
   /** The weight after slow start has finished. */
   fullWeight = 1;
@@ -28,14 +28,18 @@ export class Slot<T> {
   }
 }
 
-/** Chooses among slots. The lists are short, so a linear scan is cheaper than maintaining an index. */
+/**
+ * A load balancing policy: chooses one instance per request. Lists are short, so a linear scan is cheaper than an
+ * index.
+ */
 export interface Picker<T> {
-  /** Called when the slots or their weights change. */
+  /** Called when the instances or their weights change. */
   update(slots: readonly Slot<T>[]): void;
   /**
+   * Picks the instance for one request.
    * @param key A 32-bit hash of the caller's key.
-   * @param attempt 0 for the first attempt. Deterministic policies use it to send a retry to a different slot.
-   * @param avoid Returns true for slots that must not be picked.
+   * @param attempt 0 for the first attempt. Deterministic policies use it to send a retry to a different instance.
+   * @param avoid Returns true for instances that must not be picked.
    */
   pick(key: number, attempt: number, avoid: Avoid<T> | undefined): Slot<T> | undefined;
 }

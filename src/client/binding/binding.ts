@@ -94,7 +94,7 @@ function localFile(file: string, place: BindingScope, onFailure: (message: strin
 /** A typed configuration value that stays up to date until it is closed. Created by `config.bind`. */
 export class ConfigBinding<Value> {
   private readonly publications = new Publications();
-  /** Publications that have been received but not validated yet. */
+  /** Published changes that have been received but not validated yet. */
   private arrived: Publication[] = [];
   /** The latest documents from the store, or from the cache file until the store responds. */
   private known: Documents = new Map();
@@ -329,7 +329,8 @@ export class ConfigBinding<Value> {
       const value = settled.value ?? (this.secrets && (await this.withNewestSecrets()));
       this.secrets?.sweep();
       if (this.closed) break;
-      // Report first: a listener may close the binding because of the rejection, and the final report must include it.
+      // Report to the cluster before calling listeners. One may close the binding, and its last report must list the
+      // rejection.
       this.source.reporter?.setRejected(rejectedDocumentsOf(this.place, this.publications, settled.issues));
       this.source.acknowledge(revision);
       this.onSettled({ ...settled, value });

@@ -32,7 +32,7 @@ interface FileDocument {
 
 export interface Stored {
   readonly documents: Documents;
-  /** The releases that had selected this consumer. It stays in them after a restart. */
+  /** The IDs of the canary releases that had selected this consumer, so that it stays a canary after a restart. */
   readonly holds: readonly number[];
 }
 

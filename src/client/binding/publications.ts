@@ -75,7 +75,7 @@ export class Publications {
       return { value: { of: result.value }, issues: [] };
     }
     if (this.held.length > maxSeparatePublications) this.held = [joined(this.held)];
-    // A single publication has already been validated above.
+    // If only one publish is unapplied, validating it separately would repeat the validation above.
     const value = this.held.length > 1 ? await this.settleSeparately(validate) : undefined;
     return { value, issues: result.issues };
   }
@@ -128,8 +128,8 @@ export function publicationsOf(documents: readonly ConfigDocument[]): Publicatio
 }
 
 /**
- * Returns the publications that lead from the known documents to a snapshot. A snapshot does not say when a document
- * was deleted (except by a release), so each such deletion is a separate publication.
+ * Returns the changes, grouped by publish, that turn the known documents into a snapshot. A snapshot does not say when
+ * a document was deleted (except by a release), so each such deletion is a group of its own.
  */
 export function changesTo(known: Documents, state: readonly ConfigDocument[]): Publication[] {
   const presentKeys = new Set(state.map(({ key }) => key));

@@ -22,7 +22,8 @@ export function rejectedDocumentsOf(
       .map(({ path, message }) => (path.length > 0 ? `${path.join('.')}: ${message}` : message))
       .join('; ');
     const reason = (text || 'it makes the combined configuration invalid').slice(0, limits.labelLength);
-    // Replace control characters, and split surrogate pairs, which would exceed the limit once encoded.
+    // Replace control characters, and lone surrogates left by truncation, which would exceed the size limit once
+    // encoded.
     return { key, version: applied?.get(key)?.version ?? 0, reason: reason.replace(/[\p{Cc}\p{Cs}]/gu, ' ') };
   });
 }

@@ -33,7 +33,7 @@ export class SecretReferences {
   /** Called when a watched secret changes. */
   onChange: () => void = () => {};
   private readonly followed = new Map<string, WatchedSecret>();
-  /** The secrets that were referenced since the last sweep. */
+  /** The secrets that documents have referenced since unused secret watches were last closed. */
   private readonly referenced = new Set<string>();
   private lastResolved: ReadonlySet<string> = new Set();
   private closed = false;

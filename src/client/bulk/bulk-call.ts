@@ -46,8 +46,7 @@ export class BulkCall {
   private readonly packets = new Packets();
   private id: string;
   /**
-   * Subtracted from sequence numbers on the wire. After the cluster expires a stream, it continues under a new ID from
-   * 1.
+   * Subtracted from sequence numbers on the wire, because numbering restarts at 1 after the cluster expires a stream.
    */
   private offset = 0;
   private acknowledged = 0;

@@ -159,7 +159,7 @@ export class BulkWriter implements Closable {
       checkStrings(labels);
       return this.add(textOrBytes(key, 'key'), textOrBytes(value, 'value'), labels);
     } catch (error) {
-      // Report errors as rejections. This method is not async because that would allocate a promise per write.
+      // Return errors as a rejected promise. This method is not async because that would allocate a promise per write.
       return Promise.reject(error);
     }
   }
@@ -193,7 +193,10 @@ export class BulkWriter implements Closable {
     this.call.add(this.last - count + 1, count, this.packet.take());
   }
 
-  /** Waits until part of the window is free, so that a response does not wake the writer for just one operation. */
+  /**
+   * Waits until there is room for a batch of writes, so that a response does not wake the writer for just one
+   * operation.
+   */
   private waitForRoom(): Promise<void> {
     if (this.room === undefined) {
       const upTo = this.last - this.window + Math.min(limits.bulkOperations, Math.ceil(this.window / 4));

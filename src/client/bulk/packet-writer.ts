@@ -95,7 +95,7 @@ export class PacketWriter extends WireWriter {
     if (namespace !== '') this.field(fields.namespace, namespace, byteLength(namespace));
     if (contentType !== '') this.field(fields.contentType, contentType, byteLength(contentType));
     if (ifVersion === undefined) return;
-    // Encode the field even if it is 0, which means that the document must not exist.
+    // Encode `ifVersion` even if it is 0, which means that the document must not exist.
     this.byte(fields.ifVersion << 3);
     this.varint(ifVersion);
   }

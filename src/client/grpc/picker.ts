@@ -3,7 +3,7 @@ import { experimental } from '@grpc/grpc-js';
 import type { Balancer } from '../balancing/balancer.js';
 import type { Slot } from '../balancing/slot.js';
 
-/** A slot's target: the grpc-js leaf balancer for one instance. */
+/** The grpc-js child balancer that manages the connection to one instance. */
 export interface Leaf {
   getPicker(): experimental.Picker;
 }
@@ -40,7 +40,8 @@ class Call {
 
   start(): void {
     this.started = true;
-    // The call was uncounted because it waited longer than one event loop turn for its credentials.
+    // Count the call again if it was presumed dropped, which happens if its credentials take more than one event loop
+    // turn.
     if (!this.counted) this.slot.inFlight++;
     this.counted = true;
   }
@@ -67,7 +68,7 @@ export class ChannelPicker implements experimental.Picker {
     const slot = this.counts
       ? this.balancer.pick(this.keyOf(args), Number(args.metadata.get(attemptsKey)[0] ?? 0))
       : this.balancer.pick();
-    // A different picker is installed while no instance is connected.
+    // Not expected: the balancer installs a different picker while no instance is connected.
     if (!slot) return queue;
     const result = slot.target.getPicker().pick(args);
     if (!this.counts || result.pickResultType !== experimental.PickResultType.COMPLETE) return result;

@@ -30,7 +30,7 @@ export function serviceConfig(target: Target, servicePolicy: PolicyName, own: Pa
   const chosenByUser = own.loadBalancingConfig ?? [];
   if (target.policy === undefined && chosenByUser.length > 0) return { ...config, loadBalancingConfig: chosenByUser };
   const policy = target.policy ?? servicePolicy;
-  // The resolver has already sorted the local zone first.
+  // pick_first needs no zone setting, because the resolver lists the local zone's instances first.
   if (policy === 'pick_first') return { ...config, loadBalancingConfig: [{ pick_first: {} }] };
   const { zone, slowStartMs, loadFactor, hashKey } = target;
   const settings: BalancerSettings = { zone, slowStartMs, loadFactor, hashKey };
