@@ -32,8 +32,8 @@ export class Reservation {
   }
 
   /**
-   * Adds a buffer that may be shared with other reservations and is counted only once. The holder must drop() it, even
-   * after eviction.
+   * Counts a buffer against the budget, only once even if several reservations share it. The holder must drop() the
+   * buffer, even after eviction.
    */
   retain(buffer: Uint8Array): void {
     this.budget.retain(this, buffer);
@@ -69,7 +69,10 @@ export class BufferBudget {
     private readonly now = () => performance.now(),
   ) {}
 
-  /** @param onEvicted must drop the buffer; its reservation is already released */
+  /**
+   * Creates an empty reservation for one buffer.
+   * @param onEvicted must drop the buffer; its reservation is already released
+   */
   reserve(onEvicted: () => void): Reservation {
     return new Reservation(this, onEvicted);
   }

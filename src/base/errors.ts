@@ -544,8 +544,8 @@ export function isDenial(reason: Reason): boolean {
 }
 
 /**
- * Whether the receiving member rebuilds and resubmits the command after this error. Such an outcome is neither
- * deduplicated nor audited.
+ * Returns true if the error makes the member that received the request rebuild and resubmit its command. Such an
+ * outcome is neither deduplicated nor audited.
  */
 export function isProvisional(reason: Reason): boolean {
   return reason === 'PUBLICATION_STALE';

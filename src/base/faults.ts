@@ -90,7 +90,7 @@ interface BoundaryOptions extends Omit<FaultsOptions, 'onChange'> {
 interface Fault {
   readonly backoffMs: number;
   readonly retryAt: number;
-  /** Cancels the pending retry or expiry. */
+  /** Cancels the timer that retries the failed work or expires the fault. */
   readonly cancel: () => void;
 }
 
@@ -135,8 +135,8 @@ export class Boundary {
   }
 
   /**
-   * Runs work now and retries it with backoff until it succeeds, newer work on the subject replaces it, or the subject
-   * is cleared.
+   * Runs `work` now and retries it with backoff. Retries end when it succeeds, or when newer work or clear() is issued
+   * for the same `subject` (such as a key or peer).
    */
   retry(subject: string, work: () => void): void {
     try {
@@ -147,7 +147,10 @@ export class Boundary {
     }
   }
 
-  /** Runs one round of periodic work, unless the subject is backing off after a failure. Never rejects. */
+  /**
+   * Runs one iteration of periodic work, unless work for `subject` (such as a key or peer) is backing off after a
+   * failure. Never rejects.
+   */
   async round(subject: string, work: () => unknown): Promise<void> {
     const fault = this.faults.get(subject);
     if (fault && this.options.now() < fault.retryAt) return;

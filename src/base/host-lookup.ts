@@ -16,7 +16,9 @@ export const lookupBusy = 'ELOOKUPBUSY';
 const slowMs = 1_000;
 /** The low-priority queue is served at least this often, so that a slow name's recovery is noticed. */
 const slowTurnMs = 30_000;
-/** How long a caller waits for a slot: briefly if there is a recent result to fall back on. */
+/**
+ * How long a caller waits for its DNS lookup to start. The wait is short if there is a recent result to fall back on.
+ */
 const waitMs = { withRecentResult: 100, without: 750 };
 /** How long a lookup result counts as recent. A queued name that nobody has requested for this long is dropped. */
 const recentMs = 60_000;
@@ -75,8 +77,8 @@ export class HostLookup {
   }
 
   /**
-   * Ends a caller's wait with the last known result or a busy error. The name stays queued, so that the next check
-   * finds a result even if no slot ever frees up during a wait.
+   * Starts a timer that gives a waiting caller the last known lookup result, or a busy error. The host name stays
+   * queued, so the next health check finds a result even if the lookup never starts in time.
    */
   private fallBackLater({ host, waiters }: Lookup, done: (outcome: Outcome) => void): NodeJS.Timeout {
     const last = this.results.get(host);
@@ -131,7 +133,7 @@ function busyError(host: string): Error {
   return Object.assign(new Error(`cannot look up ${host} yet: other lookups are slow`), { code: lookupBusy });
 }
 
-/** Half of the threads on which libuv runs lookups, given the value of UV_THREADPOOL_SIZE. */
+/** Returns how many DNS lookups may run at once: half of libuv's lookup threads, given UV_THREADPOOL_SIZE. */
 export function lookupSlots(poolSize = '4'): number {
   const threads = Math.min(1_024, Number.parseInt(poolSize, 10) || 1);
   return Math.max(1, Math.floor((threads + 1) / 4));

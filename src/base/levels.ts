@@ -25,8 +25,8 @@ export const since = {
    */
   level: 2,
   /**
-   * Instances that self-preservation cannot fit into one revision stay listed, unchanged, until a later revision
-   * handles them.
+   * If self-preservation has more expired instances to mark as suspect than fit into one revision, the rest stay
+   * listed, unchanged, until a later revision marks them.
    */
   deferredSelfPreservation: 2,
   /** Status overrides persist until an operator removes them. */

@@ -110,7 +110,10 @@ export const limits = {
   expiriesPerEntry: 500,
   /** Maximum keys that a compaction scrubs per log entry. */
   scrubsPerEntry: 2_000,
-  /** Maximum instances that the state machine itself changes in one revision, which must fit into one watch message. */
+  /**
+   * Maximum instances that background work, such as self-preservation, changes in one revision. A revision must fit
+   * into one watch message.
+   */
   instancesPerRevision: 64,
   /** A paginated read ends its page after this many value bytes or items. */
   pageBytes: 1 * MiB,
@@ -149,7 +152,7 @@ export const limits = {
   compareWaitMs: 3_000,
   /** After this long, an incomplete consistency check is abandoned. */
   compareTimeoutMs: 10_000,
-  /** Members also compare their data on disk, from first record to last. This is the amount compared per request. */
+  /** Bytes per request when members compare their entire data on disk to detect divergence. */
   compareBytes: 1 * MiB,
   /** Pause between two full comparisons of the data on disk. */
   comparePauseMs: 600_000,
@@ -308,7 +311,10 @@ export const limits = {
   maxPollerTtlMs: 600_000,
   /** Memory for the polling consumers of one member. Each takes about 2 KiB. */
   pollerBytes: 20 * MiB,
-  /** After a change, consumer reports are spread over this many milliseconds per watch on the member. */
+  /**
+   * After a change, consumers report their versions at staggered times. The period is this many milliseconds times the
+   * number of watches on the member.
+   */
   reportSpreadMs: 0.5,
   /** How often consumers report their request statistics, and how long a report stays valid. */
   reportEveryMs: 10_000,
@@ -396,7 +402,7 @@ export const limits = {
   reservedFiles: 128,
   /** A member warns at startup if its open file limit is below this. */
   lowFileLimit: 4_096,
-  /** Slots reserved for connections that have not sent a request yet. */
+  /** Maximum connection slots reserved for connections that have not sent a request yet. */
   inactiveConnections: 1_000,
   /** How long a connection must be idle before it can be closed to admit a new one. */
   connectionIdleMs: 5_000,
@@ -487,7 +493,10 @@ export const limits = {
   /** Maximum active releases per cluster and per namespace. The state machine enforces both. */
   openReleases: 1_000,
   openReleasesPerNamespace: 100,
-  /** Maximum steps per release, total size of the steps as JSON, and entries in each list of a step's audience. */
+  /**
+   * Maximum steps per release, total size of the steps as JSON, and entries in each list of a step's targeting
+   * conditions.
+   */
   stepsPerRelease: 10,
   rolloutBytes: 16 * KiB,
   conditionsPerAudience: 32,
@@ -500,8 +509,8 @@ export const limits = {
   /** Consumers that the preview of a release lists for each step. */
   previewedConsumers: 1_000,
   /**
-   * Once a release record has this many admissions or pinned canary slots, a step is refilled only if it has no canary
-   * left.
+   * Once a release record holds this many canary selections or individually listed canaries, a step gets more canaries
+   * only if it has none left.
    */
   releaseAdmissions: 200,
   releasePins: 20_000,

@@ -14,13 +14,13 @@ const youngGenerationBytes = 48 * MiB;
 const minOverheadBytes = 40 * MiB;
 const maxOverheadBytes = 384 * MiB;
 /**
- * Share of the remaining heap available for data. Installing a Raft snapshot briefly holds two copies of the data and
- * its history, and the GC thrashes without headroom.
+ * Share of the heap left after fixed reserves that is available for data. Installing a Raft snapshot briefly holds two
+ * copies of the data and its history, and the GC thrashes without headroom.
  */
 const dataShare = 0.4;
 /**
- * Share of the remaining heap that data may fill at startup, in one or two copies of the state. It exceeds 1 because
- * data size is overestimated and overhead is low at startup.
+ * Maximum data size at startup, as a share of the heap left after fixed reserves. It covers one or two copies of the
+ * state, and exceeds 1 because data size is overestimated and overhead is low at startup.
  */
 const startupShare = 1.05;
 
@@ -31,8 +31,8 @@ export const memberGcFlags = [
   // V8 would allocate all requests in the old generation once a few have outlived a collection while waiting for a
   // commit.
   '--no-allocation-site-pretenuring',
-  // Pins the growth factor that V8 uses under heavy allocation. With its smaller factors, large values and responses
-  // cause a full GC every few MiB.
+  // Fixes V8's heap growth factor at the value that it uses under heavy allocation. With smaller factors, large values
+  // and responses cause a full GC every few MiB.
   '--heap-growing-percent=300',
 ];
 

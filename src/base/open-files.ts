@@ -42,7 +42,7 @@ export function parseLimits(text: string): number | undefined {
 /** Reads the limit from Node's diagnostic report, which takes tens of milliseconds to generate. */
 function fromReport(): number {
   const { report } = process;
-  // Otherwise the report does a reverse DNS lookup for every open socket.
+  // Without `excludeNetwork`, the diagnostic report does a reverse DNS lookup for every open socket.
   Object.assign(report, { excludeNetwork: true });
   const found: { userLimits?: { open_files?: { soft?: number | string } } } = Object(report.getReport());
   return numberOf(found.userLimits?.open_files?.soft ?? 'unlimited');

@@ -22,7 +22,7 @@ export const platform = {
   canSyncDirectories: !isWindows,
   /** LevelDB uses fcntl() locks, but on Windows it opens its LOCK file without sharing. See openExclusively(). */
   locksByOpening: isWindows,
-  /** Elsewhere, setpriority(2) affects the whole process. */
+  /** On Linux, setpriority(2) applies to a single thread. On other systems it affects the whole process. */
   hasThreadPriorities: isLinux,
   nohupRedirectsStdin: isLinux,
   defaultEditor: isWindows ? 'notepad' : 'vi',

@@ -6,8 +6,8 @@ export class Serial {
   private due: Promise<void> | undefined;
 
   /**
-   * Coalesces calls for the same step: callers that arrive before it has started share one run, so the queue does not
-   * grow.
+   * Queues a step, unless an earlier call's step is still waiting to start. In that case both callers share its result,
+   * so the queue does not grow.
    */
   runShared(step: () => Promise<void>): Promise<void> {
     this.due ??= this.run(() => {

@@ -4,7 +4,7 @@
  */
 export class SharedWork<T> {
   private last: Promise<unknown> = Promise.resolve();
-  /** The queued run that has not started yet. */
+  /** The result of the queued execution that has not started yet. New callers share it. */
   private next: Promise<T> | undefined;
 
   constructor(private readonly work: () => Promise<T>) {}

@@ -149,8 +149,8 @@ class Reader {
 }
 
 function plainScalar(text: string): Scalar {
-  // These scalars are strings in every YAML version, but may need quotes in another position, so drop their source
-  // text.
+  // Some plain scalars, such as multi-line ones, are strings in every YAML version but may need quotes elsewhere in a
+  // document. Drop their source text so that it is not emitted verbatim.
   if (/\n|^[-?]$|:$|^(?:---|\.\.\.)/.test(text)) return stringOf(text);
   const resolved = resolveYaml12(text);
   return { type: resolved?.type ?? 'string', text: resolved?.text ?? text, source: { format: 'YAML', text } };
