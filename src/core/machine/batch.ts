@@ -10,7 +10,9 @@ export interface Request {
   readonly principal?: Principal | undefined;
 }
 
-/** Consecutive commands from one member incarnation. Request i has the sequence number firstSequence + i. */
+/**
+ * Consecutive commands from one incarnation of a member's process. Request i has the sequence number firstSequence + i.
+ */
 export interface Run {
   readonly member: MemberId;
   readonly incarnation: number;
@@ -18,7 +20,7 @@ export interface Run {
   readonly requests: readonly Request[];
 }
 
-/** A decoded committed entry. A no-op or membership entry has no runs and repeats the previous entry's clock. */
+/** A decoded committed entry. A no-op or membership entry has no commands and repeats the previous entry's clock. */
 export interface Batch {
   readonly index: Index;
   readonly term: Term;

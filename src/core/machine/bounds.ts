@@ -47,7 +47,10 @@ export const MAX_FORMER_LEASES = 16;
 
 /** Canary analysis rolls a release back after this many consecutive bad results. */
 export const MAX_BAD_RESULTS = 2;
-/** The most time that counts between two analysis results. The canary was unobserved for the rest of a longer gap. */
+/**
+ * The most time between two canary analysis results that counts toward the analysis timers. The rest of a longer gap
+ * does not count, because nobody observed the canaries.
+ */
 export const MAX_ANALYSIS_GAP_MS = 10_000;
 /** A release is paused for an operator once its canary analysis has been inconclusive for this long. */
 export const MAX_INCONCLUSIVE_MS = 900_000;

@@ -161,8 +161,8 @@ function gap(stream: string, first: number, last: number): ErrorResult {
 }
 
 /**
- * Rejects a packet that was prepared from stale state. The member cannot prepare it again, because later packets are
- * already in flight. It reports a gap instead, which makes the client retransmit them all.
+ * Rejects a bulk write packet that was validated against outdated schemas or layers. The member cannot redo just this
+ * packet, because later ones are already in flight. The error is STREAM_GAP, which makes the client resend them all.
  */
 export function checkFreshPacket(parts: Parts, { stream, first, operations }: BulkCommand): ErrorResult | undefined {
   if (parts.rules.isEmpty) return undefined;

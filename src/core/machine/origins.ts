@@ -17,8 +17,9 @@ export class OriginTable {
   }
 
   /**
-   * Accepts a run and returns how many of its leading requests to skip as duplicates. Skips the whole run if it comes
-   * from an older incarnation or follows a gap. A new incarnation starts at sequence number 1.
+   * Records a sequence of commands from one member, and returns how many leading ones to skip as duplicates. Skips all
+   * of them if they come from an earlier process incarnation or follow a gap. A new incarnation starts at sequence
+   * number 1.
    */
   accept(run: Run): number {
     const length = run.requests.length;

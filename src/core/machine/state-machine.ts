@@ -88,7 +88,7 @@ export interface StateMachineOptions {
 
 export class StateMachine {
   private readonly journal = new Journal();
-  /** Read-only outside the state machine. */
+  /** Users, roles and tokens. Read-only outside the state machine. */
   readonly auth = new AuthTable(this.journal);
   private readonly deduplication: RequestDeduplication;
   private readonly bulk: BulkStreams;
@@ -159,7 +159,7 @@ export class StateMachine {
     const { size: keys, live, characters, older } = this.keys.index;
     return { keys, live, characters, older, leases: leases.size, leased: leases.keys, instances: services.listed };
   }
-  /** Read-only outside the state machine. Revisions passed to it must not be compacted. */
+  /** The canary releases. Read-only outside the state machine. Revisions passed to it must not be compacted. */
   get releases(): ReleaseTable {
     return this.parts.releases;
   }
@@ -172,7 +172,7 @@ export class StateMachine {
   get rules(): Omit<ConfigRules, 'write' | 'load'> {
     return this.parts.rules;
   }
-  /** Read-only outside the state machine. */
+  /** The ZooKeeper tree. Read-only outside the state machine. */
   get znodes(): ZnodeTree {
     return this.parts.znodes;
   }
@@ -302,8 +302,8 @@ export class StateMachine {
     }
     const result = this.run(command, true);
     const outcome = { result, revision: this.revision };
-    // Do not cache errors that are retried under the same id: a denial (after a login) or a provisional error (by the
-    // member).
+    // Do not cache errors that are retried under the same request id. A client retries a denial after logging in, and
+    // the member itself retries a stale publication.
     if (result.kind === 'error' && (isDenial(result.reason) || isProvisional(result.reason))) return outcome;
     this.deduplication.remember(name, {
       index: this.parts.batchIndex,

@@ -15,7 +15,9 @@ import { LAYERS_ROOT } from '../model/layers.js';
 import { REGISTRY_ROOT, SERVICE_ROOT } from '../model/registry-keys.js';
 import { RELEASE_ROOT } from '../model/release.js';
 
-/** Assumed copies of a record's text: one in an in-memory directory, and one in a cache or a response being built. */
+/**
+ * How many copies of a record's text are assumed: one in an in-memory index, and one in a cache or a pending response.
+ */
 const COPIES = 2;
 /** A string's header and its slot in an array or object. */
 const STRING_BYTES = 32;

@@ -55,7 +55,10 @@ export interface PutCommand {
   readonly ignoreLease: boolean;
 }
 
-/** `end` is exclusive. Undefined selects the single key, and '\0' selects all keys from `key` on. */
+/**
+ * Deletes the keys from `key` to `end`, exclusive. An undefined `end` selects the single key, and '\0' all keys from
+ * `key` on.
+ */
 export interface DeleteRangeCommand {
   readonly kind: 'deleteRange';
   readonly key: Key;

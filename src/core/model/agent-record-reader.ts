@@ -38,7 +38,7 @@ export function readAgentInstance(instance: StoredFields): AgentInstance | undef
   return {
     agent,
     address: typeof address === 'string' ? (instance.text('address') ?? '') : '',
-    // Computed from the agent's weights, whose problems are already recorded.
+    // The weight derives from the Consul weights, whose problems are already recorded, so do not record them twice.
     weight: new StoredFields({ weight: instance.raw('weight') }).integer('weight', 0, maxWeight),
     metadata: instance.textMap('metadata'),
     ...(problem !== undefined && { health: 'FAILING' }),
@@ -75,7 +75,7 @@ function readAgent(fields: StoredFields, addressProblem: string | undefined): Ag
       storedProblem(fields) ??
       fields.problemUnlessText('address') ??
       addressProblem ??
-      // Without its checks, nothing is known about the service's health.
+      // An unreadable check list makes the service critical, because nothing is known about its health.
       (Array.isArray(fields.raw('checks') ?? []) ? undefined : fields.report('checks', 'an array')),
   };
 }
@@ -119,7 +119,7 @@ function readCheck(fields: StoredFields): CheckRecord {
     name,
     status: 'critical',
     notes,
-    // Empty rather than undefined, so that a member schedules the check and stores its critical status.
+    // An empty definition rather than none, so that a member schedules the broken check and stores its critical status.
     definition: {},
     output: problemOutput(problem ?? ''),
     changedAtMs,
@@ -128,7 +128,10 @@ function readCheck(fields: StoredFields): CheckRecord {
   };
 }
 
-/** Release 0.2.0 copied the URL of an HTTP check into its output, including the password. */
+/**
+ * Reads a check's output with URL credentials redacted. Version 0.2.0 copied an HTTP check's URL into it, including the
+ * password.
+ */
 function outputText(fields: StoredFields, name: string): string | undefined {
   const text = fields.text(name);
   return text && withoutLogins(text);
@@ -191,7 +194,10 @@ function storedProblem(fields: StoredFields): string | undefined {
   return problem;
 }
 
-/** Release 0.2.0 built keys with `Buffer.from(name)`, which reads an array as a list of bytes. */
+/**
+ * Returns a name as it appears in keys. Version 0.2.0 built keys with `Buffer.from(name)`, which reads an array as
+ * bytes.
+ */
 function nameInKeys(name: unknown): string {
   if (!Array.isArray(name)) return printableId(name);
   return Buffer.from(name.map((each) => (typeof each === 'object' ? 0 : Number(each)))).toString();

@@ -55,7 +55,7 @@ export interface CheckRecord {
   readonly definition?: CheckDefinition;
   /** When the status last changed, in Unix milliseconds. */
   readonly changedAtMs: number;
-  /** When the output was last written. */
+  /** When the check's output was last written. */
   readonly reportedAtMs?: number;
   /** The reason why the stored check cannot be run. The check stays critical until it is registered again. */
   readonly problem?: string;

@@ -25,13 +25,13 @@ export type Calls = Pick<Counts, 'calls' | 'errors'>;
  * still have the data.
  */
 export interface Baseline extends Calls {
-  /** How many of `chosen.failing` were already failing when they received the release. */
+  /** How many of the failing canaries were already failing when they received the release. */
   readonly chosenFailing: number;
-  /** How many of `rest.failing` were already failing when the release started. */
+  /** How many of the failing non-canary consumers were already failing when the release started. */
   readonly restFailing: number;
 }
 
-/** The baseline as stored in the analysis result, because members keep call counts for only 30 seconds. */
+/** The pre-release measurements, saved in the analysis result because members keep call counts for only 30 seconds. */
 export interface KeptBaseline extends Baseline {
   readonly step: number;
   /** The part of `calls` and `errors` that earlier steps contributed. */
@@ -49,7 +49,10 @@ export interface Evidence {
   readonly doubt: string;
   /** The minimum step duration. A shorter step would end before the canaries' health checks could fail. */
   readonly leastMs: number;
-  /** Present only if `Release.pinned` is set. */
+  /**
+   * Measurements from before the release. Present only if the release lists its canaries individually
+   * (`Release.pinned`).
+   */
   readonly baseline?: Baseline | undefined;
 }
 
@@ -61,7 +64,10 @@ export interface Finding {
 export interface AnalysisResult extends Finding, Pick<Evidence, 'chosen' | 'rest'> {
   /** The number of this analysis round within the release, starting at 1. */
   readonly round: number;
-  /** The release's `movedAt` at the time of the analysis. The timers restart when it changes. */
+  /**
+   * The revision of the release's last transition at the time of the analysis. The analysis timers restart when it
+   * changes.
+   */
   readonly movedAt: number;
   /**
    * Bad results since the last good one. An inconclusive result, as after a leader election, does not reset the count.
@@ -123,7 +129,10 @@ function healthText({ chosen, rest, baseline }: Evidence): string {
   return `${canaries}, ${rest.failing} of ${rest.consumers} others${older > 0 ? `; ${older} already failed before the step` : ''}`;
 }
 
-/** Accumulates the baseline. Each step contributes the largest sample reported for its new canaries. */
+/**
+ * Accumulates the canaries' pre-release call counts across steps. Each step contributes the largest sample reported for
+ * its new canaries.
+ */
 export function keepBaseline(last: KeptBaseline | undefined, reported: Baseline, step: number): KeptBaseline {
   const { calls, errors } = (last?.step === step ? last.earlier : last) ?? { calls: 0, errors: 0 };
   const sum = { calls: calls + reported.calls, errors: errors + reported.errors };

@@ -12,7 +12,7 @@ interface Permission {
 const typeOfVerb = { read: 0, write: 1, readwrite: 2 } as const;
 const verbOfType = ['read', 'write', 'readwrite'] as const;
 
-/** Returns undefined if the permission has no key, an empty range or an unknown type. */
+/** Converts an etcd permission to a grant. Returns undefined if it has no key, an empty range or an unknown type. */
 export function grantOf({ permType, key: start, range_end }: Permission): NamedGrant | undefined {
   const [verb, key, end] = [verbOfType[permType], keyOf(start), keyOf(range_end) || undefined];
   return verb && key !== '' && upperBound(key, end) > key ? need.keys(verb, key, end) : undefined;

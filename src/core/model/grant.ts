@@ -65,7 +65,7 @@ export function allowedBy({ kind, verb }: NamedGrant): readonly string[] {
 export const need = {
   status: { kind: 'status' },
   lease: { kind: 'lease' },
-  /** Never granted, only reported as missing. See core/machine/auth/lease-rights.ts. */
+  /** These lease permissions cannot be granted and appear only in denials. See core/machine/auth/lease-rights.ts. */
   leasedKeys: { kind: 'leasedKeys' },
   session: { kind: 'session' },
   members: { kind: 'members' },

@@ -84,7 +84,7 @@ function checkHttp(http: HttpCheck, field: string): void {
     if (/\p{Cc}/u.test(value.replaceAll('\t', '')))
       throw invalidField(`${field}.headers`, `must not have a control character in the value of ${shown(name)}`);
   }
-  // Otherwise a read-modify-write would replace a secret with its placeholder.
+  // Reject the redaction placeholder, or a client's read-modify-write would overwrite the real secret with it.
   if (body === hiddenValue || headers.some(([, value]) => value === hiddenValue))
     throw invalidField(field, `must contain the real headers and body, not the placeholder ${hiddenValue}`);
 }

@@ -110,7 +110,10 @@ export function nextTimeOf({ state, isDue, terms }: Proposal): number {
 
 type Changing = { readonly changes: readonly (DocumentName & { readonly derived?: boolean | undefined })[] };
 
-/** @param proposal undefined if it does not exist. Only callers with `verb` on some document may learn that. */
+/**
+ * Returns the permissions that `verb` on a proposal requires.
+ * @param proposal undefined if it does not exist. Only callers with `verb` on some document may learn that.
+ */
 export function permissionsFor(verb: VerbOf<'config'>, proposal: Changing | undefined): RequiredPermission[] {
   if (!proposal) return [need.some({ kind: 'config', verb, ...allNames })];
   return proposal.changes.flatMap(({ namespace, key, derived }) =>

@@ -11,11 +11,11 @@ export const RELEASE_ROOT = '/quorate/release/';
 const ID_DIGITS = 16;
 
 /**
- * A consumer's place (rank) is a 48-bit hash that orders it for canary selection. As a limit, this value selects all
- * consumers.
+ * The highest selection hash. Each consumer has a 48-bit selection hash (its "place"), and a release selects consumers
+ * up to a limit, so this limit selects all of them.
  */
 export const LAST_PLACE = 2 ** 48 - 1;
-/** The limit that selects no consumers. */
+/** A selection hash limit below every hash, so that a release selects no consumers. */
 export const NO_PLACE = -1;
 
 /** WAITING means paused until an operator acts, FOR_ALL means promoted, and TAKEN_BACK means aborted or rolled back. */
@@ -36,11 +36,14 @@ export interface Audience {
 
 export interface Step {
   readonly who: Audience;
-  /** Only one of `count` and `percent` may be nonzero. If both are 0, the step selects its whole audience. */
+  /**
+   * Only one of `count` and `percent` may be nonzero. If both are 0, the step selects every consumer that it targets.
+   */
   readonly count: number;
   readonly percent: number;
   /**
-   * The attribute (see `attributesOf`) that is hashed to get a consumer's place. If empty, the consumer's name is used.
+   * The consumer attribute (see `attributesOf`) that is hashed to select canaries. If empty, the consumer's name is
+   * used.
    */
   readonly by: string;
   /** How long the analysis must be healthy before the release advances. 0 without canary analysis. */
@@ -48,7 +51,8 @@ export interface Step {
 }
 
 /**
- * Changes to a release's explicit list of canary places. Unlike a limit, the list admits no consumers that start later.
+ * Changes to the list of selection hashes that a release names (pins) as canaries. Unlike a hash limit, the list admits
+ * no consumers that start later.
  */
 export interface Pins {
   readonly added: readonly number[];
@@ -56,13 +60,13 @@ export interface Pins {
   readonly removed: readonly number[];
 }
 
-/** Selects the consumers in a step's audience whose place is pinned or at most `limit`. */
+/** Selects as canaries the consumers targeted by a step whose selection hash is listed in `pins` or at most `limit`. */
 export interface Selection {
   readonly limit: number;
   readonly pins?: Pins | undefined;
 }
 
-/** A selection that applies from `revision` on. */
+/** A selection of canaries that applies from `revision` on. */
 export interface Admission extends Selection {
   readonly step: number;
   readonly revision: number;
@@ -73,7 +77,7 @@ export interface ReleasedVersion {
   readonly version: number;
   /** The stable version when the release started, which may be a deletion, or 0 if there was none. */
   readonly base: number;
-  /** The last revision at which an earlier release with the same base was aborted, or 0 if none was. */
+  /** The last revision at which an earlier release based on the same stable version was aborted, or 0 if none was. */
   readonly takenBackAt: number;
   /** Set if the document is in the release only because one of its layers is. */
   readonly derived?: true;
@@ -90,14 +94,14 @@ export interface Release {
   readonly id: number;
   readonly versions: readonly ReleasedVersion[];
   readonly steps: readonly Step[];
-  /** The history of canary selections. An entry is appended for each step and each refill. */
+  /** The history of canary selections. An entry is appended for each step, and whenever a step gets more canaries. */
   readonly admissions: readonly Admission[];
   /**
    * True if the release can list (pin) its canaries individually. Set from feature level `canaryAccuracy` on. Older
    * releases select only by limits and labels, and have no baseline.
    */
   readonly pinned?: true;
-  /** Mixed into the hash of every place, so that different releases pick different canaries. */
+  /** Mixed into every consumer's selection hash, so that different releases pick different canaries. */
   readonly salt: string;
   /** The canary analysis settings, or undefined for a manual release. */
   readonly guard: AnalysisSettings | undefined;
@@ -191,8 +195,9 @@ export interface Membership {
 }
 
 /**
- * Replays the admissions to determine whether a consumer is in the release.
- * @param placeOf returns the consumer's salted place for an attribute (empty for its name), or undefined if it has none
+ * Replays a release's canary selections to determine whether a consumer is in the release.
+ * @param placeOf returns the consumer's selection hash for an attribute (empty for its name), or undefined if it has
+ * none
  */
 export function membershipOf(
   { steps, admissions }: Release,
@@ -227,7 +232,10 @@ export function hasReplacedCanaries({ admissions }: Release): boolean {
   return admissions.some(({ pins }) => pins?.removed.length);
 }
 
-/** Returns the places pinned by a step, or by earlier steps with the same audience and `by`. */
+/**
+ * Returns the selection hashes listed as canaries by a step, or by earlier steps that target the same consumers and
+ * hash the same attribute.
+ */
 export function pinnedPlaces({ steps, admissions }: Pick<Release, 'steps' | 'admissions'>, index: number): Set<number> {
   const scopes = steps.map(({ who, by }) => JSON.stringify([who, by]));
   const places = new Set<number>();

@@ -20,7 +20,7 @@ export class Rights {
   static readonly all = new Rights(true, new Map());
   static readonly none = new Rights(false, new Map());
 
-  /** Kept in separate fields, because every etcd request checks them. */
+  /** The readable and writable raw keys have their own fields, because every etcd request checks them. */
   private readonly readable: RangeSet;
   private readonly writable: RangeSet;
 
@@ -72,7 +72,10 @@ export class Rights {
     return (need.verb === 'write' || this.reads(need)) && (need.verb === 'read' || this.writes(need));
   }
 
-  /** Returns true if these permissions allow `need` for at least one name for which `before` does not. */
+  /**
+   * Returns true if these permissions allow `need` for at least one key or name that the permissions in `before` do
+   * not.
+   */
   exceed(before: Rights, need: NamedGrant): boolean {
     const all = new RangeSet([intervalOf(need)]);
     const namesOf = (rights: Rights) =>

@@ -8,16 +8,17 @@ export interface Rollout {
 }
 
 /**
- * The input for starting a release. The selection is for the first step. If it is empty, the leader fills it in later.
+ * The input for starting a release, including the first step's canaries. If none are selected, the leader selects them
+ * later.
  */
 export interface ReleasePlan extends Rollout, Selection {
   readonly salt: string;
 }
 
 /**
- * Returns the limit that admits as many consumers as the step asks for, which is the kth lowest place. Only for
- * releases in the older format, without `Release.pinned`.
- * @param places the places of the step's audience, ascending
+ * Returns the selection hash limit that admits as many consumers as the step asks for: for k consumers, the kth lowest
+ * hash. Only for releases in the older format, without `Release.pinned`.
+ * @param places the selection hashes of the consumers that the step targets, ascending
  * @param tooMany true if `places` was truncated
  */
 export function limitFor(step: Step, places: readonly number[], tooMany: boolean): number {
@@ -26,7 +27,7 @@ export function limitFor(step: Step, places: readonly number[], tooMany: boolean
   return places[sizeOf(step, places.length) - 1] ?? NO_PLACE;
 }
 
-/** The consumers in a step's audience that have the same place, and so are selected together. */
+/** Consumers targeted by a release step that have the same selection hash, and so become canaries together. */
 export interface Group {
   readonly place: number;
   /** True if any consumer in the group is already in the release. */
@@ -35,16 +36,17 @@ export interface Group {
   readonly failing: boolean;
 }
 
-/** A percentage step with more canaries than this relies on its limit, which keeps the release record small. */
+/**
+ * A percentage step with more canaries than this selects them by a hash limit instead of listing each one, which keeps
+ * the release record small.
+ */
 const maxPinnedShare = 100;
 
 /**
  * Selects the canaries of a step: first the consumers that already have the release, then healthy ones, each in order
- * of place.
- *
- * A count step only pins places, so the count is a hard cap. A percentage step also sets a limit of at most that share
- * of all places, which admits roughly that share of the consumers that start later.
- * @param pinned see `pinnedPlaces`
+ * of selection hash. A count step only lists hashes, so the count is a hard cap. A percentage step also sets a hash
+ * limit of at most that share of the hash range, which admits roughly that share of the consumers that start later.
+ * @param pinned the hashes that are already listed as canaries (`pinnedPlaces`)
  * @param isComplete false if the consumer list is incomplete, so an absent canary may still be running
  */
 export function select(

@@ -26,7 +26,7 @@ export function findSameInstance<T extends Placement>(live: Placement, candidate
   const rules: readonly ((other: Placement) => boolean)[] = [
     (other) => other.id === live.id && other.nodeAddress === live.nodeAddress,
     (other) => other.id === live.id && other.port === live.port,
-    // Some applications generate a new id on every start.
+    // Fall back to address and port, because some applications generate a new instance id on every start.
     (other) => other.address === live.address && other.port === live.port && live.port > 0,
   ];
   for (const rule of rules) {

@@ -30,8 +30,8 @@ export interface WrappedKey extends DataKeyName {
 }
 
 /**
- * A secret is identified by its keyed hash. Clients cannot set the hash, and it is preserved whenever content is
- * copied.
+ * Returns true if the content is a secret, which is recognized by its keyed hash. Clients cannot set the hash, and it
+ * is preserved whenever content is copied.
  */
 export function isSecret(content: { readonly sha256: string } | undefined): boolean {
   return content?.sha256.startsWith(KEYED_HASH) ?? false;

@@ -113,7 +113,8 @@ export class StoredFields {
   ): Readonly<Record<string, T>> | undefined {
     const value = this.json[name];
     if (value === undefined) return undefined;
-    // The keys are user data, so the problems of entries are reported as one problem of the map.
+    // Map keys are user data and must not appear in messages, so invalid entries are reported as one problem of the
+    // map.
     const entries = new StoredFields(value);
     const found: [string, T][] = [];
     for (const key of Object.keys(entries.json)) {

@@ -25,7 +25,10 @@ export function shown(value: string): string {
     : `${JSON.stringify(value.slice(0, shownLength))}… (${value.length} characters)`;
 }
 
-/** @param rule the rest of the message, which starts with the field name */
+/**
+ * Builds an INVALID_FIELD error.
+ * @param rule the text that follows the field name in the message
+ */
 export function invalidField(field: string, rule: string): QuorateError {
   return new QuorateError('INVALID_FIELD', `${field} ${rule}`, { field });
 }

@@ -20,7 +20,10 @@ export const READ_ONLY_ACL: Acl = [{ permissions: Permission.read, scheme: 'worl
 /** The identity of administrators, which bypasses all ACLs. */
 export const SUPER: Identity = { scheme: 'super', id: '' };
 
-/** @param permissions a bit mask. Any one of its permissions is enough. */
+/**
+ * Returns true if the ACL gives the permission to one of the identities.
+ * @param permissions a bit mask. Any one of its permissions is enough.
+ */
 export function permits(acl: Acl, permissions: number, identities: readonly Identity[]): boolean {
   if (acl === OPEN_ACL || identities.some(({ scheme }) => scheme === SUPER.scheme)) return true;
   return acl.some(

@@ -4,7 +4,10 @@ import { limits } from '../../base/limits.js';
 import { RESERVED_ROOT } from '../../base/ranges.js';
 
 export const ROOT = '/' as Key;
-/** These znodes always exist and are empty and read-only. Curator would connect to any address in /zookeeper/config. */
+/**
+ * ZooKeeper's system znodes always exist and are read-only. They stay empty, because Curator would connect to any
+ * address in /zookeeper/config.
+ */
 export const systemPaths = ['/zookeeper', '/zookeeper/config', '/zookeeper/quota'] as Key[];
 
 const segments = new RegExp(String.raw`^(?:/(?!\.\.?(?:/|$))[ -.0-~\x80-\xff]+){1,${limits.znodeDepth}}$`);

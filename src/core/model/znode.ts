@@ -77,7 +77,8 @@ export function newRecord(zxid: number, wallMs: number): ZnodeRecord {
 }
 
 /**
- * Copies field by field, because V8 is slow to spread an object made by spreading, and each write copies the last copy.
+ * Copies a znode's record field by field. V8 is slow to spread an object that was itself made by spreading, and each
+ * write copies the previous copy.
  */
 export function copyOfRecord(record: Readonly<ZnodeRecord>): ZnodeRecord {
   return {

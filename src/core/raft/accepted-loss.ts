@@ -13,7 +13,10 @@ import { hasUnknownVoters } from './missing-voters.js';
 import type { RaftState } from './state.js';
 import type { AppendRequest, Entry } from './types.js';
 
-/** More than the number of elections that could have happened since the last known term. */
+/**
+ * The number of terms to skip after accepted data loss. It exceeds the number of elections that could have happened
+ * since the last known term.
+ */
 const SKIPPED_TERMS = 1_000_000;
 /** How long to wait for a pre-vote from every voter, in election timeouts. */
 const UNANIMITY_TIMEOUTS = 30;

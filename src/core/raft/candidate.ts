@@ -76,7 +76,7 @@ export function onVoteReply(raft: RaftState, message: VoteReply): void {
 export function onOwnVotePersisted(raft: RaftState): void {
   if (raft.votes.has(raft.id)) return;
   raft.votes.set(raft.id, true);
-  // The vote requests go out now, so start allowing time for the voters to persist their votes.
+  // The vote requests are sent only now, so restart the extra time allowed for the voters to persist their votes.
   raft.supported = { candidate: raft.id, since: raft.now };
   countVotes(raft);
 }

@@ -148,7 +148,7 @@ export function promoteLearners(raft: RaftState): void {
   if (voters === membership.voters && others.length < ready.length) {
     const successor = bestSuccessor(raft);
     if (successor !== undefined) {
-      // This leader is being replaced. Let the next leader make the change, rather than stepping down halfway.
+      // The change would remove this leader. Transfer leadership first, so that the leader need not step down halfway.
       transferLeadership(raft, successor);
       return;
     }
@@ -197,7 +197,7 @@ function append(raft: RaftState, membership: Membership): ChangeResult {
   trackMembers(raft);
   raft.replicationDue = true;
   raft.statusChanged = true;
-  // The quorum may have shrunk, so the pending read round may now be confirmed.
+  // The quorum may have shrunk, so the pending ReadIndex requests may now have enough confirmations.
   endReadRound(raft);
   return { index, refused: undefined, why: '' };
 }

@@ -7,7 +7,10 @@
 import type { Index, MemberId } from '../../base/ids.js';
 import type { RaftState } from './state.js';
 
-/** Allow for three writes: the one in flight on the other member's disk, the one being awaited, and one as a margin. */
+/**
+ * How many disk writes to allow time for on another member: one already in flight, the awaited one, and one as a
+ * margin.
+ */
 const writesWaitedFor = 3;
 /**
  * Caps the extra wait, in election timeouts, so that a disk that hung for an hour does not cause a wait of hours.
@@ -24,8 +27,8 @@ export function ticksForDisks({ persistence, now, options }: RaftState): number 
 }
 
 /**
- * Records that this member supports a candidate, possibly itself. A repeated attempt by the same candidate gets no more
- * time.
+ * Records that this member supports a candidate, possibly itself, which starts the wait for slow disks. A repeated
+ * attempt by the same candidate does not extend the wait.
  */
 export function supportCandidate(raft: RaftState, candidate: MemberId): void {
   if (raft.supported?.candidate !== candidate) raft.supported = { candidate, since: raft.now };
@@ -36,7 +39,8 @@ export function supportCandidate(raft: RaftState, candidate: MemberId): void {
  * because starting another election would only delay the result.
  */
 export function awaitsDisks(raft: RaftState): boolean {
-  // A new election's vote would be persisted even later than the one that is being written now.
+  // While this candidate's own vote is still being written, a new election is pointless: its vote would be persisted
+  // even later.
   if (raft.role === 'candidate' && !raft.votes.has(raft.id)) return true;
   return raft.supported !== undefined && raft.now - raft.supported.since < ticksForDisks(raft);
 }

@@ -96,15 +96,16 @@ function reject(raft: RaftState, message: AppendRequest): void {
 }
 
 export function onHeartbeat(raft: RaftState, message: Heartbeat): void {
-  // The heartbeat's commit index never exceeds what this member acknowledged, but a recovering member may have lost
-  // that.
+  // The heartbeat's commit index never exceeds what this member acknowledged, but a member recovering from data loss
+  // may no longer have those entries.
   if (!raft.recovering && message.commit <= raft.log.last) raft.commitTo(message.commit);
   raft.replicated = message.replicated;
   // A recovering member may have voted for a newer leader before its data loss, so it must not confirm leadership.
   const readRound = raft.recovering ? 0 : message.readRound;
   const { id: from, term, persistence } = raft;
   raft.send({ kind: 'heartbeatReply', from, to: message.from, term, readRound, recovering: persistence.recovering });
-  // Ask only after the reply above, which tells the leader to discard acknowledgments from before the data loss.
+  // Request the recovery read index only after the heartbeat reply, which tells the leader to discard acknowledgments
+  // from before the data loss.
   raft.recovery?.ask(raft);
   raft.checkRecovered();
 }

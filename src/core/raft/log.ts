@@ -36,7 +36,7 @@ export class Log {
   private firstKept: Index;
   private keptBytes = 0;
   private runs: TermRun[] = [];
-  /** Caches the most recent slice, because several followers usually need the same one. */
+  /** Caches the most recently read range of entries, because several followers usually need the same range. */
   private recent: readonly Entry[] = none;
   private recentBudget = 0;
   private recentLast = 0;

@@ -27,7 +27,7 @@ export class Progress {
   recovering: boolean | undefined;
   /** The latest ReadIndex round that the follower has confirmed. */
   readRound = 0;
-  /** The highest commit index sent in an append since the last state change. */
+  /** The highest commit index sent to the follower in an append since its replication state last changed. */
   sentCommit = 0 as Index;
   /** The entries being loaded from disk for this follower. */
   loading: EntriesWanted | undefined = undefined;

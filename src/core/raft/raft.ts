@@ -316,8 +316,8 @@ function handleHigherTerm(raft: RaftState, message: RaftMessage): boolean {
 function handleLowerTerm(raft: RaftState, message: RaftMessage): boolean {
   switch (message.kind) {
     case 'preVoteReply':
-      // The reply is matched by `requestTerm`. A voter that was partitioned may not have reached this member's term
-      // yet.
+      // Accept a pre-vote reply with a lower term, since a partitioned voter may lag behind. It is matched by
+      // `requestTerm`.
       return true;
     case 'preVoteRequest':
     case 'voteRequest':
@@ -326,8 +326,8 @@ function handleLowerTerm(raft: RaftState, message: RaftMessage): boolean {
     case 'appendRequest':
     case 'heartbeat': {
       onEarlierLeader(raft, message.from, message.term);
-      // Without this reply, a member with a higher term would ignore the leader forever, and the leader would never
-      // know.
+      // Tell the stale leader the current term. Without a reply, this member would ignore the leader forever, and the
+      // leader would never know.
       sendTerm(raft, message.from);
       return false;
     }

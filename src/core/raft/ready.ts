@@ -43,7 +43,7 @@ export function takeReady(raft: RaftState): Ready {
   const changed = hardStateChanged(raft);
   const before = raft.handedHardState;
   if (changed || install !== undefined) raft.handedHardState = hardStateOf(raft);
-  // The write is optional if only the commit index has changed.
+  // Persisting the hard state is optional if only the commit index has changed.
   const optional =
     changed &&
     install === undefined &&
@@ -97,8 +97,8 @@ function readRoundDue(raft: RaftState): boolean {
 }
 
 /**
- * Sends the acknowledgment immediately if both the entries and the current term are persisted, and otherwise after
- * that.
+ * Acknowledges appended entries to the leader: immediately if they and the current term are persisted, or else once
+ * they are.
  */
 function sendAcknowledgement(raft: RaftState): void {
   const index = raft.acknowledgeUpTo;
@@ -119,7 +119,8 @@ function sendAcknowledgement(raft: RaftState): void {
 }
 
 /**
- * If this Ready has nothing to persist, the messages wait for the in-flight write, or are sent now if there is none.
+ * Returns the messages to send once this Ready is persisted. If it has nothing to persist, they wait for the in-flight
+ * write instead, or are sent now if there is none.
  */
 function takeMessagesAfterPersist(raft: RaftState, persists: boolean, installs: boolean): readonly RaftMessage[] {
   const messages = raft.messagesAfterPersist;

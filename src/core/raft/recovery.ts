@@ -16,14 +16,17 @@ import type { RaftState } from './state.js';
 import type { ReadIndexReply } from './types.js';
 
 /**
- * Recovery tokens are below this value. The replica's read tokens are above it, because they start from the boot time.
+ * Upper bound of the ReadIndex tokens used for recovery from data loss. Ordinary read tokens are above it, because they
+ * start from the boot time.
  */
 const TOKENS = 2 ** 40;
 
 export class Recovery {
   /** The read index that this member must persist in order to recover. */
   target: Index | undefined = undefined;
-  /** Random for each process, so that a reply to a request from before the data loss is never accepted. */
+  /**
+   * The ReadIndex token. It is random per process, so a reply to a request from before the data loss is never accepted.
+   */
   private readonly token: number;
   private askedAt = Number.NEGATIVE_INFINITY;
   private askedIn = 0;

@@ -27,7 +27,8 @@ export function becomeFollower(raft: RaftState, term: Term, leader: MemberId | u
   raft.leader = leader;
   if (leader !== undefined || raft.supported?.candidate === raft.id) raft.supported = undefined;
   resetRoleState(raft);
-  // Do not reset a follower's timer for a higher term alone, or a candidate that cannot win could block all elections.
+  // Do not reset a follower's election timer for a higher term alone, or a candidate that cannot win could block all
+  // elections.
   if (!wasFollower || leader !== undefined) raft.resetElectionTimer();
   if (leader === undefined) return;
   raft.leaderHeardAt = raft.now;

@@ -54,7 +54,10 @@ export function bestSuccessor(raft: RaftState): MemberId | undefined {
   return best;
 }
 
-/** Returns the transfer timeout. It includes no allowance for slow disks if the followers are known to be faster. */
+/**
+ * Returns the leadership transfer timeout. It includes no extra time for slow disks if the followers' disks are known
+ * to be faster than the leader's.
+ */
 function transferTicks(raft: RaftState): number {
   const { electionTicks } = raft.options;
   return raft.outpacedAt === undefined ? electionTicks + ticksForDisks(raft) : electionTicks;

@@ -112,13 +112,13 @@ interface Addressed {
 }
 export interface PreVoteRequest extends Addressed {
   readonly kind: 'preVoteRequest';
-  /** `term` is the term that the sender would campaign in. The sender has not adopted it yet. */
+  /** A pre-vote request. `term` is the term that the sender would campaign in; the sender has not adopted it yet. */
   readonly lastIndex: Index;
   readonly lastTerm: Term;
 }
 export interface PreVoteReply extends Addressed {
   readonly kind: 'preVoteReply';
-  /** `term` is the responder's own term. */
+  /** A pre-vote reply. `term` is the responder's own term. */
   readonly granted: boolean;
   /** Echoes the request's term, so that stale replies are not counted. */
   readonly requestTerm: Term;

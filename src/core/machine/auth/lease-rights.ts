@@ -14,9 +14,10 @@ import { type LeasedKeys, permissionForLeasedKey } from './leased-keys.js';
 const maxCachedWriters = 8;
 
 /**
- * Returns true if the lease is reserved for another user. A ZooKeeper session always belongs to its user. For other
- * leases, the attached keys decide who has access, so the owner matters only while no key is attached. That happens
- * when a registration was taken over. An empty session with an unknown user is reserved for administrators.
+ * Returns true if the lease is reserved for a user other than the caller. A ZooKeeper session always belongs to its
+ * user. Other leases belong to their user only while they have no keys, as after another registration took over the
+ * instance; once keys are attached, permissions on those keys decide. An empty session with an unknown user is reserved
+ * for administrators.
  */
 export function isForeignLease({ auth, leases }: Parts, id: LeaseId, principal: Principal): boolean {
   const lease = leases.get(id);
@@ -38,7 +39,8 @@ export function missingForLease(
 }
 
 /**
- * Below this feature level, the member that receives the request checks ownership: see server/call/foreign-leases.ts.
+ * Checks that the lease is not reserved for another user. At feature levels without lease ownership, the member that
+ * receives the request checks instead: see server/call/foreign-leases.ts.
  */
 function missingForOwner(
   rights: Rights,

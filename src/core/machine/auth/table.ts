@@ -30,7 +30,10 @@ export class AuthTable {
   readonly roles: RecordMap<Role>;
   /** Tokens, indexed by the hash of their secret. */
   readonly tokens: RecordMap<Token>;
-  /** Audit log heads, indexed by member and file. They affect no permissions, so they do not increase `revision`. */
+  /**
+   * The latest hash-chain position (head) of each member's audit log files. Heads affect no permissions, so they do not
+   * increase the auth revision.
+   */
   readonly auditHeads: RecordMap<{ readonly member: MemberId; readonly head: AuditHead }>;
   private readonly states: RecordMap<AuthState>;
   private readonly keys: RecordMap<string>;

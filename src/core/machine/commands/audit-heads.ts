@@ -1,4 +1,6 @@
-/** The command that records the heads of a member's audit log files in the replicated state. */
+/**
+ * The command that records the latest hash-chain position (head) of a member's audit log files in the replicated state.
+ */
 import { MEMBER, type MemberId } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import type { AuditHead } from '../../model/audit-head.js';
@@ -10,11 +12,14 @@ import { asJson, type CommandType } from './command-type.js';
 export interface AuditHeadsCommand {
   readonly kind: 'auditHeads';
   readonly member: MemberId;
-  /** The heads that have advanced. */
+  /** The audit log files whose head has advanced, with their new heads. */
   readonly heads: readonly AuditHead[];
   /** The member's oldest audit file. Rotation has deleted all earlier files. */
   readonly oldest: string;
-  /** Members whose heads are deleted: removed members, and members of the cluster that a restored backup came from. */
+  /**
+   * Members whose audit log heads are to be deleted: removed members, and members of the cluster that a restored backup
+   * came from.
+   */
   readonly gone: readonly MemberId[];
 }
 
@@ -35,7 +40,10 @@ export const auditHeads: CommandType<'auditHeads', AuditHeadsCommand> = {
   growth: () => 'none',
 };
 
-/** Returns true if `head` may replace `before`. A head only moves forward, and is final once its file is closed. */
+/**
+ * Returns true if the audit file position `head` may replace `before`. It only moves forward, and is final once the
+ * file is closed.
+ */
 export function isAfter(head: AuditHead, before: AuditHead): boolean {
   return !before.closed && (head.bytes > before.bytes || (head.closed && head.hash === before.hash));
 }

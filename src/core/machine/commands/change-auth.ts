@@ -97,8 +97,7 @@ function applyChange({ auth, wallMs }: Parts, change: AuthChange): ErrorResult |
       auth.signingKey ??= change.signingKey;
       return undefined;
     case 'disable':
-      // Keep sessions valid until authentication is enabled again, so a retried request is still deduplicated for its
-      // user.
+      // Disabling authentication keeps login sessions valid, so a retried request is still deduplicated under its user.
       return undefined;
     case 'addUser':
       return addUser(auth, change, change.roles);

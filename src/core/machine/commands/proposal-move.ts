@@ -33,7 +33,10 @@ export type ProposalMoveCommand = ProposalMove & {
   readonly id: number;
   /** The names of the proposal's documents, for the audit log. */
   readonly names: readonly string[];
-  /** Required if the transition publishes a layer or a layered document. */
+  /**
+   * The proposal's documents, merged again with their current layers. Required if the command publishes a layer or a
+   * layered document.
+   */
   readonly remerged?: Remerged | undefined;
 };
 
@@ -43,7 +46,8 @@ type Moved = number[] | ErrorResult;
 export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
   toMessage({ remerged, ...command }) {
     if (!remerged) return asJson.toMessage(command);
-    // Drop `names`: the changes may already fill the command, and only the submitting member needs the names.
+    // Omit the document names from the log: the merged changes may already fill the command, and only the submitting
+    // member needs the names.
     const { json } = asJson.toMessage({ ...command, names: [], obstacle: remerged.obstacle });
     return { json, remerged: publicationToMessage({ ...remerged, author: '', comment: '', publishedAtMs: 0 }) };
   },
@@ -113,7 +117,10 @@ function approve(parts: Parts, proposal: Proposal, remerged?: Remerged): Moved {
   return cannotApprove(`${approver.person} has approved proposal ${id} already`);
 }
 
-/** Handles a scheduled time. Idempotent, because a new leader may submit the same command again. */
+/**
+ * Publishes or undoes a proposal whose scheduled time has come. Idempotent, because a new leader may resubmit the
+ * command.
+ */
 function applyDue(parts: Parts, proposal: Proposal, nowMs: number, remerged?: Remerged): Moved {
   if (nowMs < nextTimeOf(proposal)) return [];
   if (proposal.state === 'TEMPORARY') return expire(parts, proposal, remerged);

@@ -59,7 +59,8 @@ export const propose: CommandType<'propose', ProposeCommand> = {
     parts.keys.commit();
     return { kind: 'configPublish', versions };
   },
-  // A proposal that only deletes must pass the quota, or nobody could free space in a namespace that requires review.
+  // A proposal that only deletes is exempt from the quota, or nobody could free space in a namespace that requires
+  // review.
   growth(parts, command) {
     const growth = growthOfPublication(parts, command);
     return growth.kind === 'none' ? growth : { ...growth, kind: 'new' };

@@ -27,20 +27,20 @@ export interface ReleaseJudgeCommand {
   readonly namespace: string;
   readonly id: number;
   /**
-   * The release's `movedAt` and analysis round when the leader started collecting. They fence off late commands and
-   * duplicates from two leaders.
+   * The release's last transition (`movedAt`) and analysis number when the leader started collecting measurements. They
+   * fence off late commands and duplicates from two leaders.
    */
   readonly movedAt: number;
   readonly round: number;
   /** The collected measurements. Undefined if the release has no canary analysis. */
   readonly evidence?: Evidence | undefined;
-  /** A selection that refills the current step. */
+  /** Selects more canaries for the current step, because some have left or the service has scaled out. */
   readonly limit?: number | undefined;
   readonly pins?: Pins | undefined;
   /** The consumer selection for the next step. Undefined if the next step is not due yet. */
   readonly nextLimit?: number | undefined;
   readonly nextPins?: Pins | undefined;
-  /** True if the step still has canaries, in which case a refill does not restart the step's timer. */
+  /** True if the current step still has canaries. Adding more then does not restart the step's timer. */
   readonly hasCanaries?: boolean | undefined;
 }
 

@@ -14,7 +14,7 @@ export interface ReleaseMoveCommand {
   readonly move: 'NEXT' | 'FINISH' | 'BACK' | 'HOLD';
   /** The step that the release must be at, starting from 1. Use 0 to skip this check. */
   readonly ifStep: number;
-  /** The consumer selection limit for the next step. */
+  /** Selects the next step's canaries: the consumers whose selection hash is at most this value. */
   readonly limit: number;
   readonly pins?: Pins | undefined;
   readonly author: string;

@@ -35,7 +35,7 @@ export function releaseGrants(parts: Parts, grants: RegistryChanges['grants']): 
   for (const { id } of grants) removeIfIdle(parts, id, false);
 }
 
-/** Call this after the txn's puts and deletes. */
+/** Renews the txn's leases and revokes those left without keys. Call this after the txn's puts and deletes. */
 export function settleLeases(parts: Parts, { grants, renewals, releases }: RegistryChanges): void {
   const { leases, clock } = parts;
   for (const id of renewals) {
@@ -46,7 +46,10 @@ export function settleLeases(parts: Parts, { grants, renewals, releases }: Regis
   for (const id of releases) if (leases.getClientLease(id)) removeIfIdle(parts, id, false);
 }
 
-/** Call this before the txn's puts and deletes: the instances of a large node take several revisions. */
+/**
+ * Applies the txn's instance changes. Call this before its puts and deletes, because updating the instances of a large
+ * Consul node takes several revisions.
+ */
 export function writeInstances(parts: Parts, { instances, nodeFaults }: RegistryChanges): void {
   const written = new Set(instances.map(({ key }) => key));
   for (const fault of nodeFaults) setNodeFault(parts, fault, written);
@@ -74,7 +77,9 @@ function setNodeFault(parts: Parts, { index, reason, atMs }: NodeFault, written:
   }
 }
 
-/** Returns false if there is no such instance, or `change` returns undefined. */
+/**
+ * Rewrites an instance's JSON with `change`. Returns false if there is no such instance, or `change` returns undefined.
+ */
 function update(
   { keys, services }: Parts,
   key: Key,

@@ -160,7 +160,7 @@ function runOperation(parts: Parts, operation: Operation, path: Path, detail: bo
   }
 }
 
-/** The maximum number of deleted keys to count for one command. */
+/** The maximum number of deleted keys to count when estimating a command's memory growth. */
 const maxCountedDeletes = 1_000;
 
 /** Estimates a txn's net growth. A txn that deletes as many keys as it creates, such as a rename, adds no keys. */
@@ -179,7 +179,10 @@ class GrowthEstimate {
     return { kind, bytes: Math.max(0, bytes), surcharge };
   }
 
-  /** Adds the branch that would run now. All compares, including nested ones, see the state before the txn. */
+  /**
+   * Adds the memory growth of the txn branch that would run now. All compares, including nested ones, see the state
+   * before the txn.
+   */
   add({ compares, success, failure, registry }: TxnCommand): void {
     const succeeded = compares.every((compare) => holds(this.parts.keys, compare));
     for (const operation of succeeded ? success : failure) {

@@ -49,8 +49,8 @@ export const znodeSession: CommandType<'znodeSession', ZnodeSessionCommand> = {
     return { kind: 'leaseGrant', id, ttlMs };
   },
   missingPermission: () => need.admin,
-  // Not `new`: clients need a session to read, or to delete data in a full cluster. The first session also builds the
-  // child index, so count that.
+  // A new session counts as a `change`, which a full cluster accepts, because clients need a session even to read or
+  // delete data. The first session also builds the index of znode children, so count that memory too.
   growth: ({ znodes }, { epoch }) =>
     epoch === 0 ? { kind: 'change', bytes: LEASE_BYTES + znodes.bytesToActivate, surcharge: 0 } : 'none',
 };

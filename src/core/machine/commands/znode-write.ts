@@ -13,7 +13,7 @@ import type { CommandType } from './command-type.js';
 export interface ZnodeWriteCommand {
   readonly kind: 'znodeWrite';
   readonly session: LeaseId;
-  /** See SessionState. */
+  /** The session's connection counter, which fences off delayed writes from earlier connections. See SessionState. */
   readonly epoch: number;
   /** The session's identities, for ACL checks. */
   readonly identities: readonly Identity[];
@@ -38,7 +38,7 @@ export const znodeWrite: CommandType<'znodeWrite', ZnodeWriteCommand> = {
   apply(parts, command, detail) {
     const { session, epoch, transactions } = command;
     if (parts.leases.get(session)?.session?.epoch !== epoch) return leaseNotFound(session);
-    // Recovery from corruption may have salvaged the session but none of the znode records.
+    // Make sure that the znode tree is built: corruption recovery may have salvaged the session but no znode records.
     parts.znodes.activate();
     const outcomes = transactions.map((operations) => new Transaction(parts, command).run(operations, detail));
     return { kind: 'znodeWrite', outcomes };

@@ -14,7 +14,10 @@ export function signatureOf({ auth, principal }: Parts): Signature | undefined {
   return user && { id: user.id, user: user.name, person: user.person ?? user.name };
 }
 
-/** Returns true if the same person is among `others`, going by the user-to-person mapping at signing time or now. */
+/**
+ * Returns true if the person behind `signature` is also among `others`. A user counts as the person it belonged to when
+ * it proposed or approved, and as the person it belongs to now.
+ */
 export function isAmong(auth: AuthTable, signature: Signature, others: readonly Signature[]): boolean {
   const namesOf = ({ user, person }: Signature) => [user, person, auth.users.get(user)?.person ?? user];
   const names = namesOf(signature);
@@ -26,7 +29,8 @@ export function approversOf({ auth }: State, { authors, approvers }: Proposal): 
 }
 
 /**
- * Raising a namespace's required approvals applies to pending proposals. Lowering it does not, so it publishes nothing.
+ * Returns the number of approvals that a proposal needs. Raising the namespace's requirement affects pending proposals.
+ * Lowering it does not, so that it never causes one to be published.
  */
 export function approvalsNeeded({ rules }: State, { namespace, terms }: Pick<Proposal, 'namespace' | 'terms'>): number {
   return terms.override ? 0 : Math.max(terms.approvals, rules.settingsOf(namespace).approvals);

@@ -19,7 +19,7 @@ import type { KeySpace } from '../kv/key-space.js';
 
 interface Versions {
   last: number;
-  /** The stable version. It is lower than `last` while `last` is in a release or after that release was aborted. */
+  /** The stable version. It is lower than `last` if the newest version belongs to an open or aborted release. */
   stable: number;
   /** The versions that have a history record, ascending. The array is copied on write, so it has no spare capacity. */
   kept: readonly number[];
@@ -89,16 +89,18 @@ export class DocumentVersions {
     let high = last || purged;
     while (low < high) {
       const middle = (low + high + 1) >> 1;
-      // A version without an entry was pruned and compacted, so it is older than any revision that can still be read.
+      // A version without an index entry was pruned and compacted, so it is older than any revision that can still be
+      // read.
       const entry = entryOf(middle);
       if (entry === undefined || entry.firstRevision <= revision) low = middle;
       else high = middle - 1;
     }
-    // After a purge, a missing entry may instead be a skipped version number, so fall back to a scan.
+    // After a purge, a version missing from the index may be a skipped number rather than an old one. Binary search
+    // cannot tell, so fall back to a scan.
     return low > 0 && low <= purged && !entryOf(low) ? this.scanForVersion(namespace, key, low, revision) : low;
   }
 
-  /** Called after a history record is written. If the version belongs to a release, released() is called next. */
+  /** Adds a version after its history record is written. If the version belongs to a release, call released() next. */
   added(namespace: string, key: string, version: number, isStable: boolean): void {
     const versions = this.findOrAdd(namespace, key);
     versions.kept = including(versions.kept, version);
@@ -106,14 +108,16 @@ export class DocumentVersions {
     else if (version > versions.last) Object.assign(versions, { last: version, stable: version });
   }
 
-  /** Called with the stable version according to the record of the release that contains `version`. */
+  /**
+   * Records whether a version in a release is stable. `stable` is the stable version according to the release's record.
+   */
   released(namespace: string, key: string, version: number, stable: number): void {
     const versions = this.findOrAdd(namespace, key);
     versions.unstable = (stable === version ? excluding : including)(versions.unstable, version);
     if (version >= versions.last) Object.assign(versions, { last: version, stable });
   }
 
-  /** Called after a history record is deleted. */
+  /** Forgets a version after its history record is deleted. */
   pruned(namespace: string, key: string, version: number): void {
     const versions = this.find(namespace, key);
     if (!versions) return;
@@ -121,7 +125,7 @@ export class DocumentVersions {
     versions.unstable = excluding(versions.unstable, version);
   }
 
-  /** Drops documents whose history records were all deleted. Writes the purge record in the open revision. */
+  /** Forgets purged documents, and stores the namespace's highest purged version number in the open revision. */
   purged(namespace: string, keys: readonly string[]): void {
     const highest = Math.max(0, ...keys.map((key) => this.lastVersion(namespace, key)));
     for (const key of keys) this.documents.delete(`${namespace}/${key}`);
@@ -130,7 +134,7 @@ export class DocumentVersions {
     this.keys.put(purgedKey(namespace), Buffer.from(String(highest)), NO_LEASE);
   }
 
-  /** Called for every key version in a snapshot, in revision order. */
+  /** Rebuilds the version numbers from a snapshot. Called for every key version, in revision order. */
   load({ key, value, deleted }: KeyVersion): void {
     if (key.startsWith(PURGED_ROOT) && !deleted)
       this.purgedUpTo.set(key.slice(PURGED_ROOT.length), decodeJson<number>(value));

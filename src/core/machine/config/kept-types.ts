@@ -11,7 +11,10 @@ import type { ErrorResult } from '../types.js';
 import { configAt } from './config-view.js';
 import { stale } from './staleness.js';
 
-/** Corrects the content types of an unprepared publication. This is safe because no validation or merge used them. */
+/**
+ * Gives documents that keep their content type the type that they have now. Skipped if the publication was validated or
+ * merged, because those steps depend on the type.
+ */
 export function withCurrentTypes<Command extends Publication>(parts: Parts, command: Command): Command {
   if (parts.level < since.stickyContentType || command.preparedAt !== undefined) return command;
   return withKeptTypes(command, documentsOf(parts));

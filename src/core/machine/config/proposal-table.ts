@@ -1,4 +1,7 @@
-/** Stores proposals. Memory holds only a small head for each one, enough to look it up, count it and schedule it. */
+/**
+ * Stores proposals. Memory holds only a small summary (head) of each one, enough to look it up, count it and schedule
+ * it.
+ */
 import { type Key, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
@@ -63,7 +66,7 @@ export class ProposalTable {
   }
 
   /**
-   * Returns the proposal heads, newest first.
+   * Returns the in-memory summaries of the proposals, newest first.
    * @param namespace empty for all namespaces
    */
   heads(namespace = ''): ProposalHead[] {
@@ -110,7 +113,10 @@ export class ProposalTable {
     return [...this.timed].find(({ temporaryAt }) => temporaryAt === changedAt);
   }
 
-  /** Returns the temporary proposal that directly changed the document and produced this version's overrides. */
+  /**
+   * Returns the temporary proposal that set the overrides in this version of the document, ignoring proposals that
+   * changed only its layers.
+   */
   temporaryOrigin(
     { namespace, key }: DocumentName,
     version: number,
@@ -157,7 +163,8 @@ export class ProposalTable {
     keys.put(proposalKey(proposal), Buffer.from(JSON.stringify(proposal)), NO_LEASE);
     this.track(proposal, keys.revision + 1);
     if (isUnpublished(proposal)) return;
-    // Check every position, because the proposal may have had more changes before its layers were merged again.
+    // Try every possible content key, because the proposal may have had more changes before its layers were merged
+    // again.
     for (let position = 0; position < limits.changesPerPublish; position++)
       keys.deleteIfLive(contentKey(proposal, position));
     this.prune(proposal.namespace);
@@ -167,7 +174,7 @@ export class ProposalTable {
     this.keys.put(contentKey(proposal, position), contentRecord(content), NO_LEASE);
   }
 
-  /** Called for every key version in a snapshot, in revision order. */
+  /** Rebuilds the proposal index from a snapshot. Called for every key version, in revision order. */
   load(version: KeyVersion): void {
     const id = proposalIdOf(version.key);
     if (id === undefined) return;
@@ -223,9 +230,7 @@ export class ProposalTable {
   }
 }
 
-/**
- * Returns false if the layers did not change either, because then someone deliberately republished the same overrides.
- */
+/** Versions with identical layers do not count: someone deliberately republished the same overrides. */
 function differsOnlyByLayers({ source: before }: ConfigVersion, { source: after }: ConfigVersion): boolean {
   if (!before || !after) return false;
   const withoutVersions = (source: Source) => JSON.stringify({ ...source, layers: source.layers.map(fullName) });

@@ -57,7 +57,8 @@ function checkAuthorPermission({ auth, wallMs }: Parts, proposal: Proposal): str
 }
 
 /**
- * Fills in the version numbers of layers that are published together with their dependents. They are unknown until now.
+ * If a layer is published together with its dependents, sets the layer version that the dependents record. That number
+ * is unknown until publication.
  */
 function renumberLayers({ documents }: Parts, changes: readonly ConfigChange[]): ConfigChange[] {
   const next = new Map(changes.map((each) => [fullName(each), documents.nextVersion(each.namespace, each.key)]));

@@ -101,8 +101,8 @@ function pruneHistory(parts: Parts, name: DocumentName, promoted?: number): void
 }
 
 /**
- * Pruning below `since.stableHistory`. Only the current stable version may outlive the history limit, until it is
- * replaced.
+ * Prunes the former stable version if it is beyond the history limit, which it could outlive only while it was current.
+ * Used only below feature level `since.stableHistory`.
  */
 function pruneIfOverdue(parts: Parts, name: DocumentName, former: number, newest: number): void {
   if (former <= newest - parts.bounds.keptVersions) prune(parts, name, former);

@@ -52,7 +52,9 @@ function admit(parts: Parts, release: Release, step: number, { limit, pins }: Se
   transition(parts, { ...release, state: 'RUNNING', admissions: [...release.admissions, admission] }, cause);
 }
 
-/** The step may have been refilled since the pins were selected, so its count is enforced here. */
+/**
+ * Trims newly selected canaries to the step's `count`. Other canaries may have been added since these were selected.
+ */
 function capped(release: Release, step: number, { added, removed }: Pins): Pins | undefined {
   if (!release.pinned) return undefined;
   const pinned = pinnedPlaces(release, step);

@@ -169,7 +169,7 @@ export class ReleaseTable {
     this.track(release);
   }
 
-  /** Called after a history record is deleted. A release is deleted along with the last of its versions. */
+  /** Forgets a version whose history record was deleted. A release is deleted along with the last of its versions. */
   pruned(namespace: string, key: string, version: number): void {
     const release = this.ofVersion(namespace, key, version);
     if (!release) return;
@@ -180,7 +180,7 @@ export class ReleaseTable {
     this.keys.deleteIfLive(analysisResultKey(release));
   }
 
-  /** Called for every key version in a snapshot, in revision order. */
+  /** Rebuilds the release index from a snapshot. Called for every key version, in revision order. */
   load({ key, value, deleted }: KeyVersion): void {
     if (deleted) this.origins.delete(key);
     else if (key.startsWith(RELEASE_ROOT)) this.track(parseRelease(value));

@@ -35,7 +35,10 @@ export function changesToMerge({ proposals, rules }: State, proposal: Proposal):
   return changes.some(involvesLayers) ? changes : [];
 }
 
-/** Returns a stale error, which makes the member merge again, if the proposal or any merge input has changed. */
+/**
+ * Returns PUBLICATION_STALE if the proposal or any input of its merge has changed. The submitting member then merges
+ * again.
+ */
 export function checkRemerged(parts: Parts, proposal: Proposal, remerged?: Remerged): ErrorResult | undefined {
   const isNeeded = changesToMerge(parts, proposal).length > 0;
   if (!isNeeded && !remerged) return undefined;

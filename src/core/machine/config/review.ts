@@ -9,7 +9,10 @@ import { configVersion } from './config-view.js';
 
 type ApprovalsOf = (namespace: string) => number;
 
-/** @param exempt skip the approval requirement. The rule for layers still applies. */
+/**
+ * Rejects a publication that would bypass a namespace's required approvals.
+ * @param exempt skip the approval requirement. A layer must still require as many approvals as its dependents.
+ */
 export function checkReview({ rules }: Parts, { changes }: Publication, exempt: boolean): ErrorResult | undefined {
   if (rules.isEmpty) return undefined;
   const approvalsOf: ApprovalsOf = (namespace) => rules.settingsOf(namespace).approvals;

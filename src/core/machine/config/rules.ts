@@ -95,7 +95,10 @@ export class ConfigRules {
     this.track(key, value, revisionOf(this.keys.revision + 1));
   }
 
-  /** Called for every key version in a snapshot, in revision order. */
+  /**
+   * Rebuilds the index of schemas, layers and settings from a snapshot. Called for every key version, in revision
+   * order.
+   */
   load(version: KeyVersion): void {
     if (version.key.startsWith(RESERVED_ROOT))
       this.track(version.key, version.deleted ? undefined : version.value, version.modRevision);

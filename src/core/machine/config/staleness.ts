@@ -17,6 +17,7 @@ export function stale(why: string): ErrorResult {
 }
 
 /**
+ * Returns an error if the state that a publication was validated or merged against has since changed.
  * @param stored true for a stored proposal. Schemas added since it was prepared have already been checked against it.
  */
 export function checkFresh(parts: Parts, publication: Publication, stored: boolean): ErrorResult | undefined {

@@ -13,7 +13,7 @@ import type { KeySpace } from './key-space.js';
 const FIRST_KEY = '' as Key;
 
 export class Compaction {
-  /** The next key to scrub, or undefined if no compaction is in progress. */
+  /** The next key whose old versions are to be removed, or undefined if no compaction is in progress. */
   cursor: Key | undefined;
 
   constructor(
@@ -47,13 +47,14 @@ export class Compaction {
   }
 
   /**
-   * Does one log entry's share of the scrub, starting at the cursor. Keeps all versions at or above the compacted
-   * revision, and the newest older version of each key that was live at that revision.
+   * Removes compacted versions from a bounded number of keys, starting at the cursor. Runs once per log entry. Keeps
+   * all versions at or above the compacted revision, and the newest older version of each key that was live at that
+   * revision.
    */
   scrub(): void {
     if (this.cursor === undefined) return;
     const { compactedRevision, index } = this.keys;
-    // Limits both the keys visited and the versions dropped.
+    // This maximum applies both to the keys visited and to the versions dropped per log entry.
     const max = this.bounds.scrubsPerEntry;
     let visited = 0;
     let dropped = 0;

@@ -118,7 +118,10 @@ export class KeyEntry {
   }
 }
 
-/** Returns the position of the last pair with a revision at or before `revision`, or -2 if there is none. */
+/**
+ * Searches a key's older versions, stored as pairs of numbers. Returns the array position of the last one at or before
+ * `revision`, or -2 if there is none.
+ */
 function lastAtOrBefore(pairs: readonly number[], revision: number): number {
   let low = 0;
   let high = pairs.length / 2;

@@ -26,7 +26,7 @@ export class PendingVersions {
     this.added++;
   }
 
-  /** All versions added since the last call belong to the batch at `index`. */
+  /** Assigns all versions added since the last call to the log entry at `index`. */
   endBatch(index: Index): void {
     if (this.added === this.addedAtLastBatch) return;
     this.addedAtLastBatch = this.added;

@@ -117,8 +117,8 @@ export function keysOf(keys: KeySpace, query: KeysQuery): KeysResult {
 }
 
 /**
- * Returns the key-ordered query that fetches the input for arrange(). This reproduces an etcd quirk: with a sort target
- * but no sort order, etcd fetches only the first limit + 1 keys and sorts those in ascending order.
+ * Returns the key-ordered query whose results arrange() then filters and sorts. This reproduces an etcd quirk: with a
+ * sort target but no sort order, etcd fetches only the first limit + 1 keys and sorts those in ascending order.
  */
 export function beforeArranging(query: RangeQuery): RangeQuery {
   const { limit, sortOrder, sortTarget } = query;

@@ -65,8 +65,8 @@ export class ValueCache {
   }
 
   /**
-   * Called when a key is written. The new value is cached only if the old one was read. Many keys are written far more
-   * often than they are read, and each cached value costs a copy and survives a minor GC.
+   * Updates the cache when a key is written. The new value is cached only if the old one was read. Many keys are
+   * written far more often than they are read, and each cached value costs a copy and survives a minor GC.
    */
   replace(entry: KeyEntry, newest: KeyVersion): void {
     if ((entry.cacheBits & READ) === 0) {

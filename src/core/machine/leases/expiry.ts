@@ -51,7 +51,7 @@ function releaseLease({ leases }: Parts, id: LeaseId): void {
   if (lease?.ofMachine && lease.keys.size === 0) leases.remove(lease);
 }
 
-/** The expiries of one log entry. Instances of the same service share one internal lease. */
+/** Expires the leases that are due in one log entry. Expired instances of the same service share one internal lease. */
 class Expiry {
   private readonly windowLeases = new Map<string, Lease>();
   private readonly holdLeases = new Map<string, Lease>();
@@ -68,7 +68,8 @@ class Expiry {
     const { keys, leases, services, bounds, level } = this.parts;
     const names = [...lease.keys].sort();
     const fates = this.fatesOf(names);
-    // From this feature level on, instances that do not fit in this revision stay listed until a later one marks them.
+    // From feature level `deferredSelfPreservation` on, expired instances that do not fit in this revision stay listed
+    // until a later revision marks them as suspect.
     const defersOverflow = level >= since.deferredSelfPreservation;
     const waiting: Key[] = [];
     this.suspectsLeft = bounds.instancesPerRevision;
@@ -102,7 +103,7 @@ class Expiry {
     return 1 + waiting.length;
   }
 
-  /** Decides, per service, what happens to the instances among these keys. */
+  /** Decides, per service, how self-preservation treats the expiring instances among these keys. */
   private fatesOf(names: readonly Key[]): ReadonlyMap<string, Fate> {
     const { services } = this.parts;
     const counts = new Map<string, number>();
@@ -129,8 +130,8 @@ class Expiry {
     // The reason is stored in replicated state and must stay byte for byte.
     const reason = `its lease of ${lease.ttlMs} ms was not renewed, as those of most of its service`;
     const json = suspected(keys.newest(entry).value, lease.id, reason, wallMs);
-    // If the revision is full, only remember the instance. Mark at least one suspect, which triggers relisting the
-    // rest.
+    // If the revision is full, store only a self-preservation record. Still list one instance per service as suspect,
+    // because that makes later revisions relist the rest.
     if (fate === 'suspect' && (this.suspectsLeft > 0 || state.suspects === 0)) {
       this.suspectsLeft--;
       keys.put(key, json, this.internalLeaseFor(this.holdLeases, service, guard.holdMs).id);

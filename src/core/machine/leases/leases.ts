@@ -10,7 +10,7 @@ export interface Lease extends Timed, LeasedKeys {
   /** Constant, except for a ZooKeeper session. */
   ttlMs: number;
   session?: SessionState;
-  /** See LeaseState. */
+  /** The id of the user who owns the ZooKeeper session or registration. */
   owner?: Principal;
   readonly ofRegistration: boolean;
   readonly ofMachine: boolean;

@@ -133,7 +133,10 @@ function isHeld({ lease }: JsonObject): boolean {
   return lease !== undefined;
 }
 
-/** Returns undefined if nothing changes: the health is the same, the instance is held, or it has no checks. */
+/**
+ * Returns the instance's JSON with a new health. Returns undefined if the health is unchanged, the instance has no
+ * checks, or self-preservation is holding it.
+ */
 export function withHealth(
   json: Uint8Array,
   health: 'PASSING' | 'FAILING',

@@ -1,7 +1,7 @@
 /**
  * Computes an instance's effective status. The owner reports a status when it registers, or later using its lease. An
  * operator can set a status override, which survives anything the owner does. The worse of the two takes effect. A
- * caller that identifies as neither sets the effective status directly, unless the override is worse.
+ * caller that is neither the owner nor an operator sets the effective status directly, unless the override is worse.
  */
 import { defaultStatus } from '../../model/instance-status.js';
 import { type JsonObject, objectBytes, parseObject } from './json-object.js';

@@ -22,8 +22,8 @@ export function faultOfChecks(checks: unknown): string | undefined {
 }
 
 /**
- * Returns the instance with its node's fault updated, or undefined if the fault is unchanged or the instance has no
- * node.
+ * Returns the instance with the reason why its Consul node is out of service set to `fault`. Returns undefined if the
+ * reason is unchanged or the instance has no Consul node.
  */
 export function withNodeFault(instance: JsonObject, fault: string): JsonObject | undefined {
   const { agent } = instance;

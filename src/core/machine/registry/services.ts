@@ -177,7 +177,7 @@ export class ServiceTable {
     }
   }
 
-  /** Loading a snapshot does not count as changing a service. */
+  /** Ends a snapshot load. Services that were only loaded must not count as changed by the next log entry. */
   finishLoad(): void {
     this.touched.clear();
   }

@@ -35,7 +35,8 @@ export class Draft {
     if (!found) return undefined;
     const { record, owner, children } = found;
     const node: DraftNode = { path, record: copyOfRecord(record), owner, children, state: 'read', value: undefined };
-    // The time of the last child change is unknown. Assume now, or a reconnecting watch could miss the change.
+    // Without a metadata record, the znode's last child change (pzxid) is unknown. Assume the current revision, or a
+    // reconnecting watch could miss the change.
     if (!this.parts.znodes.records.get(path)) node.record.pzxid = this.parts.keys.revision;
     this.nodes.set(path, node);
     return node;
@@ -91,7 +92,8 @@ export class Draft {
     for (const node of this.nodes.values()) this.writeRecord(node);
     for (const event of this.events) znodes.emit(event);
     for (const { type, path } of this.events) {
-      // Skip a parent that was deleted too. It no longer has a record.
+      // Remove a parent that existed only because of the deleted znode. Skip it if it was deleted too and so has no
+      // record.
       if (type === EventType.deleted && znodes.records.get(parentOf(path))) znodes.prune(parentOf(path), keys.revision);
     }
   }
@@ -112,7 +114,8 @@ export class Draft {
       children.delete(path);
       return;
     }
-    // A child that was created and deleted in the same multi created no revision, so clamp pzxid.
+    // A child that was created and deleted in the same multi created no revision, so cap the parent's last child change
+    // (pzxid) at the current revision.
     record.pzxid = Math.min(record.pzxid, this.parts.keys.revision);
     records.set(path, record);
     if (state === 'created') children.add(path);

@@ -26,7 +26,8 @@ export class IndexSize {
   }
 
   /**
-   * A node's descendants are adjacent in key order, so a parent has been counted if the previous key is also below it.
+   * Sums the child index size over all keys. A znode's descendants are adjacent in key order, so a parent has already
+   * been counted if the previous key is also below it.
    */
   private scan(): number {
     const { index } = this.keys;

@@ -114,7 +114,7 @@ export class Transaction {
     const node = draft.get(path) ?? this.restoreMissing(operation);
     if (typeof node === 'number') return node;
     if (Buffer.compare(draft.valueOf(node), data ?? EMPTY_VALUE) !== 0) draft.setData(node, data);
-    // Never lower the counter, or a sequential name could be reused.
+    // Never lower the znode's sequence counter, or the name of a sequential child could be reused.
     const childrenEver = Math.max(history.childrenEver, node.record.childrenEver);
     Object.assign(draft.edit(node), history, { acl, childrenEver, isNull: data === null });
     return node;
@@ -126,7 +126,8 @@ export class Transaction {
     if (parent.owner !== NO_LEASE) return ZnodeCode.noChildrenForEphemerals;
     const { childrenEver } = parent.record;
     const node = this.draft.create(parent, operation.path, operation);
-    // A restored parent's counter already includes this child.
+    // Undo the increment of the parent's sequence counter if the counter was imported and so already includes this
+    // child.
     if (childrenEver >= parent.children - (isBuiltIn(parent.path) ? 1 : 0)) parent.record.childrenEver = childrenEver;
     return node;
   }

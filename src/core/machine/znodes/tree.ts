@@ -57,7 +57,7 @@ export class ZnodeTree {
     return this.records.memoryBytes + this.children.memoryBytes;
   }
 
-  /** The memory that activate() would take. */
+  /** The memory that building the znode tree would take, or 0 if it is already built. */
   get bytesToActivate(): number {
     return this.isActive ? 0 : this.indexSize.bytes;
   }
@@ -99,7 +99,7 @@ export class ZnodeTree {
   finishLoad(): void {
     if (this.records.size === 0) return;
     this.build();
-    // Records without nodes, or a root without a record, occur only in a store that was salvaged after corruption.
+    // Repair a missing root record and records without a znode. Both occur only in a store salvaged after corruption.
     if (!this.records.get(ROOT)) this.records.set(ROOT, newRecord(0, 0));
     for (const path of this.records.paths()) {
       if (this.exists(path)) this.schedule(path, this.records.get(path));
@@ -119,7 +119,8 @@ export class ZnodeTree {
   }
 
   /**
-   * Changes keys without triggering the observer. For a Transaction, which updates records, children and events itself.
+   * Runs `changeKeys` without updating the znode tree. A Transaction uses this because it updates records, children and
+   * events itself.
    */
   unobserved(changeKeys: () => void): void {
     this.keys.observer = undefined;
