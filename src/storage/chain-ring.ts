@@ -20,7 +20,7 @@ export class ChainRing {
   }
 
   add(at: Index, chain: ChainHash): void {
-    // Only tests skip indexes.
+    // If indexes were skipped, which happens only in tests, the known hashes restart here.
     if (at !== this.last + 1) this.first = at;
     const slot = at % limits.comparableEntries;
     this.high[slot] = chain.high;

@@ -6,8 +6,8 @@ import type { Writer } from './writer.js';
 const BATCH = 500;
 
 /**
- * Deletes the records in [from, to). Not synced, because the records are already invisible and are cleared again after
- * a crash.
+ * Deletes the records in [from, to). The deletes are not synced: the records are already unreachable, and startup
+ * deletes them again after a crash.
  */
 export async function clearRange(disk: Disk, writer: Writer, from: Buffer, to: Buffer): Promise<void> {
   const scan = disk.scan(from, to);

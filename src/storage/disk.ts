@@ -35,8 +35,8 @@ export interface Disk {
   /** Scans the records in [from, to) in key order, as of `snapshot` or the time of the call. */
   scan(from: Buffer, to: Buffer, snapshot?: DiskSnapshot): Scan;
   /**
-   * Like scan(), for a machineRange (schema.ts) that has not been written since the disk was opened. The first call can
-   * be much faster, which speeds up startup.
+   * Like scan(), for state machine records (machineRange in schema.ts) that have not been written since the disk was
+   * opened. The first call can be much faster, which speeds up startup.
    */
   scanAtStartup(from: Buffer, to: Buffer): Scan<StartupPage>;
   bytes(): Promise<number>;
@@ -57,7 +57,10 @@ export type DiskRecord = readonly [key: Buffer, value: Buffer];
 
 export type StartupPage = readonly DiskRecord[] | DecodedVersions;
 
-/** Key versions of one generation, already verified and decoded. Values are included only under the reserved prefix. */
+/**
+ * Verified and decoded key versions from one storage generation (schema.ts). Only keys under the reserved prefix
+ * include their values.
+ */
 export interface DecodedVersions {
   readonly generation: number;
   readonly versions: readonly KeyVersion[];

@@ -68,7 +68,8 @@ class LevelDisk implements Disk {
     try {
       this.found = await this.files.prepare(this.verified);
       const createIfMissing = await this.files.isNew();
-      // Construct it only now, because the constructor immediately starts opening the database and rewriting its files.
+      // Construct the LevelDB handle only after the files are verified, because the constructor immediately starts
+      // opening the database and rewriting its files.
       this.opened = new Level<Buffer, Buffer>(this.directory, { ...databaseOptions(), createIfMissing });
       await this.opened.open();
       const what = await this.files.opened();

@@ -63,8 +63,8 @@ export async function restoreAuditLog(directory: string): Promise<void> {
 }
 
 /**
- * Returns the loss to record in a new directory if an old one was moved aside. A crash may have come between those
- * steps.
+ * Returns the data loss to record in a new directory if a corrupt one was moved aside. It checks the disk, because the
+ * member may have crashed between moving the old directory and creating the new one.
  */
 export async function lossOf(directory: string): Promise<Loss | undefined> {
   const aside = quarantinePathOf(directory);

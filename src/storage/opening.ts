@@ -56,11 +56,11 @@ const FIRST_GENERATION = 1;
 export const NEVER_VOTED: HardState = { term: term(0), votedFor: undefined, commit: index(0), recovering: false };
 
 interface OpenContext {
-  /** The wall-clock time, from which the incarnation is derived. */
+  /** The wall-clock time, from which the process incarnation number is derived. */
   readonly nowMs: number;
   /** Data loss found while opening the disk. It puts the member in recovery mode, which persists across restarts. */
   readonly loss: Loss | undefined;
-  /** The loss to record if the directory turns out to be new. */
+  /** The data loss to record if the directory turns out to be new, because it replaces one that was lost. */
   readonly lostBefore?: Loss | undefined;
   readonly knownLevel: number;
 }
@@ -105,7 +105,7 @@ export async function openDirectory(
   const boots = earlier.count + 1;
   const incarnation = Math.max(earlier.incarnation + 1, nowMs);
   const batch = disk.batch();
-  // Only the first start after a loss can detect it, so persist it for later starts.
+  // Only the first start after a data loss can detect it, so persist the loss for later starts.
   const lost = loss?.what ?? (hardState?.recovering ? earlier.lost : '');
   putSingle(batch, keys.boots, wire.Boots.encode({ count: boots, incarnation, lost }));
   if (loss && hardState) putSingle(batch, keys.hardState, encodeHardState(hardState));
@@ -164,7 +164,9 @@ export function putOwner(batch: DiskBatch, owner: Owner): void {
   putSingle(batch, keys.identity, encodeIdentity(owner, owner.format));
 }
 
-/** Makes `generation` the active generation, with a log that starts at `start`. */
+/**
+ * Makes `generation` the active set of log and state machine records (schema.ts), with a log that starts at `start`.
+ */
 export function putGeneration(batch: DiskBatch, generation: number, start: SnapshotMeta): void {
   putSingle(batch, keys.generation, wire.Generation.encode({ number: generation }));
   putLogStart(batch, generation, start);
@@ -239,7 +241,7 @@ function required<T>(disk: Disk, verifier: RecordVerifier, key: Buffer, decode: 
 }
 
 /**
- * Deletes what a crash left behind: entries before the log's start from a compaction, and generations from an install.
+ * Deletes leftovers of a crash: compacted log entries, and the inactive generations of records from a snapshot install.
  */
 async function clearLeftovers(disk: Disk, writer: Writer, generation: number, startIndex: number): Promise<void> {
   await clearRange(disk, writer, Buffer.of(Prefix.log), logKey(generation, startIndex + 1));

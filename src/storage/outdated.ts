@@ -1,6 +1,6 @@
 /**
- * Marks a data directory as a stale copy (replica/transport/runs.ts). The marker is needed because the member that
- * detected it may be down at the next start.
+ * Marks a data directory as an outdated copy, such as one restored from a disk backup (replica/transport/runs.ts). The
+ * marker is needed because the peer that detected this may be down at the next start.
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -11,7 +11,7 @@ import type { StoredState } from './store.js';
 const MARK = 'outdated';
 
 /**
- * Returns the term and index that the member's previous incarnation reached, or undefined if the member is new or
+ * Returns the Raft term and log index that the member's previous process reached, or undefined if the member is new or
  * already recovering from data loss.
  */
 export function lastRunOf({ fresh, hardState, lastIndex, previousIncarnation }: StoredState) {

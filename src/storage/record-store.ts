@@ -111,8 +111,8 @@ export class RecordStore implements Store {
       });
       const state = this.adopt(found);
       if (!loss && !state.hardState.recovering) await this.disk.deleteQuarantined();
-      // An empty state machine is never loaded, so close the files opened for it. An aborted snapshot may have left
-      // some.
+      // An empty state machine is never loaded, so close the files opened for loading it. There may be some if an
+      // aborted snapshot left records behind.
       if (!state.machine) await this.disk.scanAtStartup(...machineRange).close();
       return state;
     } catch (error) {
@@ -183,8 +183,8 @@ export class RecordStore implements Store {
     const from = generationKey(Prefix.machine, generation);
     const to = machineRange[1];
     const load = (scan: Scan<StartupPage>) => loadMachine(scan, this.verifier, generation, appliedIndex, visit);
-    // The directly read files may be stale, because the member's previous process could write until it released the
-    // lock.
+    // Try the files opened at startup first, and fall back to LevelDB. Those files may be stale, because the member's
+    // previous process could write until it released the lock.
     if (this.untouched && (await load(this.disk.scanAtStartup(from, to)))) return;
     if (!(await load(this.disk.scan(from, to))))
       throw this.verifier.inconsistent("the state machine's first record is not its latest metadata");
@@ -209,7 +209,7 @@ export class RecordStore implements Store {
 
   async sync(): Promise<void> {
     const batch = this.disk.batch();
-    // LevelDB ignores an empty batch, so delete a key that never exists.
+    // LevelDB ignores an empty batch, so force the sync by deleting a key that never exists.
     batch.del(after(keys.identity));
     await this.writer.write(batch, true);
     this.synced = this.chainIndex;
@@ -268,7 +268,7 @@ export class RecordStore implements Store {
     start: SnapshotMeta,
     hardState: HardState,
   ): Promise<StoredState> {
-    // The staged records were not synced. They must be durable before the switch to their generation is.
+    // The snapshot's staged records were not synced. They must be durable before the write that makes them active.
     await this.disk.flush();
     const { generation: replaced, boots, incarnation } = this.opened();
     assert(!this.writing, 'no write may be in flight while a snapshot is installed');

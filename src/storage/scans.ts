@@ -105,8 +105,8 @@ export async function loadMachine(
           expected = state.versions;
           continue;
         }
-        // Copy all records except versions, because a retained view would pin the page. Versions are copied when
-        // retained.
+        // Copy every record except key versions, because a retained view would keep the whole page in memory. Key
+        // versions are copied later, and only if they are retained.
         const isVersion = key[GENERATION_BYTES] === Kind.version;
         const record = decodeSnapshotRecord(key, isVersion ? value : Buffer.from(value));
         if (isVersion) versions++;

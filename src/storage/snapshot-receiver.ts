@@ -21,7 +21,7 @@ const MAX_RECORD_BYTES = limits.peerMessageBytes;
 export interface Installer {
   readonly knownLevel: number;
   install(generation: number, state: StoredMeta, start: SnapshotMeta, hardState: HardState): Promise<StoredState>;
-  /** Deletes the records of an abandoned generation. */
+  /** Deletes the staged records of an abandoned snapshot. */
   discard(generation: number): Promise<void>;
 }
 

@@ -119,7 +119,8 @@ class Chunker {
     const keyAt = filled + FRAME_BYTES;
     const end = keyAt + keyBytes + valueBytes;
     if (valueBytes < 0 || end + CHECKSUM_BYTES > limits.snapshotChunkBytes) return false;
-    // The header overwrites the key's generation prefix, and the next header overwrites the checksum.
+    // To avoid extra copies, the record's header overwrites the key's generation prefix, and the next record's header
+    // overwrites the checksum.
     chunk.set(key, keyAt - GENERATION_BYTES);
     chunk.writeUInt32BE(keyBytes, filled);
     chunk.writeUInt32BE(valueBytes, filled + 4);

@@ -16,8 +16,8 @@ export interface Identity {
 }
 
 /**
- * Chooses the identity, given the stored one or undefined for a new directory. For members that learn it from the
- * cluster.
+ * Chooses a data directory's identity, given the stored one or undefined for a new directory. Used by members that
+ * learn their identity from the cluster.
  */
 export type IdentityChoice = (found: Identity | undefined) => Promise<Identity>;
 
@@ -69,11 +69,11 @@ export interface StoredState {
    */
   readonly loss?: Loss | undefined;
   /**
-   * Increases at every start, even if the directory was lost. It is the wall-clock time in milliseconds, or the
-   * previous incarnation plus one if that is larger.
+   * The process incarnation number. It increases at every start, even if the directory was lost: it is the wall-clock
+   * time in milliseconds, or the previous incarnation plus one if that is larger.
    */
   readonly incarnation: number;
-  /** The incarnation of the previous start, if there was one. */
+  /** The process incarnation number of the previous start, if there was one. */
   readonly previousIncarnation?: number | undefined;
 }
 
@@ -85,7 +85,7 @@ export interface StoreOptions {
   readonly onFatal: (error: FatalError) => void;
   /** The highest feature level that this version supports (base/levels.ts). Only tests override it. */
   readonly knownLevel?: number;
-  /** Returns the wall-clock time in milliseconds, for the incarnation. */
+  /** Returns the wall-clock time in milliseconds, from which the process incarnation number is derived. */
   readonly now?: () => number;
   /** The loss to record if the directory turns out to be new, because it replaces one that was lost. */
   readonly lost?: Loss | undefined;
@@ -173,7 +173,10 @@ export interface Store extends VersionReader {
 /** A readable Raft snapshot. At the same index, it is byte-identical on every member. */
 export interface Snapshot {
   readonly start: SnapshotMeta;
-  /** @param use 'file' omits the session signing key, which hash() then also excludes */
+  /**
+   * Streams the snapshot in chunks.
+   * @param use 'file' omits the session signing key, which hash() then also excludes
+   */
   chunks(use?: 'member' | 'file'): AsyncIterable<Uint8Array>;
   /**
    * Hashes the snapshot records with keys in [from, to), stopping after `maxBytes`. An empty `to` means the end of the

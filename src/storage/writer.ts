@@ -39,8 +39,8 @@ export class Writer {
   }
 
   /**
-   * Waits for the in-flight batch and drops the queued ones. Its submit() callback still runs, but promises never
-   * settle.
+   * Waits for the in-flight batch and drops the queued ones. The in-flight batch's submit() callback still runs, but
+   * write() promises never settle.
    */
   close(): Promise<void> {
     this.queue.length = 0;

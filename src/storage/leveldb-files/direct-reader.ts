@@ -64,7 +64,9 @@ export class DirectFiles {
 
 /** A merging iterator over the tables and write-ahead logs. */
 export class MergingReader {
-  /** The active runs, ordered by their current key and, for equal keys, newest first. */
+  /**
+   * The sorted inputs (tables and logs) being merged, ordered by their current key and, for equal keys, newest first.
+   */
   private readonly runs: Run[] = [];
   private last: Buffer | undefined;
   private pageBytes = 0;
@@ -119,7 +121,7 @@ export class MergingReader {
     }
   }
 
-  /** Moves the records below `bound` from the active runs to the page. */
+  /** Moves the records with keys below `bound` from the merged tables and logs to the page. */
   private take(page: [Buffer, Buffer][], bound: Buffer): void {
     while (!this.isFull(page)) {
       const run = this.runs[0];
@@ -139,7 +141,8 @@ export class MergingReader {
   }
 
   /**
-   * Moves the first run to its sorted position. It usually stays first, because tables of key versions rarely overlap.
+   * Moves the first merge input to its sorted position. It usually stays first, because tables of key versions rarely
+   * overlap.
    */
   private placeFirst(): void {
     const { runs } = this;

@@ -154,7 +154,7 @@ class BlockReader {
 function classifyFault(block: Buffer, at: number, end: number, checksum: number): Omit<LogFault, 'at'> {
   if (block.length < BLOCK_BYTES && end > block.length && !matchesShorter(block, at + 6, checksum))
     return { torn: true, followed: false };
-  // Blocks are sector-aligned.
+  // Look for an unwritten (all-zero) disk sector. Log blocks are sector-aligned, so offsets within the block suffice.
   for (let from = at; from < block.length; ) {
     const to = Math.min(block.length, from - (from % SECTOR_BYTES) + SECTOR_BYTES);
     if (isZero(block, from, to)) return { torn: true, followed: !isZero(block, to, block.length) };

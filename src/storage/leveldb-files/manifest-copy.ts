@@ -1,12 +1,13 @@
 /**
  * Maintains a backup copy of the manifest. LevelDB keeps only one, and without it the set of live tables is unknown.
- * The copy lags by whatever LevelDB has done since the last check, which the tables and logs then reveal.
+ * The copy lags by whatever LevelDB has done since the last check. Such a lag can be detected from the table and log
+ * files.
  */
 import { appendFile, type FileHandle, open, readFile, rm } from 'node:fs/promises';
 
 /**
- * Each check compares this many trailing bytes, because truncating a file that is still being written leaves a hole of
- * zeros.
+ * How many trailing bytes of the manifest are compared with its copy. Size alone is not enough, because truncating a
+ * file that is still being written leaves a hole of zeros.
  */
 const TAIL_BYTES = 64;
 

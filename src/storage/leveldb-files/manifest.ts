@@ -29,7 +29,10 @@ export interface Manifest {
    * yet.
    */
   readonly firstLog: number;
-  /** The last sequence number in the manifest. The first live log must start at or below this number plus one. */
+  /**
+   * The last sequence number in the manifest. The oldest live write-ahead log must start at or below this number plus
+   * one.
+   */
   readonly lastSequence: number;
   /** Returns true if the write-ahead log with this number has not been flushed to a table yet. */
   isLive(log: number): boolean;

@@ -24,8 +24,8 @@ export interface Files {
 /** Database files that were verified before LevelDB opened them. */
 export interface Verified {
   /**
-   * Hands the files over, verifying them again if they have changed. Call it once. Undefined if only LevelDB can read
-   * them.
+   * Returns the open files, verifying them again if they have changed, or undefined if only LevelDB can read them. Call
+   * it only once.
    */
   take(): Promise<Files | undefined>;
 }
@@ -78,7 +78,7 @@ async function openFiles(directory: string): Promise<Files | undefined> {
     try {
       return await ThreadReader.open(directory, machineRange);
     } catch (error) {
-      // For any other error, fall back to the main thread, which reports the error if it recurs.
+      // If the worker threads fail for any other reason, read on the main thread, which reports the error if it recurs.
       if (error instanceof UnreadableFile) throw error;
     }
   }

@@ -82,7 +82,7 @@ export async function repair(directory: string): Promise<void> {
       await quarantineLog(directory, later, undefined);
     await quarantineLog(directory, log, at);
   }
-  // The sync marker refers to the lost data. The loss marker now replaces it.
+  // Delete the sync marker, whose log lengths include the lost data. The data loss marker now records the loss.
   if (prefix.loss !== undefined) await rm(path.join(directory, SYNC_MARKER), { force: true });
   await syncDirectory(directory);
 }

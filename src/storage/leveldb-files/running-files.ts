@@ -87,15 +87,16 @@ export class RunningFiles {
   }
 
   /**
-   * @param names the directory listing from before the manifest is read, so obsolete tables are no longer in the
-   * manifest
+   * Checks that no table file listed in the manifest has been deleted.
+   * @param names the directory listing. It must predate reading the manifest, so that obsolete tables are not reported.
    */
   private async checkTables(names: readonly string[]): Promise<void> {
     const there = numbered('table', names);
     for (const table of [...(await this.manifest.read()).tables.keys()]) {
       if (there.has(table)) continue;
       const name = nameOf('table', table);
-      // The table may be newer than the listing, or may have become obsolete since the manifest was read.
+      // Check again: the table may be newer than the directory listing, or have become obsolete since the manifest was
+      // read.
       const found = await stat(path.join(this.directory, name)).catch(asMissing);
       if (!found && (await this.manifest.read()).tables.has(table))
         throw new UnreadableFile(`database file ${name} was deleted`);

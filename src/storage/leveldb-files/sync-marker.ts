@@ -73,7 +73,8 @@ export class SyncMarker {
       await this.links.create(name);
       // LevelDB rotates a log without syncing it. A power loss could then drop writes that precede a synced batch.
       if (this.hasUnsynced) await this.log.datasync();
-      // LevelDB starts a third log only after the first has been flushed to a table.
+      // Drop the hard link of the oldest of the three logs. LevelDB starts a third only after flushing the first to a
+      // table.
       await this.links.remove(nameOf('log', this.previous.number));
       const { size } = await log.stat();
       await this.switchLog(log, { number, length: size }, synced).close();
@@ -89,7 +90,7 @@ export class SyncMarker {
     const { file } = this;
     if (there?.ino === (await file.stat()).ino) return;
     this.file = await openMarker(this.directory);
-    // The last marker contents are still valid.
+    // Write the last sync marker contents, which are still valid, to the new file.
     writeSync(this.file.fd, this.bytes, 0, MARKER_BYTES, 0);
     await file.close();
   }

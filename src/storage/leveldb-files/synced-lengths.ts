@@ -9,7 +9,7 @@ import { crc32c } from './crc32c.js';
 
 export const SYNC_MARKER = 'synced';
 export const MARKER_BYTES = 40;
-/** "Qsy1" */
+/** The sync marker's magic number, "Qsy1" in ASCII. */
 const MAGIC = 0x51737931;
 const CHECKSUM_AT = MARKER_BYTES - 4;
 /** At most two logs are live: the active one, and the previous one while it is flushed to a table. */

@@ -36,7 +36,10 @@ export class ThreadReader {
     }
   }
 
-  /** Scans from `from`, which must be the start of a generation, to the end of the opened range. Call it only once. */
+  /**
+   * Scans from `from`, the first key of a storage generation (schema.ts), to the end of the opened range. Call it only
+   * once.
+   */
   scan(from: Buffer): Scan<StartupPage> {
     return { next: () => this.next(from), close: () => this.close() };
   }
@@ -59,7 +62,9 @@ export class ThreadReader {
   }
 }
 
-/** Drops records of older generations, which a crash may have left behind. */
+/**
+ * Drops records of older storage generations (schema.ts), which a crash during a snapshot install may have left behind.
+ */
 function since(from: Buffer, page: StartupPage): StartupPage {
   if ('versions' in page) return page.generation < from.readUInt32BE(1) ? [] : page;
   return page.filter(([key]) => compareKeys(key, from) >= 0);

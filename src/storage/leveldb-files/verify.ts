@@ -41,7 +41,7 @@ const TABLES_AT_ONCE = 4;
  * A torn write at the very end of the logs is not corruption, because it was never synced.
  */
 export async function verifyFiles(directory: string, share: Share = { first: 0, of: 1 }): Promise<LiveFiles> {
-  // Read the marker before the logs, since the logs can only grow in between.
+  // Read the sync marker before the write-ahead logs. The logs can only grow in between, so they never look truncated.
   const synced = await readMarker(directory);
   const manifest = await readManifest(directory);
   const names = await readdir(directory).catch(() => []);

@@ -29,6 +29,7 @@ interface Stop {
 type Counted = Pick<Manifest, 'firstLog' | 'lastSequence' | 'isLive'>;
 
 /**
+ * Reads the write-ahead logs and returns their gap-free prefix.
  * @param logs the log files in order of file number, possibly including obsolete ones
  * @param synced the sync marker, read before the logs
  */
@@ -52,7 +53,10 @@ export async function readPrefix(
   return { cut, loss: undefined };
 }
 
-/** @param ends receives the usable length of each log */
+/**
+ * Reads the live write-ahead logs up to the first gap or corruption.
+ * @param ends receives the usable length of each log
+ */
 async function readUpToStop(
   live: readonly (readonly [number: number, file: string])[],
   { firstLog, lastSequence }: Counted,
