@@ -84,8 +84,8 @@ export class Applier {
   }
 
   /**
-   * Applies committed entries for at most one time slice.
-   * @param turnStart when this turn of the loop started
+   * Applies committed entries until none are left or the time budget is used up.
+   * @param turnStart when this iteration of the replica's main loop started
    * @returns whether anything was applied
    */
   run(turnStart: number): boolean {
@@ -136,7 +136,10 @@ export class Applier {
     for (const listener of this.permissionListeners) listener();
   }
 
-  /** A last line of defense: a member should never receive a feature level that it does not support. */
+  /**
+   * Stops the member if it does not support a feature level that it is about to apply. This is a last line of defense
+   * and should never trigger.
+   */
   private assertSupported(level: number): void {
     const { knownLevel = KNOWN_LEVEL, identity } = this.options;
     if (level > knownLevel) throw new FatalError(tooOldMessage(identity.memberName, knownLevel, level), ExitCode.DATA);

@@ -17,8 +17,8 @@ export interface ReplicaBounds extends PendingWriteBounds {
   readonly comparePauseMs: number;
   readonly levelWaitMs: number;
   /**
-   * The distance between two log trim points, in entries or bytes, and the number of points that accumulate before a
-   * trim.
+   * The Raft log is trimmed only at recorded positions (trim points). These are the distance between two of them, in
+   * entries or bytes, and how many accumulate before a trim.
    */
   readonly trimEntries: number;
   readonly trimBytes: number;

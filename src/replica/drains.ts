@@ -48,7 +48,7 @@ export class Drains {
   private readonly pending = new Map<number, Pending>();
   private lastToken = 0;
   private readonly disconnects = new Map<MemberId, Disconnect>();
-  /** The member list at the last check, and the removed members with the time until which each still counts. */
+  /** The member list at the last check, and for each removed member the time until which drains still wait for it. */
   private listed: DrainsHost['members'];
   private readonly former = new Map<MemberId, number>();
   private readonly startedAt: number;
@@ -68,7 +68,10 @@ export class Drains {
     if (restarted) this.disconnects.set(host.memberId, { since: this.startedAt, refused: true });
   }
 
-  /** @param deadline when `done` is called with a partial result, on the `now` clock */
+  /**
+   * Starts waiting for a service's subscribers to acknowledge a revision.
+   * @param deadline when `done` is called with a partial result, on the `now` clock
+   */
   add(query: Omit<SubscribersQuery, 'sought'>, deadline: number, done: Done): Waiting {
     const token = ++this.lastToken;
     const pending: Pending = { token, query, deadline, done, answers: new Map(), queriedAt: new Map() };
@@ -99,7 +102,7 @@ export class Drains {
     const now = this.now();
     this.disconnects.set(peer, { since: now, refused });
     if (refused && this.former.has(peer)) this.former.set(peer, now + limits.subscriberReturnMs);
-    // The peer's responses are now stale, because its clients will reconnect to other members.
+    // Discard the disconnected peer's responses. They are stale, because its clients will reconnect to other members.
     for (const { answers, queriedAt } of this.pending.values()) {
       answers.delete(peer);
       queriedAt.delete(peer);
@@ -153,7 +156,8 @@ export class Drains {
 
   private settle(pending: Pending): void {
     this.noteMembers();
-    // Read the clock once. With two readings, a member could be reported as silent and yet not be waited for.
+    // Read the clock once. With two readings, the drain could complete while its result still lists a member as not
+    // having responded.
     const now = this.now();
     const members = this.membersAt(now);
     const known = this.known(pending, members, now);
@@ -179,7 +183,7 @@ export class Drains {
     return { subscribers, acknowledged, missing, silent };
   }
 
-  /** Returns the local state followed by the latest state from each peer. */
+  /** Returns the subscriber progress on this member, followed by the latest progress that each peer reported. */
   private states({ query, answers }: Pending): SubscribersState[] {
     const others = this.peers.flatMap((peer) => answers.get(peer)?.state ?? []);
     return [this.host.subscribers.state({ ...query, sought: vanishedIn(others) }), ...others];

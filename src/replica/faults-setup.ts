@@ -17,8 +17,8 @@ export function createFaults({ identity, log, scheduler, onFatal }: FaultsSetup,
     onFatal,
     onChange(failing) {
       since = failing.length > 0 ? (since ?? scheduler.wall()) : undefined;
-      // Only task names are included: anyone who can read the status sees this, and record names and errors may be
-      // private.
+      // The alarm names only the failing tasks: anyone who can read the cluster status sees it, and record names and
+      // errors may be private.
       const message = `internal errors on ${identity.memberName} in: ${failing.join(', ')}. The member keeps serving, and its log names the affected records and requests. Please report this as a bug`;
       alarms.set('fault', since === undefined ? [] : [{ kind: 'fault', member: identity.memberId, since, message }]);
     },

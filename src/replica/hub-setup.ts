@@ -1,4 +1,7 @@
-/** Creates a replica's watch hub and connects it to the state machine and the store. */
+/**
+ * Creates a replica's watch hub, which delivers changes to watchers, and connects it to the state machine and the
+ * store.
+ */
 import type { Boundary } from '../base/faults.js';
 import type { Revision } from '../base/ids.js';
 import type { StateMachine } from '../core/machine/state-machine.js';

@@ -1,8 +1,8 @@
 import type { Scheduler } from './options.js';
 
 /**
- * Schedules a replica's work: one turn handles all new input, and then the disk write starts. The loop stops at the
- * first error.
+ * Schedules a replica's main loop. Each iteration (a turn) handles all new input and then starts the disk write. The
+ * loop stops at the first error.
  */
 export class Loop {
   stopped = false;
@@ -20,7 +20,7 @@ export class Loop {
     private readonly onFatal: (error: unknown) => void,
   ) {}
 
-  /** Schedules a turn, unless one is already scheduled. */
+  /** Schedules an iteration of the main loop, unless one is already scheduled. */
   schedule(): void {
     if (this.scheduled || this.stopped) return;
     this.scheduled = true;

@@ -36,7 +36,7 @@ export class PeerQueries {
   private token: number;
 
   constructor(private readonly options: PeerQueriesOptions) {
-    // Tokens include the incarnation, so a late response to a previous process never matches a new query.
+    // Query tokens include the process incarnation, so a late response to a previous process never matches a new query.
     this.token = (options.incarnation % 2 ** 20) * 2 ** 32;
   }
 

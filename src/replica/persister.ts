@@ -7,10 +7,15 @@ import type { StateMachineMeta, Write } from '../core/machine/types.js';
 import type { Entry, HardState, Membership, RaftMessage, Ready } from '../core/raft/types.js';
 import type { AppliedWrites, Store } from '../storage/store.js';
 
-/** Deferred state machine writes join a log batch once there are this many, or the oldest has waited this long. */
+/**
+ * Deferred state machine writes are flushed with the next Raft log write once there are this many, or the oldest has
+ * waited this long.
+ */
 const piggybackWrites = 64;
 const piggybackMs = 25;
-/** Without a log batch, deferred writes are flushed on their own at these thresholds. */
+/**
+ * If there are no log entries to write, deferred state machine writes are flushed on their own at this count or age.
+ */
 const standaloneWrites = 2_000;
 const standaloneMs = 50;
 
@@ -141,7 +146,10 @@ export class Persister {
     for (const { writes } of next.applied) next.appliedWrites += writes.length;
   }
 
-  /** Releases messages that depend only on data that is already on disk. */
+  /**
+   * Completes a batch that has nothing to write. Its Raft messages can be sent now, because they depend only on data
+   * that is already on disk.
+   */
   private finishWithoutWrite(batch: PendingBatch): void {
     const { token, messages } = batch;
     batch.token = undefined;

@@ -34,15 +34,15 @@ class Reader implements Waiting {
 }
 
 /**
- * Each incarnation gets its own range of read index tokens, so a late response to a previous process cannot match a
- * current read. This is the number of tokens per incarnation number; incarnations are at least a millisecond apart.
+ * The number of read index tokens per process incarnation number. Each incarnation gets its own range, so that a late
+ * response to a previous process cannot match a current read. Incarnation numbers are at least a millisecond apart.
  */
 const roundsPerIncarnation = 1_024;
 
 export class Reads {
   private arriving: Reader[] = [];
   private inFlight: { token: number; readers: Reader[] } | undefined;
-  /** Rounds whose index is confirmed but not applied yet. */
+  /** Batches of linearizable reads whose read index the leader has confirmed, but this member has not applied yet. */
   private confirmed: { index: Index; readers: Reader[] }[] = [];
   private forRevision: { revision: Revision; reader: Reader }[] = [];
   private readonly count: Count = { waiting: 0 };
@@ -86,7 +86,10 @@ export class Reads {
     return true;
   }
 
-  /** Returns the token for the next read index round, or undefined if no read is waiting or a round is in flight. */
+  /**
+   * Returns the token for the next read index request, or undefined if no read is waiting or a request is already in
+   * flight.
+   */
   nextRound(): number | undefined {
     if (this.inFlight || this.arriving.length === 0) return undefined;
     this.inFlight = { token: this.nextToken++, readers: this.arriving };
@@ -94,7 +97,7 @@ export class Reads {
     return this.inFlight.token;
   }
 
-  /** Handles the result of a read index round. The reads of a failed round are retried in the next one. */
+  /** Handles the result of a read index request. If it failed, its reads are retried with the next request. */
   onReadState(token: number, at: Index, failed: boolean, applied: Index): void {
     const round = this.inFlight;
     if (round?.token !== token) return;

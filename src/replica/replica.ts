@@ -1,6 +1,6 @@
 /**
  * A member's main loop: it takes Raft's output, persists, sends and applies it, and responds to waiting requests. Each
- * turn handles everything that arrived since the previous one, so batches grow with load.
+ * iteration (a turn) handles everything that arrived since the previous one, so batches grow with load.
  */
 import type { Index, MemberId } from '../base/ids.js';
 import { MEMBER } from '../base/ids.js';
@@ -40,7 +40,7 @@ export class MemberReplica extends ServingReplica {
     this.peers.upgrade.announce(this.machine);
     await this.options.transport.start({
       onMessage: (message) => loop.attempt(() => this.onMessage(message)),
-      // No turn is scheduled, because any resulting Raft output can wait for the next tick.
+      // This event does not wake the main loop, because any resulting Raft output can wait for the next tick.
       onSending: (peer) => loop.attempt(() => this.raft.peerSending(peer)),
       onConnected: (peer, standing) => loop.attempt(() => this.onConnected(peer, standing)),
       onDisconnected: (peer, refused) => loop.attempt(() => this.onDisconnected(peer, refused)),
@@ -101,7 +101,7 @@ export class MemberReplica extends ServingReplica {
     this.quota.update(this.members, this.machine);
     this.compactOld(now);
     this.trim();
-    // Schedule a turn only if there is work, so that an idle member uses almost no CPU time.
+    // Wake the main loop only if there is work, so that an idle member uses almost no CPU time.
     const busy = this.raft.hasReady() || this.pendingWrites.hasUnsent || this.persister.isWaiting;
     if (busy || this.peers.isBusy) this.schedule();
   }
@@ -186,8 +186,8 @@ export class MemberReplica extends ServingReplica {
     const token = this.reads.nextRound();
     if (token !== undefined) this.raft.readIndex(token);
     while (this.raft.hasReady()) this.handleReady(this.raft.ready());
-    // A leader without new entries only has commit notices to send. It responds to its own clients first, and persist()
-    // flushes the notices.
+    // A leader without new entries has only commit index updates to send. It responds to its clients first, and
+    // persist() flushes those messages afterwards.
     if (this.raftStatus.role !== 'leader' || this.persister.hasEntries) this.options.transport.flush();
     if (this.applier.run(now)) this.onApplied();
   }

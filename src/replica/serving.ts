@@ -76,7 +76,7 @@ export abstract class ServingReplica implements Replica {
   protected readonly persister: Persister;
   protected readonly pendingWrites: PendingWrites;
   protected readonly stages = new Stages(() => this.now());
-  /** The queue for the member's own commands. */
+  /** The queue for commands that the member generates itself, as opposed to client writes. */
   protected readonly ownQueue = new CommandQueue(true);
   protected readonly reads: Reads;
   protected readonly transfers: Transfers;

@@ -1,4 +1,6 @@
-/** Encodes the payload of a log entry: runs of commands with one cluster clock timestamp. */
+/**
+ * Encodes the payload of a log entry: commands grouped by the member that sent them, with one cluster clock timestamp.
+ */
 import { asBuffer } from '../../base/bytes.js';
 import type { ClusterTime, MemberId, Principal } from '../../base/ids.js';
 import type { Batch, Request, Run } from '../../core/machine/batch.js';

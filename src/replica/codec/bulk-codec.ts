@@ -186,7 +186,8 @@ class Decoder {
     const { namespace, contentType, sha256, ifVersion } = fields;
     const value = bytes.subarray(fields.valueStart, fields.valueEnd);
     const content = fields.action === bulkActions.publish ? { value, contentType, sha256 } : ('delete' as const);
-    // A prepared operation already has the content type that it was validated with.
+    // An operation without a content type keeps the document's current type, unless it was validated in advance
+    // (`preparedAt`) and so already carries the type that it was validated with.
     const keepsType = content !== 'delete' && contentType === '' && fields.preparedAt === undefined;
     const changes = [{ namespace, key, content, ifVersion, defaultType: keepsType ? '' : undefined }];
     return {

@@ -1,8 +1,7 @@
 /**
- * Detects divergence between members. The leader picks a log index, and each member responds with its chain hash at
- * that index once it has applied it. The leader's conclusion (differences.ts) is sent to all members with the next
- * query. Version 0.1.0 ignores the query, so such members are compared only after an upgrade.
- *
+ * Detects divergence between members. The leader picks a log index, and each member responds with the running hash of
+ * its applied changes once it has applied that index. The leader's conclusion (differences.ts) is sent to all members
+ * with the next query. Version 0.1.0 ignores the query, so such members are compared only after an upgrade.
  * The leader picks the last index in its log, which no member has passed yet. Each member can therefore read its disk
  * exactly as of that entry.
  */
@@ -18,28 +17,31 @@ import type { MemberInfo } from '../types.js';
 import { type Difference, findDifferences, type ReportedHash, type Slice } from './differences.js';
 import { DiskPass } from './disk-pass.js';
 
-/** One comparison round, on the leader. */
+/** The leader's state for one consistency check, which compares the members' hashes at one log index. */
 interface Round {
   readonly term: Term;
   readonly token: number;
   readonly index: Index;
   readonly slice: Slice | undefined;
   readonly startedAt: number;
-  /** The differences that were sent to the peers with this round's query. */
+  /** The known divergences that were sent to the peers with the query of this consistency check. */
   readonly differences: readonly Difference[];
   readonly responded: Set<MemberId>;
-  /** The hashes of the members that had one for the index. The others need another round. */
+  /**
+   * The hash that each member reported for the log index. Members that had none are compared in a later consistency
+   * check.
+   */
   readonly hashes: Map<MemberId, ReportedHash>;
   /**
-   * The on-disk hashes of the members that could read the slice. `to` is the furthest key that any of them reached, or
-   * undefined for the end of the data.
+   * Each member's hash of its on-disk records in the key range being compared, if it could read them. `to` is the
+   * furthest key that any member reached, or undefined for the end of the data.
    */
   readonly stored: Map<MemberId, ReportedHash>;
   to: Uint8Array | undefined;
   evaluated: boolean;
 }
 
-/** A query that this member must respond to, possibly from itself. */
+/** A consistency check query that this member must respond to. On the leader, it comes from the member itself. */
 interface PendingQuery {
   readonly leader: MemberId;
   readonly term: Term;
@@ -50,11 +52,11 @@ interface PendingQuery {
 
 export class ConsistencyCheck {
   private differences: readonly Difference[] = [];
-  /** The last index at which this member was seen to match the others. */
+  /** The last log index at which this member's data was seen to match the other members'. */
   private agreedIndex = 0 as Index;
   private round: Round | undefined;
   private tokens = 0;
-  /** The latest query, and whether the response is still outstanding. */
+  /** The latest consistency check query from the leader, and whether this member still has to respond to it. */
   private query: PendingQuery | undefined;
   private responsePending = false;
   private readonly agreed = new Map<MemberId, Index>();
@@ -163,7 +165,8 @@ export class ConsistencyCheck {
     if (chainHash !== '') round.hashes.set(from, { hash: chainHash, agreedIndex: agreedIndex as Index });
     if (slice) {
       round.stored.set(from, { hash: `${slice.hash} ${slice.to.toString('hex')}`, agreedIndex: agreedIndex as Index });
-      // A record that is missing on any member lies before the furthest end key.
+      // Members with different records may stop at different keys. Keep the furthest, so that the range includes any
+      // record that one of them is missing.
       if (slice.to.length === 0) round.to = undefined;
       else if (round.to && Buffer.compare(slice.to, round.to) > 0) round.to = slice.to;
     }
@@ -195,7 +198,8 @@ export class ConsistencyCheck {
     if (!slice || stored.size === 0) return known;
     const compared = { from: slice.from, to: to ?? slice.to };
     const { differences } = findDifferences({ ...comparison, hashes: stored, slice: compared }, known);
-    // Advance only if every member could read the slice. Otherwise the same slice is compared again.
+    // Move on to the next key range only if every member could read this one and all match. Otherwise it is compared
+    // again.
     if (differences.length === 0 && stored.size === hashes.size) this.pass.passed(to, this.options.scheduler.now());
     return differences;
   }
@@ -274,7 +278,10 @@ export class ConsistencyCheck {
       );
   }
 
-  /** Returns undefined if the store has already moved past `index`. */
+  /**
+   * Hashes the on-disk records in a key range as of log index `index`. Returns undefined if the store has already moved
+   * past that index.
+   */
   private async read(index: Index, { from, to }: Slice): Promise<ContentsStateIn['slice']> {
     const snapshot = await this.options.store.openSnapshot();
     try {

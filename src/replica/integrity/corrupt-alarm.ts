@@ -4,7 +4,8 @@ import type { Alarm } from '../monitor/alarms.js';
 import type { Difference } from './differences.js';
 
 export function corruptAlarms(known: readonly Difference[], nameOf: (member: MemberId) => string): Alarm[] {
-  // A member whose applied state has diverged also differs on disk, so only the former is reported.
+  // Report each diverged member once. If its applied state has diverged, its records on disk differ too, so that
+  // finding is dropped.
   const differences = known.filter(
     ({ member, slice }) => !slice || !known.some((other) => other.member === member && !other.slice),
   );

@@ -6,18 +6,21 @@ import type { Membership } from '../../core/raft/types.js';
 /** A range of state machine record keys: from ≤ key < to. */
 export interface Slice {
   readonly from: Uint8Array;
-  /** If empty, the range extends to the maximum slice size. */
+  /** The exclusive end key. If empty, the range covers as many records as one consistency check may read. */
   readonly to: Uint8Array;
 }
 
 export interface Difference {
   readonly member: MemberId;
   /**
-   * 0 if the member differs from a majority of the voters. Otherwise there is no majority, and members with the same
-   * number have the same data.
+   * 0 if the member's data differs from that of a majority of the voters. If no majority agrees, a positive group
+   * number shared by members with the same data.
    */
   readonly side: number;
-  /** The last index at which the member matched the others (0 if unknown), and the first at which it did not. */
+  /**
+   * The last log index at which the member's data matched the other members' (0 if unknown), and the first at which it
+   * did not.
+   */
   readonly agreedIndex: Index;
   readonly index: Index;
   /** When the divergence was detected, by the leader's wall clock. */
@@ -43,7 +46,7 @@ export interface Comparison {
 }
 
 export interface ComparisonResult {
-  /** The same array instance as before if nothing has changed. */
+  /** The known divergences. If they have not changed, this is the array instance that was passed in. */
   readonly differences: readonly Difference[];
   /** The members whose data is considered correct. */
   readonly correct: readonly MemberId[];
@@ -81,7 +84,8 @@ function correctGroup(
   if (quorum) return quorum;
   const named = known.map(({ member }) => member);
   if (known.some(({ side }) => side > 0)) {
-    // It is unknown which side was correct, but that no longer matters if all of them match now.
+    // An earlier check found a divergence with no majority to decide which data was correct. That is resolved only if
+    // all members involved match now.
     const [first, ...others] = groups;
     return others.length === 0 && named.every((id) => first?.includes(id)) ? first : undefined;
   }
@@ -95,7 +99,8 @@ function decided(comparison: Comparison, correct: readonly MemberId[], known: re
   const differences: Difference[] = [];
   for (const difference of known) {
     if (hashes.has(difference.member)) continue;
-    // This member was on one side of a tie, and the new majority shows whether that side was correct.
+    // A diverged member that did not respond keeps its finding. If it was in one of several groups without a majority,
+    // the new majority shows whether that group had the correct data.
     if (difference.side === 0 || correctSides.size === 0) differences.push(difference);
     else if (!correctSides.has(difference.side)) differences.push({ ...difference, side: 0 });
   }

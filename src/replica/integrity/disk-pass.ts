@@ -1,7 +1,7 @@
 /**
- * Paces the background comparison of on-disk data. Each round compares one slice of the records, and a pause follows
- * each full pass. Slices are short, because reading one pins a database snapshot, which prevents LevelDB from
- * reclaiming deleted data.
+ * Paces the background comparison of the members' on-disk data. Each consistency check compares one key range (a
+ * slice), and a pause follows each full pass over the data. Slices are short, because reading one holds a database
+ * snapshot, which prevents LevelDB from reclaiming deleted data.
  */
 import type { Difference, Slice } from './differences.js';
 
@@ -19,8 +19,8 @@ export class DiskPass {
   }
 
   /**
-   * Returns the next slice to compare. A slice that differs is repeated until it matches. The pass is suspended while
-   * the applied state has diverged, because then any record may differ.
+   * Returns the next key range to compare across members. A range that differs is repeated until it matches. The scan
+   * is suspended while a member's applied state has diverged, because then any record may differ.
    */
   next(now: number, known: readonly Difference[]): Slice | undefined {
     const differing = known.find(({ slice }) => slice);
@@ -28,7 +28,10 @@ export class DiskPass {
     return known.length === 0 && now >= this.nextAt ? { from: this.from, to: empty } : undefined;
   }
 
-  /** Records that the responding members match up to key `to`, or to the end if it is undefined. */
+  /**
+   * Advances the disk scan after the members' records matched up to key `to`. If `to` is undefined, the full pass is
+   * complete and a pause starts.
+   */
   passed(to: Uint8Array | undefined, now: number): void {
     this.from = to ?? empty;
     if (!to) this.nextAt = now + this.pauseMs;

@@ -14,7 +14,7 @@ export type Change = MemberChange | { readonly kind: 'raiseLevel'; readonly leve
 type Description = Omit<MemberChange & { kind: 'describe' }, 'kind' | 'id'>;
 
 export interface ChangeResponse {
-  /** Undefined if the change is in progress or already in effect. */
+  /** Why the leader rejected the membership change. Undefined if the change is in progress or already in effect. */
   readonly refused: Rejection | undefined;
   readonly why: string;
   /** The log index at which the change takes effect. */
@@ -106,11 +106,11 @@ function isSame(record: MemberRecord, change: MemberChange & { kind: 'add' }): b
 export function decide(raft: Raft, clusterId: ClusterId, change: MemberChange): ChangeResponse {
   const { membership, membershipIndex, role, id, term, lastIndex } = raft.status();
   if (role !== 'leader') return { refused: 'notLeader', why: 'this member is not the leader', index: 0 };
-  // The bootstrap entry records the initial members, and an earlier change would omit them.
+  // Wait for the bootstrap entry, which records the initial members. A membership change before it would omit them.
   if (membership.records === undefined)
     return { refused: 'inProgress', why: 'the initial membership is not in the log yet', index: 0 };
   if (changedMember(change, membership) !== undefined) return { refused: undefined, why: '', index: membershipIndex };
-  // The change in progress may be this same one.
+  // Joint consensus is still in progress, possibly for this very change, so the requester should retry.
   if (membership.outgoing.length > 0)
     return { refused: 'inProgress', why: 'another membership change is in progress', index: 0 };
   if (change.kind === 'add') {
@@ -118,7 +118,8 @@ export function decide(raft: Raft, clusterId: ClusterId, change: MemberChange): 
     const why = conflict(change, membership, unstarted?.id);
     if (why) return { ...why, index: 0 };
     const { name, clientAddress, peerAddress, promote, replaces } = change;
-    // The member was added without a name. Keep its ID and the options it was added with.
+    // A member that was added without a name is now joining. Fill in its name and addresses, but keep its ID and
+    // options.
     if (unstarted) {
       const { id: same } = unstarted;
       return responseOf(raft.changeMembership({ kind: 'describe', id: same, name, clientAddress, peerAddress }));

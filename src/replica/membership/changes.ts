@@ -15,7 +15,10 @@ export interface Applied {
 }
 
 interface Pending {
-  /** Tokens of the requests sent to the current leader, newest last. Only a rejection of the newest one counts. */
+  /**
+   * The tokens of each attempt to send this change to the current leader, newest last. Only a rejection of the newest
+   * attempt counts.
+   */
   tokens: number[];
   readonly change: Change;
   readonly deadline: number;
@@ -31,7 +34,10 @@ interface Pending {
   readonly reject: (error: QuorateError) => void;
 }
 
-/** The error reason for each rejection. Rejections without one are retried until the deadline. */
+/**
+ * Maps the leader's rejections of a membership change to error reasons. Rejections that map to undefined are retried
+ * until the deadline.
+ */
 const reasonOf: Readonly<Record<Rejection, Reason | undefined>> = {
   notLeader: undefined,
   inProgress: undefined,
@@ -115,7 +121,8 @@ export class Changes {
   onApplied(applied: Applied): void {
     const due = this.pending.filter(({ index }) => index !== undefined && index <= applied.index);
     const arrived = due.filter(({ trySettle }) => trySettle(applied));
-    // Retry the rest: their entry was lost in a leader change, or joint consensus has not finished yet.
+    // Retry the changes that have not taken effect at their log index: the entry was lost in a leader change, or joint
+    // consensus has not finished yet.
     for (const pending of due) pending.index = undefined;
     this.settle(arrived, () => {});
   }

@@ -108,6 +108,6 @@ export class Members {
  */
 function hashOf(members: readonly MemberInfo[]): number {
   const ids = members.map(({ id, name }) => (name === '' ? -id : id)).sort((a, b) => a - b);
-  // 0 is reserved for responses that have no hash.
+  // The hash is never 0, because 0 in a response means that it has no membership hash.
   return createHash('sha256').update(ids.join()).digest().readUInt32LE() || 1;
 }

@@ -88,7 +88,8 @@ export class Peers {
     const { transport } = this.options;
     for (const { token, change } of this.changes.due(now)) {
       const own = this.decide(raft, machine, change);
-      // Any member can detect an unsupported feature level, and the leader may be too old to respond to the request.
+      // Reject an unsupported feature level locally instead of asking the leader, whose version may be too old to
+      // respond.
       if (leader === from || own.refused === 'levelNotKnown') this.changes.onResponse(token, own, now);
       else transport.send({ kind: 'change', from, to: leader, token, answer: false, data: encodeRequest(change) });
     }

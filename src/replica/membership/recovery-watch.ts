@@ -42,7 +42,10 @@ export class RecoveryWatch {
 
   constructor(private readonly options: RecoveryWatchOptions) {}
 
-  /** True if a read from the applied state could go back in time. */
+  /**
+   * Returns true while this member is still catching up after data loss, so a read could return older data than it
+   * served before.
+   */
   isBehind({ recovering }: RaftStatus, applied: Index): boolean {
     return recovering || (this.behindUntil !== undefined && applied < this.behindUntil);
   }

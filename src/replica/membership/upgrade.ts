@@ -20,7 +20,7 @@ interface Seen {
 export class Upgrade {
   private readonly ownLevel: number;
   private readonly waitMs: number;
-  /** The level that each member supports, and since when. An offline member keeps its last known level. */
+  /** The feature level that each member supports, and since when. An offline member keeps its last known level. */
   private readonly seen = new Map<MemberId, Seen>();
   /** On the leader, the highest feature level in its log, whether committed or not. */
   private inLog = 0;
@@ -136,7 +136,7 @@ export class Upgrade {
   }
 }
 
-/** Returns 0 if any member is unreachable. */
+/** Returns the lowest feature level or storage format among the members, or 0 if any member is unreachable. */
 function lowest(versions: readonly (Version | undefined)[], field: keyof Version): number {
   return Math.min(...versions.map((version) => version?.[field] ?? 0));
 }

@@ -2,10 +2,10 @@
  * Enforces the memory quota. All members store the same data, so the smallest quota applies, including those of
  * learners. The member that receives a write checks it before it enters the log (quota-gate.ts), because every member
  * must apply whatever is in the log.
- *
- * The cluster is full when the flat charges alone reach the quota. Surcharges count toward the usage too, but only
- * block further large records. So ordinary writes keep working after an upgrade from a version without surcharges, and
- * when a client floods the registry with large records.
+ * Each record is charged a flat cost, and large records also pay a surcharge (core/machine/surcharge.ts). The cluster
+ * is full when the flat costs alone reach the quota. Surcharges count toward the usage too, but only block further
+ * large records. So ordinary writes keep working after an upgrade from a version without surcharges, and when a client
+ * floods the registry with large records.
  */
 import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
@@ -18,23 +18,25 @@ import type { Alarm, Alarms } from './alarms.js';
 // The following constants are fractions of the quota.
 /** Usage at which a warning is logged. */
 const warnShare = 0.8;
-/** Usage below which the warning is re-armed. */
+/** Quota usage below which the warning resets, so that it can be logged again. */
 const rearmShare = 0.75;
 /** Usage below which the alarm clears. */
 const alarmClearShare = 0.98;
-/** History may exceed the quota by this much. */
+/** Old key versions may exceed the memory quota by this fraction of it. */
 const historyShare = 0.25;
 /** Minimum amount of history that justifies an early compaction. */
 const minCompactionShare = 0.05;
 /**
- * Large records that were over the quota when the state was loaded may grow by this much, so that deployments keep
- * working after an upgrade.
+ * If large records already exceeded the quota when the state was loaded, they may grow by this fraction of it, so that
+ * deployments keep working after an upgrade.
  */
 const graceShare = 0.25;
-/** The minimum growth that a member may have in flight. */
+/** However little quota is free, a member's in-flight commands may reserve this fraction of the quota. */
 const minWindowShare = 0.005;
 
-/** A command up to this size may exceed the quota, which raises the alarm. A larger command must fit. */
+/**
+ * A command that adds at most this many bytes may cross the quota, which raises the alarm. A larger command must fit.
+ */
 const smallBytes = 8 * 1024;
 /** An existing large record may grow by this much even if it does not fit, for example from health check output. */
 const smallSurcharge = 16 * 1024;
@@ -66,9 +68,9 @@ export class Quota {
   private quota = Number.POSITIVE_INFINITY;
   private holder: MemberId | undefined;
   private memberCount = 1;
-  /** Usage from flat charges. */
+  /** The memory usage, without the surcharges for large records. */
   private used = 0;
-  /** Usage from flat charges, including all history. */
+  /** The memory usage including all old key versions, without the surcharges for large records. */
   private total = 0;
   private surcharge = 0;
   private machine: StateMachine | undefined;
@@ -93,7 +95,7 @@ export class Quota {
     return { usedBytes: Math.round(usage), member, quotaBytes: member === undefined ? undefined : this.quota };
   }
 
-  /** The growth that this member may have in flight. */
+  /** How much memory this member's in-flight commands may reserve in total. */
   get window(): number {
     return Math.max(this.freeShare, minWindowShare * this.quota);
   }
@@ -138,7 +140,7 @@ export class Quota {
     this.surcharge = machine.surchargeBytes;
     this.isFull = used >= this.quota;
     const { usage, quota } = this;
-    // Halved, because the other members' view of the usage lags.
+    // Split the free quota among the members, and halve it, because each member's view of the usage lags.
     this.freeShare = (quota - usage) / (2 * this.memberCount);
     if (machine !== this.machine) this.inherited = usage;
     else if (this.inherited > quota && usage < rearmShare * quota) this.inherited = 0;
@@ -147,9 +149,9 @@ export class Quota {
   }
 
   /**
-   * Returns the error to reject a write with, or undefined if its growth fits the quota.
+   * Returns the error to reject a write with, or undefined if the memory that it adds fits the quota.
    * @param before bytes that earlier operations of the same command add
-   * @param isOwn true for the member's own writes, such as health check results
+   * @param isOwn true for writes that the member generates itself, such as health check results
    */
   rejectionOf(growth: Growth, before = 0, isOwn = false): QuorateError | undefined {
     const { kind, bytes, surcharge } = growth;

@@ -34,7 +34,8 @@ export class SlowDisk {
       raft.transferLeadership(undefined);
       return;
     }
-    // Followers can only prove to be faster if they have an entry to write.
+    // Append an entry, even an empty one, because the followers' disks can prove faster only if they have something to
+    // write.
     if (role === 'leader' && membership.voters.length > 2 && !raft.pace().behind)
       this.leadership.proposeAnything(raft, machine, now);
     if (ms <= this.electionMs || now - this.warnedAt < warnIntervalMs) return;
@@ -43,7 +44,8 @@ export class SlowDisk {
   }
 
   /**
-   * Whether the followers committed long ago what this disk is still writing. A factor of two is normal disk variance.
+   * Returns true if the followers committed long ago what the leader's disk is still writing. The leader may take twice
+   * as long as they did, which is normal disk variance.
    */
   private isOutpaced(raft: Raft, ms: number): boolean {
     const { followerCommitTicks } = raft.pace();

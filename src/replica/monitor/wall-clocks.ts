@@ -17,7 +17,7 @@ interface WallClocksOptions {
   readonly scheduler: Pick<ReplicaOptions['scheduler'], 'now' | 'wall'>;
 }
 
-/** Readings with a longer round trip are discarded as too imprecise. */
+/** A peer's clock reading is discarded as too imprecise if its round trip takes longer than this. */
 const maxRoundTripMs = 5_000;
 const connectDelayMs = 500;
 
@@ -37,13 +37,16 @@ export class WallClocks {
   tick(now: number): void {
     if (now < this.nextRound) return;
     this.nextRound = now + limits.clockCheckMs;
-    // Evaluate the previous round, in case a peer did not respond.
+    // Evaluate the previous clock readings now, because an unresponsive peer may have kept them from being evaluated.
     this.evaluate();
     this.pending.clear();
     for (const { id } of this.members.list) this.query(id);
   }
 
-  /** Schedules a round after a short delay, because the response uses the peer's own stream, which may open later. */
+  /**
+   * Schedules a clock check shortly after a peer connects. The delay is needed because the response uses the peer's
+   * outbound stream, which may open later.
+   */
   onConnected(now: number): void {
     this.nextRound = Math.min(this.nextRound, now + connectDelayMs);
   }

@@ -146,8 +146,8 @@ export async function loadMachine(
   const machine = new StateMachine({ reader: store, cacheBytes, ...(boundsAt && { boundsAt }) });
   let records = 0;
   /**
-   * The estimated total size, once the limit is exceeded. The remaining records are only counted, each version as one
-   * key.
+   * Set once the data exceeds the memory limit: its estimated total size. The remaining records are then only counted,
+   * not loaded, with each version counted as one key.
    */
   let estimatedBytes = 0;
   const visit: Parameters<Store['loadMachine']>[0] = (record) => {

@@ -26,7 +26,7 @@ interface Point {
 export class Trimmer {
   private points: Point[] = [];
   private bytes = 0;
-  /** The value of `bytes` at the last trim. */
+  /** The total size of the applied entries at the point where the log was last trimmed. */
   private trimmedBytes = 0;
   private trimming = false;
 
@@ -47,7 +47,7 @@ export class Trimmer {
     this.points.push({ index: entry.index, term: entry.term, membership, bytes: this.bytes });
   }
 
-  /** Discards the trim points after a Raft snapshot has replaced the log. */
+  /** Discards the recorded positions for trimming the log, after a Raft snapshot has replaced it. */
   reset(): void {
     this.points = [];
   }
@@ -78,7 +78,8 @@ export class Trimmer {
     }
     const point = this.points[passed - 1];
     if (!point) return undefined;
-    // A trim costs disk writes, so wait for several points unless it would free enough bytes.
+    // Trimming the log costs disk writes, so wait until several trim points can be dropped at once, unless a trim would
+    // already free enough bytes.
     const isWorthIt = point.index <= unneeded && point.bytes - this.trimmedBytes >= this.bounds.trimBytes;
     if (passed <= this.bounds.trimPoints && !isWorthIt) return undefined;
     this.points.splice(0, passed);

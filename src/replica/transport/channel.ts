@@ -26,8 +26,8 @@ export function sessionOptions(log: Log): SessionOptions {
     windowBytes: limits.peerWindowBytes,
     keepaliveTimeMs: KEEPALIVE_MS,
     keepaliveTimeoutMs: KEEPALIVE_MS,
-    // No extra time for slow links: drains and health checks wait until a dead member is detected, and lost messages
-    // are resent.
+    // Do not extend the keepalive timeout for slow links: drains and health checks are blocked until a dead member is
+    // detected, and lost messages are resent anyway.
     slowPeerMs: 0,
     onBug: (thrown) => log.error({ err: thrown }, 'a connection to another member failed; this is a bug'),
   };

@@ -1,23 +1,33 @@
 /**
- * Coalesces commit notices. A leader normally notifies each follower of a commit immediately, with an empty append.
- * When a client writes in a loop, these are a third of all messages and cost a system call on both sides, although the
- * next entry follows within a millisecond. Under that load, a notice is held until the next message to the follower.
+ * Coalesces commit notices, the empty appends with which a leader tells a follower about a new commit index. They are
+ * normally sent immediately. When a client writes in a loop, they are a third of all messages and cost a system call on
+ * both sides, although the next entry follows within a millisecond. Under that load, a notice is held until the next
+ * message to the follower.
  */
 import type { PeerMessage } from './transport.js';
 
-/** Notices are held once `minStreak` of them in a row were each followed by entries within this time. */
+/**
+ * Commit notices to a follower are delayed once `minStreak` of them in a row were each followed by new entries within
+ * this time.
+ */
 const soonMs = 1;
 const minStreak = 3;
-/** Maximum time that a notice is held, which is the extra watch latency for the last write of a burst. */
+/**
+ * Maximum time that a commit notice to a follower is delayed, which is the extra watch latency for the last write of a
+ * burst.
+ */
 const maxHoldMs = 2;
-/** Notices are not held for this long after a follower forwards a write, because its clients are waiting for them. */
+/**
+ * Commit notices are sent without delay for this long after a follower forwards a write, because its clients are
+ * waiting for the commit.
+ */
 const activeClientsMs = 1_000;
 
-/** Sits in front of one follower's outbox. Message order is preserved. */
+/** Delays commit notices on their way to one follower's send queue. Message order is preserved. */
 export class CommitNotices {
   private held: PeerMessage | undefined;
   private timer: NodeJS.Timeout | undefined;
-  /** When the first notice after the last entries was issued. */
+  /** When the first commit notice since the last append with entries was issued. */
   private noticeAt: number | undefined;
   private streak = 0;
   private forwardedAt = Number.NEGATIVE_INFINITY;

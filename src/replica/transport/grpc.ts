@@ -27,10 +27,11 @@ export interface GrpcTransportOptions {
   readonly incarnation: number;
   /** Returns this member's status for each handshake. */
   readonly peerStatus: () => PeerStatus;
-  /** The term and index that this member's previous incarnation reached, according to its data directory. */
+  /** The term and log index that this member's previous process reached, according to its data directory. */
   readonly lastRun?: Run | undefined;
   /**
-   * Called if a peer has seen this member get further than `lastRun`. The transport stops, and the member should too.
+   * Called if a peer has seen this member get further than its data directory shows, so the directory is an old copy.
+   * The transport stops, and the member should too.
    */
   readonly onOutdated?: (witness: string) => void;
   /** Called if another process is already running as this member. This process should stop. */
@@ -130,8 +131,8 @@ export class GrpcTransport implements Transport {
         return false;
       },
       onDuplicate: (message) => {
-        // If a peer has already accepted this process, it may be the original, and the duplicate merely reached a
-        // restarted peer first.
+        // Stop as a duplicate only if no peer has accepted this process yet. Once accepted, it may be the original, and
+        // the duplicate merely reached a restarted peer first.
         if (!this.wasAccepted) onDuplicate?.(message);
       },
     };

@@ -11,11 +11,11 @@ export interface Handshake extends PeerStatus {
   readonly clusterId: ClusterId;
   readonly from: MemberId;
   readonly to: MemberId;
-  /** Increases with every start of the sender. */
+  /** Identifies the sender's process. It increases with every restart. */
   readonly incarnation: number;
   /** The sender's peer address as "host:port", or empty if not given. */
   readonly address: string;
-  /** The term and index that the sender's previous incarnation reached, according to its data directory. */
+  /** The term and log index that the sender's previous process reached, according to its data directory. */
   readonly lastRun?: Run | undefined;
 }
 
@@ -132,8 +132,8 @@ export function hasDuplicateFlag(metadata: Metadata): boolean {
 }
 
 /**
- * Encodes the sender's previous incarnation. The request carries it as stored on disk, and the response as the receiver
- * saw it.
+ * Encodes the term and log index that the connecting member's previous process reached. The handshake request carries
+ * them as stored on disk, and the response as the peer observed them.
  */
 export function lastRunMetadata(run: Run | undefined): SentMetadata {
   return run ? { [LAST_RUN]: `${run.incarnation},${run.term},${run.index}` } : {};

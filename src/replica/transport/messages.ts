@@ -269,7 +269,10 @@ function appendRequest(from: MemberId, to: MemberId, entries: readonly Entry[]):
   };
 }
 
-/** Must not use `numbers`, which holds the fields of the enclosing append request. */
+/**
+ * Reads one log entry. It must not use the shared `numbers` object, which still holds the fields of the enclosing
+ * append request.
+ */
 function readEntry(reader: Reader, end: number): Entry {
   let position = 0;
   let entryTerm = 0;

@@ -73,7 +73,10 @@ export class PeerLink {
   private retryTimer: NodeJS.Timeout | undefined;
   private handshakeTimer: NodeJS.Timeout | undefined;
   private delayMs = FIRST_DELAY_MS;
-  /** What has been reported through onDisconnected since the stream broke. */
+  /**
+   * Tracks what onDisconnected has reported since the stream broke: nothing yet (`untold`), the disconnect (`told`), or
+   * that the peer is down (`gone`).
+   */
   private loss: 'none' | 'untold' | 'told' | 'gone' = 'none';
   private readonly throttledLog: ThrottledLog;
   /** The address of the open stream, or of the next attempt. */

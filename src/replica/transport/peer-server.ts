@@ -198,7 +198,8 @@ export class PeerServer {
     for (const message of this.decode(retainable(bytes), from, stream)) {
       this.runs.onMessage(message, stream);
       if (message.kind === 'forward') this.options.onForward(from);
-      // Ignore writes and membership changes from a guest. They are meant for the leader, whose log lists every member.
+      // Ignore forwarded writes and membership changes from a peer that is not in this member's membership. They are
+      // meant for the leader, which would know every member.
       const isForLeader = message.kind === 'forward' || message.kind === 'change';
       if (!isForLeader || !this.options.isGuest(from)) this.handlers.onMessage(message);
     }

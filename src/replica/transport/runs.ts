@@ -1,7 +1,7 @@
 /**
  * Detects a member that was started from an old copy of its data directory, using what its peers remember of its
- * earlier runs. Such a directory is intact but lacks votes and acknowledged entries, so the member could help elect a
- * leader that is missing committed entries.
+ * earlier processes (runs). Such a directory is intact but lacks votes and acknowledged entries, so the member could
+ * help elect a leader that is missing committed entries.
  */
 import type { MemberId } from '../../base/ids.js';
 import type { PeerMessage, PeerStatus } from './transport.js';
@@ -23,13 +23,16 @@ export function isOutdated(stored: Run, seen: Run): boolean {
 
 interface Caller extends Pick<PeerStatus, 'bootstrapped' | 'recovering'> {
   readonly incarnation: number;
-  /** The sender's previous incarnation, according to its data directory. */
+  /** The term and log index that the sender's previous process reached, according to its data directory. */
   readonly lastRun?: Run | undefined;
 }
 
 interface RunRecord {
   readonly incarnation: number;
-  /** A data directory that is older than this is missing data from the run. */
+  /**
+   * The minimum progress that the peer's data directory must show. An older directory has lost data that this process
+   * of the peer wrote.
+   */
   least: Run;
 }
 
@@ -38,8 +41,8 @@ export class PeerRuns {
   private readonly earlier = new Map<MemberId, RunRecord>();
 
   /**
-   * A new data directory derives its incarnation from the clock. If the clock was set back, it would look outdated
-   * forever, so its earlier runs are forgotten.
+   * Forgets a peer's earlier processes if it connects with a new data directory and a lower incarnation. A new
+   * directory derives its incarnation from the clock, so after the clock was set back it would look outdated forever.
    */
   onCall(peer: MemberId, { bootstrapped, recovering, incarnation }: Caller): void {
     const isEarlier = incarnation < (this.latest.get(peer)?.incarnation ?? 0);
@@ -49,8 +52,8 @@ export class PeerRuns {
   }
 
   /**
-   * Records a peer's progress. A run that was rejected or only waited to recover made no Raft promises, so the data
-   * directory from before it stays valid.
+   * Records a peer's progress from one of its messages. A process that was rejected or only waited to recover has cast
+   * no vote and acknowledged no entry, so the data directory from before it started stays valid.
    */
   onMessage(message: PeerMessage, sender: Caller): void {
     if (message.kind === 'appendReply' && !message.rejected) {
@@ -72,8 +75,9 @@ export class PeerRuns {
   }
 
   /**
-   * Records a run that has made no promise to this member but may have to others. Only the state it started from is
-   * marked outdated, because the run may itself be an old copy that another peer is about to stop.
+   * Records a peer process that has not voted or acknowledged entries toward this member, but may have toward others.
+   * Only the state it started from is marked outdated, because the process may itself be running on an old copy, and
+   * another peer may be about to stop it.
    */
   private note(peer: MemberId, { incarnation, lastRun }: Caller): RunRecord {
     const latest = this.latest.get(peer);
@@ -86,8 +90,8 @@ export class PeerRuns {
   }
 
   /**
-   * Returns the minimum progress that the peer's data directory must have, based on its last active run before
-   * `incarnation`.
+   * Returns the minimum progress that the peer's data directory must have, based on the peer's last active process
+   * before `incarnation`.
    */
   before(peer: MemberId, incarnation: number): Run | undefined {
     const latest = this.latest.get(peer);

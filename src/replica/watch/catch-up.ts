@@ -1,7 +1,7 @@
 /**
- * Catches up lagging watchers in time slices, from recent changes in memory if possible and otherwise from the stored
- * history. Every watcher at or after the start of a slice shares it, so ten thousand watchers that resume together need
- * only one pass.
+ * Catches up lagging watchers in short time slices, from recent changes in memory if possible and otherwise from the
+ * stored history. Each range of revisions is read once for all watchers positioned in it, so ten thousand watchers that
+ * resume together need only one pass.
  */
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
@@ -16,12 +16,12 @@ const historyBytes = 256 * 1024;
 /** Retry delay after a failed history read. */
 const retryMs = 1_000;
 
-/** The part of the hub that catch-up uses. */
+/** The part of the watch hub that is needed to catch up lagging watchers. */
 export interface CatchUpHost {
   readonly revision: Revision;
   readonly history: HistoryReader;
   readonly log: Log;
-  /** Milliseconds that one slice may take. */
+  /** Maximum time that catching up watchers may block the event loop at once, in milliseconds. */
   readonly sliceMs: number;
   now(): number;
   /** Runs the callback in a later turn of the event loop. */
@@ -31,7 +31,10 @@ export interface CatchUpHost {
   /** Whether the changes after this revision have been compacted. */
   isCompactedAfter(after: Revision): boolean;
   inTime(started: number): boolean;
-  /** Delivers one revision to the watchers in a round. Returns false if time ran out before all of them got it. */
+  /**
+   * Delivers one revision to the lagging watchers that are being caught up together, identified by `round`. Returns
+   * false if time ran out before all of them got it.
+   */
   deliverToRound(changes: RevisionChanges, round: number, started: number): boolean;
   caughtUp(watcher: HubWatcher): void;
   compactedAway(watcher: HubWatcher): void;
@@ -90,7 +93,7 @@ export class CatchUp {
     this.epoch++;
   }
 
-  /** Call after the store was replaced. Drops all state; the hub then adds the watchers again. */
+  /** Call after the store was replaced. Forgets all lagging watchers; the watch hub then adds them again. */
   reset(): void {
     this.suspended = false;
     this.near.clear();
@@ -187,14 +190,20 @@ export class CatchUp {
     return undefined;
   }
 
-  /** Starts a round with the watchers that can receive the changes after `from` without a gap. */
+  /**
+   * Selects the lagging watchers that can receive the changes after `from` without a gap, and tags them with a new
+   * `round` number so that they are caught up together.
+   */
   private begin(set: ReadonlySet<HubWatcher>, from: Revision, upTo: Revision): number {
     const round = ++this.round;
     for (const watcher of set) if (watcher.position >= from && watcher.position < upTo) watcher.round = round;
     return round;
   }
 
-  /** @param last the watchers still in the round have received everything up to this revision */
+  /**
+   * Ends a catch-up round: updates the positions of the watchers that were served together.
+   * @param last the watchers still in the round have received everything up to this revision
+   */
   private finish(set: Set<HubWatcher>, round: number, last: Revision, first: HubWatcher): void {
     for (const watcher of set) {
       if (watcher.round !== round) continue;
@@ -204,7 +213,7 @@ export class CatchUp {
       set.delete(watcher);
       this.host.caughtUp(watcher);
     }
-    // Rotate for fairness, so that watchers further ahead do not wait for the slowest one.
+    // Move the first watcher to the back of the queue, so that watchers further ahead do not wait for the slowest one.
     if (set.delete(first)) set.add(first);
   }
 
@@ -223,7 +232,8 @@ export class CatchUp {
 
   private readFailed(error: unknown): void {
     if (this.closed) return;
-    // The hub learns of the compaction in the same turn, and the affected watchers are notified in the next slice.
+    // The history was compacted during the read. The watch hub learns of that in the same event loop turn, so the next
+    // catch-up step notifies the affected watchers.
     if (error instanceof QuorateError && error.reason === 'REVISION_COMPACTED') {
       this.schedule();
       return;

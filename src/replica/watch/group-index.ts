@@ -9,7 +9,7 @@ import type { HubWatcher } from './watcher.js';
 /** All watchers with identical ranges. Each revision is filtered once per group. */
 export class Group {
   readonly watchers = new Set<HubWatcher>();
-  /** Changes of the revision being matched; empty between matches. */
+  /** The changes of the current revision that fall in this group's key ranges. Empty between revisions. */
   matched: Change[] = [];
 
   constructor(
@@ -62,7 +62,7 @@ export class GroupIndex {
       const exact = this.exact.get(key);
       if (exact) for (const group of exact) addMatch(group, change, touched);
       this.ranged.collect(key, this.found);
-      // Skip the reset if possible, because setting an array's length calls into the V8 runtime.
+      // Avoid clearing an array that is already empty, because setting its length calls into the V8 runtime.
       if (this.found.length === 0) continue;
       for (const group of this.found) addMatch(group, change, touched);
       this.found.length = 0;
@@ -102,7 +102,7 @@ const none: readonly Group[] = [];
 function addMatch(group: Group, change: Change, touched: Group[]): void {
   const { matched } = group;
   if (matched.length === 0) touched.push(group);
-  // A group with overlapping ranges matches the same change twice in a row.
+  // Skip a duplicate: if the group's key ranges overlap, the same change matches twice in a row.
   else if (matched[matched.length - 1] === change) return;
   matched.push(change);
 }

@@ -1,4 +1,6 @@
-/** Reconstructs changes from the key versions on disk, for revisions that the hub no longer has in memory. */
+/**
+ * Reconstructs changes from the key versions on disk, for watchers that need revisions that are no longer in memory.
+ */
 import { QuorateError } from '../../base/errors.js';
 import type { Key, Revision } from '../../base/ids.js';
 import type { Change, RevisionChanges, VersionRef } from '../../core/machine/types.js';

@@ -24,7 +24,7 @@ export interface HubOptions {
    */
   readonly persistedRevision: () => Revision;
   readonly log: Log;
-  /** Reports an exception that a sink has thrown. */
+  /** Reports an exception thrown by a watcher's callback. */
   readonly onSinkError: (error: unknown) => void;
   /** Maximum time that delivering changes may block the event loop, in milliseconds. */
   readonly sliceMs?: number;
@@ -36,7 +36,10 @@ export interface HubOptions {
   readonly after?: (milliseconds: number, callback: () => void) => () => void;
 }
 
-/** Half of the time budget of an event loop turn, because the callbacks' work (encoding, writing) comes in bursts. */
+/**
+ * The default time limit for delivering changes to watchers. It is half of an event loop turn's time budget, because
+ * the callbacks' work (encoding, writing) comes in bursts.
+ */
 const defaultSliceMs = 5;
 /**
  * Bytes of recent changes to keep while no watcher is lagging. It is small because the garbage collector copies
@@ -226,7 +229,10 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
     return this.now() - started < this.sliceMs;
   }
 
-  /** Delivers a new revision to the live watchers. Once the time slice is used up, the rest get it through catch-up. */
+  /**
+   * Delivers a new revision to the up-to-date watchers. If the time budget runs out, the remaining ones become lagging
+   * and are caught up later.
+   */
   private deliverLive(revisionChanges: RevisionChanges, started: number): void {
     const { revision } = revisionChanges;
     for (const group of this.index.match(revisionChanges)) {
@@ -256,7 +262,8 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
 
   private sinkFailed(watcher: HubWatcher, error: unknown): void {
     this.onSinkError(error);
-    // The member's own watches start over from the current state, as they do after a compaction.
+    // After a callback throws, an internal watch starts over from the current state, as it does after a compaction. A
+    // client watch is canceled.
     if (watcher.sink.isOwn) this.compactedAway(watcher);
     else watcher.cancel();
   }

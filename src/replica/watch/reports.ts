@@ -1,5 +1,6 @@
 /**
- * What a consumer has reported about its document watch. The member that serves the watch keeps this in memory only.
+ * Holds the reports of a consumer that watches documents, such as its applied revision and request counts. The member
+ * that serves the watch keeps them in memory only.
  */
 import { limits } from '../../base/limits.js';
 import type { ConsumerInstance } from '../../core/model/consumer.js';
@@ -11,12 +12,12 @@ export interface CallCounts {
 }
 
 interface Period extends CallCounts {
-  /** The revision that the consumer had applied when the period started. */
+  /** The revision that the consumer had applied at the start of this reporting period. */
   readonly from: number;
   readonly endMs: number;
 }
 
-/** Reports that arrive faster than requested are merged, to bound memory use. */
+/** Consumer reports that arrive less than this far apart are merged, to bound memory use. */
 const minPeriodMs = 1_000;
 const maxPeriods = 64;
 

@@ -15,9 +15,12 @@ export interface SubscribersState {
    * member.
    */
   readonly vanished: readonly string[];
-  /** Number of further vanished subscribers that are not listed. */
+  /** Number of further subscribers whose watch just ended, beyond those listed by name. */
   readonly unnamed: number;
-  /** The names in the query's `sought` that have a live watch on this member. */
+  /**
+   * The subscribers that disconnected from other members (the query's `sought`) and now have a live watch on this
+   * member.
+   */
   readonly found: readonly string[];
 }
 
@@ -25,7 +28,7 @@ export interface SubscribersQuery {
   readonly namespace: string;
   readonly service: string;
   readonly revision: Revision;
-  /** Names of subscribers that vanished from other members. */
+  /** Names of subscribers that disconnected from other members and may have reconnected to the queried one. */
   readonly sought: readonly string[];
 }
 
@@ -114,8 +117,8 @@ export class Subscribers {
   }
 
   /**
-   * Whether the name belongs to a different user. Anyone who can read the service sees the names, so a name proves
-   * nothing.
+   * Whether a subscriber name belongs to a different user. Anyone who can read the service sees the names, so knowing
+   * one does not prove ownership.
    */
   belongsToOtherUser(name: string, user: string | undefined): boolean {
     return (this.byName.get(name)?.user ?? user) !== user;

@@ -52,7 +52,9 @@ export class Subscriptions implements Iterable<Subscription> {
   private readonly kept = new Set<Subscription>();
   /** The newest subscription for each name and user. */
   private readonly named = new Map<string, Subscription>();
-  /** Counters that increase on each new watch and each report. */
+  /**
+   * Change counters for service and document subscriptions. They increase on each new watch and each consumer report.
+   */
   readonly changes = { services: 0, documents: 0 };
 
   /** @param now a monotonic clock in milliseconds */
@@ -68,7 +70,10 @@ export class Subscriptions implements Iterable<Subscription> {
     return this.kept;
   }
 
-  /** Returns a function to call when the watch ends. Pass it the current revision to retain the subscription. */
+  /**
+   * Registers a subscription and returns a function to call when its watch ends. Pass that function the current
+   * revision to retain the ended subscription.
+   */
   add(subscription: Subscription): (keepAt?: number) => void {
     const { name, user, subject } = subscription;
     this.changes[subject.kind]++;
@@ -83,15 +88,16 @@ export class Subscriptions implements Iterable<Subscription> {
   }
 
   /**
-   * Returns false if the user has no such open watch on this member. A leave report is accepted after the watch has
-   * ended, because the end of the stream may arrive first.
+   * Records a consumer's report. Returns false if the user has no such open watch on this member. A report that the
+   * consumer is leaving is accepted after the watch has ended, because the end of the stream may arrive first.
    */
   report(report: ReportRequest, user: string | undefined): boolean {
     const subscription = this.named.get(keyOf(report.subscriber, user));
     if (!subscription || (subscription.end && !report.leaving)) return false;
     const { subject } = subscription;
     if (subject.kind !== 'documents' || !subject.reports) return false;
-    // Periodic request counts change nothing that the console shows.
+    // Do not count a report that only updates request counts as a change, because it alters nothing that the console
+    // shows.
     if (report.calls === 0 || report.revision !== subject.reports.revision) this.changes[subject.kind]++;
     subject.reports.add(report, this.now());
     return true;

@@ -27,7 +27,7 @@ export interface WatchSink {
    */
   onLive?(): void;
   /**
-   * Marks an internal watch, which is not counted as a client watch. If its sink throws, it gets onCompacted() and
+   * Marks an internal watch, which is not counted as a client watch. If its callback throws, it gets onCompacted() and
    * starts over.
    */
   readonly isOwn?: true;
@@ -46,7 +46,7 @@ export interface Watcher {
   cancel(): void;
 }
 
-/** Reads changes from the store that the hub no longer has in memory. */
+/** Reads changes from the store, for watchers that need revisions that are no longer in memory. */
 export interface HistoryReader {
   /**
    * Returns complete revisions with after < revision ≤ upTo, in order, about maxBytes at a time. Rejects with

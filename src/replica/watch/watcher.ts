@@ -2,7 +2,7 @@ import type { Revision } from '../../base/ids.js';
 import type { Group } from './group-index.js';
 import type { Watcher, WatchSink } from './types.js';
 
-/** The part of the hub that a watcher uses. */
+/** The part of the watch hub that a watcher uses. */
 export interface WatcherHost {
   /** Every change up to this revision has been delivered to the live watchers. */
   readonly delivered: Revision;
@@ -29,7 +29,7 @@ export class HubWatcher implements Watcher {
    * memory.
    */
   startedCompacted = false;
-  /** The catch-up round that the watcher is in, or 0. */
+  /** Identifies the set of lagging watchers that this one is being caught up with, or 0 if there is none. */
   round = 0;
   group: Group | undefined;
 
@@ -48,7 +48,8 @@ export class HubWatcher implements Watcher {
   get deliveredRevision(): Revision {
     if (this.state !== 'live') return this.position;
     const { delivered, revision } = this.host;
-    // A start revision in the future says nothing about what has been delivered.
+    // If the watch starts at a future revision, report the revision delivered to all watchers instead, because the
+    // start revision has not been reached.
     return this.position > delivered && this.position <= revision ? this.position : delivered;
   }
 

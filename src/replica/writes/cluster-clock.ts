@@ -27,7 +27,7 @@ export class ClusterClock {
   stamp(now: number, applied: ClusterTime): ClusterTime {
     const stamp = this.peek(now, applied);
     const elapsed = Math.floor(now - this.lastAt);
-    // Keep the fraction of a millisecond, or a busy leader's clock would run slow.
+    // Carry over the elapsed fraction of a millisecond, or the cluster clock would run slow on a busy leader.
     this.lastAt = stamp === this.last + elapsed ? this.lastAt + elapsed : now;
     this.last = stamp;
     return stamp;

@@ -8,7 +8,7 @@ export class PendingWrite implements Waiting {
   /** The bytes that this command has in flight to the leader. */
   inFlightBytes = 0;
   /**
-   * The memory that the command may add to the state: an upper bound before the quota gate, and the reserved amount
+   * The memory that the command may add to the state: an upper bound until the quota check, and the reserved amount
    * after it.
    */
   growth = 0;
@@ -45,7 +45,7 @@ export class CommandQueue {
   /** The number of queued commands and their total cost. */
   size = 0;
   cost = 0;
-  /** The cost that this queue may still dequeue in its current turn. */
+  /** The deficit round robin credit: the total command cost that this queue may still dequeue in its current turn. */
   credit = 0;
   /** Whether this queue is in one of FairQueue's lists. `next` is its successor there. */
   listed = false;

@@ -51,7 +51,7 @@ export class FairQueue {
   private readonly urgent = new QueueList();
   private readonly fresh = new QueueList();
   private readonly old = new QueueList();
-  /** The queue with the highest cost as of the last push. */
+  /** The connection queue with the highest total command cost, as of the last push. */
   private heaviest = new CommandQueue();
   private cachedError: QuorateError | undefined;
   private cachedCause: ShedCause | undefined;
@@ -116,7 +116,8 @@ export class FairQueue {
       }
       queue.onEmpty();
       list.shift();
-      // Move it to the old list, or a connection that sends a trickle would always count as new and starve the others.
+      // An emptied queue moves from the list of new queues to the list of old ones. Otherwise a connection that sends a
+      // trickle would always count as new and starve the others.
       if (list === this.fresh) this.old.push(queue);
       else queue.listed = false;
     }

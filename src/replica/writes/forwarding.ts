@@ -21,7 +21,7 @@ export class Forwarding {
     if (role === 'leader') {
       for (let run = this.pendingWrites.take(now); run; run = this.pendingWrites.take(now))
         this.leadership.add({ member: memberId, incarnation, ...run }, machine.originState(memberId));
-      // While a batch is being written, let commands accumulate into fewer, larger entries.
+      // While a disk write is in flight, let commands accumulate into fewer, larger log entries.
       if (!this.persister.busy) this.leadership.propose(raft, machine, now);
     } else if (leader !== undefined && transport.isConnected(leader)) {
       for (let run = this.pendingWrites.take(now); run; run = this.pendingWrites.take(now))

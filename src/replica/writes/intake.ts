@@ -34,8 +34,8 @@ export class Intake {
   }
 
   /**
-   * Queues the new commands of a run. A run from an older incarnation, or after a gap, is dropped; the sender resends
-   * it.
+   * Queues a member's consecutive commands, skipping duplicates. They are dropped if they come from an earlier process
+   * of that member or follow a gap in its sequence numbers; the sender resends them.
    */
   add(run: EncodedRun): void {
     let known = this.origins.get(run.member);

@@ -17,7 +17,10 @@ import type { QuotaGate, Rejection } from './quota-gate.js';
 
 /** Maximum number of commands in one forward message. */
 const messageCommands = 2_000;
-/** Caps the transfer time allowed before a resend, so that a lost message does not block writes for minutes. */
+/**
+ * The maximum extra time allowed for a slow link before commands are resent, so that a lost message does not block
+ * writes for minutes.
+ */
 const maxTransferMs = 30_000;
 
 export interface PendingWriteBounds extends QueueBounds {
@@ -28,7 +31,7 @@ export interface PendingWriteBounds extends QueueBounds {
 
 export interface Admission {
   readonly gate: Pick<QuotaGate, 'isFarFromQuota' | 'check'>;
-  /** Must respond to the caller. */
+  /** Called when the memory quota rejects a command. The implementation must respond to the command's caller. */
   onRejected(pending: PendingWrite, rejection: Rejection): void;
 }
 
@@ -44,13 +47,13 @@ export class PendingWrites {
   private nextToSend = 1;
   /** Bytes sent to the current leader and not applied yet. */
   private inFlightBytes = 0;
-  /** Memory reserved for the growth of the sequenced commands. */
+  /** The memory quota reserved for the commands that have a sequence number and are not applied yet. */
   private reserved = 0;
-  /** A dequeued command that waits at the quota gate until `reserved` is 0. */
+  /** A dequeued command that does not fit this member's share of the free quota. It waits until `reserved` is 0. */
   private held: PendingWrite | undefined;
   /** Since when commands have been in flight without any being applied. Undefined until the next check. */
   private waitingSince: number | undefined;
-  /** A cached time: when the queue was last read, or when it became non-empty. */
+  /** A cached clock reading, taken when commands were last dequeued or when the queue became non-empty. */
   private clock = 0;
   /** A lower bound for all deadlines, which lets expire() skip its scan. */
   private firstDeadline = Number.POSITIVE_INFINITY;
@@ -64,7 +67,7 @@ export class PendingWrites {
   constructor(
     private readonly bounds: PendingWriteBounds,
     private readonly now: () => number,
-    /** Reports how long the first command of each run was queued, in milliseconds. */
+    /** Reports how long the first command of each batch for the leader was queued, in milliseconds. */
     private readonly onDequeued: (waitMs: number) => void = () => {},
     private readonly admission?: Admission,
   ) {
@@ -101,7 +104,7 @@ export class PendingWrites {
 
   /**
    * Queues a command, or fails it immediately with OVERLOADED if the queue rejects it.
-   * @param maxGrowth an upper bound for the memory that it adds; 0 skips the quota gate
+   * @param maxGrowth an upper bound for the memory that it adds; 0 skips the quota check
    */
   add(bytes: Uint8Array, deadline: number, done: OutcomeCallback, queue = this.defaultQueue, maxGrowth = 0): Waiting {
     const rejection = this.fairQueue.checkAdmission(queue, bytes.length);
@@ -166,7 +169,7 @@ export class PendingWrites {
     return undefined;
   }
 
-  /** Returns false if the command is rejected or held. */
+  /** Checks a command against the memory quota. Returns false if it is rejected or must wait for in-flight commands. */
   private passesGate(pending: PendingWrite): boolean {
     const { admission, reserved } = this;
     if (!admission || pending.growth === 0 || admission.gate.isFarFromQuota(reserved + pending.growth)) return true;

@@ -25,7 +25,10 @@ const maxBytesPerWrite = 1_024;
 const maxNameCopies = 2;
 
 export type Verdict =
-  /** `bytes` replaces the command, and `growth` stays reserved until it is applied. */
+  /**
+   * The result of a quota check. If the command is admitted, `bytes` replaces it, and `growth` bytes of quota stay
+   * reserved until it is applied.
+   */
   | { readonly kind: 'admit'; readonly bytes: Uint8Array; readonly growth: number }
   | { readonly kind: 'wait' }
   | Rejection;
@@ -51,14 +54,17 @@ export class QuotaGate {
   ) {}
 
   /**
-   * The fast path: far below the quota, an upper bound suffices. Half of the window is left for commands that check()
-   * has estimated.
+   * The fast path of the quota check: returns true if even an upper bound for the added memory easily fits. It may use
+   * only half of this member's share of the free quota, leaving the rest for commands that check() has estimated.
    */
   isFarFromQuota(maxGrowth: number): boolean {
     return maxGrowth < this.quota.freeShare / 2;
   }
 
-  /** @param inFlight the memory reserved by this member's unapplied commands */
+  /**
+   * Decides whether a command fits the memory quota, must wait, or is rejected.
+   * @param inFlight the memory reserved by this member's unapplied commands
+   */
   check(bytes: Uint8Array, inFlight: number): Verdict {
     const { command, requestId, principal } = decodeCommand(bytes);
     if (command.kind === 'bulk') return this.checkBulk(bytes, command, principal, inFlight);
@@ -69,12 +75,12 @@ export class QuotaGate {
   }
 
   /**
-   * Operations that do not fit are replaced by their errors. None can be omitted, because each is numbered in its
-   * stream.
+   * Checks a bulk command against the quota. Operations that do not fit are replaced by their errors instead of being
+   * dropped, because each is numbered in its client's stream.
    */
   private checkBulk(bytes: Uint8Array, command: BulkCommand, principal = ANONYMOUS, inFlight: number): Verdict {
     const machine = this.machine();
-    // The outcome becomes replicated state, so it may only use reasons that all members support.
+    // The rejection becomes replicated state, so it may only use error reasons that all members support.
     const reason = machine.level >= since.noSpace ? 'NO_SPACE' : 'OVERLOADED';
     let added = 0;
     let isIntact = true;
