@@ -7,7 +7,10 @@ import { watchMemoryFull } from '../../base/limit-errors.js';
 import { AddressCounts, addressShare } from './address-counts.js';
 
 const connectionShare = 1 / 2;
-/** The rest of each share is reserved for short requests, which must still work when watches are at their limit. */
+/**
+ * The fraction of each memory limit that watches and long-running requests may use. The rest is reserved for short
+ * requests, so that those keep working.
+ */
 const longLivedShare = 7 / 8;
 
 export class CallMemory {

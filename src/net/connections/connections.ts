@@ -52,7 +52,10 @@ export class Connections {
   >();
   private readonly activeByAddress = new AddressCounts();
   readonly perAddress: number;
-  /** Capacity reserved for inactive connections. Among active connections, only peers may use it. */
+  /**
+   * Connection slots reserved for connections that have not sent a request yet. Once active, only peer connections may
+   * use them.
+   */
   private readonly inactiveCapacity: number;
   private readonly throttledLog: ThrottledLog;
 
@@ -82,7 +85,7 @@ export class Connections {
     this.closeInactive();
     return {
       activate: (connection) => this.activate(socket, connection, fromMember),
-      // `quorate doctor` matches on "too many connections".
+      // Keep the words "too many connections" in these messages, because `quorate doctor` matches on them.
       rejection: () =>
         this.activeByAddress.of(socket.remoteAddress ?? '') >= this.perAddress
           ? `too many connections are in use on this member: ${this.addressLimitText}`

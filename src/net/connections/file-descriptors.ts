@@ -24,7 +24,9 @@ interface Resources {
   readonly files?: number;
 }
 
-/** An idle connection uses about 6 KiB, so this keeps connections within a quarter of the heap. */
+/**
+ * The heap to budget per connection. An idle one uses about 6 KiB, so connections stay within a quarter of the heap.
+ */
 const heapPerConnection = 24 * 1024;
 
 /** Allocates the file descriptors, and warns if the open file limit is low for a server. */

@@ -43,7 +43,7 @@ export function detectProtocol(
 /** Returns undefined if more bytes are needed. */
 function protocolOf(bytes: Buffer): Protocol | undefined {
   if (bytes[0] === tlsHandshake) return 'tls';
-  // ZooKeeper starts with the length of its handshake, or with a four-letter command.
+  // A ZooKeeper client first sends the length of its handshake, whose first byte is 0, or a four-letter command.
   const start = bytes.toString('latin1', 0, 5);
   if (bytes[0] === 0 || /^[a-z]{4}[\r\n]?$/.test(start)) return 'zookeeper';
   if (/^[a-z]{1,3}$/.test(start)) return undefined;

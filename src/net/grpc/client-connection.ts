@@ -99,7 +99,7 @@ export class ClientConnection extends Session implements CallHost {
     }
   }
 
-  /** Returns undefined if the call has already ended, which the server may not know yet. */
+  /** Returns the call on a stream, or undefined if the call has already ended, which the server may not know yet. */
   private callAt(id: number): OutgoingCall | undefined {
     if (id % 2 === 0 || id >= this.nextId) throw protocolError(`stream ${id} is not open`);
     return this.open.get(id);

@@ -42,7 +42,10 @@ export class Connection extends Session implements StreamHost {
   private readonly heads = new Map<string, RequestHead>();
   /** The version of the HPACK dynamic table for which the `heads` cache is valid. */
   private headsAt = 0;
-  /** Most calls repeat the previous header block, which can be checked without allocating a string. */
+  /**
+   * The most recently parsed request headers. Most calls repeat the previous header block, which can be detected
+   * without allocating a string.
+   */
   private lastHead: { readonly key: string; readonly head: RequestHead } | undefined;
   private readonly open = new StreamTable<Stream>();
   private readonly scheduler = new SendScheduler();

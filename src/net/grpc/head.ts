@@ -69,7 +69,8 @@ export function parseHead(headers: readonly string[]): RequestHead | undefined {
     else if (name === 'te' && value !== 'trailers') return undefined;
   }
   if (!path || method === undefined || scheme === undefined) return undefined;
-  // This also blocks cross-origin pages: a browser sends this content type only after a CORS preflight, which fails.
+  // The content type check also blocks cross-origin web pages: a browser sends the gRPC content type only after a CORS
+  // preflight, which fails.
   const rejectionStatus = method !== 'POST' ? 405 : isGrpc(contentType) ? undefined : 415;
   return {
     path,

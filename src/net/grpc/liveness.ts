@@ -22,7 +22,7 @@ const maxUnacknowledgedBytes = 1024 * 1024;
 export class Liveness {
   private heard = true;
   private progressAt = 0;
-  /** When the peer became suspect because of a lack of progress. */
+  /** Since when the peer has been suspected dead, because the connection has made no progress. */
   private suspectSince: number | undefined;
   /** Bytes that the kernel had accepted at the last check, and whether its send buffer was full. */
   private taken = 0;
@@ -59,7 +59,10 @@ export class Liveness {
     return 'ask';
   }
 
-  /** The check for a half-closed connection, whose peer only has to read and close. Incoming data no longer counts. */
+  /**
+   * Returns true if the peer of a half-closed connection has timed out. The peer only has to read and close, so
+   * incoming data no longer counts as progress.
+   */
   isGoneAfterEnd(now: number, written: number, waiting: number): boolean {
     this.heard = false;
     this.noteProgress(now, written - waiting, waiting > 0);

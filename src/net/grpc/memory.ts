@@ -1,12 +1,12 @@
 /** Memory accounting for the calls on a connection. The application supplies the limits. */
 import { type CallStatus, RESOURCE_EXHAUSTED } from './status.js';
 
-/** One buffer's share of a memory budget. */
+/** The part of a memory budget that one buffer has reserved. */
 export interface BufferShare {
-  /** @returns false if the share grew and the budget is now exceeded */
+  /** Sets the number of reserved bytes. @returns false if the reservation grew and the memory budget is now exceeded */
   resize(bytes: number): boolean;
   noteProgress(): void;
-  /** Adds a buffer that other shares may also hold. It is counted only once. */
+  /** Charges the memory budget for a buffer that other streams may also hold. The buffer is counted only once. */
   retain(buffer: Buffer): void;
   drop(buffer: Buffer): void;
 }

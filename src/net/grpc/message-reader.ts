@@ -124,7 +124,7 @@ export class MessageReader {
   }
 }
 
-/** The text copies grpc-js, and the client matches on " larger ". */
+/** The error for an oversized message. Its text copies grpc-js, and our client matches on " larger ". */
 function tooLong(length: number | string, max: number): MessageError {
   return new MessageError(RESOURCE_EXHAUSTED, `Received message larger than max (${length} vs. ${max})`);
 }

@@ -7,7 +7,7 @@ import { joinedBytes } from './send-queue.js';
  * watches, so each such buffer is counted only once.
  */
 export class OutputCharge {
-  /** `end` is the value of `sent` at which the message has been sent completely. */
+  /** The large messages in the queue. `end` is the value of `sent` at which a message has been sent completely. */
   private readonly large: { readonly message: Buffer; readonly end: number }[] = [];
   private largeBytes = 0;
   private queued = 0;
@@ -16,7 +16,7 @@ export class OutputCharge {
 
   constructor(private readonly share: BufferShare) {}
 
-  /** @param bytes how much the queue has grown */
+  /** Accounts for a newly queued message. @param bytes how much the send queue has grown */
   onQueued(message: Buffer, bytes: number): void {
     this.queued += bytes;
     const isLarge = message.length > joinedBytes;
@@ -49,7 +49,8 @@ export class OutputCharge {
 
   private update(): void {
     const waiting = this.queued - this.sent;
-    // A share of 0 bytes could not be evicted.
+    // Reserve at least one byte while data is queued, because a stream with no reservation cannot be evicted to free
+    // memory.
     this.share.resize(waiting === 0 ? 0 : Math.max(1, waiting - this.largeBytes));
   }
 }

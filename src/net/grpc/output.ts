@@ -27,7 +27,7 @@ export class Output {
   private limit = 0;
   private before: Buffer[] = [];
   private beforeBytes = 0;
-  /** The allocation size, estimated from recent flushes. */
+  /** How many bytes of output buffer to allocate at a time, estimated from recent flushes. */
   private typicalBytes = minReserveBytes;
   private scheduled = false;
 
@@ -162,7 +162,8 @@ export class Output {
 
   private grow(bytes: number): void {
     const wanted = Math.max(bytes, this.typicalBytes);
-    // Extend in place if possible, because one contiguous buffer is cheaper to write than several.
+    // Extend this connection's part of the slab in place if possible, because one contiguous buffer is cheaper to write
+    // than several.
     if (
       this.buffer === slab &&
       this.limit === slabUsed &&

@@ -18,7 +18,10 @@ export class SendScheduler {
     this.queue.delete(sender);
   }
 
-  /** Runs while `canSend` is true. A sender with more data adds itself again, possibly during this loop. */
+  /**
+   * Lets the queued streams send one frame each in turn, while `canSend` is true. A stream with more data queues itself
+   * again, possibly during this loop.
+   */
   run(canSend: () => boolean): void {
     if (this.running) return;
     this.running = true;

@@ -1,15 +1,14 @@
 /**
- * The streams of a connection, by ID. IDs only increase and most calls are short, so recent streams live in a ring
+ * The open streams of a connection, by ID. IDs only increase and most calls are short, so recent streams live in a ring
  * buffer and the few long-lived ones in a Map.
- *
  * A plain Map would hurt V8's garbage collector: each hash table that a Map outgrows keeps its successor alive, with
- * all entries. Once one such table reaches the old generation, no call is collected young anymore.
+ * all entries. Once one such table reaches the old generation, minor GCs can no longer free any call.
  */
 const minSlots = 16;
 
 export class StreamTable<T extends { readonly id: number }> {
   size = 0;
-  /** The ring grows on a collision if it has fewer than four slots per stream. */
+  /** The ring buffer of recent streams. It grows when two IDs collide while it is more than a quarter full. */
   private slots = emptySlots<T>(minSlots);
   /** Streams that a newer stream has displaced from the ring. */
   private readonly longLived = new Map<number, T>();
@@ -46,7 +45,10 @@ export class StreamTable<T extends { readonly id: number }> {
     return [...this.longLived.values(), ...this.slots.filter((stream) => stream !== undefined)];
   }
 
-  /** The IDs from one endpoint are all odd or all even, so the lowest bit is dropped. */
+  /**
+   * Maps a stream ID to its slot in the ring buffer. One endpoint's IDs are all odd or all even, so the lowest bit is
+   * dropped.
+   */
   private slotOf(id: number): number {
     return (id >>> 1) & (this.slots.length - 1);
   }

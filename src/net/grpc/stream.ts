@@ -27,7 +27,7 @@ export interface StreamHost extends SendingHost {
   remove(stream: Stream): void;
   /** Called when a stream is reset for a protocol violation. @throws ConnectionError if that happens too often */
   onAborted(): void;
-  /** A handler threw. */
+  /** Called when a method handler throws unexpectedly. */
   onBug(thrown: unknown): void;
 }
 
@@ -127,7 +127,8 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   }
 
   private onDeadline(): void {
-    // A status would queue behind data that the client is not reading, so reset the stream instead.
+    // If the client has left data unread, a DEADLINE_EXCEEDED status would queue behind it, so reset the stream
+    // instead.
     if (this.queuedBytes > 0) this.reset(ErrorCode.CANCEL);
     else this.end({ code: DEADLINE_EXCEEDED, details: 'Deadline exceeded' });
   }

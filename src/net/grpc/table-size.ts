@@ -19,7 +19,10 @@ export class TableSize {
     this.last = bytes;
   }
 
-  /** Whether the next header block must start with update(). A higher limit needs no update. */
+  /**
+   * True if the peer lowered its HPACK table size limit, so the next header block must start with update(). A higher
+   * limit needs no update.
+   */
   get hasShrunk(): boolean {
     return this.smallest < this.announced;
   }

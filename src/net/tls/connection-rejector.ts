@@ -7,7 +7,7 @@ import { UNAUTHENTICATED } from '../grpc/status.js';
 
 /** A client that sends no request, or does not read the response, is disconnected after this long. */
 const timeoutMs = 5_000;
-/** Requests are discarded, so the limits are small. */
+/** The size limit for requests on a rejected connection. It is small because they are discarded. */
 const maxBytes = 16 * 1024;
 const ignoreRequests: RequestStreamHandler = { onMessage() {}, onEnd() {} };
 

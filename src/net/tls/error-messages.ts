@@ -25,7 +25,7 @@ const problems = new Map([
   ],
 ]);
 
-/** A disconnect during the handshake is not worth logging. */
+/** Error codes of a disconnect during the TLS handshake, which is not worth logging. */
 const ignoredCodes = new Set(['ECONNRESET', 'EPIPE', 'ERR_STREAM_DESTROYED', 'ERR_STREAM_PREMATURE_CLOSE']);
 
 /** Returns undefined if the error is not worth logging. */

@@ -15,7 +15,7 @@ export interface TlsSettings {
   readonly members: 'accept' | 'prefer' | 'require';
   /** The DNS name pattern that identifies members. If undefined, the URI that `quorate certs` issues is used. */
   readonly names?: string | undefined;
-  /** The network is trusted. */
+  /** True if the operator has declared the network trusted, which allows connections without TLS. */
   readonly insecure: boolean;
 }
 
