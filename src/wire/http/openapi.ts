@@ -11,7 +11,8 @@ class Schemas {
   readonly named: Record<string, unknown> = {};
 
   of(type: z.ZodType): Schema {
-    // Convert as input, so that responses allow future fields. Wrap in an array, so that a named schema becomes a $ref.
+    // Convert with zod's input mode, so that response schemas allow future fields. Wrap the type in an array, so that a
+    // named schema becomes a $ref.
     const made = z.toJSONSchema(z.array(type), { io: 'input', override: withoutSafeBounds });
     const text = JSON.stringify(made).replaceAll('#/$defs/', '#/components/schemas/');
     const { $defs, items } = JSON.parse(text) as { $defs?: object; items: Schema };

@@ -3,7 +3,7 @@ import { present } from '../../base/assert.js';
 import type { Document, Proposal as ProposalMessage } from './gen/quorate.js';
 import { plainRollout, type RolloutOptions } from './plain-release.js';
 
-/** The enum value names, in order, starting at 1. */
+/** The names of the protobuf enum's proposal states, in order, starting at value 1. */
 const proposalStates = ['WAITING', 'OUTDATED', 'TEMPORARY', 'PUBLISHED', 'EXPIRED', 'WITHDRAWN'] as const;
 
 export interface PlainChange<Content> {

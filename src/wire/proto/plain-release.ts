@@ -12,7 +12,7 @@ import type {
 
 export const moveNumbers = Move;
 
-/** The enum value names, in order, starting at 1. */
+/** The names of the protobuf enum's values, in order, starting at 1. */
 const releaseStates = ['RUNNING', 'WAITING', 'FOR_ALL', 'TAKEN_BACK'] as const;
 export const releaseMoves = ['NEXT', 'FINISH', 'BACK', 'HOLD'] as const;
 const verdicts = ['GOOD', 'BAD', 'UNSURE'] as const;
@@ -52,10 +52,10 @@ export type ConsumerCounts = Readonly<
 export interface Judgement {
   readonly verdict: (typeof verdicts)[number];
   readonly why: string;
-  /** The consumers that have the release. */
+  /** The counts for the canaries, which are the consumers that have the release. */
   readonly chosen: ConsumerCounts;
   readonly rest: ConsumerCounts;
-  /** If there is no control group, the counts of the `chosen` consumers before this step. */
+  /** The canaries' counts before this step, as a baseline. Set only if there is no control group. */
   readonly before?: ConsumerCounts;
   /** How long the current step has been healthy. */
   readonly goodMs: number;
@@ -92,7 +92,9 @@ export interface PreviewedConsumer {
 
 export interface StepPreview {
   readonly step: ReleaseStep;
-  /** After this step, `chosen` out of `of` processes in the audience have the release. */
+  /**
+   * After this step, `chosen` processes have the release, out of the `of` processes that match the step's conditions.
+   */
   readonly chosen: number;
   readonly of: number;
   /** The consumers that this step adds; at most 1,000. Empty unless the caller may read the documents. */
@@ -104,8 +106,8 @@ export interface StepPreview {
 export interface ReleasePreview {
   readonly steps: readonly StepPreview[];
   /**
-   * Consumers that no step can split: names that several processes share, and clients with several instances of one
-   * service.
+   * Consumers that a release can only select as a whole: names that several processes share, and clients with several
+   * instances of one service.
    */
   readonly shared: readonly PreviewedConsumer[];
   /** Members whose consumers are not counted. */

@@ -8,7 +8,9 @@ import { DecodeError } from './decode-error.js';
 
 /** Reads 64-bit integers as numbers, and rejects those that a number cannot hold. */
 export class Reader extends protobuf.BufferReader {
-  /** Tags and most lengths are one byte, and protobufjs's method is too long to be inlined. */
+  /**
+   * A fast path for one-byte varints, such as tags and most lengths. protobufjs's method is too long for V8 to inline.
+   */
   override uint32(): number {
     const byte = this.pos < this.len ? (this.buf[this.pos] as number) : 0x80;
     if (byte >= 0x80) return super.uint32();
@@ -16,7 +18,7 @@ export class Reader extends protobuf.BufferReader {
     return byte;
   }
 
-  // protobufjs declares that these three return Long, but the generated types use number.
+  // protobufjs declares that the three 64-bit methods below return Long, but the generated types use number.
   override int64(): never {
     return this.safeVarint(true) as never;
   }
@@ -65,7 +67,7 @@ export class Reader extends protobuf.BufferReader {
       scale *= 0x80;
     }
     const eighth = this.nextByte();
-    // The value is still a safe integer, which is the case for our random IDs.
+    // An eight-byte varint below 2^53 is still a safe integer. Our random IDs take this path.
     if (eighth < 0x10) return result + eighth * scale;
     this.pos = start;
     return this.longVarint(signed);

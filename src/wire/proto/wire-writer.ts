@@ -43,7 +43,7 @@ export class WireWriter {
   }
 
   varint(value: number): void {
-    // The exact length matters only near the end of the buffer.
+    // Compute the varint's exact length only if the largest possible varint might not fit in the buffer.
     if (this.length + maxVarintBytes > this.capacity) this.reserve(varintLength(value));
     this.length = writeVarint(this.memory, this.length, value);
   }
