@@ -71,11 +71,11 @@ export interface ApiOptions {
   readonly onFatal: (error: FatalError) => void;
   readonly limits?: ConfiguredLimits;
   readonly tls?: PortTls | undefined;
-  /** All protocols are enabled by default. Do not pass the ports or peers of a disabled one. */
+  /** The protocols to serve; all by default. The caller must omit the ports and peers of a disabled protocol. */
   readonly enabled?: Partial<EnabledProtocols>;
   readonly etcd?: EtcdSettings;
   readonly consul?: ConsulSettings & {
-    /** host:port that the members of one host share. */
+    /** host:port of the Consul HTTP port, which all members on a host share. */
     readonly address?: string | undefined;
     /** Maximum number of connections from one IP address to `address`. */
     readonly connections?: number;
@@ -94,7 +94,7 @@ export interface ApiOptions {
   /** If set, invalid stored records and missing master keys raise alarms. */
   readonly alarms?: Pick<Alarms, 'set'>;
   readonly peers?: () => TrafficByPeer;
-  /** Overridden only by tests. */
+  /** The password hasher. Only tests override it. */
   readonly hasher?: PasswordHasher;
 }
 

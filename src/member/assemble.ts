@@ -47,7 +47,7 @@ import type { MemberSettings, Settings } from './settings/settings.js';
 const transferTimeoutMs = 2_500;
 /** How often a member checks that its files still exist: open files can be written long after they were deleted. */
 const filesCheckMs = 5_000;
-/** Ticks per heartbeat interval. One tick is the resolution of all timers. */
+/** Raft ticks per heartbeat interval. One tick is the resolution of all timers. */
 const heartbeatTicks = 4;
 
 const clock = { now: () => performance.now(), wall: Date.now };
@@ -98,15 +98,16 @@ export async function assemble(context: MemberContext): Promise<readonly Compone
   return [
     { stop: () => start.store.close() },
     every(filesCheckMs, () => void start.store.check().then((repaired) => repaired && log.warn({}, repaired), fail)),
-    // The replica starts the transport.
+    // The transport needs only a stop hook here, because the replica starts it.
     { stop: () => transport.stop() },
-    // Stops after the replica, so that a slow backup disk cannot delay the leadership transfer.
+    // The backup scheduler stops after the replica, so that a slow backup disk cannot delay the leadership transfer.
     { stop: () => backups?.stop() },
     replica,
     audit,
     ticks(context, replica, audit, api),
     ...api.components,
-    // Runs before the ports close, so that in-flight requests complete under the new leader.
+    // On shutdown, leadership is transferred before the ports close, so that in-flight requests complete under the new
+    // leader.
     { stop: () => leave(context, replica, audit) },
     ...dnsServers(context, replica, instances, connections, api),
     new ResetListener(self.dataDirectory, api.calls, log),
@@ -265,7 +266,8 @@ async function leave({ log, isRemoved }: MemberContext, replica: MemberReplica, 
   const hasSuccessor = replica.members.some(({ id, learner }) => !learner && id !== replica.memberId);
   if (replica.status().role !== 'leader' || !hasSuccessor) return;
   try {
-    // With slow disks the transfer may take longer than a stop should. The others then hold an election.
+    // With slow disks the leadership transfer may outlast the shutdown timeout. The remaining members then hold an
+    // election.
     await Promise.race([replica.transferLeadership(undefined), pause(transferTimeoutMs, undefined, { ref: false })]);
   } catch (error) {
     log.info({ why: error instanceof Error ? error.message : String(error) }, 'leadership transfer failed');
@@ -273,8 +275,8 @@ async function leave({ log, isRemoved }: MemberContext, replica: MemberReplica, 
 }
 
 /**
- * The cluster accepts writes only from a member's latest incarnation. A new data directory derives its incarnation from
- * the wall clock, so a clock that is behind makes the member look outdated.
+ * The error for a process whose writes the cluster rejects, because it has seen a later incarnation (process start) of
+ * this member. A new data directory derives its incarnation from the wall clock, so a clock that is behind causes this.
  */
 function supersededError({ name }: MemberSettings, incarnation: number): FatalError {
   const message = `the cluster has seen ${name} start at ${new Date(incarnation).toISOString()}, which is later than this start, so it rejects writes from this process: correct this host's clock and restart the member; if the clock is correct, restart it after that time, or use "quorate cluster replace"`;

@@ -89,7 +89,8 @@ export class ClientPort implements Component {
   }
 
   /**
-   * New requests and open streams fail with MEMBER_STOPPING immediately. In-flight unary requests get the grace period.
+   * Drains and closes the client ports. New requests and open streams fail with MEMBER_STOPPING immediately, and
+   * in-flight unary requests get `graceMs` to finish.
    */
   async stop(graceMs: number): Promise<void> {
     const { calls } = this;

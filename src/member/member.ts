@@ -15,7 +15,9 @@ import type { MemberSettings, Settings } from './settings/settings.js';
 
 /** How long a graceful stop waits for in-flight requests. */
 const stopGraceMs = 2_500;
-/** A stop that takes longer than this is stuck on an unresponsive disk. Docker sends SIGKILL after ten seconds. */
+/**
+ * The shutdown timeout. A longer shutdown is stuck on an unresponsive disk, and Docker sends SIGKILL after ten seconds.
+ */
 const stopLimitMs = 8_500;
 
 /** One running member. */

@@ -3,7 +3,7 @@
  */
 export const readyQuery = 'quorate: ready?';
 
-/** Replaces SIGTERM where that signal cannot be handled. */
+/** The IPC message that asks a member to stop, on platforms where SIGTERM cannot be handled. */
 export const stopRequest = 'quorate: stop';
 
 export interface ReadyResponse {

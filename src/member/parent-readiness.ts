@@ -16,7 +16,8 @@ export function serveParentReadiness(replica: Replica): void {
         term,
         leader: error ? undefined : replica.members.find(({ id }) => id === leader)?.name,
       };
-      // Send errors are ignored: the parent's exit stops the member by another path.
+      // Ignore send errors. They mean that the parent process has exited, which is handled elsewhere and stops the
+      // member.
       process.send?.(response, undefined, undefined, () => {});
     });
   });

@@ -7,7 +7,7 @@ export function prettyFormatter(colorize: boolean): (line: string) => string {
   const prettify = prettyFactory({
     colorize,
     translateTime: 'SYS:HH:MM:ss.l',
-    // `quorate up` puts the member's name before each line.
+    // Omit the member field, because `quorate up` already puts the member's name before each line.
     ignore: 'member',
     singleLine: true,
     errorLikeObjectKeys: ['error'],

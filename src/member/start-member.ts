@@ -51,7 +51,7 @@ export async function runMember(options: RunOptions): Promise<ExitCode> {
     for (const note of settings.notes) log.warn({}, note);
     // Verify the data files while the remaining modules load, which takes about as long.
     const files = VerifiedFiles.open(self.dataDirectory);
-    // The error is reported when the store is opened.
+    // Avoid an unhandled rejection. A verification error is reported later, when the store is opened.
     files.catch(() => undefined);
     const run = import('./member.js').then((module) => {
       member = new module.Member(settings, self, joining, opened, files, stop);

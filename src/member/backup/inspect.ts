@@ -13,7 +13,7 @@ import { SnapshotFile } from './snapshot-file.js';
 import { type RawRecord, snapshotRecords } from './snapshot-records.js';
 
 export interface SnapshotSummary {
-  /** Undefined if etcdctl saved the file. */
+  /** The snapshot file's metadata. Undefined if etcdctl saved the file. */
   readonly metadata: SnapshotFileMetadata | undefined;
   readonly state: StoredMeta;
   /** Number of live keys at the snapshot's revision. */
@@ -34,7 +34,7 @@ type OnVersion = (version: Pick<KeyVersion, 'key' | 'deleted'>) => void;
 /** Verifies a snapshot file and counts its keys. Memory use grows with the number of keys. @throws FatalError */
 export async function inspectSnapshot(path: string): Promise<SnapshotSummary> {
   const live = new Set<Key>();
-  // Versions arrive in revision order.
+  // Key versions arrive in revision order, so the last one decides whether a key is live.
   const onVersion: OnVersion = ({ key, deleted }) => (deleted ? live.delete(key) : live.add(key));
   const { znodeBytes, ...verified } = await verifySnapshot(path, { onVersion });
   return { ...verified, keys: live.size, memoryBytes: memoryFor(live, verified) + znodeBytes };

@@ -91,8 +91,8 @@ async function assertEmpty(directory: string): Promise<void> {
 }
 
 /**
- * IDs are derived from names. If the new cluster kept the old name, old members and clients would mistake it for the
- * old cluster.
+ * Cluster and member IDs are derived from names. If the restored cluster kept the old name, old members and clients
+ * would mistake it for the old cluster.
  */
 function assertNewClusterName(file: string, { metadata, state }: SnapshotSummary, settings: Settings): void {
   const { clusterName, clusterId } = settings;

@@ -23,7 +23,7 @@ export class SnapshotFile {
     /** File size. */
     readonly bytes: number,
     readonly dataBytes: number,
-    /** Undefined if etcdctl saved the file. */
+    /** The snapshot file's metadata. Undefined if etcdctl saved the file. */
     readonly metadata: SnapshotFileMetadata | undefined,
     /** SHA-256 of everything before the trailing hash, in lowercase hex. */
     readonly sha256: string,

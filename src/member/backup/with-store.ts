@@ -13,8 +13,8 @@ export async function withStore<T>(
     failed = reject;
   });
   failure.catch(() => {});
-  // No member has run on this directory. With a clock of 0, it counts as older than any run of the same member
-  // elsewhere (replica/transport/runs.ts).
+  // No member has run on this directory. A clock of 0 makes it count as older than any other data directory of the same
+  // member (replica/transport/runs.ts).
   const store = new LevelStore(directory, { onFatal: failed, now: () => 0 });
   const worked = store.open(identity).then(() => work(store));
   try {

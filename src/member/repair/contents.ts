@@ -76,7 +76,8 @@ export async function readContents(files: ReadableFiles): Promise<Contents> {
   const starts = [...singles.keys()]
     .map((key) => Buffer.from(key, 'latin1'))
     .filter(([first]) => first === Prefix.start);
-  // A Raft snapshot that was still being installed has no log start record yet.
+  // The fallback if the generation record is lost: the newest generation that has a log start record. A Raft snapshot
+  // that was still being installed has none yet.
   const newest = starts.at(-1)?.readUInt32BE(1) ?? 1;
   const generation = single(keys.generation, (value) => wire.Generation.decode(value).number) ?? newest;
   const log = new LogContents();
@@ -137,7 +138,7 @@ export class MachineContents {
   appliedIndex = 0;
   clock = 0;
 
-  /** True if the state record is at least as new as the newest key version. */
+  /** True if the state machine's metadata record is at least as new as the newest key version. */
   get isCurrent(): boolean {
     return this.state !== undefined && this.state.revision >= this.revision;
   }
@@ -146,7 +147,10 @@ export class MachineContents {
     return this.isCurrent && this.missing.length === 0 && this.versions >= (this.state?.versions ?? 0);
   }
 
-  /** Expects records in key order: the state record first, and key versions last, by revision. @throws DecodeError */
+  /**
+   * Adds a state machine record. Records must arrive in key order: the metadata record first, and key versions last, by
+   * revision. @throws DecodeError
+   */
   add(key: Buffer, value: Buffer): void {
     if (key.length === GENERATION_BYTES + 1 && key[GENERATION_BYTES] === Kind.state) {
       this.state = decodeStoredMeta(value);
@@ -182,8 +186,8 @@ export class MachineContents {
   }
 
   /**
-   * Finishes gap detection. With a stale state record the gaps are discarded, because it may predate the last
-   * compaction.
+   * Finishes the search for missing revisions. If the metadata record is stale, the gaps found are discarded, because a
+   * later compaction could explain them.
    */
   end(): void {
     if (this.isCurrent && this.state) this.recordGapBefore(this.state.revision + 1);

@@ -46,7 +46,8 @@ export class InconsistentDocuments {
 /** Returns the change that repairs the document, or undefined if it is intact. */
 export function repairChange(machine: StateMachine, { namespace, key }: DocumentName): ConfigChange | undefined {
   const found = machine.stableConfig(namespace, key);
-  // A version whose release record is lost was never promoted to the stable version.
+  // Ignore a version that belongs to a canary release whose record is lost: it was never promoted to the stable
+  // version.
   const history = found?.release === undefined ? found : undefined;
   const document = current(machine, configKey(namespace, key));
   const change = (content: ConfigChange['content']): ConfigChange => ({
@@ -60,7 +61,8 @@ export function repairChange(machine: StateMachine, { namespace, key }: Document
     return change(history.deleted ? 'delete' : contentOf(history));
   }
   if (history?.revision === document.modRevision) return undefined;
-  // A secret stays a secret. Its keyed hash is lost, so the hash of the ciphertext is used instead.
+  // A repaired secret must stay marked as a secret. Its keyed hash is lost, so the hash of the ciphertext is used
+  // instead.
   const sha256 =
     (looksEncrypted(document.value) ? KEYED_HASH : '') + createHash('sha256').update(document.value).digest('hex');
   return change({ value: document.value, contentType: found?.contentType ?? '', sha256, source: history?.source });

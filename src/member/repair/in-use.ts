@@ -46,7 +46,7 @@ async function listing(directory: string): Promise<string> {
 async function isOpenExclusively(file: string): Promise<boolean> {
   if (!platform.locksByOpening) return false;
   try {
-    // Do not create the file: the directory must stay unchanged.
+    // Check that the file exists first, because opening it would create it and the data directory must stay unchanged.
     await stat(file);
     const handle = await openExclusively(file);
     await handle?.close();

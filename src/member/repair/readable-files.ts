@@ -133,7 +133,8 @@ class Reader {
     const links = await readdir(path.join(this.directory, LINKS)).catch(() => []);
     const found = [...numbered(names, /^(\d+)\.log$/), ...numbered(links, /^(\d+)$/, `${LINKS}/`)];
     let next: number | undefined;
-    // LevelDB always has a current write-ahead log, and a member writes to it at startup.
+    // LevelDB always has a current write-ahead log, and a member writes to it at startup. If none is found, it has been
+    // lost.
     if (manifest && !found.some(([number]) => manifest.isLive(number))) this.add('the newest .log', 'missing');
     for (const number of [...new Set(found.map(([each]) => each))].sort((a, b) => a - b)) {
       const { name, log } = await this.longest(found.filter(([each]) => each === number).map(([, each]) => each));

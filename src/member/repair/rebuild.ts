@@ -75,7 +75,7 @@ async function publish(
       preconditions: [],
       replace: true,
       again: true,
-      // The content was already accepted once, so it is not validated again.
+      // Mark the document as already validated, because its content was accepted when it was first published.
       preparedAt: machine.revision,
       author: 'quorate data rescue',
       comment: 'reconstructed from the readable records',

@@ -62,7 +62,7 @@ async function copy(
   const of = generationKey(Prefix.machine, generation);
   const [from, to] = [Buffer.concat([of, Buffer.of(kind)]), Buffer.concat([of, Buffer.of(kind + 1)])];
   await forEachRecord(files, from, to, [], (key, value) => {
-    // Skip records that cannot be decoded; they were not counted either.
+    // Decoding throws for a corrupt record, which skips it. Such records were left out of the record counts too.
     decodeSnapshotRecord(key, value);
     return snapshot.add({ key: key.subarray(GENERATION_BYTES), value });
   });
@@ -140,7 +140,8 @@ function stateOf({ machine, start, log, hardState, identity }: Contents): Stored
     appliedTerm: term(Math.max(1, log.lastTerm, hardState?.term ?? 0)),
     revision: revision(Math.max(1, known.revision, machine.revision)),
     clock: clusterTime(Math.max(known.clock, machine.clock)),
-    // The directory's format number is the feature level required to read it.
+    // The data directory's format number is the feature level required to read it, so the cluster had at least that
+    // level.
     level: Math.max(known.level, identity?.format ?? 0),
     versions,
   };

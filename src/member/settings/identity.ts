@@ -12,7 +12,7 @@ export function memberIdOf(clusterName: string, memberName: string): MemberId {
   return digest48(`member\0${clusterName}\0${memberName}`) as MemberId;
 }
 
-/** 48 bits fit a JavaScript number and every int64 of the wire formats. */
+/** Hashes a text to a nonzero 48-bit ID, which fits a JavaScript number and every int64 field of the wire formats. */
 function digest48(text: string): number {
   return createHash('sha256').update(text, 'utf8').digest().readUIntBE(0, 6) || 1;
 }

@@ -275,7 +275,10 @@ const snapshots = section({
   keep: count(1).default(24),
 });
 
-/** The defaults are in base/caller-limits.ts and net/connections/connections.ts: they depend on the process. */
+/**
+ * The `limits` settings for clients. Their defaults depend on the process's resources, and are computed in
+ * base/caller-limits.ts and net/connections/connections.ts.
+ */
 const callerLimits = section({
   requestBuffers: sizeOrAuto('8MiB', '64GiB').default('auto'),
   responseBuffers: sizeOrAuto('8MiB', '4096GiB').default('auto'),

@@ -201,7 +201,7 @@ function readBytes(file: string): Uint8Array {
 
 function contentsOf(document: Document, lines: LineCounter, file: string): unknown {
   try {
-    // An empty file is a section without fields.
+    // Treat an empty settings file as an empty mapping.
     return document.toJS() ?? {};
   } catch (error) {
     let offset = 0;
