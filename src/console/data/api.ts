@@ -4,7 +4,9 @@ import type { Reason } from '../../base/errors.js';
 import type { Failure } from '../../wire/http/common.js';
 import type { Input, Output, RouteName } from '../../wire/http/routes.js';
 
-/** Longer than a member's own quorum timeout. */
+/**
+ * The request timeout. It exceeds the time that a member waits for a quorum, so that the member's error arrives first.
+ */
 const timeoutMs = 15_000;
 const unknownOutcomes: readonly string[] = ['NO_QUORUM', 'OUTCOME_UNKNOWN', 'MEMBER_STOPPING'] satisfies Reason[];
 

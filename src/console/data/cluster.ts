@@ -5,7 +5,7 @@ import { now, onEvent, paused, writes } from './live.js';
 import { Store } from './store.js';
 import { type Sample, sampleOf } from './traffic-sample.js';
 
-/** Ten minutes of samples. */
+/** The number of traffic samples to keep, which covers ten minutes. */
 const keptSamples = 300;
 
 export const cluster = new Store<Cluster | undefined>(undefined);
@@ -28,7 +28,8 @@ export function followCluster(): () => void {
     latest = { ...next, members: next.members.toSorted((a, b) => compare(a.name, b.name)) };
     show();
   };
-  // This request only speeds up the update. If it fails, the event stream delivers the status.
+  // This request only gets the cluster status sooner. Errors are ignored, because the event stream delivers the status
+  // too.
   const refresh = () => void api('GET /cluster', {}).then(onUpdate, () => {});
   refresh();
   const cleanups = [

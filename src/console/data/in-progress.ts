@@ -40,16 +40,16 @@ export function followInProgress(mayRead: boolean): () => void {
 }
 
 /**
- * Returns true if the event changes a namespace's releases, proposals, schemas or settings. Without `namespace`, any
- * matches.
+ * Returns true if the event changes a namespace's releases, proposals, schemas or settings. If `namespace` is omitted,
+ * a change in any namespace counts.
  */
 export function changesNamespace(event: StreamEvent, namespace?: string): boolean {
   return event.name === 'changes' && event.data.namespaces.some((each) => !namespace || each === namespace);
 }
 
 /**
- * Returns true if the event changes a document of one of the proposals. That outdates the proposal without a separate
- * event.
+ * Returns true if the event changes a document that one of the proposals would change. Such a proposal becomes
+ * outdated, but no separate event reports that.
  */
 export function outdatesProposal(event: StreamEvent, proposals: readonly Proposal[]): boolean {
   if (event.name !== 'changes') return false;

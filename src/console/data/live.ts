@@ -5,8 +5,8 @@ import { StreamPort } from './stream-port.js';
 
 const hiddenMs = 60_000;
 /**
- * Delays starting the worker until the first view has rendered. No events are missed, because the stream starts with a
- * `reset`.
+ * Delays starting the event stream's worker until the first view has rendered. No changes are missed, because the
+ * stream starts with a `reset` event, which makes views reload.
  */
 const firstViewMs = 250;
 
@@ -71,7 +71,8 @@ function follow(): void {
   connect();
   resetSilenceTimer();
   renewing = setInterval(() => {
-    // A running worker reports even a broken stream, so a silent worker has died.
+    // A running worker always responds, even if its event stream is broken. No response means that it has died, so
+    // reconnect.
     if (portResponded) port?.send({ name: 'follow', after: revision });
     else connect();
     portResponded = false;

@@ -15,7 +15,10 @@ export interface Service extends ServiceSummary {
   readonly subscribers?: number | undefined;
 }
 
-/** Together with the member's 250 ms batching delay, this shows each change within a second. */
+/**
+ * The minimum delay between service list updates. With the member's 250 ms batching delay, each change still shows
+ * within a second.
+ */
 const restMs = 650;
 
 const emptySummary = { revision: 0, instances: 0, called: 0, states: {}, failOpen: false, versions: [], zones: [] };
@@ -81,8 +84,8 @@ class ServiceList {
   /** Records an event and returns true if the list needs updating. */
   onEvent(event: StreamEvent): boolean {
     if (event.name === 'changes') this.note(event.data);
-    // Skip the reload if the stream starts at the revision that was just read. A permission change creates a new list
-    // anyway.
+    // A `reset` event reloads the service list, unless the stream starts at the revision that was just read. A
+    // permission change needs no reload here, because it creates a new list.
     if (event.name === 'reset' && event.data.revision !== this.revision) {
       this.resets++;
       this.updates.clear();

@@ -59,7 +59,8 @@ export class SharedStream {
   private onEvent(event: StreamEvent, id: string): void {
     if (event.name === 'cluster') this.cluster = event;
     if (event.name === 'heartbeat') this.failures = 0;
-    // Resume from the event ID. A heartbeat's revision may be ahead of the changes that were sent.
+    // Resume the stream from the last event ID, not from a heartbeat's revision, which may be ahead of the changes that
+    // were sent.
     if (id !== '') this.revision = Number(id);
     this.resetSilenceTimer();
     this.broadcast({ ...event, resumeAfter: this.revision });

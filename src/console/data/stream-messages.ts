@@ -6,10 +6,16 @@ export type StreamEvent = { [Name in keyof Events]: { name: Name; data: Events[N
 export type ToTab = (StreamEvent & { resumeAfter?: number | undefined }) | { name: 'broken'; retryAt: number };
 
 export type FromTab =
-  /** Repeated every `renewMs`, because a worker is not notified when a tab crashes. */
+  /**
+   * Subscribes a tab to the event stream. The tab repeats it every `renewMs`, because the shared worker is not notified
+   * when a tab crashes.
+   */
   | { name: 'follow'; after: number | undefined }
   | { name: 'leave' }
-  /** Reconnects immediately without resuming, on the user's request or after a login or logout. */
+  /**
+   * Restarts the event stream immediately instead of resuming it. Sent on the user's request, and after a login or
+   * logout.
+   */
   | { name: 'reopen' };
 
 export const renewMs = 20_000;

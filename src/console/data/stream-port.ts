@@ -1,7 +1,7 @@
 import { SharedStream } from './shared-stream.js';
 import type { FromTab, ToTab } from './stream-messages.js';
 
-/** Set by the build. */
+/** The build substitutes this constant's value. */
 declare const STREAM_WORKER_URL: string;
 
 interface ScriptPolicy {

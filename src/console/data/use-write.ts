@@ -28,7 +28,8 @@ export function useWrite(): Write {
       setState({ busy: false });
     } catch (thrown) {
       const failure = ApiError.of(thrown);
-      // A failed retry says nothing about the first attempt, so its outcome stays unknown.
+      // If an earlier attempt may have been applied, keep reporting its outcome as unknown: a transient failure of the
+      // retry does not settle it.
       setState({ busy: false, error: error?.outcomeUnknown && failure.isTransient ? error : failure });
     } finally {
       running.current = false;

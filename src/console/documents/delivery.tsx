@@ -18,7 +18,7 @@ export interface Delivery {
   readonly fields: ComponentChildren;
   /** The reason why the change cannot be submitted, if any. */
   readonly problem: string | undefined;
-  /** The labels for this delivery, or undefined for a plain publish. */
+  /** The UI labels for a canary release or proposal. Undefined if the change is published immediately. */
   readonly labels: { button: string; busy: string; whether: string; outlook: string } | undefined;
   /** Submits the change and returns the URL that shows the result. */
   send(change: Change, comment: string, requestId: string): Promise<string>;
@@ -55,7 +55,8 @@ export function useDelivery(name: DocumentName, chosen: Plan | undefined, onChan
       return documentHref(name, { view: 'history' });
     });
   const problem = Object.values(planProblems(plan)).find(Boolean);
-  // The consumers do not depend on the content, so the preview does not send it.
+  // The preview of affected consumers does not depend on the document's content, so a placeholder change is sent
+  // instead.
   const preview = rollout &&
     !problem && { namespace, changes: [{ key, delete: true as const }], ...rollout, skipChecks: true };
   const fields = (

@@ -89,7 +89,7 @@ export function ChangeDialog({
   name: DocumentName;
   change: Parameters<Delivery['send']>[0];
   title: string;
-  /** The labels for a plain publish. */
+  /** The UI labels to use if the change is published immediately, without a canary release or proposal. */
   words: NonNullable<Delivery['labels']>;
   effect: string;
   problem?: string | undefined;

@@ -17,7 +17,7 @@ export function useDocuments(): Live<readonly DocumentSummary[]> {
 }
 
 class DocumentList {
-  /** Includes deletions, so that stale data cannot restore a deleted document. */
+  /** The documents by name. Deleted ones are kept too, so that a late response cannot bring them back. */
   private known = new Map<string, DocumentSummary>();
   private isLoaded = false;
 

@@ -67,7 +67,7 @@ export function keepDraft(draft: Draft): void {
   drafts.set(isBlank || isPublishedAs(draft, draft.base) ? othersThan(draft) : [...othersThan(draft), draft]);
 }
 
-/** Discards a draft, unless it has been edited since. */
+/** Discards a draft, unless the user has edited it further since this copy was taken. */
 export function dropDraft({ name, content }: Draft): void {
   drafts.set(drafts.value.filter((other) => other.content !== content || fullName(other.name) !== fullName(name)));
 }

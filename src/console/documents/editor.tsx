@@ -84,7 +84,7 @@ export function VerdictState({ id, of }: { id: string; of: Validation | undefine
   );
 }
 
-/** Discards the draft without confirmation, because it can be redone. */
+/** The button that discards a draft. It needs no confirmation, because a second click restores the draft. */
 function Undo({ draft, isChanged }: { draft: Draft; isChanged: boolean }) {
   const [undone, setUndone] = useState<Draft>();
   if (!isChanged && !undone) return null;

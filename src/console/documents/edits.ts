@@ -45,7 +45,7 @@ export function merged(mine: readonly Edit[], theirs: readonly Edit[]): { edits:
   let at = 0;
   for (const edit of theirs.flatMap(lineByLine)) {
     while ((own[at]?.to ?? edit.from) < edit.from) at++;
-    // Check two edits, because the first may end exactly where this one starts.
+    // Compare with the next two edits of `mine`, because the first may end exactly where `edit` starts.
     const near = own.slice(at, at + 2);
     if (near.some((other) => areAlike(other, edit))) continue;
     (near.some(({ from, to }) => from < edit.to && edit.from < to) ? overruled : kept).push(edit);

@@ -17,7 +17,8 @@ export function parseName(text: string): DocumentName {
 
 export function documentHref({ namespace, key }: DocumentName, query?: Query): string {
   const parts = key.split('/');
-  // Encode such keys as one segment. A browser would normalize "a/../b" into another document's name.
+  // A key with an empty, "." or ".." segment is encoded as one URL segment. Otherwise a browser would normalize
+  // "a/../b" into another document's name.
   const isTidy = parts.every((part) => !/^\.{0,2}$/.test(part));
   return href(['config', namespace, ...(isTidy ? parts : [key])], query);
 }

@@ -19,7 +19,7 @@ export function PlanFields({ name, plan, approvals, onChange }: Props) {
   const { usersOn, may } = useSession();
   const box = useRef<HTMLFieldSetElement>(null);
   useEffect(() => {
-    // These fields replace the button that had focus, so move the focus here.
+    // The rollout fields replace the button that opened them, so move the focus to the first field.
     if (plan === defaultPlan) box.current?.querySelector('input')?.focus();
   }, []);
   const problems = planProblems(plan);

@@ -129,7 +129,8 @@ function entriesOf(prefix: string, documents: readonly DocumentSummary[]) {
   const leaves: DocumentSummary[] = [];
   for (const document of documents) {
     const name = fullName(document);
-    // Skip one character, so that "a//b" and "a/" do not create unnamed entries.
+    // Search for the next slash one character past the prefix, so that "a//b" and "a/" do not create unnamed tree
+    // entries.
     const folder = name.slice(0, name.indexOf('/', prefix.length + 1) + 1);
     if (folder === '' || folder === name) leaves.push(document);
     else if (folders.has(folder)) folders.get(folder)?.push(document);

@@ -9,7 +9,7 @@ import { type DocumentName, fullName } from './names.js';
 
 export interface Version extends DocumentSummary {
   readonly content: Content;
-  /** The overrides, if the document is layered. */
+  /** If the document is layered on others, the values that it overrides. */
   readonly own?: Content;
 }
 
@@ -57,8 +57,8 @@ export function contentOfDocument({ secret, forgotten, value }: Document): Conte
 }
 
 /**
- * Returns the version as it is edited. For a layered document that is the overrides, because saving the merged result
- * would pin the inherited values.
+ * Returns the content to show in the editor. For a layered document that is only its overrides, because saving the
+ * merged result would turn inherited values into overrides.
  */
 export function editable(version: Version | undefined): Version | undefined {
   return version?.own ? { ...version, content: version.own } : version;

@@ -24,7 +24,8 @@ export function App() {
         {live.error ? <ReadFailure what="the cluster" of={live} /> : <Loading what="the console" />}
       </main>
     );
-  // The key remounts the frame, so that one user's data is not left on screen for the next.
+  // The `key` prop remounts the frame when the user changes, so that one user's data is not left on screen for the
+  // next.
   return (
     <SessionContext.Provider value={live.data}>
       <Gate>

@@ -13,7 +13,7 @@ export const preference = {
     try {
       localStorage.setItem(name, value);
     } catch {
-      // Storage is blocked.
+      // localStorage is blocked, so the preference is not persisted.
     }
   },
 };

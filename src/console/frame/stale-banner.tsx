@@ -36,7 +36,7 @@ export function StaleBanner() {
     );
   if (!known) return null;
   if (!known.hasQuorum)
-    // The overview and members pages already report this in their headings.
+    // Skip the banner on the overview and members pages, whose headings already report the loss of quorum.
     return area === undefined || area === 'members' ? null : (
       <Warning
         actions={

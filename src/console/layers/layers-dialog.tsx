@@ -41,7 +41,7 @@ export function LayersDialog({ name, versions: { newest, next }, subscribers, ru
     ...(ends ? { part: 'whole' as const } : { layers, merge }),
   };
   const { value, contentType } = change;
-  // Errors of this dry run are ignored, because publishing reports them.
+  // A dry run of the layer change. Its errors are ignored, because publishing reports them.
   const trial = useLive(
     async () =>
       layers.length > 0 && layers.every((layer) => /\/./.test(layer))

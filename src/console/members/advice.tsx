@@ -91,7 +91,8 @@ function Behind({ member, cluster }: Props) {
 
 function Replace({ member, cluster, when }: Props & { when: string }) {
   const [typed, setTyped] = useState(isLocal(member) ? hostOf(member.peerAddress) : '');
-  // Freeze the member list. The first command adds the successor, and the later commands must keep using its name.
+  // Freeze the member list. Otherwise the suggested name of the replacement member would change as soon as the user
+  // runs the first command, which adds that member.
   const [members] = useState(cluster.members);
   // Membership changes require a quorum.
   if (!cluster.hasQuorum || member.name === '') return null;

@@ -129,7 +129,7 @@ function Applied({ member: { state, report, behind } }: { member: Member }) {
         last seen at <Time at={report.atMs} as="clock" />
       </span>
     );
-  // Cap the bar at 90%, because in a long log any lag would be too small to see.
+  // Cap a lagging member's progress bar at 90%, because in a long Raft log the lag would be too small to see.
   const share = behind === 0 ? 1 : Math.min(0.9, report.appliedIndex / (report.appliedIndex + behind));
   return (
     <>

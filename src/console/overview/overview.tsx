@@ -40,7 +40,8 @@ export function Overview() {
 
   const keys = cluster.members.find(({ name }) => name === cluster.servedBy)?.report?.keys;
   const isEmpty = keys === 0 && !registry.data?.length && !changes.data?.length;
-  // Keep showing the first steps after the user completes the first one.
+  // Keep showing the getting-started guide after the user completes its first step, although the cluster is then no
+  // longer empty.
   wasEmpty.current = needs.length === 0 && (isEmpty || wasEmpty.current) && (registry.data?.length ?? 0) <= 1;
   if (wasEmpty.current)
     return (

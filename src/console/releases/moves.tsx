@@ -34,7 +34,8 @@ function nextEffect({ steps, step }: Release): string {
 
 export function Moves({ of }: { of: Release }) {
   const { writeDocuments } = useSession().may;
-  // Keep the release as the user saw it, because it may advance automatically while the dialog is open.
+  // The confirmation dialog keeps a copy of the release as the user saw it, because the release may advance
+  // automatically while the dialog is open.
   const [asked, setAsked] = useState<{ move: Move; release: Release }>();
   const mayMove = isOpen(of) && of.versions.some(({ key }) => covers(writeDocuments, of.namespace, key));
   const button = (move: Move) => (

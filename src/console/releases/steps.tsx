@@ -5,7 +5,7 @@ import { Step } from '../ui/layout.js';
 import { State } from '../ui/state.js';
 import { ReleaseState } from './release-state.js';
 
-/** Describes a step's audience, such as "25% of consumers of prod/web where tier=beta". */
+/** Describes the consumers that a release step selects, such as "25% of consumers of prod/web where tier=beta". */
 export function audienceOf(step: ReleaseStep): string {
   const among = (words: string, values: readonly string[] = [], joint = ' or ') =>
     values.length > 0 && `${words} ${values.join(joint)}`;

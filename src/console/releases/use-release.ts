@@ -4,7 +4,7 @@ import { changesNamespace } from '../data/in-progress.js';
 import { type Live, useLive } from '../data/use-live.js';
 
 export function useRelease(namespace: string, id: string, { withJudgements = false } = {}): Live<Release> {
-  // Analysis results have no events, so poll for them on each heartbeat.
+  // The event stream does not report canary analysis results, so reload the release on each heartbeat.
   const isAnalyzed = () => withJudgements && live.data?.state === 'RUNNING' && !live.data.byHand;
   const live: Live<Release> = useLive(
     () => api('GET /releases/{namespace}/{id}', { namespace, id, stale: true }),

@@ -65,7 +65,8 @@ export function MasterKeys() {
 }
 
 function NewKey({ title, taken }: { title: string; taken: readonly MasterKey[] }) {
-  // Freeze the suggested name, so that it does not change once the first command has created the key.
+  // Freeze the suggested master key name, so that it does not change once the user runs the command that creates the
+  // key.
   const [name] = useState(`k${Math.max(0, ...taken.map((key) => Number(key.name.slice(1)) || 0)) + 1}`);
   return (
     <Section title={title}>

@@ -53,7 +53,7 @@ export function useActions(name: ServiceName, service: Service | undefined, curr
   const close = () => setOpen(undefined);
   /**
    * Skips instances that were taken out of service while the dialog was open, so that a drain or its undo does not
-   * override that.
+   * overwrite their status.
    */
   const stillInService = (instances: readonly Instance[]) => {
     const out = new Set(current.filter(({ mark }) => mark?.status === 'DOWN').map(({ id }) => id));
@@ -112,7 +112,7 @@ interface ConfirmProps {
 function Confirm({ kind, name, service, instances, onClose, onDone }: ConfirmProps) {
   const { question, effect, button, busy, send } = kinds[kind];
   const [reason, setReason] = useState('');
-  // Capture the count at the same time as `instances`.
+  // Freeze the number of usable instances when the dialog opens, so that it stays consistent with `instances`.
   const [usable] = useState(service?.states.usable ?? 0);
   const left = usable - instances.filter(({ state }) => state === 'usable').length;
   const ids = instances.map(({ id }) => id);

@@ -23,7 +23,7 @@ const protocols: Readonly<Record<string, Pick<Check, 'kind' | 'tls'>>> = {
   tcp: { kind: 'tcp' },
 };
 
-/** The member replaces each 0 with its default. */
+/** The initial values of a new health check. The server replaces each 0 with the field's default. */
 const newCheck: Check = { kind: 'http', path: '/', port: 0, intervalMs: 0, timeoutMs: 0, rise: 0, fall: 0 };
 
 export function PolicyField({ value, onChange }: Field<string>) {

@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { Button } from './button.js';
 import { Command } from './command.js';
 
-/** An empty state: a short message and, optionally, a command that creates the first item. */
+/** The placeholder for an empty list: a short message and, optionally, a command that creates the first item. */
 export function Empty({ command, children }: { command?: readonly string[] | undefined; children: ComponentChildren }) {
   return (
     <div class="empty">

@@ -32,7 +32,7 @@ export function TextFilter({
 
 export function SelectFilter(props: { name: string; label: string; all: string; values: readonly string[] }) {
   const chosen = useParameter(props.name);
-  // The URL may contain a value that no longer exists.
+  // Add the selected value to the options if it is missing, because the URL may name a value that no longer exists.
   const values = chosen === '' || props.values.includes(chosen) ? props.values : [chosen, ...props.values];
   return (
     <select

@@ -61,7 +61,8 @@ export function WriteFailure({ whether, of }: { whether: string; of: Write }) {
         {sentence(error.message)}
       </Notice>
     );
-  // The member's message may say "not applied", which is true only for this attempt.
+  // Replace the server's NO_QUORUM message. It may say "not applied", although an earlier attempt may have been
+  // applied.
   const cause =
     error.reason === 'NO_QUORUM' ? 'A quorum of members did not confirm the write in time.' : sentence(error.message);
   const actions = (

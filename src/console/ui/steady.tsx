@@ -6,7 +6,10 @@ import { SteadyRows } from './steady-rows.js';
 interface Props<Row> {
   readonly rows: readonly Row[];
   readonly keyOf: (row: Row) => string;
-  /** Identifies the filter and sort order. When it changes, the new rows are shown immediately. */
+  /**
+   * Identifies the current filter and sort order. When it changes, the rows update immediately, even if the user is
+   * interacting with the list.
+   */
   readonly asked?: string;
   readonly children: (rows: readonly Row[], classOf: (row: Row) => string | undefined) => ComponentChildren;
 }

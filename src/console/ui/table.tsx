@@ -14,7 +14,7 @@ interface Props<Row> {
   /** The rows, or undefined while loading. */
   readonly rows: readonly Row[] | undefined;
   readonly keyOf: (row: Row) => string;
-  /** Identifies the current filter. See Steady. */
+  /** Identifies the current filter. When it changes, the rows update immediately (see Steady). */
   readonly asked?: string;
   /** The number of loaded pages. Rows of a newly loaded page are shown immediately. */
   readonly pages?: number | undefined;
@@ -164,7 +164,8 @@ function Placeholder<Row>({ label, columns }: Props<Row>) {
 }
 
 /**
- * Returns a wrapper that calls the latest `act`. An effect would otherwise retain an old closure and all of its rows.
+ * Returns a function that calls the latest `act`. An effect that captured `act` directly would keep an old closure and
+ * its table rows in memory.
  */
 function useLatest(act: () => void): () => void {
   const latest = useRef(act);

@@ -12,7 +12,7 @@ interface Props {
   readonly harms?: boolean;
   /** The reason why the button is disabled. */
   readonly disabled?: string | false | undefined;
-  /** See WriteFailure. */
+  /** Completes the error text "It is unknown whether …" (see WriteFailure). */
   readonly whether: string;
   readonly send: (requestId: string) => Promise<unknown>;
   /** Called after a successful write, instead of `onClose`. */
