@@ -1,0 +1,133 @@
+/**
+ * Answers DNS queries for the cluster's services. Queries bypass the request handling in src/server: each is answered
+ * synchronously from an in-memory index, so there is nothing to wait for or cancel. DNS has no authentication, so every
+ * client gets the permissions of the `dns` role.
+ */
+import { type Address, parseAddress } from '../../base/address.js';
+import type { Boundary } from '../../base/faults.js';
+import type { Log } from '../../base/log.js';
+import type { Random } from '../../base/random.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import { membersService, type NodeRecord, nodeKey, nodeRecordOf } from '../../core/model/agent-record.js';
+import { need } from '../../core/model/grant.js';
+import { ReadFilter } from '../../core/model/read-filter.js';
+import type { Replica } from '../../replica/types.js';
+import { actionOfNeed } from '../../server/audit/actions.js';
+import type { Audit } from '../../server/audit/audit.js';
+import type { AnonymousCallers } from '../../server/auth/anonymous-callers.js';
+import { plainAddress } from '../../server/auth/origin.js';
+import { InstanceMirror } from '../../server/registry/mirror.js';
+import { memberEndpoints } from './consul/members.js';
+import type { Host } from './endpoints.js';
+import { RegistryFollower } from './follower.js';
+import { failureResponse, isNameError, respondTo, type Transport } from './message.js';
+import { hostOfMember, type NameServer, nameServerHosts } from './name-servers.js';
+
+export interface DnsResolverOptions {
+  readonly address: Address;
+  /** Other members that answer DNS queries. */
+  readonly nameServers: readonly NameServer[];
+  readonly replica: Replica;
+  /** The member's instance mirror. By default the resolver creates its own. */
+  readonly instances?: InstanceMirror;
+  /** The default namespace for names that do not include one. */
+  readonly namespace: string;
+  /** Settings of the `consul` zone. Its nodes are the Consul nodes and the cluster's members. */
+  readonly consul: { readonly datacenter: string; readonly namespace: string; readonly enabled?: boolean };
+  /** How long resolvers may cache a response. */
+  readonly ttlSeconds: number;
+  readonly random: Random;
+  readonly log: Log;
+  /** Counts DNS queries as anonymous requests. */
+  readonly anonymous?: AnonymousCallers;
+  /** Records queries for services that the `dns` role may not read. */
+  readonly audit?: Pick<Audit, 'note'>;
+}
+
+export class DnsResolver {
+  private readonly follower: RegistryFollower;
+  private readonly boundary: Boundary;
+  private isStarted = false;
+  /** Cached name server list, valid for one membership. */
+  private hosts: { readonly membersHash: number; readonly list: readonly Host[] } | undefined;
+
+  constructor(private readonly options: DnsResolverOptions) {
+    const { replica, instances = new InstanceMirror(replica) } = options;
+    this.follower = new RegistryFollower(replica, instances, options.namespace, options.consul.namespace);
+    this.boundary = replica.faults.boundary('dns', options.log);
+  }
+
+  /** Starts building the index. Later calls do nothing. */
+  start(): void {
+    if (!this.isStarted) this.follower.start();
+    this.isStarted = true;
+  }
+
+  stop(): void {
+    this.follower.stop();
+  }
+
+  /** Queries get SERVFAIL until the index is complete and this member has caught up. */
+  get isReady(): boolean {
+    return this.follower.directory !== undefined;
+  }
+
+  /** Returns undefined if the message must be ignored. */
+  respond(query: Buffer, transport: Transport, from: string | undefined): Buffer | undefined {
+    let response: Buffer | undefined;
+    const attempt = (respond: () => Buffer | undefined): boolean =>
+      this.boundary.attempt('a query', () => {
+        response = respond();
+      });
+    if (!attempt(() => this.resolve(query, transport, from))) attempt(() => failureResponse(query));
+    return response;
+  }
+
+  private resolve(query: Buffer, transport: Transport, from: string | undefined): Buffer | undefined {
+    const { ttlSeconds, random, replica, anonymous, audit } = this.options;
+    const filter = new ReadFilter(replica.machine.auth.dnsRights);
+    const response = respondTo(query, transport, {
+      filter,
+      directory: replica.differsFromMajority ? undefined : this.follower.directory,
+      consul:
+        this.options.consul.enabled === false
+          ? undefined
+          : {
+              directory: this.follower.consul,
+              datacenter: this.options.consul.datacenter,
+              nodeOf: (name) => this.nodeOf(name, filter),
+              members: () => memberEndpoints(replica, this.options.consul.namespace, filter),
+            },
+      ttlSeconds,
+      random,
+      serial: replica.machine.revision % 2 ** 32,
+      nameServers: () => this.nameServers(),
+    });
+    if (!response) return undefined;
+    const address = plainAddress(from);
+    anonymous?.count(address, 'dns');
+    if (filter.missing && isNameError(response)) {
+      const who = { via: 'anonymous', from: address, protocol: 'dns', call: 'dns' } as const;
+      audit?.note(who, actionOfNeed(filter.missing), 'PERMISSION_DENIED');
+    }
+    return response;
+  }
+
+  private nodeOf(name: string, filter: ReadFilter): Pick<NodeRecord, 'name' | 'address' | 'meta'> | undefined {
+    const { machine, members } = this.options.replica;
+    const version = current(machine, nodeKey(name));
+    if (version && this.follower.consul.showsNode(name, filter)) return nodeRecordOf(version);
+    const member = members.find((each) => each.name.toLowerCase() === name);
+    const address = member && parseAddress(member.clientAddress);
+    const toRead = need.service('read', this.options.consul.namespace, membersService);
+    return address && filter.shows(toRead) ? { name, address: hostOfMember(address.host)?.text ?? '' } : undefined;
+  }
+
+  private nameServers(): readonly Host[] {
+    const { address, nameServers, replica } = this.options;
+    const { membersHash, members } = replica;
+    if (this.hosts?.membersHash !== membersHash)
+      this.hosts = { membersHash, list: nameServerHosts(address, nameServers, members) };
+    return this.hosts.list;
+  }
+}
