@@ -17,6 +17,7 @@ export const taskNames = [
   'dns',
   'health-checks',
   'consul-checks',
+  'lost-hosts',
   'eureka-registry',
   'eureka-peers',
   'service-catalog',

@@ -82,6 +82,11 @@ export const since = {
   registryTxn: 11,
   /** Native checks have HTTP and TLS options, and a check of "localhost" is run by a member on that host. */
   checkOptions: 11,
+  /**
+   * Host agents: `node` grants, agent leases, checks that an agent runs, and self-preservation for the services of lost
+   * hosts.
+   */
+  agents: 12,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -342,6 +342,10 @@ export const limits = {
    */
   consulBodyBytes: 512 * KiB,
   consulConnections: 200,
+  /** A host is lost when its agent has sent no heartbeat for this long. Agents send five heartbeats per lease. */
+  agentLeaseMs: 15_000,
+  /** A lost host is removed with its services after this long, as in Consul. */
+  lostHostMs: 72 * 3_600_000,
   /**
    * Eureka API: maximum size of a registration body, length of a URL or VIP address field, and tasks per replication
    * batch.

@@ -3,6 +3,7 @@
  */
 
 import type { Socket } from 'node:net';
+import { parseAddress } from '../base/address.js';
 import { type ConfiguredLimits, callerLimits } from '../base/caller-limits.js';
 import type { Component } from '../base/components.js';
 import type { FatalError } from '../base/errors.js';
@@ -23,6 +24,7 @@ import {
   rejectPrefix,
   rejectZooKeeper,
 } from '../protocols/disabled.js';
+import { DnsResolver, type DnsResolverOptions } from '../protocols/dns/resolver.js';
 import { type EtcdSettings, serveEtcd, serveEtcdGateway } from '../protocols/etcd/etcd.js';
 import { serveStatusPaths } from '../protocols/etcd/json/status-paths.js';
 import { addEtcdMetrics } from '../protocols/etcd/metrics.js';
@@ -80,6 +82,7 @@ export interface ApiOptions {
     /** Maximum number of connections from one IP address to `address`. */
     readonly connections?: number;
   };
+  readonly dns?: Pick<DnsResolverOptions, 'namespace' | 'ttlSeconds' | 'nameServers'>;
   readonly eureka?: EurekaSettings;
   /** host:port of the dedicated ZooKeeper port. */
   readonly zookeeper?: string | undefined;
@@ -143,11 +146,11 @@ export function assembleApi(options: ApiOptions): Api {
   const zookeeper = mountZooKeeper(mount);
   const health = mountMonitoring(mount);
   addReflection(port.grpc);
-  mountConsul(mount);
+  const consul = mountConsul(mount);
   const eureka = mountEureka(mount);
 
   const monitors = options.alarms ? [records, new MasterKeyMonitor(replica, options.alarms, log)] : [];
-  return { calls, port, components: [eureka, port, health, ...monitors] };
+  return { calls, port, components: [consul, eureka, port, health, ...monitors] };
 }
 
 function mountEtcd({ port, calls, etcd, enabled }: Mount): void {
@@ -165,17 +168,27 @@ function mountConsole({ port, log, enabled }: Mount): void {
   else serveConsole(port.http, log);
 }
 
-function mountConsul(mount: Mount): void {
+function mountConsul(mount: Mount): Component {
   const { port, calls, enabled, consul = { datacenter: 'dc1', namespace: 'default' } } = mount;
   if (enabled?.consul === false) {
     rejectPrefix(port.http, '/v1/', 'consul');
-    return;
+    return {};
   }
   const { address, connections: maxConnections = limits.consulConnections } = consul;
   const own = address === undefined ? undefined : new DedicatedPort({ ...mount, address, maxConnections });
   if (own) port.add(own);
   const survey = new ClusterSurvey(mount.replica, mount.clusterName);
-  serveConsul(own ? [port.http, own.side] : [port.http], calls, consul, survey, mount.log);
+  // Agents forward DNS queries over HTTP. The first agent that connects starts this resolver.
+  const dns = new DnsResolver({
+    ...mount,
+    ...(mount.dns ?? { namespace: consul.namespace, ttlSeconds: 0, nameServers: [] }),
+    address: parseAddress(mount.address) ?? { host: 'localhost', port: 0 },
+    consul,
+    random: Math.random,
+    anonymous: calls.anonymous,
+  });
+  serveConsul(own ? [port.http, own.side] : [port.http], calls, consul, survey, dns, mount.log);
+  return { stop: () => dns.stop() };
 }
 
 function mountEureka({ port, calls, instances, log, eureka, enabled }: Mount): Component {

@@ -16,6 +16,7 @@ import type { Connections } from '../net/connections/connections.js';
 import { allocateFileDescriptors } from '../net/connections/file-descriptors.js';
 import type { MemberTls } from '../net/tls/member-tls.js';
 import { CheckSource } from '../protocols/consul/check-source.js';
+import { LostHosts } from '../protocols/consul/lost-hosts.js';
 import { DnsServer } from '../protocols/dns/server.js';
 import { SharedDnsPort } from '../protocols/dns/shared-port.js';
 import { boundsFor } from '../replica/bounds.js';
@@ -113,6 +114,7 @@ export async function assemble(context: MemberContext): Promise<readonly Compone
     new ResetListener(self.dataDirectory, api.calls, log),
     checks,
     settings.enabled.consul ? consulChecks : {},
+    new LostHosts(replica, log),
     { start: () => backups?.start() },
     { start: () => serveParentReadiness(replica) },
   ];
@@ -177,7 +179,8 @@ async function openReplica(
   return { replica, transport };
 }
 
-function apiSettings({ settings, self, log, tls, fail }: MemberContext) {
+function apiSettings(context: MemberContext) {
+  const { settings, self, log, tls, fail } = context;
   const bound = (address: string | undefined) => address && boundAddress(address, settings);
   const { limits, enabled, etcd, consul, eureka, keyFile } = settings;
   return {
@@ -193,6 +196,7 @@ function apiSettings({ settings, self, log, tls, fail }: MemberContext) {
     enabled,
     etcd,
     consul,
+    dns: dnsSettings(context),
     eureka,
     keyFile,
   };
@@ -225,24 +229,29 @@ async function backupSchedule({ settings, log }: MemberContext, replica: MemberR
   return new SnapshotSchedule(settings.snapshots, replica, replica.warnings, log);
 }
 
+const addressOf = (text: string) => present(parseAddress(text), 'the settings were validated');
+
+function dnsSettings({ self, settings }: MemberContext) {
+  const nameServers = settings.members.flatMap(({ id, name, dnsAddress }) =>
+    id === self.id || dnsAddress === undefined ? [] : [{ name, address: addressOf(dnsAddress) }],
+  );
+  return { ...settings.dns, nameServers };
+}
+
 /** The member's own DNS port, and Consul's, which the members of one host share. */
 function dnsServers(
-  { self, settings, log }: MemberContext,
+  context: MemberContext,
   replica: MemberReplica,
   instances: InstanceMirror,
   connections: Connections,
   { calls: { anonymous, audit } }: Api,
 ): Component[] {
+  const { self, settings, log } = context;
   const { consul } = settings;
-  const addressOf = (text: string) => present(parseAddress(text), 'the settings were validated');
-  const nameServers = settings.members.flatMap(({ id, name, dnsAddress }) =>
-    id === self.id || dnsAddress === undefined ? [] : [{ name, address: addressOf(dnsAddress) }],
-  );
   const common = {
-    nameServers,
     replica,
     instances,
-    ...settings.dns,
+    ...dnsSettings(context),
     consul: { ...consul, enabled: settings.enabled.consul },
     random: Math.random,
     log,

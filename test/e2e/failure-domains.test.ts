@@ -13,6 +13,7 @@ const background = {
   dns: 'protocols/dns/follower#RegistryFollower.onInstance',
   'health-checks': 'server/registry/checks/tcp-probe#TcpProbe.run',
   'consul-checks': 'server/registry/checks/http-probe#HttpProbe.run',
+  'lost-hosts': 'protocols/consul/lost-hosts#LostHosts.nodeNamed',
   'eureka-registry': 'protocols/eureka/directory#Directory.onInstance',
   'eureka-peers': 'protocols/eureka/peers/peer-link#PeerLink.replicate',
   'service-catalog': 'protocols/quorate/http/catalog#Catalog.list',
@@ -34,7 +35,7 @@ const serving = {
   watches: 'server/registry/mirror#InstanceMirror.onChanges',
   'event-feed': 'protocols/quorate/http/event-feed#EventFeed.broadcast',
 };
-const dnsQuery = 'protocols/dns/server#DnsServer.nameServers';
+const dnsQuery = 'protocols/dns/resolver#DnsResolver.nameServers';
 const snapshots = 'member/backup/schedule#SnapshotSchedule.save';
 const applying = 'core/machine/state-machine#StateMachine.apply';
 const unguardedTimer = 'replica/ticker#Ticker.due';
@@ -96,6 +97,8 @@ describe('an exception inside a fault boundary', () => {
     await register('web', { checks: [{ kind: 'tcp', intervalMs: 500, timeoutMs: 500, rise: 1 }] });
     const check = { HTTP: `http://${address}/livez`, Interval: '1s' };
     await http('/v1/agent/service/register', { method: 'PUT', body: JSON.stringify({ Name: 'shop', Check: check }) });
+    const host = { Key: 'k'.repeat(32), Address: '127.0.0.1' };
+    await http('/v1/internal/agent/join/web-1', { method: 'PUT', body: JSON.stringify(host) });
     expect((await http('/api/v1/services')).status).toBe(200);
 
     const tasks = Object.keys(background);

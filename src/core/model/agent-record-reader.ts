@@ -71,6 +71,7 @@ function readAgent(fields: StoredFields, addressProblem: string | undefined): Ag
     kind: fields.text('kind'),
     checks: fields.objects('checks')?.map(readCheck),
     nodeFault: outputText(fields, 'nodeFault'),
+    heldUntilMs: fields.number('heldUntilMs'),
     problem:
       storedProblem(fields) ??
       fields.problemUnlessText('address') ??
@@ -84,6 +85,7 @@ function readAgent(fields: StoredFields, addressProblem: string | undefined): Ag
 export function readNode(fields: StoredFields, name: string): NodeRecord {
   const problem = storedProblem(fields) ?? fields.problemUnlessText('address');
   fields.requiredText('name');
+  const agent = fields.object('agent');
   return {
     name,
     address: problem === undefined ? (fields.requiredText('address') ?? '') : '',
@@ -92,11 +94,12 @@ export function readNode(fields: StoredFields, name: string): NodeRecord {
     meta: fields.textMap('meta'),
     taggedAddresses: fields.textMap('taggedAddresses'),
     checks: fields.objects('checks')?.map(readCheck),
+    agent: agent && { services: agent.texts('services') ?? [], checks: agent.texts('checks') ?? [] },
     problem,
   };
 }
 
-function readCheck(fields: StoredFields): CheckRecord {
+export function readCheck(fields: StoredFields): CheckRecord {
   const hasId = typeof fields.raw('id') === 'string';
   const id = fields.requiredText('id') ?? printableId(fields.raw('id'));
   const name = fields.requiredText('name') ?? id;
@@ -167,6 +170,7 @@ function readDefinition(fields: StoredFields): CheckDefinition | string {
     udp: fields.text('udp'),
     grpc: fields.text('grpc'),
     h2ping: fields.text('h2ping'),
+    script: fields.flag('script'),
     tls: fields.flag('tls'),
     strictTls: fields.flag('strictTls'),
     tlsServerName: fields.text('tlsServerName'),

@@ -25,6 +25,8 @@ export interface CheckDefinition {
   readonly udp?: string;
   readonly grpc?: string;
   readonly h2ping?: string;
+  /** Makes this a script check. Only the agent's own files have the command. */
+  readonly script?: boolean;
   /** Use TLS, for check types where it is optional. */
   readonly tls?: boolean;
   /** Absent in checks stored by 0.2.0, which ignored TLS for TCP checks and verified no certificate for gRPC checks. */
@@ -81,6 +83,11 @@ export interface AgentRecord {
   readonly checks?: readonly CheckRecord[];
   /** The reason why the service's whole node is out of service. */
   readonly nodeFault?: string;
+  /**
+   * Self-preservation keeps the service in use until this Unix time, although its host is lost. It is 0 once the hold
+   * has ended, and absent after the host has returned.
+   */
+  readonly heldUntilMs?: number;
   /** The reason why the stored service is unusable. The service stays critical until it is registered again. */
   readonly problem?: string;
 }
@@ -95,8 +102,29 @@ export interface NodeRecord {
   /** True for an external node, which has no agent to report that it is alive. */
   readonly external?: boolean;
   readonly checks?: readonly CheckRecord[];
+  /** Present if the host runs `quorate agent`, even while that agent is down. */
+  readonly agent?: Declared;
   /** The reason why the stored node has no address. */
   readonly problem?: string;
+}
+
+/** The IDs of the services and checks in an agent's definition files. */
+export interface Declared {
+  readonly services: readonly string[];
+  readonly checks: readonly string[];
+}
+
+/** The node check of a host whose agent's lease has expired. The state machine depends on its name and output. */
+export const lostHostCheck = {
+  id: 'serfHealth',
+  name: 'Serf Health Status',
+  status: 'critical',
+  output: 'Agent not live or unreachable',
+} as const;
+
+/** Whether the check connects to a target or runs a script. On a host with an agent, the agent runs these checks. */
+export function isProbed({ definition, problem }: CheckRecord): boolean {
+  return definition?.intervalMs !== undefined && problem === undefined;
 }
 
 /** The built-in service through which Consul clients discover servers. It lists each member on its own node. */

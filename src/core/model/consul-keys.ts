@@ -14,3 +14,5 @@ export const claimRoot = `${consulRoot}claim/`;
 export const checkRoot = `${consulRoot}check/`;
 /** One record per TTL check, by node and check id. Its lease expires when the service stops reporting in time. */
 export const ttlRoot = `${consulRoot}ttl/`;
+/** One record per live agent, by node name. Its lease expires when the agent stops sending heartbeats. */
+export const agentRoot = `${consulRoot}agent/`;

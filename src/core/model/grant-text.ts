@@ -1,6 +1,6 @@
 /**
  * The text syntax of grants, such as `config read prod/web/*`, `service register prod/api`, `key readwrite /app/*`,
- * `key read a m` or `metrics`.
+ * `key read a m`, `node write web-*` or `metrics`.
  */
 import { QuorateError } from '../../base/errors.js';
 import { type Key, keyOfText } from '../../base/ids.js';
@@ -17,7 +17,7 @@ import {
   type RequiredPermission,
   verbs,
 } from './grant.js';
-import { checkConfigKey, checkNamespace, checkServiceName, shown } from './validate.js';
+import { checkConfigKey, checkNamespace, checkNodeName, checkServiceName, shown } from './validate.js';
 
 /** Formats a grant as printable ASCII that parseGrant can read back. The output appears in replicated error results. */
 export function grantText(grant: RequiredPermission): string {
@@ -45,6 +45,7 @@ export function parseGrant(text: string): Grant {
     throw invalidGrant(text, `must have one of these verbs: ${Object.keys(verbs[kind]).join(', ')}`);
   if (name === undefined || rest.length > 0 || (end !== undefined && kind !== 'key'))
     throw invalidGrant(text, 'must end with a single name, or with a prefix followed by *');
+  if (kind === 'node') return { kind, verb, ...nodesIn(name) };
   return { kind, verb, ...(kind === 'key' ? keysIn(text, name, end) : namesIn(text, kind, name)) };
 }
 
@@ -77,6 +78,13 @@ function namesIn(text: string, kind: NamedKind, written: string): Names {
   checkNamespace(namespace);
   if (below !== '') (kind === 'config' ? checkConfigKey : checkServiceName)(below);
   return /[/*]$/.test(normalized) ? namesBelow(name) : { key: name as Key };
+}
+
+function nodesIn(written: string): Names {
+  if (written === '*') return allNames;
+  const name = written.replace(/\*$/, '');
+  checkNodeName(name);
+  return name === written ? { key: name as Key } : namesBelow(name);
 }
 
 function keysIn(text: string, first: string, second: string | undefined): Names {

@@ -15,6 +15,7 @@ export const verbs = {
   },
   service: { read: ['read'], register: ['read', 'register'], manage: ['read', 'register', 'manage'] },
   key: { read: ['read'], write: ['write'], readwrite: ['read', 'write'] },
+  node: { write: ['write'] },
 } as const;
 
 export type NamedKind = keyof typeof verbs;
@@ -24,7 +25,7 @@ export type VerbOf<Kind extends NamedKind> = keyof (typeof verbs)[Kind];
 export const plainKinds = ['session', 'members', 'metrics', 'snapshot', 'audit', 'admin'] as const;
 export type PlainKind = (typeof plainKinds)[number];
 
-/** A range (see base/ranges.ts) of raw keys, or of the `namespace/name` paths of documents or services. */
+/** A range (see base/ranges.ts) of raw keys, node names, or `namespace/name` paths of documents or services. */
 export interface Names {
   readonly key: Key;
   readonly end?: Key | undefined;
@@ -102,6 +103,9 @@ export const need = {
     verb,
     ...namesBelow(namespace === undefined ? '' : `${namespace}/`),
   }),
+
+  /** The permission to act as a host's agent. */
+  node: (name: string): NamedGrant => ({ kind: 'node', verb: 'write', key: name as Key, end: undefined }),
 
   some: (grant: NamedGrant): RequiredPermission => ({ ...grant, some: true }),
 } as const;

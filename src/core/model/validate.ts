@@ -57,6 +57,11 @@ export function checkNamespace(value: string, field = 'namespace'): void {
 }
 
 /** @throws QuorateError INVALID_NAME */
+export function checkNodeName(value: string): void {
+  checkName(value, 'node');
+}
+
+/** @throws QuorateError INVALID_NAME */
 export function checkServiceName(value: string, field = 'service'): void {
   checkName(value, field);
 }

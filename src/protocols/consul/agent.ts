@@ -1,11 +1,20 @@
 /** Agent endpoints that register, update and remove the calling host's services and checks. */
 
+import type { CheckRecord } from '../../core/model/agent-record.js';
 import { instancePermission } from '../../core/model/instance-permission.js';
 import { parseInstanceKey } from '../../core/model/registry-keys.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import { addChecks, removeCheck, setChecks, withLastResults } from './check-writes.js';
 import { ownCheckToChange, type ReportedChecks } from './checks.js';
-import { checkBody, checkRecord, checksOfService, serviceBody, serviceDefinition, statusOf } from './definitions.js';
+import {
+  checkBody,
+  checksOfService,
+  scriptsDisabled,
+  serviceBody,
+  serviceDefinition,
+  standaloneCheck,
+  statusOf,
+} from './definitions.js';
 import { consulError } from './errors.js';
 import { isCopiedService } from './import-marks.js';
 import { takeOverOwnNode, takeOverService } from './import-takeover.js';
@@ -14,7 +23,13 @@ import { isInMaintenance, maintenanceOperator } from './maintenance.js';
 import { ensureNode, findRegistration, type Registration, registrationOf } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
-import { ServicePermissions, serviceNamed, someService, toChangeNodes } from './service-permissions.js';
+import {
+  ServicePermissions,
+  serviceNamed,
+  someService,
+  toChangeNode,
+  toChangeSomeCheck,
+} from './service-permissions.js';
 import { deregisterService, registerService } from './service-writes.js';
 import { nodeMaintenance } from './views.js';
 
@@ -48,6 +63,7 @@ function onRegister(request: ConsulRequest): void {
   const now = Date.now();
   const definition = serviceDefinition(clientHost.node, body);
   const checks = checksOfService(definition.agent, body, now);
+  requireAgentForScripts(request, checks);
   const replacesChecks = request.has('replace-existing-checks');
   call.require(serviceNamed(request, 'register', definition.agent.name));
   transact(
@@ -55,7 +71,7 @@ function onRegister(request: ConsulRequest): void {
     (txn) => {
       const rights = new ServicePermissions(request, txn);
       rights.register(definition, checks);
-      takeOverOwnNode(request, txn);
+      takeOverOwnNode(txn, request.clientHost.node);
       takeOverService(request, txn, definition, clientHost.address);
       registerService(txn, definition, withLastResults(txn, clientHost.node, checks), {
         namespace: request.namespace,
@@ -67,6 +83,10 @@ function onRegister(request: ConsulRequest): void {
     },
     () => request.done(),
   );
+}
+
+function requireAgentForScripts({ clientHost }: ConsulRequest, checks: readonly CheckRecord[]): void {
+  if (!clientHost.hasAgent && checks.some(({ definition }) => definition?.script)) throw scriptsDisabled();
 }
 
 /** Returns the calling host's service with the requested ID. Services with the same ID on other hosts are ignored. */
@@ -128,7 +148,7 @@ function enableIn(request: ConsulRequest): boolean {
 }
 
 function onNodeMaintenance(request: ConsulRequest): void {
-  request.call.require(toChangeNodes);
+  request.call.require(toChangeNode(request, request.clientHost.node));
   const enable = enableIn(request);
   const { clientHost } = request;
   const now = Date.now();
@@ -136,7 +156,7 @@ function onNodeMaintenance(request: ConsulRequest): void {
   transact(
     request.call,
     (txn) => {
-      takeOverOwnNode(request, txn);
+      takeOverOwnNode(txn, request.clientHost.node);
       const node = ensureNode(txn, { name: clientHost.node, address: clientHost.address });
       const others = (node.checks ?? []).filter(({ id }) => id !== nodeMaintenance);
       if (enable && others.length < (node.checks ?? []).length) return;
@@ -151,16 +171,16 @@ function onNodeMaintenance(request: ConsulRequest): void {
 function onCheckRegister(request: ConsulRequest): void {
   const { call, clientHost } = request;
   const body = request.json(checkBody);
-  const { Name: name = '', ServiceID: serviceId = '' } = body;
-  if (name === '') throw consulError(400, 'Missing check name');
+  const { ServiceID: serviceId = '' } = body;
   const now = Date.now();
-  const given = checkRecord(body.ID || body.CheckID || name, name, body, now);
-  call.caller.requireAtLeast(someService('register'));
+  const given = standaloneCheck(body, now);
+  requireAgentForScripts(request, [given]);
+  call.caller.requireAtLeast(toChangeSomeCheck(request));
   transact(
     call,
     (txn) => {
       const { node } = clientHost;
-      takeOverOwnNode(request, txn);
+      takeOverOwnNode(txn, request.clientHost.node);
       const registration = serviceId === '' ? undefined : registrationOf(txn, node, serviceId);
       if (serviceId !== '' && (!registration || isCopiedService(txn.machine, node, serviceId)))
         throw consulError(404, `ServiceID "${serviceId}" does not exist`);
@@ -175,7 +195,7 @@ function onCheckRegister(request: ConsulRequest): void {
 }
 
 function onCheckDeregister(request: ConsulRequest): void {
-  request.call.caller.requireAtLeast(someService('register'));
+  request.call.caller.requireAtLeast(toChangeSomeCheck(request));
   transact(
     request.call,
     (txn) => removeCheck(txn, ownCheckToChange(request, txn, request.name), Date.now()),

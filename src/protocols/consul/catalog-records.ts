@@ -50,7 +50,7 @@ export class CatalogWriter {
   }
 
   /** Creates or replaces a node, keeping its checks. */
-  setNode({ name, address, id, meta, taggedAddresses }: Omit<NodeRecord, 'checks' | 'external'>): NodeRecord {
+  setNode({ name, address, id, meta, taggedAddresses }: Omit<NodeRecord, 'checks' | 'external' | 'agent'>): NodeRecord {
     const { call } = this.request;
     const known = nodeIn(this.txn, name);
     const node: NodeRecord = {
@@ -63,6 +63,7 @@ export class CatalogWriter {
       ...(meta && { meta }),
       ...(taggedAddresses && { taggedAddresses }),
       ...(known?.checks && { checks: known.checks }),
+      ...(known?.agent && { agent: known.agent }),
     };
     if (known && isDeepStrictEqual(JSON.parse(JSON.stringify(node)), JSON.parse(JSON.stringify(known)))) return node;
     call.require(toChangeNodes);
@@ -90,6 +91,7 @@ export class CatalogWriter {
       Weights: service.Weights?.Passing === 0 && !service.Weights.Warning ? undefined : service.Weights,
     });
     const records = this.recordsOf(name, checks);
+    this.rights.writeOnNode(name);
     this.rights.register(definition, records);
     if (kind === 'own') takeOverService(this.request, this.txn, definition, address);
     const options = {
@@ -104,6 +106,7 @@ export class CatalogWriter {
 
   setChecks(owner: Owner, checks: readonly CatalogCheck[]): void {
     const records = this.recordsOf(owner.node, checks);
+    this.rights.writeOnNode(owner.node);
     this.rights.addChecks(owner.node, 'registration' in owner ? owner.registration : undefined, records);
     addChecks(this.txn, owner, records, this.now, this.request.call.limits.consulRecordBytes);
   }
@@ -127,6 +130,7 @@ export class CatalogWriter {
   deleteService(node: string, id: string): void {
     const registration = findRegistration(this.txn, node, id);
     if (!registration) return;
+    this.rights.writeOnNode(node);
     this.rights.remove(registration);
     deregisterService(this.txn, registration);
   }
@@ -134,6 +138,7 @@ export class CatalogWriter {
   deleteCheck(node: string, id: string): void {
     const place = findAnyCheck(this.txn, node, id);
     if (!place) return;
+    this.rights.writeOnNode(node);
     this.rights.changeCheck(node, id);
     removeCheck(this.txn, place, this.now);
   }

@@ -2,7 +2,7 @@
 import { type Address, parseAddress } from '../../base/address.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import { type CheckDefinition, type CheckRecord, nodeKey } from '../../core/model/agent-record.js';
+import { type CheckDefinition, type CheckRecord, isProbed, nodeKey } from '../../core/model/agent-record.js';
 import { withoutLogins } from '../../core/model/check-secrets.js';
 import type { AliasCheck, AnyCheck, Timing } from '../../server/registry/checks/check.js';
 import { requestOfUrl, withDefaults } from '../../server/registry/checks/http-request.js';
@@ -17,11 +17,13 @@ const aliasMs = 1_000;
 const invalidIntervalMs = 60_000;
 const defaultHeaders = { 'User-Agent': ['Consul Health Check'], Accept: ['text/plain, text/*, */*'] };
 
-export function planOf(node: string, record: CheckRecord, machine: () => StateMachine): CheckPlan {
+/** @param hasAgent whether an agent on the node runs its probes */
+export function planOf(node: string, record: CheckRecord, machine: () => StateMachine, hasAgent = false): CheckPlan {
   const { id, definition = {} } = record;
+  const unprobed = definition.ttlMs !== undefined ? 'ttl' : hasAgent && isProbed(record) ? 'remote' : undefined;
   return {
     subject: `check ${id} of node ${node}`,
-    check: definition.ttlMs === undefined ? checkOf(node, record, machine) : { kind: 'ttl' },
+    check: unprobed ? { kind: unprobed } : checkOf(node, record, machine),
     deregisterAfterMs: definition.deregisterAfterMs,
   };
 }
@@ -34,12 +36,18 @@ function checkOf(
   const timing = timingOf(definition);
   if (problem !== undefined) return { ...timing, intervalMs: invalidIntervalMs, kind: 'invalid', why: output };
   const { http, aliasNode, aliasService } = definition;
-  if (http !== undefined) return httpCheck(http, definition, timing);
-  if (aliasNode === undefined && aliasService === undefined) return connectionCheck(definition, timing);
+  if (http !== undefined || (aliasNode === undefined && aliasService === undefined)) return networkCheckOf(definition);
   return { ...timing, kind: 'alias', read: () => aliasTarget(machine(), aliasNode ?? node, aliasService) };
 }
 
-function timingOf(definition: CheckDefinition): Timing {
+/** Translates the definition of an HTTP, TCP, UDP, gRPC or H2PING check. */
+export function networkCheckOf(definition: CheckDefinition): AnyCheck {
+  const { http } = definition;
+  const timing = timingOf(definition);
+  return http === undefined ? connectionCheck(definition, timing) : httpCheck(http, definition, timing);
+}
+
+export function timingOf(definition: CheckDefinition): Timing {
   const { intervalMs = aliasMs, timeoutMs = aliasMs, failuresBeforeWarning: warnAfter } = definition;
   const { successBeforePassing: rise = 1, failuresBeforeCritical: fall = 1 } = definition;
   return { intervalMs, timeoutMs, rise, fall, warnAfter };

@@ -29,6 +29,7 @@ export interface CheckSourceOptions {
 interface Holder {
   readonly node: string;
   readonly nodeAddress: string;
+  readonly hasAgent: boolean;
   readonly checks: Map<string, { record: CheckRecord; readonly handle: StoredCheck }>;
   readonly results: ResultBatch;
 }
@@ -112,13 +113,13 @@ export class CheckSource implements InstanceSubscriber {
   }
 
   private onNodeRecord(version: KeyVersion): void {
-    const { name, address, checks = [] } = nodeRecordOf(version);
+    const { name, address, agent, checks = [] } = nodeRecordOf(version);
     const own = checks.filter(({ id }) => id !== 'serfHealth');
     this.reconcile(version.key, name, own);
-    // Checks that target "localhost" probe the node's address, so reconcile them when that address changes.
+    // Checks that target "localhost" probe the node's address, and an agent takes over its host's probes.
     for (const key of [...(this.onNode.get(name) ?? [])]) {
       const holder = this.holders.get(key);
-      if (!holder || holder.nodeAddress === address) continue;
+      if (!holder || (holder.nodeAddress === address && holder.hasAgent === (agent !== undefined))) continue;
       const records = [...holder.checks.values()].map(({ record }) => record);
       this.reconcile(key, name, records);
     }
@@ -144,14 +145,16 @@ export class CheckSource implements InstanceSubscriber {
 
   private holderOf(key: Key, node: string): Holder {
     const version = current(this.options.replica.machine, nodeKey(node));
-    const nodeAddress = version ? nodeRecordOf(version).address : '';
+    const record = version && nodeRecordOf(version);
+    const nodeAddress = record?.address ?? '';
+    const hasAgent = record?.agent !== undefined;
     const known = this.holders.get(key);
-    if (known?.node === node && known.nodeAddress === nodeAddress) return known;
+    if (known?.node === node && known.nodeAddress === nodeAddress && known.hasAgent === hasAgent) return known;
     this.drop(key);
     const results = new ResultBatch((batch, done) => {
       if (!this.pool.boundary.attempt(key, () => this.writer.report(node, batch, done))) done();
     });
-    const holder: Holder = { node, nodeAddress, checks: new Map(), results };
+    const holder: Holder = { node, nodeAddress, hasAgent, checks: new Map(), results };
     this.holders.set(key, holder);
     this.onNode.set(node, (this.onNode.get(node) ?? new Set<Key>()).add(key));
     return holder;
@@ -159,7 +162,7 @@ export class CheckSource implements InstanceSubscriber {
 
   private add(key: Key, holder: Holder, record: CheckRecord): void {
     const { engine, replica } = this.options;
-    const plan = planOf(holder.node, record, () => replica.machine);
+    const plan = planOf(holder.node, record, () => replica.machine, holder.hasAgent);
     const store = this.storeOf(holder, record.id);
     const handle = engine.add(key, record.id, { plan, state: record, store, host: holder.nodeAddress }, this.pool);
     holder.checks.set(record.id, { record, handle });

@@ -5,6 +5,7 @@
 import type { Key } from '../../base/ids.js';
 import type { CheckRecord, CheckStatus } from '../../core/model/agent-record.js';
 import type { RecordTxn } from '../../server/call/record-txn.js';
+import { shouldStore } from '../../server/registry/checks/stored-check.js';
 import { deleteIndex, deleteTtl, pointsTo, pointTo, recordsIn } from './index-records.js';
 import { checkKey, checksOf, ttlKey } from './names.js';
 import { checkGrowth, truncateOutput } from './record-limits.js';
@@ -75,6 +76,16 @@ export function withResult(place: OwnedCheck, { status, output }: Report, now: n
     reportedAtMs: now,
     changedAtMs: check.status === status ? check.changedAtMs : now,
   };
+}
+
+/** Stores probe results for the checks of one service or node, by check ID. Results that bring no news are skipped. */
+export function storeResults(txn: RecordTxn, owner: Owner, results: ReadonlyMap<string, Report>, now: number): void {
+  const before = checksOfOwner(owner);
+  const after = before.map((check) => {
+    const result = results.get(check.id);
+    return result && shouldStore(check, result, now) ? withResult({ ...owner, check }, result, now) : check;
+  });
+  if (after.some((check, at) => check !== before[at])) setChecks(txn, owner, after, now);
 }
 
 /** As in Consul's agent, a redefined check keeps the last result of the check with the same ID. */

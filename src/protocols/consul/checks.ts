@@ -14,7 +14,7 @@ import { indexedInstance } from './index-records.js';
 import { checkKey, ttlKey } from './names.js';
 import { findAnyCheck, type OwnedCheck } from './registrations.js';
 import type { ConsulRequest } from './request.js';
-import { ServicePermissions, someService } from './service-permissions.js';
+import { ServicePermissions, toChangeSomeCheck } from './service-permissions.js';
 import { serviceOf } from './views.js';
 
 /**
@@ -37,7 +37,7 @@ export class ReportedChecks {
   report(request: ConsulRequest, id: string, report: Report): void {
     const { call } = request;
     const { node } = request.clientHost;
-    call.caller.requireAtLeast(someService('register'));
+    call.caller.requireAtLeast(toChangeSomeCheck(request));
     const known = this.renewalFor(call.machine, node, id, report);
     if (!known) {
       this.write(request, id, report);

@@ -14,6 +14,7 @@ import { catalogWriteEndpoints } from './catalog-writes.js';
 import { ReportedChecks } from './checks.js';
 import { eventEndpoints } from './events.js';
 import { agentHealthEndpoints, healthEndpoints } from './health.js';
+import { type AgentDns, hostEndpoints } from './host-endpoints.js';
 import { IgnoredInput } from './ignored-input.js';
 import { importEndpoints } from './import-endpoint.js';
 import { infoEndpoints } from './info.js';
@@ -29,11 +30,14 @@ export function serveConsul(
   calls: Calls,
   settings: ConsulSettings,
   survey: Survey,
+  dns: AgentDns,
   log: Log,
 ): void {
   const router = new Router(calls, settings, new IgnoredInput(log));
   router.add(infoEndpoints);
-  router.add(agentEndpoints(new ReportedChecks(new KeepAliveBatcher(calls.replica))));
+  const renewals = new KeepAliveBatcher(calls.replica);
+  router.add(agentEndpoints(new ReportedChecks(renewals)));
+  router.add(hostEndpoints(renewals, dns));
   router.add(agentReadEndpoints);
   router.add(catalogEndpoints);
   router.add(catalogWriteEndpoints);

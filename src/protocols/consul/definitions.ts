@@ -32,6 +32,8 @@ export const checkBody = struct({
   Args: texts,
   ScriptArgs: texts,
   DockerContainerID: text,
+  /** Sent by an agent in place of a script's command. */
+  LocalScript: flag,
   Interval: duration,
   Timeout: duration,
   SuccessBeforePassing: integer,
@@ -67,6 +69,7 @@ export interface ServiceDefinition {
 
 const maxDnsWeight = 65_535;
 const minDeregisterMs = 60_000;
+const scriptTimeoutMs = 30_000;
 
 /** @throws QuorateError 400 */
 export function serviceDefinition(node: string, body: ServiceBody): ServiceDefinition {
@@ -116,6 +119,13 @@ function checkMeta(meta: Readonly<Record<string, string>>): void {
   }
 }
 
+/** Returns the check of a request to `agent/check/register`. */
+export function standaloneCheck(body: CheckBody, now: number): CheckRecord {
+  const { Name: name = '' } = body;
+  if (name === '') throw consulError(400, 'Missing check name');
+  return checkRecord(body.ID || body.CheckID || name, name, body, now);
+}
+
 /** Returns the checks embedded in a service registration. */
 export function checksOfService(
   service: Pick<AgentRecord, 'id' | 'name'>,
@@ -138,7 +148,7 @@ export function lastOfEachId(checks: readonly CheckRecord[]): CheckRecord[] {
 }
 
 /** @throws QuorateError 400, 500 */
-export function checkRecord(id: string, name: string, body: CheckBody, now: number): CheckRecord {
+function checkRecord(id: string, name: string, body: CheckBody, now: number): CheckRecord {
   const definition = definitionOf(body);
   return {
     id,
@@ -156,13 +166,16 @@ export function statusOf(text: string, what: string): CheckStatus {
   throw consulError(400, `Invalid ${what}: '${text}'`);
 }
 
+export function scriptsDisabled(): Error {
+  return consulError(
+    500,
+    'Scripts are disabled on this agent from remote calls; to enable, define the check in a file for "quorate agent --enable-local-script-checks"',
+  );
+}
+
 function definitionOf(body: CheckBody): CheckDefinition {
   const invalid = (why: string) => consulError(400, `Invalid check: ${why}`);
-  if (body.Args?.length || body.ScriptArgs?.length || body.DockerContainerID)
-    throw consulError(
-      500,
-      'Scripts are disabled on this agent from remote calls; to enable, configure an agent of your own',
-    );
+  if (body.Args?.length || body.ScriptArgs?.length || body.DockerContainerID) throw scriptsDisabled();
   const {
     TTL: ttlMs = 0,
     Interval: intervalMs = 0,
@@ -175,8 +188,9 @@ function definitionOf(body: CheckBody): CheckDefinition {
     H2PING: h2ping,
     AliasNode: aliasNode,
     AliasService: aliasService,
+    LocalScript: script,
   } = body;
-  const probes = [http, tcp, udp, grpc, h2ping].filter(Boolean).length;
+  const probes = [http, tcp, udp, grpc, h2ping, script].filter(Boolean).length;
   const isAlias = Boolean(aliasNode || aliasService);
   if (ttlMs > 0 && (intervalMs > 0 || probes > 0)) throw invalid('Interval and TTL cannot both be specified');
   if (probes > 0 && intervalMs <= 0)
@@ -192,6 +206,7 @@ function definitionOf(body: CheckBody): CheckDefinition {
     ...(udp && { udp }),
     ...(grpc && { grpc }),
     ...(h2ping && { h2ping }),
+    ...(script && { script }),
     ...(usesTls(body) && { tls: true, strictTls: true }),
     ...(body.TLSServerName && { tlsServerName: body.TLSServerName }),
     ...(body.TLSSkipVerify && { tlsSkipVerify: true }),
@@ -200,7 +215,7 @@ function definitionOf(body: CheckBody): CheckDefinition {
     ...(aliasService && { aliasService }),
     ...(probes > 0 && {
       intervalMs: Math.max(minIntervalMs, intervalMs),
-      timeoutMs: timeoutMs > 0 ? timeoutMs : defaultTimeoutMs,
+      timeoutMs: timeoutMs > 0 ? timeoutMs : script ? scriptTimeoutMs : defaultTimeoutMs,
     }),
     ...(body.SuccessBeforePassing && { successBeforePassing: body.SuccessBeforePassing }),
     ...(body.FailuresBeforeWarning && { failuresBeforeWarning: body.FailuresBeforeWarning }),
@@ -220,6 +235,7 @@ function usesTls(body: CheckBody): boolean {
 export function typeOf(definition: CheckDefinition | undefined): string {
   if (!definition) return '';
   if (definition.ttlMs !== undefined) return 'ttl';
+  if (definition.script) return 'script';
   for (const kind of ['http', 'tcp', 'udp', 'grpc', 'h2ping'] as const) if (definition[kind] !== undefined) return kind;
   return 'alias';
 }

@@ -1,6 +1,7 @@
 import { isDenial, QuorateError } from '../../base/errors.js';
 import type { Failure } from '../../server/call/status.js';
 import type { HttpResponse } from '../../server/http/http-call.js';
+import { agentHeaders } from '../../wire/agent.js';
 
 /** Creates an error with the HTTP status and message that Consul would return. */
 export function consulError(
@@ -10,6 +11,8 @@ export function consulError(
 ): QuorateError {
   return new QuorateError('INVALID_FIELD', text, { ...metadata, status: String(status) });
 }
+
+const reportedReasons = new Set(['NO_SPACE', 'MEMBER_STOPPING', 'MEMBER_DIFFERS', 'LEVEL_NOT_KNOWN']);
 
 /**
  * Converts a failure to Consul's plain-text error response. Clients treat 500 as retryable (see IsRetryableError in the
@@ -22,7 +25,9 @@ export function errorResponse({ reason, message, metadata }: Failure): HttpRespo
   if (isDenial(reason)) return { status: 403, headers, body: 'Permission denied' };
   if (reason === 'OVERLOADED' && metadata.limit !== undefined) return { status: 429, headers, body: text };
   // Consul has no status code for a full store, so a header tells our importer not to retry.
-  if (reason === 'NO_SPACE') return { status: 500, headers: { ...headers, 'x-quorate-reason': reason }, body: text };
+  // Agents likewise need to know when to use another member, or to join again.
+  const cause = metadata.agentReason ?? (reportedReasons.has(reason) ? reason : undefined);
+  if (cause) return { status: 500, headers: { ...headers, [agentHeaders.reason]: cause }, body: text };
   const anonymous = metadata.anonymous && { 'x-quorate-anonymous': metadata.anonymous };
   return { status: Number(metadata.status ?? 500), headers: { ...headers, ...anonymous }, body: text };
 }

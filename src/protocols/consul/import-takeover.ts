@@ -16,11 +16,10 @@ import { nodeOf, serviceOf } from './views.js';
 
 /**
  * Hands an imported node over to the calling host if their names match, as with EC2's `ip-10-0-0-5`. The imported
- * checks are dropped, because nothing would update them. No permission is needed, because the caller's address proves
- * that it is that host.
+ * checks are dropped, because nothing would update them. No permission is needed, because the caller's address or its
+ * agent proves that it is that host.
  */
-export function takeOverOwnNode({ clientHost }: ConsulRequest, txn: RecordTxn): void {
-  const { node } = clientHost;
+export function takeOverOwnNode(txn: RecordTxn, node: string): void {
   if (!isCopiedNode(txn.machine, node)) return;
   markNode(txn, node, 'moved');
   const known = nodeIn(txn, node);

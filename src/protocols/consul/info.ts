@@ -6,12 +6,15 @@ import { nodeKey } from '../../core/model/agent-record.js';
 import { need } from '../../core/model/grant.js';
 import { ReadFilter } from '../../core/model/read-filter.js';
 import type { MemberInfo } from '../../replica/types.js';
+import { lostSince } from './agent-leases.js';
 import { goDuration } from './duration.js';
 import { consulError } from './errors.js';
 import { filteredHeader } from './filtered.js';
-import { idOfNode } from './names.js';
+import { recordsIn } from './index-records.js';
+import { allNodes, idOfNode } from './names.js';
 import type { ConsulRequest, Json } from './request.js';
 import type { Endpoints, Handler } from './router.js';
+import { entireCatalog } from './service-permissions.js';
 import { nodeOfVersion } from './views.js';
 
 /** The Consul release whose behavior Quorate emulates. */
@@ -143,7 +146,22 @@ function agentsOf(request: ConsulRequest): readonly Agent[] {
   if (request.text('wan') !== '')
     return all.map((server) => ({ ...server, name: `${server.name}.${request.settings.datacenter}` }));
   const own = ownAgent(request);
-  return own.role === 'node' ? [...all, own] : all;
+  const known = new Set([own.name, ...all.map(({ name }) => name)]);
+  const others = hostAgents(request, own.port).filter(({ name }) => !known.has(name));
+  return [...all, ...(own.role === 'node' ? [own] : []), ...others];
+}
+
+/** Returns the hosts that run `quorate agent`, if the caller may list all nodes. */
+function hostAgents(request: ConsulRequest, port: number): readonly Agent[] {
+  const { machine, rights } = request.call;
+  if (!rights.allows(entireCatalog(request, 'read'))) return [];
+  return recordsIn(machine, allNodes)
+    .map(nodeOfVersion)
+    .filter(({ agent }) => agent)
+    .map((node) => {
+      const status = lostSince(node) === undefined ? 'alive' : 'failed';
+      return { name: node.name, id: node.id, address: node.address, port, role: 'node', status };
+    });
 }
 
 function onSelf(request: ConsulRequest): void {
@@ -151,6 +169,8 @@ function onSelf(request: ConsulRequest): void {
   const { datacenter } = request.settings;
   const minSessionTtlNs = 10_000_000_000;
   const own = ownAgent(request);
+  const { node, hasAgent } = request.clientHost;
+  const version = hasAgent ? current(request.call.machine, nodeKey(node)) : undefined;
   request.reply({
     Config: {
       Datacenter: datacenter,
@@ -158,15 +178,15 @@ function onSelf(request: ConsulRequest): void {
       NodeName: own.name,
       NodeID: own.id,
       Revision: revision,
-      Server: true,
+      Server: !hasAgent,
       Version: consulVersion,
       BuildDate: '1970-01-01T00:00:01Z',
       SessionTTLMin: minSessionTtlNs,
     },
-    DebugConfig: { Datacenter: datacenter, NodeName: own.name, SessionTTLMin: minSessionTtlNs, ServerMode: true },
+    DebugConfig: { Datacenter: datacenter, NodeName: own.name, SessionTTLMin: minSessionTtlNs, ServerMode: !hasAgent },
     Member: agentJson(own, datacenter),
     Stats: statsOf(request),
-    Meta: {},
+    Meta: (version && nodeOfVersion(version).meta) ?? {},
   });
 }
 

@@ -5,7 +5,7 @@ import { isIP } from 'node:net';
 import { type Key, keyOfText } from '../../base/ids.js';
 import { prefixRange, TO_THE_END } from '../../base/ranges.js';
 import { nodeRoot, keyPart as part, textOfKeyPart } from '../../core/model/agent-record.js';
-import { checkRoot, claimRoot, consulRoot, sessionRoot, ttlRoot } from '../../core/model/consul-keys.js';
+import { agentRoot, checkRoot, claimRoot, consulRoot, sessionRoot, ttlRoot } from '../../core/model/consul-keys.js';
 import type { KeyRange } from '../../replica/watch/types.js';
 import { sanitizeName } from '../../server/registry/sanitize-name.js';
 import { consulError } from './errors.js';
@@ -25,12 +25,14 @@ export const dependentsOn = (node: string) => prefixRange(`${claimRoot}checks/${
 export const serviceKey = (node: string, id: string): Key => `${serviceRoot}${part(node)}/${part(id)}` as Key;
 export const checkKey = (node: string, id: string): Key => `${checkRoot}${part(node)}/${part(id)}` as Key;
 export const ttlKey = (node: string, id: string): Key => `${ttlRoot}${part(node)}/${part(id)}` as Key;
+export const agentKey = (node: string): Key => `${agentRoot}${part(node)}` as Key;
 export const servicesOf = (node: string) => prefixRange(`${serviceRoot}${part(node)}/` as Key);
 export const checksOf = (node: string) => prefixRange(`${checkRoot}${part(node)}/` as Key);
 export const allServices = prefixRange(serviceRoot as Key);
 export const allChecks = prefixRange(checkRoot as Key);
 /** The key range of TTL records. Each exists as long as its check is updated in time. */
 export const ttlSpan = prefixRange(ttlRoot as Key);
+export const allAgents = prefixRange(agentRoot as Key);
 export const allNodes = prefixRange(nodeRoot);
 
 /** Extracts the node name and the ID from a service or check key. */

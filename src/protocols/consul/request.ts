@@ -5,6 +5,7 @@ import type * as z from 'zod';
 import { isLoopback, parseAddress } from '../../base/address.js';
 import type { HttpCall, HttpResponse } from '../../server/http/http-call.js';
 import { sanitizeName } from '../../server/registry/sanitize-name.js';
+import { forwardingAgent, unknownAgent } from './agent-leases.js';
 import { consulError } from './errors.js';
 import { decodeBody } from './json-body.js';
 import { indented } from './json-text.js';
@@ -21,11 +22,15 @@ export interface ConsulSettings {
 export interface ClientHost {
   readonly node: string;
   readonly address: string;
+  /** True if the request came through `quorate agent`, which gave the name and address. */
+  readonly hasAgent: boolean;
 }
 
 export type Json = string | number | boolean | null | undefined | readonly Json[] | { readonly [name: string]: Json };
 
 export class ConsulRequest {
+  private readonly agent: ReturnType<typeof forwardingAgent>;
+
   constructor(
     readonly call: HttpCall,
     readonly settings: ConsulSettings,
@@ -36,6 +41,7 @@ export class ConsulRequest {
     readonly name: string,
     readonly body: Buffer,
   ) {
+    this.agent = forwardingAgent(call);
     this.requireLocalDatacenter(this.text('dc'));
     if (this.has('stale') && this.has('consistent'))
       throw consulError(400, 'Cannot specify ?stale with ?consistent, conflicting semantics.');
@@ -98,11 +104,22 @@ export class ConsulRequest {
     return decodeBody(this.body.toString(), schema);
   }
 
-  /** The calling host. A request from a loopback address counts as coming from this member's host. */
+  /**
+   * The calling host: the one whose agent forwarded the request, or else the source address. A request from a loopback
+   * address counts as coming from this member's host.
+   * @throws QuorateError if the request names an agent that does not hold its lease
+   */
   get clientHost(): ClientHost {
+    if (this.agent === 'unknown') throw unknownAgent();
+    if (this.agent) return { node: this.agent.node, address: this.agent.address, hasAgent: true };
     const from = (this.call.caller.origin.address || '127.0.0.1').replace(/%.*$/, '');
     const address = isLoopback(from) ? this.ownAddress : from;
-    return { node: nodeOfAddress(address), address };
+    return { node: nodeOfAddress(address), address, hasAgent: false };
+  }
+
+  /** The node whose agent forwarded the request, if any. */
+  get agentNode(): string | undefined {
+    return this.agent === 'unknown' ? undefined : this.agent?.node;
   }
 
   private get ownAddress(): string {

@@ -8,11 +8,10 @@ import type { Replica } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
 import { type RecordTxn, transactAsMember } from '../../server/call/record-txn.js';
 import type { Clock } from '../../server/registry/checks/clock.js';
-import { shouldStore } from '../../server/registry/checks/stored-check.js';
-import { type Report, replaceCheck, setChecks, withResult } from './check-writes.js';
+import { type Report, replaceCheck, storeResults, withResult } from './check-writes.js';
 import { indexKeysOf, indexTarget } from './index-records.js';
 import { mayBeConsulInstance, serviceKey, ttlKey } from './names.js';
-import { checksOfOwner, findAnyCheck, type OwnedCheck, parseRegistration } from './registrations.js';
+import { findAnyCheck, type OwnedCheck, parseRegistration } from './registrations.js';
 import { deregisterService } from './service-writes.js';
 
 /** Stores the check results from this member, unless they are outdated by the time they are written. */
@@ -29,13 +28,7 @@ export class ResultWriter {
   report(node: string, results: ReadonlyMap<string, Report>, done: () => void): void {
     const [first = ''] = results.keys();
     this.change(node, first, done, (txn, place) => {
-      const now = this.clock.wallMs();
-      const before = checksOfOwner(place);
-      const after = before.map((check) => {
-        const result = results.get(check.id);
-        return result && shouldStore(check, result, now) ? withResult({ ...place, check }, result, now) : check;
-      });
-      if (after.some((check, at) => check !== before[at])) setChecks(txn, place, after, now);
+      storeResults(txn, place, results, this.clock.wallMs());
     });
   }
 
@@ -44,6 +37,8 @@ export class ResultWriter {
     this.change(node, id, noop, (txn, place) => {
       const { status, output = '', definition } = place.check;
       if (status === 'critical' || definition?.ttlMs === undefined || txn.get(ttlKey(node, id))) return;
+      // The service cannot report while its host is cut off, so expiring the check would defeat self-preservation.
+      if ('registration' in place && place.registration.json.agent.heldUntilMs) return;
       const last = output.replace(/^TTL expired.*?follows\): /s, '');
       this.write(txn, place, 'critical', `TTL expired (last output before timeout follows): ${last}`);
     });

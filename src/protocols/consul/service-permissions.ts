@@ -22,6 +22,18 @@ import { nodeMaintenance } from './views.js';
  */
 export const toChangeNodes = need.services('manage');
 
+/** The permission to change one node's checks. A grant for its name is enough. */
+export function toChangeNode({ call: { rights } }: ConsulRequest, node: string): RequiredPermission {
+  // Prefer the permission that members of every version know.
+  return !rights.allows(toChangeNodes) && rights.allows(need.node(node)) ? need.node(node) : toChangeNodes;
+}
+
+/** The least permission that changing any check of the calling host requires. */
+export function toChangeSomeCheck(request: ConsulRequest): RequiredPermission {
+  const ofNode = toChangeNode(request, request.clientHost.node);
+  return ofNode.kind === 'node' ? ofNode : someService('register');
+}
+
 export function someService(verb: VerbOf<'service'>): RequiredPermission {
   return need.some(need.services(verb));
 }
@@ -63,12 +75,20 @@ export class ServicePermissions {
    * @param registration the service that gets the checks, or undefined for node checks
    */
   addChecks(node: string, registration: Registration | undefined, checks: readonly CheckRecord[]): void {
-    this.request.call.require(registration ? instancePermission('register', registration.key) : toChangeNodes);
+    this.request.call.require(
+      registration ? instancePermission('register', registration.key) : toChangeNode(this.request, node),
+    );
     this.defineChecks(node, checks);
   }
 
   changeCheck(node: string, id: string): void {
     this.request.call.require(...this.toChangeCheck(node, id, this.findOwner(node, id)));
+  }
+
+  /** Authorizes a catalog write. A node with an agent is written only through that agent, or with its permission. */
+  writeOnNode(node: string): void {
+    if (nodeIn(this.txn, node)?.agent && node !== this.request.agentNode)
+      this.request.call.require(toChangeNode(this.request, node));
   }
 
   readCheck(node: string, id: string): void {
@@ -104,7 +124,7 @@ export class ServicePermissions {
   private toChangeCheck(node: string, id: string, owner = this.ownerOf(node, id)): readonly RequiredPermission[] {
     // Sessions depend on `serfHealth` by default, so failing it would invalidate other users' sessions.
     if (id === 'serfHealth') return [need.admin];
-    if (owner === '' || id === nodeMaintenance) return [toChangeNodes];
+    if (owner === '' || id === nodeMaintenance) return [toChangeNode(this.request, node)];
     return owner === undefined ? [] : [instancePermission('register', owner)];
   }
 

@@ -7,6 +7,7 @@ import { instanceKey } from '../../core/model/registry-keys.js';
 import type { RecordTxn } from '../../server/call/record-txn.js';
 import { sanitizeName } from '../../server/registry/sanitize-name.js';
 import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.js';
+import { endAgentLease } from './agent-leases.js';
 import { reconcileChecks, setChecks } from './check-writes.js';
 import type { ServiceDefinition } from './definitions.js';
 import {
@@ -136,6 +137,8 @@ export function deregisterNode(txn: RecordTxn, node: string): void {
     txn.delete(ttlKeyOf(key));
   }
   txn.delete(nodeKey(node));
+  // A live agent notices this and joins again.
+  endAgentLease(txn, node);
   endSessionsOn(txn, node, 'all');
 }
 
@@ -145,5 +148,6 @@ export function removeNodeRecord(txn: RecordTxn, node: string, now: number): voi
   if (nodeRecord) setChecks(txn, { node, nodeRecord }, [], now);
   txn.setNodeFault(node, { index: servicesOf(node).key, reason: '', atMs: now });
   txn.delete(nodeKey(node));
+  endAgentLease(txn, node);
   for (const index of txn.list(checksOf(node))) if (indexTarget(index) === '') deleteIndex(txn, index.key);
 }

@@ -8,6 +8,7 @@ import { maxDurationMs } from '../../core/model/agent-record-reader.js';
 import { need } from '../../core/model/grant.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import { KeyPages } from '../../server/paging/key-pages.js';
+import { lostSince } from './agent-leases.js';
 import { serveBlockingQuery } from './blocking.js';
 import { parseGoDuration } from './duration.js';
 import { consulError } from './errors.js';
@@ -83,7 +84,7 @@ function onCreate(request: ConsulRequest): void {
   transact(
     call,
     (txn) => {
-      if (session.node === request.clientHost.node) takeOverOwnNode(request, txn);
+      if (session.node === request.clientHost.node) takeOverOwnNode(txn, request.clientHost.node);
       requireHealthyChecks(request, txn, session);
       createSession(txn, session, leaseMs);
     },
@@ -102,8 +103,10 @@ function requireHealthyChecks(
   const record = nodeIn(txn, node);
   if (!record && node !== request.clientHost.node) throw consulError(500, 'Missing node registration');
   for (const id of [...(nodeChecks ?? []), ...(serviceChecks ?? []).map(({ ID }) => ID)]) {
-    // `serfHealth` passes for an agent's node. It also passes for the calling host, which is evidently alive, even if
-    // its node was registered through the catalog.
+    if (id === 'serfHealth' && record && lostSince(record) !== undefined)
+      throw consulError(500, `Check '${id}' is in critical state`);
+    // Otherwise `serfHealth` passes, unless the node is external. It also passes for the calling host, which is
+    // evidently alive, even if its node was registered through the catalog.
     if (id === 'serfHealth' && (!record?.external || node === request.clientHost.node)) continue;
     new ServicePermissions(request, txn).readCheck(node, id);
     const check = findCheck(txn, node, id)?.check;

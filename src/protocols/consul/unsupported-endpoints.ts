@@ -1,6 +1,7 @@
 /** Explains the 404 for endpoints that Consul has and Quorate does not. */
 
 const noMesh = 'Quorate has no service mesh';
+const toRemove = 'use "quorate cluster remove" for a member, or /v1/catalog/deregister for a stopped agent';
 const oneDatacenter = 'a Quorate cluster is one datacenter with one partition';
 
 /** Advice by path after /v1/. An entry also covers its subpaths, and the first match wins. */
@@ -14,10 +15,10 @@ const advice: readonly (readonly [path: string, advice: string])[] = [
   ],
   ['operator/keyring', 'there is no gossip; members use TLS, see "quorate certs"'],
   ['operator', 'use "quorate status" and "quorate cluster"'],
-  ['agent/join', 'use "quorate cluster add"; other hosts need no agent'],
-  ['agent/leave', 'use "quorate cluster remove"'],
-  ['agent/force-leave', 'use "quorate cluster remove"'],
-  ['agent/reload', 'use "quorate cluster restart"'],
+  ['agent/join', 'use "quorate cluster add" for a member; "quorate agent" joins by itself'],
+  ['agent/leave', toRemove],
+  ['agent/force-leave', toRemove],
+  ['agent/reload', 'send SIGHUP to "quorate agent", or use "quorate cluster restart" for members'],
   ['agent/token', 'use "quorate token"'],
   ['agent/host', 'use "quorate doctor"'],
   ['agent/version', 'use "quorate status"'],

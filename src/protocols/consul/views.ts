@@ -129,12 +129,18 @@ const alive: Omit<CheckRecord, 'changedAtMs'> = {
   output: 'Agent alive and reachable',
 };
 
+/** How a lost host appears to a service that self-preservation keeps in use. */
+const held = { status: 'passing', output: 'Agent not live or unreachable; kept by self-preservation' } as const;
+
 export function nodeOfVersion(version: KeyVersion): NodeView {
   return nodeOfRecord(nodeRecordOf(version), version.createRevision, version.modRevision);
 }
 
 export function nodeOfRecord(record: NodeRecord, createIndex: number, modifyIndex: number): NodeView {
-  const own = record.external ? [] : [{ ...alive, changedAtMs: 0 }];
+  const own =
+    record.external || (record.agent && record.checks?.some(({ id }) => id === alive.id))
+      ? []
+      : [{ ...alive, changedAtMs: 0 }];
   const of = { node: record.name, service: undefined, createIndex, modifyIndex };
   const checks = [...own, ...(record.checks ?? [])].map((check) => ({ ...check, ...of })).sort(byId);
   return {
@@ -169,7 +175,8 @@ function byId({ id: a }: CheckView, { id: b }: CheckView): number {
 
 /** Returns all checks that affect a service: the node's and its own. */
 export function checksFor(node: NodeView, service: ServiceView): readonly CheckView[] {
-  return [...node.checks, ...service.checks];
+  if (!service.agent.heldUntilMs) return [...node.checks, ...service.checks];
+  return [...node.checks.map((check) => (check.id === alive.id ? { ...check, ...held } : check)), ...service.checks];
 }
 
 export function isPassing(checks: readonly CheckView[]): boolean {

@@ -1,6 +1,7 @@
 /** Authenticates callers by password, session, token or client certificate. */
 
 import { timingSafeEqual } from 'node:crypto';
+import { anonymousCredential } from '../../base/anonymous-credential.js';
 import { AssertionFailure } from '../../base/assert.js';
 import { QuorateError } from '../../base/errors.js';
 import { ANONYMOUS, MEMBER, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
@@ -51,6 +52,7 @@ export class Authenticator {
       const name = origin.certificateName;
       return (name === undefined ? undefined : auth.users.get(name)?.id) ?? ANONYMOUS;
     }
+    if (credential === anonymousCredential) return ANONYMOUS;
     const { verified } = origin;
     if (verified && this.isStillValid(verified, credential)) {
       verified.headers = headers;

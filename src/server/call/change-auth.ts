@@ -36,6 +36,7 @@ const levelOfVerb: Readonly<Record<VerbOf<'config'>, number>> = {
 function levelFor(change: AuthChange): number {
   if (change.action === 'setPerson') return since.proposals;
   const grants = 'grants' in change ? change.grants : [];
+  if (grants.some(({ kind }) => kind === 'node')) return since.agents;
   const used = Object.entries(levelOfVerb).filter(([verb]) =>
     grants.some((grant) => grant.kind === 'config' && grant.verb === verb),
   );

@@ -42,6 +42,11 @@ const register = call('PUT /v1/agent/service/register', {
 });
 const catalogCheck = { Node: 'node-$n', CheckID: 'check-$n', Name: 'disk', Status: 'passing', Notes: 'n', Output: 'o' };
 const node = { Node: 'node-$n', Address: '127.0.0.1' };
+const agentKey = 'k'.repeat(32);
+const joinAgent = call('PUT /v1/internal/agent/join/{node}', {
+  node: 'agent-$n',
+  body: { Key: agentKey, Address: '127.0.0.1', Meta: { rack: 'r1' }, Services: ['a'], Checks: ['a'], Restarted: true },
+});
 const registerNode = call('PUT /v1/catalog/register', {
   body: {
     ...node,
@@ -101,6 +106,12 @@ export const consulOperations: readonly Operation[] = [
   call('PUT /v1/catalog/deregister', { body: { Node: 'node-$n', CheckID: 'check-$n' } }, ofNode),
   call('PUT /v1/catalog/deregister', { body: { Node: 'node-$n' } }, ofNode),
   call('GET /v1/catalog/node/{node}', { node: 'node-$n', query: { dc: 'dc1', stale: '' } }, ofNode),
+  joinAgent,
+  call(
+    'PUT /v1/internal/agent/heartbeat/{node}',
+    { node: 'agent-$n', body: { Key: agentKey, Hash: '', Results: [{ ID: 'a', Status: 'passing', Output: 'o' }] } },
+    { needs: [joinAgent] },
+  ),
   call('GET /v1/internal/import', {}),
   call('PUT /v1/internal/import', { body: { Verb: 'set', ...node, Checks: [catalogCheck] } }),
   ...['set', 'move', 'delete'].map((Verb) =>

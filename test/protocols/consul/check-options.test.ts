@@ -230,7 +230,7 @@ describe('TLS', () => {
     for (const definition of definitions) {
       const record = { id: 'a', name: 'a', status: 'passing', changedAtMs: 0, definition } as const;
       const { check } = planOf('n', record, () => consul.api.replica.machine);
-      const result = check.kind !== 'ttl' && (await new Promise((resolve) => openProbe(check).run(resolve)));
+      const result = 'host' in check && (await new Promise((resolve) => openProbe(check).run(resolve)));
       expect(result).toEqual({ kind: 'passed' });
     }
   });

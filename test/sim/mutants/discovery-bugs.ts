@@ -37,7 +37,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'The threshold is a hundred times too high, so the feature is enabled but has no effect.',
     edits: [
       {
-        file: 'src/core/machine/registry/services.ts',
+        file: 'src/core/machine/registry/service-settings.ts',
         find: 'return !off && ended >= atLeast && ended * 100 > percent * all;',
         replace: 'return !off && ended >= atLeast && ended > percent * all;',
       },
@@ -51,7 +51,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'Without the minimum count, a single failure exceeds the threshold in a small service.',
     edits: [
       {
-        file: 'src/core/machine/registry/services.ts',
+        file: 'src/core/machine/registry/service-settings.ts',
         find: 'return !off && ended >= atLeast && ended * 100 > percent * all;',
         replace: 'return !off && ended * 100 > percent * all;',
       },
@@ -162,8 +162,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/registry/services.ts',
-        find: 'return this.alive * 100 >= (100 - this.settings.guard.percent) * (this.listed + this.ended);',
-        replace: 'return this.listed * 100 >= (100 - this.settings.guard.percent) * (this.listed + this.ended);',
+        find: 'hasRecovered(this.settings.guard, this.alive,',
+        replace: 'hasRecovered(this.settings.guard, this.listed,',
       },
     ],
     seeds: 60,
@@ -198,7 +198,7 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/registry/instance-json.ts',
-        find: 'if (isHeld(instance) || healthOf(instance) === health) return undefined;',
+        find: 'if (isHeld(instance) || isHeldOnLostHost(instance) || healthOf(instance) === health) return undefined;',
         replace: 'if (healthOf(instance) === health) return undefined;',
       },
     ],

@@ -16,6 +16,7 @@ Permissions:
   config approve|override NAMESPACE[/KEY]            approve other users' proposals; publish without review
   service read|register|manage NAMESPACE[/SERVICE]   services; each verb includes the ones before it
   key read|write|readwrite KEY [END]                 raw keys, as used by etcd and Consul clients
+  node write NAME                                    act as the agent of a host
   session, members, metrics, snapshot, audit, admin
 
 A name that ends with * matches a prefix; quote it in the shell. The role anonymous defines what unauthenticated

@@ -3,7 +3,7 @@
 import { asBuffer } from '../../../base/bytes.js';
 import type { Key, LeaseId, Principal } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
-import { checkRoot, claimRoot, delayRoot, lockRoot, sessionRoot, ttlRoot } from '../../model/consul-keys.js';
+import { agentRoot, checkRoot, claimRoot, delayRoot, lockRoot, sessionRoot, ttlRoot } from '../../model/consul-keys.js';
 import { need, type RequiredPermission } from '../../model/grant.js';
 import { instancePermission } from '../../model/instance-permission.js';
 import type { Rights } from '../../model/rights.js';
@@ -61,7 +61,7 @@ function missingForLeasedKeys(rights: Rights, lease: LeasedKeys | undefined): Re
 }
 
 /**
- * The lease of a Consul session or check may be renewed by any caller with permission for that session or check.
+ * The lease of a Consul session, check or agent may be renewed by any caller with permission for it.
  * Revoking such a lease, or attaching keys to it outside the Consul API, requires an administrator.
  */
 export function mayRenewLease(rights: Rights, id: LeaseId, parts: Parts, principal: Principal): boolean {
@@ -74,6 +74,7 @@ export function mayRenewLease(rights: Rights, id: LeaseId, parts: Parts, princip
 
 function permissionToRenew(key: Key, keys: KeySpace): RequiredPermission {
   if (key.startsWith(sessionRoot) || key.startsWith(claimRoot)) return need.session;
+  if (key.startsWith(agentRoot)) return need.node(key.slice(agentRoot.length));
   for (const root of [lockRoot, delayRoot])
     if (key.startsWith(root)) return need.keys('write', key.slice(root.length) as Key);
   if (!key.startsWith(ttlRoot)) return permissionForLeasedKey(key);

@@ -16,6 +16,7 @@ import type { KeyEntry } from '../kv/key-index.js';
 import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
 import { suspected } from '../registry/instance-json.js';
+import { wouldTrigger } from '../registry/service-settings.js';
 import type { ServiceState } from '../registry/services.js';
 import { deleteLeased, renewIfListed } from '../registry/status-overrides.js';
 import { grant } from './grant.js';
@@ -196,5 +197,5 @@ class Expiry {
 function fateOf(state: ServiceState, count: number): Fate {
   if (state.settings.guard.off) return 'forgotten';
   if (state.suspects > 0) return 'suspect';
-  return state.wouldTrigger(state.ended + count, state.ended + state.listed) ? 'suspect' : 'remembered';
+  return wouldTrigger(state.settings.guard, state.ended + count, state.ended + state.listed) ? 'suspect' : 'remembered';
 }

@@ -7,7 +7,7 @@ import { since } from '../../../base/levels.js';
 import { defaultHealth } from '../../model/instance-status.js';
 import { registeredStatus, type StatusMark } from './instance-status-json.js';
 import { type JsonObject, objectBytes, parseObject } from './json-object.js';
-import { reportedFault } from './reported-health.js';
+import { isHeldOnLostHost, reportedFault } from './reported-health.js';
 
 /** The fields that the state machine adds to a registration, in the order of their protobuf field numbers. */
 interface Added {
@@ -78,6 +78,12 @@ function initialHealth(
     const failingSince = known?.health === 'FAILING' ? known.healthChangedAtMs : undefined;
     return { health: 'FAILING', healthReason: fault, healthChangedAtMs: failingSince ?? at };
   }
+  if (isHeldOnLostHost(instance)) {
+    const suspectSince = known?.health === 'SUSPECT' ? known.healthChangedAtMs : undefined;
+    // The reason is stored in replicated state and must stay byte for byte.
+    const healthReason = 'its host was lost together with most hosts of its service';
+    return { health: 'SUSPECT', healthReason, healthChangedAtMs: suspectSince ?? at };
+  }
   const checked = instance.checks !== undefined || serviceChecks;
   const hasRecovered = instance.agent !== undefined && reportedFault(known ?? {}) !== undefined;
   const same = known !== undefined && sameEndpoint(known, instance) && !hasRecovered;
@@ -146,7 +152,7 @@ export function withHealth(
 ): Uint8Array | undefined {
   const instance = parseObject(json);
   if (instance === undefined || (instance.checks === undefined && !serviceChecks)) return undefined;
-  if (isHeld(instance) || healthOf(instance) === health) return undefined;
+  if (isHeld(instance) || isHeldOnLostHost(instance) || healthOf(instance) === health) return undefined;
   return changedHealth(instance, health, reason, atMs);
 }
 
@@ -154,7 +160,7 @@ export function withHealth(
 export function withoutChecks(json: Uint8Array, atMs: number): Uint8Array | undefined {
   const instance = parseObject(json);
   if (instance === undefined || instance.checks !== undefined) return undefined;
-  if (isHeld(instance) || healthOf(instance) === 'PASSING') return undefined;
+  if (isHeld(instance) || isHeldOnLostHost(instance) || healthOf(instance) === 'PASSING') return undefined;
   // The reason is stored in replicated state and must stay byte for byte.
   return changedHealth(instance, 'PASSING', 'the service has no checks any more', atMs);
 }

@@ -3,15 +3,24 @@
  * validating reader, because the result is replicated state and may change only with a feature level.
  */
 import { wellFormed } from '../../../base/well-formed.js';
+import { lostHostCheck } from '../../model/agent-record.js';
 import { isObject, type JsonObject } from './json-object.js';
 
 const maxReasonLength = 256;
 
 /** Returns the reason why the stored check results make the instance fail, or undefined if they do not. */
-export function reportedFault({ agent }: JsonObject): string | undefined {
+export function reportedFault(instance: JsonObject): string | undefined {
+  const { agent } = instance;
   if (!isObject(agent)) return undefined;
-  const fault = textOf(agent.problem) ?? faultOfChecks(agent.checks) ?? textOf(agent.nodeFault);
+  const ofNode = isHeldOnLostHost(instance) ? undefined : textOf(agent.nodeFault);
+  const fault = textOf(agent.problem) ?? faultOfChecks(agent.checks) ?? ofNode;
   return fault && oneLine(fault);
+}
+
+/** Whether self-preservation overrides the node's fault. No instance has a hold below feature level `since.agents`. */
+export function isHeldOnLostHost({ agent }: JsonObject): boolean {
+  if (!isObject(agent) || typeof agent.heldUntilMs !== 'number' || agent.heldUntilMs <= 0) return false;
+  return agent.nodeFault === faultOfChecks([lostHostCheck]);
 }
 
 /** Returns the name and output of the first critical check, or undefined if there is none. */

@@ -10,6 +10,16 @@ export interface SelfPreservationSettings {
   readonly holdMs: number;
 }
 
+/** Returns true if self-preservation triggers when `ended` out of `all` instances have expired. */
+export function wouldTrigger({ off, percent, atLeast }: SelfPreservationSettings, ended: number, all: number): boolean {
+  return !off && ended >= atLeast && ended * 100 > percent * all;
+}
+
+/** Returns true if enough instances are alive again to end self-preservation. */
+export function hasRecovered({ percent }: SelfPreservationSettings, alive: number, all: number): boolean {
+  return alive * 100 >= (100 - percent) * all;
+}
+
 export interface MachineSettings {
   readonly guard: SelfPreservationSettings;
   /** True if the service has default checks, which apply to instances without their own. */

@@ -14,7 +14,7 @@ import {
 } from '../../model/registry-keys.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import type { LeaseTable } from '../leases/leases.js';
-import { type MachineSettings, NO_SETTINGS, parseSettings } from './service-settings.js';
+import { hasRecovered, type MachineSettings, NO_SETTINGS, parseSettings } from './service-settings.js';
 
 export class ServiceState {
   settings: MachineSettings = NO_SETTINGS;
@@ -39,15 +39,9 @@ export class ServiceState {
     return this.suspects > 0 && this.ended > 0 && !this.settings.guard.off;
   }
 
-  /** Returns true if self-preservation triggers when `ended` out of `all` instances have expired. */
-  wouldTrigger(ended: number, all: number): boolean {
-    const { off, percent, atLeast } = this.settings.guard;
-    return !off && ended >= atLeast && ended * 100 > percent * all;
-  }
-
   /** True if enough instances are alive again to end self-preservation. */
   get isRecovered(): boolean {
-    return this.alive * 100 >= (100 - this.settings.guard.percent) * (this.listed + this.ended);
+    return hasRecovered(this.settings.guard, this.alive, this.listed + this.ended);
   }
 
   get isUnused(): boolean {

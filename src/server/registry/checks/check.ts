@@ -60,8 +60,14 @@ export interface AliasCheck extends Timing {
     | { readonly missing: string };
 }
 
+/** A check that runs a program. Only an agent can open its probe. */
+export interface ScriptCheck extends Timing {
+  readonly kind: 'script';
+  readonly args: readonly string[];
+}
+
 /** An invalid check always fails. */
-export type AnyCheck = Check | AliasCheck | (Timing & { readonly kind: 'invalid'; readonly why: string });
+export type AnyCheck = Check | AliasCheck | ScriptCheck | (Timing & { readonly kind: 'invalid'; readonly why: string });
 
 export function checksOf(instance: Instance, checks: readonly HealthCheck[]): readonly Check[] {
   return checks.map((check) => checkOf(instance, check));

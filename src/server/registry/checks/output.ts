@@ -12,6 +12,7 @@ export function outputOf(check: AnyCheck, result: ProbeResult): string {
   const why = result.kind === 'passed' ? undefined : result.why;
   if (check.kind === 'invalid') return check.why;
   if (check.kind === 'alias') return why ?? 'All checks passing.';
+  if (check.kind === 'script') return result.printed ?? why ?? '';
   const target = check.label ?? checkedAddress(check);
   switch (check.kind) {
     case 'http': {

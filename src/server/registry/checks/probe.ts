@@ -10,6 +10,8 @@ export type ProbeResult = (
 ) & {
   /** Set only for an HTTP check with `keepsResponse`. */
   readonly response?: { readonly status: string; readonly body: Buffer };
+  /** What a script printed. */
+  readonly printed?: string;
 };
 
 /** Wraps an event listener so that an exception in it fails the probe, not the process. */

@@ -13,6 +13,7 @@ import { UdpProbe } from './udp-probe.js';
 /** Creates the probe for a check. The probe always fails if the host is invalid or the port is 0. */
 export function openProbe(check: AnyCheck, policy = TargetPolicy.unrestricted): Probe {
   if (check.kind === 'invalid') return new FailingProbe(check.why);
+  if (check.kind === 'script') return new FailingProbe('members do not run scripts');
   if (check.kind === 'alias') return new AliasProbe(check);
   const address = checkedAddress(check);
   if (!parseAddress(address.replace(/\.(?=:\d+$)/, ''))) return new FailingProbe(`${address} is not a valid address`);

@@ -30,7 +30,8 @@ export interface CheckStore {
 export interface CheckPlan {
   /** Identifies the check in log messages. */
   readonly subject: string;
-  readonly check: AnyCheck | { readonly kind: 'ttl' };
+  /** A `remote` check is probed by the agent on its host, so a member only deregisters its service. */
+  readonly check: AnyCheck | { readonly kind: 'ttl' } | { readonly kind: 'remote' };
   readonly deregisterAfterMs?: number | undefined;
 }
 
@@ -62,6 +63,7 @@ export class StoredCheck implements Work {
     const { check, subject } = this.plan;
     this.isOwn = true;
     this.scheduleDeregistration();
+    if (check.kind === 'remote') return;
     if (check.kind === 'ttl') {
       this.checkTtl();
       return;

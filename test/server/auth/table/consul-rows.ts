@@ -18,6 +18,7 @@ const ofNodes = ['service manage *'];
 const emptyList = { empty: '200 []' };
 const lists = (empty: string) => ({ lists: true, empty }) as const;
 const node = { Node: 'localhost', Address: '127.0.0.1' };
+export const agentJoin = { Key: 'k'.repeat(32), Address: '192.0.2.2' };
 
 export const consulRows: readonly Row[] = [
   ...['status/leader', 'status/peers', 'catalog/datacenters'].map((path) => consul(`GET ${path}`, 'nothing')),
@@ -87,6 +88,10 @@ export const consulRows: readonly Row[] = [
   consul('PUT catalog/deregister', [...ofNodes, 'session'], { json: node }),
   consul('GET internal/import', ['service read default/*']),
   consul('PUT internal/import', ofNodes, { json: { Verb: 'set', Node: 'copy', Address: '192.0.2.1' } }),
+  consul('PUT internal/agent/join/ web-1', ['node write web-1'], { json: agentJoin }),
+  consul('PUT internal/agent/heartbeat/ web-1', ['node write web-1'], { json: agentJoin }),
+  // Only an agent's key admits a query, whatever the caller's grants.
+  consul('PUT internal/agent/dns', 'nothing', { fails: /denied/ }),
 
   consul('GET event/list', ['service read default/*'], emptyList),
   consul('PUT event/fire/ deploy', ['service manage default/*']),

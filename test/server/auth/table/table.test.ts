@@ -41,6 +41,7 @@ const widest = [
   'config write *',
   'service manage *',
   'key readwrite *',
+  'node write web-*',
   ...plainKinds.filter((kind) => kind !== 'admin'),
 ];
 const weaker: Readonly<Record<string, string>> = {

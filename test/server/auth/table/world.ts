@@ -7,6 +7,7 @@ import { configService, registryService } from '../../../../src/wire/proto/gen/q
 import { Rest } from '../../../protocols/eureka/rest.js';
 import { Users } from '../../../support/users.js';
 import { startApi } from '../../api-client.js';
+import { agentJoin } from './consul-rows.js';
 import { key, leader } from './etcd-rows.js';
 import { document, registration } from './native-rows.js';
 import type { World } from './row.js';
@@ -26,6 +27,7 @@ async function record(): Promise<{ commands: readonly Command[]; session: string
     await client.call(configService.put, { ...document, value: Buffer.from('1') });
     await client.call(registryService.register, registration);
     await put('agent/service/register', { Name: 'web', Check: { TTL: '60s', Status: 'passing' } });
+    await put('internal/agent/join/web-1', agentJoin);
     await put('event/fire/deploy', {});
     await new Rest(`http://127.0.0.1:${server.port}/eureka/`).register('SHOP', 'shop');
     const { ID: session } = (await (await put('session/create', { TTL: '60s' })).json()) as { ID: string };

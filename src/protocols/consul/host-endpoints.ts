@@ -1,0 +1,148 @@
+/** The endpoints that only `quorate agent` calls. See docs/internals/agent.md. */
+import { createHash } from 'node:crypto';
+import { setTimeout as pause } from 'node:timers/promises';
+import { isHost, isUnspecified } from '../../base/address.js';
+import { since } from '../../base/levels.js';
+import { limits } from '../../base/limits.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import { isProbed, nodeKey, nodeRecordOf } from '../../core/model/agent-record.js';
+import { need } from '../../core/model/grant.js';
+import { checkNodeName } from '../../core/model/validate.js';
+import { featureLevelError } from '../../server/call/level.js';
+import { type RecordTxn, transact } from '../../server/call/record-txn.js';
+import type { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
+import { agentPaths } from '../../wire/agent.js';
+import { agentLeaseIn, hashOfKey, leaseHeldWith, startAgentLease, unknownAgent } from './agent-leases.js';
+import { type Report, storeResults } from './check-writes.js';
+import { statusOf } from './definitions.js';
+import { consulError } from './errors.js';
+import { joinHost } from './host-writes.js';
+import { indexedAgents } from './index-records.js';
+import { flag, listOf, struct, text, textMap, texts } from './json-body.js';
+import { servicesOf } from './names.js';
+import { checkCheckCount } from './record-limits.js';
+import { findCheck } from './registrations.js';
+import type { ConsulRequest } from './request.js';
+import type { Endpoints } from './router.js';
+
+/** The member's DNS resolver. */
+export interface AgentDns {
+  start(): void;
+  readonly isReady: boolean;
+  respond(query: Buffer, transport: 'udp' | 'tcp', from: string): Buffer | undefined;
+}
+
+export function hostEndpoints(renewals: KeepAliveBatcher, dns: AgentDns): Endpoints {
+  return {
+    [agentPaths.join]: { PUT: onJoin },
+    [agentPaths.heartbeat]: { PUT: (request) => onHeartbeat(request, renewals, dns) },
+    [agentPaths.dns]: { PUT: (request) => onDnsQuery(request, dns) },
+  };
+}
+
+/** Returns the node in the path, for which the caller must have a grant. */
+function authorizedNode(request: ConsulRequest): string {
+  const node = request.nameOf('node');
+  try {
+    checkNodeName(node);
+  } catch (error) {
+    throw consulError(400, error instanceof Error ? error.message : String(error));
+  }
+  request.call.require(need.node(node));
+  return node;
+}
+
+const joinBody = struct({ Key: text, Address: text, Meta: textMap, Services: texts, Checks: texts, Restarted: flag });
+const minKeyLength = 32;
+
+function onJoin(request: ConsulRequest): void {
+  const { call } = request;
+  const node = authorizedNode(request);
+  const body = request.json(joinBody);
+  const { Key: key = '', Address: address = '', Meta: meta, Services: services = [], Checks: checks = [] } = body;
+  if (key.length < minKeyLength) throw consulError(400, `Key must have at least ${minKeyLength} characters`);
+  if (!isHost(address) || isUnspecified(address)) throw consulError(400, 'Invalid node address');
+  const sha256 = hashOfKey(key);
+  call.readAt(undefined, ({ level }) => {
+    if (level < since.agents) throw featureLevelError();
+    const plan = (txn: RecordTxn): void => {
+      const holder = agentLeaseIn(txn, node);
+      // Only a new process may replace a live agent, or two agents with one name would take turns forever.
+      if (holder && holder.sha256 !== sha256 && !(body.Restarted && holder.address === address))
+        throw consulError(409, `the node name "${node}" is in use by the agent at ${holder.address}`);
+      startAgentLease(txn, { node, address, sha256 });
+      const host = { name: node, address, meta, agent: { services, checks } };
+      joinHost(txn, host, Date.now(), call.limits.consulRecordBytes);
+    };
+    transact(call, plan, () => request.done());
+  });
+}
+
+const heartbeatBody = struct({
+  Key: text,
+  /** The hash of the checks that the agent already has. */
+  Hash: text,
+  Results: listOf(struct({ ID: text, Status: text, Output: text }), checkCheckCount),
+});
+
+/** Renews the lease, stores check results, and responds with the checks that the agent must run. */
+function onHeartbeat(request: ConsulRequest, renewals: KeepAliveBatcher, dns: AgentDns): void {
+  const { call } = request;
+  const node = authorizedNode(request);
+  const { Key: key = '', Hash: hash, Results = [] } = request.json(heartbeatBody);
+  const results = new Map<string, Report>(
+    Results.map(({ ID = '', Status = '', Output = '' }) => [
+      ID,
+      { status: statusOf(Status, 'check status'), output: Output },
+    ]),
+  );
+  const held = leaseHeldWith(call.machine, node, key);
+  if (!held) throw unknownAgent();
+  dns.start();
+  const reply = () => replyWithChecks(request, node, hash);
+  call.after(renewals.renew(held.lease, call.caller.principal), (isRenewed) => {
+    // The renewal also fails if the grant has just been revoked.
+    call.caller.check();
+    if (!isRenewed) throw unknownAgent();
+    if (results.size === 0) reply();
+    else transact(call, (txn) => storeAgentResults(txn, node, results), reply);
+  });
+}
+
+function storeAgentResults(txn: RecordTxn, node: string, results: ReadonlyMap<string, Report>): void {
+  for (const [id, result] of results) {
+    const place = findCheck(txn, node, id);
+    if (place && isProbed(place.check)) storeResults(txn, place, new Map([[id, result]]), Date.now());
+  }
+}
+
+function replyWithChecks(request: ConsulRequest, node: string, knownHash: string | undefined): void {
+  const { machine, replica } = request.call;
+  const version = current(machine, nodeKey(node));
+  const owners = [
+    version && nodeRecordOf(version),
+    ...indexedAgents(machine, servicesOf(node)).map(([, each]) => each),
+  ];
+  const checks = owners.flatMap((owner) => owner?.checks?.filter(isProbed) ?? []);
+  const hash = createHash('sha256').update(JSON.stringify(checks)).digest('hex');
+  const members = replica.members.map(({ clientAddress }) => clientAddress).filter((address) => address !== '');
+  request.replyText(
+    JSON.stringify({ leaseMs: limits.agentLeaseMs, members, hash, checks: hash === knownHash ? undefined : checks }),
+  );
+}
+
+const dnsWaitMs = 1_000;
+const dnsPollMs = 20;
+
+/** The agent's key admits the query, which then has the permissions of the `dns` role, like any other. */
+function onDnsQuery(request: ConsulRequest, dns: AgentDns, end = performance.now() + dnsWaitMs): void {
+  const { call, clientHost, body } = request;
+  call.require();
+  if (!clientHost.hasAgent) throw consulError(403, 'Permission denied');
+  dns.start();
+  if (!dns.isReady && performance.now() < end) call.after(pause(dnsPollMs), () => onDnsQuery(request, dns, end));
+  else {
+    const response = dns.respond(body, request.has('tcp') ? 'tcp' : 'udp', call.caller.origin.address);
+    call.reply({ status: 200, headers: { 'content-type': 'application/dns-message' }, body: response ?? '' });
+  }
+}

@@ -1,0 +1,20 @@
+/** The protocol between `quorate agent` and members, on top of Consul's HTTP API. See docs/internals/agent.md. */
+
+export const agentHeaders = {
+  /** On a forwarded request: the node name of the agent's host. */
+  node: 'x-quorate-node',
+  /** The secret that the agent chose when it joined. It proves the node name and carries no permissions. */
+  key: 'x-quorate-node-key',
+  /** On an error response: a reason that the agent can act on. */
+  reason: 'x-quorate-reason',
+} as const;
+
+/** The reason with which a member rejects a key that does not hold the node's lease. Nothing was changed. */
+export const unknownAgentReason = 'UNKNOWN_AGENT';
+
+/** Paths after /v1/. */
+export const agentPaths = {
+  join: 'internal/agent/join/',
+  heartbeat: 'internal/agent/heartbeat/',
+  dns: 'internal/agent/dns',
+} as const;
