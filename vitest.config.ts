@@ -5,7 +5,7 @@ const long = [
   'test/e2e/!(failover).test.ts',
   'test/{demo,sim}/*.test.ts',
   'test/console/{broken-demo,browser,documents,live,login,released,services,views}.test.ts',
-  'test/cli/examples.test.ts',
+  'test/cli/{agent/agent,examples}.test.ts',
   'test/client/grpc/channel.test.ts',
   'test/fuzz/apply.test.ts',
   'test/protocols/consul/{example,clients/python-consul}.test.ts',

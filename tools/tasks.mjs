@@ -45,6 +45,10 @@ export const tasks = {
       'The same requests to Quorate and to a real Consul, which test/protocols/consul/judge/build.mjs builds with Go; two hosts need root',
       ts('test/protocols/consul/compare/main.ts'),
     ],
+    agent: [
+      "`quorate agent` beside Consul's client agents on two hosts, with a killed host and a killed server (2 min; needs root and Consul)",
+      ts('test/protocols/consul/compare/agents/main.ts'),
+    ],
     'etcd-compare': [
       'The same etcdctl commands on Quorate and on etcd 3.7.4 (2 min; needs Go)',
       ts('test/protocols/etcd/commands/main.ts'),
@@ -87,6 +91,7 @@ export const tasks = {
     registry: ['20,000 instances and 500 watchers: change latency and idle cost', ts('bench/registry.ts')],
     config: ['Gets, puts and watches of documents; --against DIR compares (2 min)', ts('bench/config/main.ts')],
     consul: ["Consul's blocking queries and TTL checks (2 min)", ts('bench/consul/main.ts')],
+    agent: ['Startup time, and idle memory and CPU time of `quorate agent` (2.5 min)', ts('bench/agent.ts')],
     eureka: ['Heartbeats and polls of 5,000 Eureka clients (2.5 min)', ts('bench/eureka.ts')],
     zookeeper: ['Reads, writes and creates beside ZooKeeper (4.5 min)', ts('bench/zookeeper/main.ts')],
     console: ['The console in Chromium with 10,000 instances (3 min)', ts('bench/console/main.ts')],

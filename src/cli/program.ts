@@ -10,6 +10,7 @@ const commands: Subcommands = {
   init: async () => (await import('./commands/init.js')).initCommand,
   up: async () => (await import('./commands/up.js')).upCommand,
   member: async () => (await import('./commands/member.js')).memberCommand,
+  agent: async () => (await import('./commands/agent.js')).agentCommand,
   status: async () => (await import('./commands/status.js')).statusCommand,
   doctor: async () => (await import('./commands/doctor.js')).doctorCommand,
   ui: async () => (await import('./commands/ui.js')).uiCommand,

@@ -3,7 +3,7 @@ import { installSignalHandlers, onFirstTerminationSignal } from '../member/termi
 
 const line = process.argv.slice(2);
 // Install signal handlers before loading anything else, because PID 1 in a container ignores unhandled signals.
-if (line[0] === 'member' || line[0] === 'up')
+if (line[0] === 'member' || line[0] === 'agent' || line[0] === 'up')
   onFirstTerminationSignal(
     () => process.exit(0),
     () => {},

@@ -11,6 +11,8 @@ export interface LogOptions {
   readonly format: 'auto' | 'json' | 'pretty';
   /** The member name, included in every line. */
   readonly name: string;
+  /** The field that holds the name. Default: member. */
+  readonly role?: 'member' | 'agent';
   /** File descriptor to write to; default stdout. */
   readonly fd?: number;
 }
@@ -28,7 +30,7 @@ const closeMs = 1_000;
  * Creates the logger. Lines are written asynchronously and flushed on exit. No worker thread is used, because a line
  * that explains a crash must not depend on another thread.
  */
-export function createLog({ level, format, name, fd = 1 }: LogOptions): ProcessLog {
+export function createLog({ level, format, name, role = 'member', fd = 1 }: LogOptions): ProcessLog {
   const isTerminal = isatty(fd);
   const file = pino.destination({ fd, sync: false });
   let state: 'open' | 'closing' | 'unread' = 'open';
@@ -43,7 +45,7 @@ export function createLog({ level, format, name, fd = 1 }: LogOptions): ProcessL
   const logger = pino(
     {
       level,
-      base: { member: name },
+      base: { [role]: name },
       timestamp: stdTimeFunctions.isoTime,
       serializers: { error: stdSerializers.err },
       // JSON.stringify leaves C1 and bidi controls as they are, and logs end up on terminals.

@@ -13,6 +13,6 @@ export async function notifyReady(status: string, log: Log, env = process.env): 
   if (error)
     log.warn(
       { error: error.message },
-      'could not notify systemd that this member is up: add systemd-notify to the PATH, or use Type=exec in the unit',
+      'could not notify systemd that this process is up: add systemd-notify to the PATH, or use Type=exec in the unit',
     );
 }

@@ -115,6 +115,11 @@ const lastCommands: Record<string, Runner> = {
     return whenReady(words);
   },
   'cluster remove': whenReady,
+  async agent(words) {
+    const agent = start(cluster, ...words.map((word) => replaced.get(word) ?? word));
+    await until('it is ready', () => agent.output.includes('is ready')).finally(() => agent.signal('SIGTERM'));
+    expect((await agent.ended()).code).toBe(0);
+  },
   async 'data check'(words) {
     up?.terminal.press();
     expect(await up?.ended).toBe(0);
@@ -139,12 +144,14 @@ beforeAll(async () => {
   save('server.js', '// Ends at once.');
   for (const file of ['web.schema.json', 'limits.json']) save(file, '{}');
   mkdirSync('new');
-  const [port] = await freePorts(1);
+  const [port, http, dns] = await freePorts(3);
   const { client, peer } = await cluster.prepareJoiner('n4');
   replaced
     .set('127.0.0.1:7104', client)
     .set('127.0.0.1:7204', peer)
     .set('10.0.0.5:8080', `127.0.0.1:${port}`)
+    .set('127.0.0.1:8500', `127.0.0.1:${http}`)
+    .set('127.0.0.1:8600', `127.0.0.1:${dns}`)
     .set('5000', `${port}`)
     .set('new.yml', 'new/new.yml');
 });

@@ -29,6 +29,10 @@ export class RunningCommand {
     this.closed = once(child, 'close');
   }
 
+  get pid(): number {
+    return this.child.pid ?? 0;
+  }
+
   signal(signal: NodeJS.Signals): void {
     this.child.kill(signal);
   }

@@ -27,7 +27,7 @@ export async function ownAddress(endpoints: readonly string[]): Promise<string> 
     }
   }
   throw new CommandError(
-    `this host has no route to ${endpoints.join(', ')} (${cause}): specify the instance's address with --address`,
+    `this host has no route to ${endpoints.join(', ')} (${cause}): specify the address with --address`,
   );
 }
 

@@ -23,7 +23,7 @@ describe("a member's agent endpoints", () => {
     await consul.put('internal/agent/join/web-1', joining);
     const register = (node: string, key: string) =>
       consul
-        .showing({ 'x-quorate-node': node, 'x-quorate-node-key': key })
+        .withHeaders({ 'x-quorate-node': node, 'x-quorate-node-key': key })
         .put('agent/service/register', { Name: 'a' });
     for (const response of [await register('web-1', ''), await register('web-1', 'x'), await register('web-2', Key)])
       expect(response.headers.get('x-quorate-reason')).toBe('UNKNOWN_AGENT');

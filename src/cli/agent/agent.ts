@@ -1,0 +1,90 @@
+/** Wires up and runs `quorate agent`. See docs/internals/agent.md. */
+import { type EventEmitter, once } from 'node:events';
+import { type Address, formatAddress } from '../../base/address.js';
+import { ExitCode, FatalError } from '../../base/errors.js';
+import type { Log } from '../../base/log.js';
+import { messageOf } from '../../client/errors.js';
+import { notifyReady } from '../../member/service-manager.js';
+import { onFirstTerminationSignal } from '../../member/termination-signals.js';
+import type { Servers } from '../call.js';
+import { AgentCredentials } from './credentials.js';
+import { type Definitions, readDefinitions } from './definition-files.js';
+import { DnsProxy } from './dns-proxy.js';
+import { type Host, HostSession } from './host-session.js';
+import { HttpProxy } from './http-proxy.js';
+import { Members } from './members.js';
+import { Registrar } from './registrar.js';
+
+export interface AgentOptions {
+  readonly host: Host;
+  readonly cluster: Servers;
+  readonly http: Address;
+  /** Undefined if DNS is disabled. */
+  readonly dns: Address | undefined;
+  readonly directories: readonly string[];
+  readonly allowsScripts: boolean;
+}
+
+/**
+ * Runs the agent until a termination signal. The caller must then exit, which closes the ports.
+ * @throws CommandError for an invalid definition file or a rejected join; FatalError for a port that cannot be bound
+ */
+export async function runAgent(options: AgentOptions, log: Log): Promise<void> {
+  const { host, cluster, http, dns } = options;
+  const members = new Members(cluster.endpoints, cluster.tls);
+  const credentials = new AgentCredentials(cluster, log);
+  let isReady = false;
+  const onJoined = async ({ all }: Definitions): Promise<void> => {
+    await registrar.register(all);
+    if (isReady) return;
+    isReady = true;
+    log.info({ http: formatAddress(http), dns: dns && formatAddress(dns) }, 'the agent is ready');
+    await notifyReady(`serving the node ${host.node}`, log);
+  };
+  const session = new HostSession(host, load(options, log), members, credentials, log, (all) => void onJoined(all));
+  const registrar: Registrar = new Registrar(members, session, credentials, log);
+
+  // Bind first, so that a second agent on this host fails before it takes over the lease.
+  await bound(new HttpProxy(http, members, session).server.listen(http), 'http', http, log);
+  if (dns) {
+    const { tcp, udp } = new DnsProxy(dns, members, session);
+    await bound(tcp.listen(dns), 'dns', dns, log);
+    await bound(udp.bind({ address: dns.host, port: dns.port, exclusive: true }), 'dns', dns, log);
+  }
+
+  const reload = (): void => {
+    try {
+      session.redefine(load(options, log));
+      log.info({}, 'reloaded the definition files');
+    } catch (error) {
+      log.error({ error: messageOf(error) }, 'failed to reload the definition files; keeping the previous definitions');
+    }
+  };
+  const stopped = new Promise<string>((resolve) => onFirstTerminationSignal(resolve, reload));
+  try {
+    log.info({ signal: await Promise.race([stopped, session.run()]) }, 'stopping');
+  } finally {
+    session.stop();
+    registrar.stop();
+    members.close();
+  }
+}
+
+function load({ directories, allowsScripts }: AgentOptions, log: Log): Definitions {
+  const definitions = readDefinitions(directories, allowsScripts);
+  for (const { file, keys } of definitions.ignored)
+    log.warn({ file, keys }, 'ignoring settings that are not service or check definitions');
+  return definitions;
+}
+
+async function bound(server: EventEmitter, flag: 'http' | 'dns', address: Address, log: Log): Promise<void> {
+  try {
+    await once(server, 'listening');
+  } catch (cause) {
+    const isInUse = cause instanceof Error && 'code' in cause && cause.code === 'EADDRINUSE';
+    const why = isInUse ? `another agent, Consul, or a member's consul setting uses it` : messageOf(cause);
+    const message = `cannot listen on ${formatAddress(address)}: ${why}; choose another address with --${flag}`;
+    throw new FatalError(message, ExitCode.PORT, { cause });
+  }
+  server.on('error', (error) => log.warn({ err: error }, 'dropped a connection or query because of a socket error'));
+}

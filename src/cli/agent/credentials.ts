@@ -1,0 +1,36 @@
+import type { OutgoingHttpHeaders } from 'node:http';
+import type { Log } from '../../base/log.js';
+import { ThrottledLog } from '../../base/throttled-log.js';
+import { type Credentials, Secret } from '../../client/credentials.js';
+import { messageOf } from '../../client/errors.js';
+
+/** The agent's own credentials. They are used for its lease and its definition files, never for forwarded requests. */
+export class AgentCredentials {
+  private readonly user: string | undefined;
+  private readonly secret: Secret | undefined;
+  private readonly throttledLog: ThrottledLog;
+
+  constructor(credentials: Credentials, log: Log) {
+    this.user = credentials.user;
+    this.secret = Secret.of(credentials);
+    this.throttledLog = new ThrottledLog(log);
+  }
+
+  /** Without a token or password there is no header, and the client certificate identifies the agent. */
+  headers(): OutgoingHttpHeaders {
+    const secret = this.secret?.reveal();
+    if (secret === undefined) return {};
+    const basic = this.user && Buffer.from(`${this.user}:${secret}`).toString('base64');
+    return { authorization: basic ? `Basic ${basic}` : `Bearer ${secret}` };
+  }
+
+  /** Rereads the token or password file, and returns true if its content has changed. */
+  reload(): boolean {
+    try {
+      return this.secret?.reload() ?? false;
+    } catch (error) {
+      this.throttledLog.warn('reload', { error: messageOf(error) }, "cannot reread the agent's credentials");
+      return false;
+    }
+  }
+}

@@ -1,0 +1,174 @@
+/** Reads Consul's service and check definition files, and turns them into registration requests. */
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { readJson } from '../../base/formats/json.js';
+import { Malformed } from '../../base/formats/tree.js';
+import { decodeTextFile } from '../../base/text-file.js';
+import { messageOf } from '../../client/errors.js';
+import { isObject, type JsonObject } from '../../core/machine/registry/json-object.js';
+import type { CheckRecord } from '../../core/model/agent-record.js';
+import { timingOf } from '../../protocols/consul/check-plan.js';
+import {
+  checkBody,
+  checksOfService,
+  serviceBody,
+  serviceDefinition,
+  standaloneCheck,
+} from '../../protocols/consul/definitions.js';
+import { decodeBody, folded, struct, text } from '../../protocols/consul/json-body.js';
+import type { ScriptCheck } from '../../server/registry/checks/check.js';
+import { CommandError, CommandExit } from '../exit-codes.js';
+import { parseHcl } from './hcl.js';
+
+export interface Definition {
+  readonly file: string;
+  readonly kind: 'service' | 'check';
+  readonly id: string;
+  /** The JSON for the agent API. It has no token and no script command. */
+  readonly body: string;
+  /** The token to register with. Defaults to the agent's credentials. */
+  readonly token: string | undefined;
+  readonly namespace: string | undefined;
+}
+
+export interface Definitions {
+  /** Services come first, because a check may belong to a service in another file. */
+  readonly all: readonly Definition[];
+  readonly checkIds: readonly string[];
+  /** The only commands that the agent runs, by check ID. */
+  readonly scripts: ReadonlyMap<string, ScriptCheck>;
+  /** Top-level keys that are not definitions, such as the settings of Consul's own agent. */
+  readonly ignored: readonly { readonly file: string; readonly keys: readonly string[] }[];
+}
+
+const maxFileBytes = 4 * 1024 * 1024;
+const scopeBody = struct({ Token: text, Namespace: text });
+
+/**
+ * Reads the *.json and *.hcl files in each directory, in the order of their names.
+ * @throws CommandError naming the first invalid file
+ */
+export function readDefinitions(directories: readonly string[], allowsScripts: boolean): Definitions {
+  const reader = new Reader(allowsScripts);
+  for (const directory of directories) {
+    const names = inFile(directory, () => readdirSync(directory)).filter((name) => /^[^.].*\.(json|hcl)$/i.test(name));
+    for (const file of names.sort().map((name) => path.join(directory, name))) inFile(file, () => reader.read(file));
+  }
+  const { services, checks, checkFiles, scripts, ignored } = reader;
+  return { all: [...services.values(), ...checks], checkIds: [...checkFiles.keys()], scripts, ignored };
+}
+
+function inFile<T>(file: string, step: () => T): T {
+  try {
+    return step();
+  } catch (error) {
+    const detail = error instanceof Malformed && error.detail ? `: ${error.detail}` : '';
+    const why = messageOf(error).replace(/^Request decode failed: /, '');
+    throw new CommandError(`${file}${why.startsWith('is ') ? '' : ':'} ${why}${detail}`, CommandExit.USAGE);
+  }
+}
+
+class Reader {
+  readonly services = new Map<string, Definition>();
+  readonly checks: Definition[] = [];
+  readonly checkFiles = new Map<string, string>();
+  readonly scripts = new Map<string, ScriptCheck>();
+  readonly ignored: Definitions['ignored'][number][] = [];
+
+  constructor(private readonly allowsScripts: boolean) {}
+
+  read(file: string): void {
+    const stats = statSync(file);
+    if (!stats.isFile()) return;
+    if (stats.size > maxFileBytes) throw new Error(`is larger than ${maxFileBytes} bytes`);
+    const content = parse(file);
+    if (!isObject(content)) throw new Error('is not an object with "service", "services", "check" or "checks"');
+    for (const service of objectsAt(content, 'service', 'services')) this.addService(file, service);
+    for (const check of objectsAt(content, 'check', 'checks')) this.addCheck(file, check);
+    const keys = Object.keys(without(content, 'service', 'services', 'check', 'checks'));
+    if (keys.length > 0) this.ignored.push({ file, keys });
+  }
+
+  private addService(file: string, service: JsonObject): void {
+    const checks = objectsAt(service, 'check', 'checks')
+      .filter((check) => Object.keys(check).length > 0)
+      .map((check) => this.splitScript(check));
+    const body = JSON.stringify({
+      ...without(service, 'check', 'checks', 'token', 'namespace'),
+      Checks: checks.map(({ check }) => check),
+    });
+    const decoded = decodeBody(body, serviceBody);
+    const { agent } = serviceDefinition('', decoded);
+    const other = this.services.get(agent.id);
+    if (other) throw new Error(`the service ID "${agent.id}" is also defined in ${other.file}`);
+    const records = checksOfService(agent, decoded, 0);
+    if (records.length < checks.length) throw new Error(`two checks of the service "${agent.id}" have the same ID`);
+    for (const [at, record] of records.entries()) this.noteCheck(file, record, checks[at]?.args);
+    this.services.set(agent.id, { file, kind: 'service', id: agent.id, body, ...scopeOf(service) });
+  }
+
+  private addCheck(file: string, given: JsonObject): void {
+    const { check, args } = this.splitScript(given);
+    const { Name, ID, CheckID } = decodeBody(JSON.stringify(check), checkBody);
+    // Unlike the API, a file may omit the name.
+    const body = JSON.stringify({ ...without(check, 'name'), Name: Name || ID || CheckID });
+    const record = standaloneCheck(decodeBody(body, checkBody), 0);
+    this.noteCheck(file, record, args);
+    this.checks.push({ file, kind: 'check', id: record.id, body, ...scopeOf(given) });
+  }
+
+  private noteCheck(file: string, { id, definition = {} }: CheckRecord, args: readonly string[] | undefined): void {
+    const other = this.checkFiles.get(id);
+    if (other !== undefined) throw new Error(`the check ID "${id}" is also defined in ${other}`);
+    this.checkFiles.set(id, file);
+    if (args) this.scripts.set(id, { ...timingOf(definition), kind: 'script', args });
+  }
+
+  /** Separates a script's command from its check, because the command never leaves this host. */
+  private splitScript(given: JsonObject): { readonly check: JsonObject; readonly args?: readonly string[] } {
+    const { Args, ScriptArgs, DockerContainerID } = decodeBody(JSON.stringify(given), checkBody);
+    if (DockerContainerID) throw new Error('Docker checks are not supported: use args = ["docker", "exec", …]');
+    if (Object.keys(given).some((key) => folded(key) === 'script'))
+      throw new Error('"script" is not supported: specify the command as a list in "args"');
+    const check = without(given, 'args', 'scriptargs', 'localscript', 'token', 'namespace');
+    const args = Args?.length ? Args : ScriptArgs;
+    if (!args?.length) return { check };
+    if (!this.allowsScripts)
+      throw new Error('script checks are disabled: start the agent with --enable-local-script-checks');
+    if (args[0] === '' || args.some((arg) => arg.includes('\0')))
+      throw new Error('"args" must start with a program and contain no NUL characters');
+    return { check: { ...check, LocalScript: true }, args };
+  }
+}
+
+function parse(file: string): unknown {
+  const { text: content, problem } = decodeTextFile(readFileSync(file));
+  if (problem !== undefined) throw new Error(problem);
+  if (content.trim() === '') return {};
+  if (/\.hcl$/i.test(file) && !content.trimStart().startsWith('{')) return parseHcl(content);
+  // This reports syntax errors with their line.
+  readJson(content);
+  return JSON.parse(content);
+}
+
+/** Returns the objects under these keys. Each key may hold one object or a list. */
+function objectsAt(parent: JsonObject, ...keys: readonly string[]): readonly JsonObject[] {
+  return Object.entries(parent)
+    .filter(([key, value]) => keys.includes(folded(key)) && value !== null)
+    .flatMap(([key, value]) =>
+      [value].flat().map((each) => {
+        if (!isObject(each)) throw new Error(`"${key}" must be an object or a list of objects`);
+        return each;
+      }),
+    );
+}
+
+function without(object: JsonObject, ...keys: readonly string[]): JsonObject {
+  return Object.fromEntries(Object.entries(object).filter(([key]) => !keys.includes(folded(key))));
+}
+
+function scopeOf(definition: JsonObject): Pick<Definition, 'token' | 'namespace'> {
+  const { Token, Namespace } = decodeBody(JSON.stringify(definition), scopeBody);
+  if (Token && !/^[!-~]+$/.test(Token)) throw new Error('"token" must be printable ASCII without spaces');
+  return { token: Token || undefined, namespace: Namespace || undefined };
+}

@@ -1,0 +1,130 @@
+/** Serves Consul's HTTP API by forwarding each request to a member, in this host's name and with the caller's token. */
+import {
+  createServer,
+  type IncomingMessage,
+  type OutgoingHttpHeaders,
+  type Server,
+  type ServerResponse,
+} from 'node:http';
+import { pipeline } from 'node:stream/promises';
+import { setTimeout as pause } from 'node:timers/promises';
+import { type Address, formatAddress, isLoopback } from '../../base/address.js';
+import { anonymousCredential } from '../../base/anonymous-credential.js';
+import { BufferBudget } from '../../base/buffer-budget.js';
+import { limits } from '../../base/limits.js';
+import { messageOf } from '../../client/errors.js';
+import { parseGoDuration } from '../../protocols/consul/duration.js';
+import { readBody } from '../../server/http/body.js';
+import { OriginCheck } from '../../server/http/origin-check.js';
+import { targetOf } from '../../server/http/target.js';
+import { unknownAgentReason } from '../../wire/agent.js';
+import type { HostSession } from './host-session.js';
+import { MemberError, type MemberRequest, type Members, reasonIn } from './members.js';
+
+/** Other headers are dropped, so that a caller cannot name another host or select other credentials. */
+const forwardedHeaders = ['x-consul-token', 'x-consul-namespace', 'accept'];
+const hopByHopHeaders = new Set(['connection', 'keep-alive', 'transfer-encoding']);
+/** Writes that have the same effect and response when they are repeated. */
+const idempotentWrite =
+  /^\/v1\/(?:agent\/(?:(?:service|check)\/register$|check\/(?:pass|warn|fail|update)\/|(?:service\/)?maintenance)|session\/(?:renew|destroy)\/)/;
+/** Writes that may change which checks this host runs. */
+const checkChange = /^\/v1\/(?:agent\/(?:service|check)\/|catalog\/)(?:de)?register\b/;
+const joinWaitMs = 5_000;
+const maxBufferedBytes = 32 * 1024 * 1024;
+/** The defaults and limits of a blocking query's `wait`. */
+const defaultWaitMs = 300_000;
+const maxWaitMs = 600_000;
+
+export class HttpProxy {
+  readonly server: Server;
+  private readonly originCheck: OriginCheck;
+  private readonly bodies = new BufferBudget(maxBufferedBytes, { stalledMs: 1_000, favorsSmall: true });
+
+  constructor(
+    address: Address,
+    private readonly members: Members,
+    private readonly session: HostSession,
+  ) {
+    this.originCheck = new OriginCheck(formatAddress(address), [], () => isLoopback(address.host));
+    const options = { headersTimeout: limits.httpHeadMs, requestTimeout: 0, keepAliveTimeout: limits.httpIdleMs };
+    this.server = createServer(options, (request, response) => this.onRequest(request, response));
+  }
+
+  private onRequest(request: IncomingMessage, response: ServerResponse): void {
+    if (this.originCheck.rejectionOf(request) !== undefined)
+      sendText(response, 403, 'the agent does not accept requests from web pages, or under a public host name');
+    else if (!targetOf(request).path.startsWith('/v1/'))
+      sendText(response, 404, "the agent serves only Consul's API, under /v1/");
+    else {
+      const onBody: Parameters<typeof readBody>[2] = (problem, body) => {
+        if (problem === 'too large')
+          sendText(response, 413, `Request body too large, max size: ${limits.consulBodyBytes} bytes.`);
+        else if (problem) sendText(response, problem === 'no room' ? 429 : 408, `cannot read the body: ${problem}`);
+        else this.forward(request, body, response).catch((error) => sendText(response, 500, messageOf(error)));
+      };
+      readBody(request, this.bodies, onBody, limits.consulBodyBytes);
+    }
+  }
+
+  private async forward(request: IncomingMessage, body: Buffer, response: ServerResponse): Promise<void> {
+    const { method = 'GET' } = request;
+    const { path, query } = targetOf(request);
+    const caller = new AbortController();
+    response.on('close', () => response.writableFinished || caller.abort());
+    if (!this.session.hasJoined) await Promise.race([this.session.sync(), pause(joinWaitMs)]);
+    if (!this.session.hasJoined) throw new Error('No known Consul servers: the agent has not joined the cluster yet');
+    const headers = { ...callerHeaders(request), ...this.session.headers };
+    const reply = await this.send({ method, path, headers, body, signal: caller.signal }, query);
+    if (method === 'PUT' && reply.statusCode === 200 && checkChange.test(path)) void this.session.sync();
+    const kept = Object.entries(reply.headers).filter(([name]) => !hopByHopHeaders.has(name));
+    response.writeHead(reply.statusCode ?? 500, Object.fromEntries(kept));
+    await pipeline(reply, response);
+  }
+
+  /** Tries each member once. A write that may have been applied is repeated only if that is harmless. */
+  private async send(request: MemberRequest, query: string): Promise<IncomingMessage> {
+    const isRepeatable = request.method === 'GET' || idempotentWrite.test(request.path);
+    const startedAt = performance.now();
+    let hasSynced = false;
+    for (let failures = 0; ; ) {
+      const rest = failures > 0 ? withRemainingWait(query, performance.now() - startedAt) : query;
+      try {
+        const path = rest === '' ? request.path : `${request.path}?${rest}`;
+        const reply = await this.members.send(this.members.current, { ...request, path });
+        if (reasonIn(reply) !== unknownAgentReason || hasSynced) return reply;
+        // The lease has expired, or this member has not seen it yet. A heartbeat fixes both.
+        reply.resume();
+        hasSynced = true;
+        await this.session.sync();
+      } catch (error) {
+        if (!(error instanceof MemberError) || request.signal.aborted) throw error;
+        if (error.mayHaveArrived && !isRepeatable)
+          throw new Error(`rpc error: the write may or may not have been applied (${error.message})`);
+        if (++failures > this.members.count) throw new Error(`No known Consul servers (${error.message})`);
+      }
+    }
+  }
+}
+
+function callerHeaders({ headers }: IncomingMessage): OutgoingHttpHeaders {
+  const given = forwardedHeaders.flatMap((name) => (headers[name] ? [[name, headers[name]]] : []));
+  return { ...Object.fromEntries(given), authorization: headers.authorization || anonymousCredential };
+}
+
+/** Shortens a repeated blocking query, because clients time out soon after the `wait` that they asked for. */
+function withRemainingWait(query: string, elapsedMs: number): string {
+  const parameters = new URLSearchParams(query);
+  const waitMs = parseGoDuration(parameters.get('wait') || '0');
+  if (waitMs === undefined || !(parameters.has('index') || parameters.has('hash'))) return query;
+  const remainingMs = (waitMs > 0 ? Math.min(waitMs, maxWaitMs) : defaultWaitMs) - elapsedMs;
+  parameters.set('wait', `${Math.max(1, Math.round(remainingMs))}ms`);
+  return parameters.toString();
+}
+
+function sendText(response: ServerResponse, status: number, text: string): void {
+  if (response.headersSent) response.destroy();
+  else
+    response
+      .writeHead(status, { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' })
+      .end(text);
+}

@@ -1,0 +1,109 @@
+/** Runs this host's checks with the members' check engine, and collects the results for the next heartbeat. */
+import { Faults } from '../../base/faults.js';
+import { limits } from '../../base/limits.js';
+import type { Log } from '../../base/log.js';
+import { ThrottledLog } from '../../base/throttled-log.js';
+import type { CheckRecord, CheckStatus } from '../../core/model/agent-record.js';
+import { networkCheckOf, timingOf } from '../../protocols/consul/check-plan.js';
+import type { AnyCheck, ScriptCheck } from '../../server/registry/checks/check.js';
+import { systemClock } from '../../server/registry/checks/clock.js';
+import { ProbeLimiter } from '../../server/registry/checks/probe-limiter.js';
+import { openProbe } from '../../server/registry/checks/probes.js';
+import type { CheckRuntime } from '../../server/registry/checks/running-check.js';
+import { type CheckStore, StoredCheck } from '../../server/registry/checks/stored-check.js';
+import { ScriptProbe } from './script-probe.js';
+
+export interface CheckResult {
+  readonly id: string;
+  readonly status: CheckStatus;
+  readonly output: string;
+  /** Must be called whether or not the result was stored. If it was not, the next probe reports it again. */
+  readonly done: () => void;
+}
+
+export class LocalChecks {
+  private readonly running = new Map<string, { readonly signature: string; readonly handle: StoredCheck }>();
+  private readonly results = new Map<string, CheckResult>();
+  private readonly runtime: CheckRuntime;
+  private records: readonly CheckRecord[] = [];
+  private scripts: ReadonlyMap<string, ScriptCheck> = new Map();
+
+  constructor(
+    log: Log,
+    private readonly onResult: () => void,
+  ) {
+    const throttledLog = new ThrottledLog(log);
+    const onFatal = (error: Error): never => {
+      throw error;
+    };
+    this.runtime = {
+      clock: systemClock,
+      limiter: new ProbeLimiter(limits.concurrentHealthProbes),
+      boundary: new Faults({ ...systemClock, log, onFatal, onChange: () => {} }).boundary('health-checks'),
+      openProbe: (check) => (check.kind === 'script' ? new ScriptProbe(check) : openProbe(check)),
+      onUnable: (subject, why) => throttledLog.warn('unable', { subject, why }, 'cannot run health check probes'),
+    };
+  }
+
+  /** Sets the checks that the cluster lists for this host. */
+  setRecords(records: readonly CheckRecord[]): void {
+    this.records = records;
+    this.reconcile();
+  }
+
+  /** Sets the scripts from this host's files. */
+  setScripts(scripts: ReadonlyMap<string, ScriptCheck>): void {
+    this.scripts = scripts;
+    this.reconcile();
+  }
+
+  get hasResults(): boolean {
+    return this.results.size > 0;
+  }
+
+  takeResults(max: number): readonly CheckResult[] {
+    const taken = [...this.results.values()].slice(0, max);
+    for (const { id } of taken) this.results.delete(id);
+    return taken;
+  }
+
+  private reconcile(): void {
+    const ids = new Set(this.records.map(({ id }) => id));
+    for (const id of this.running.keys()) if (!ids.has(id)) this.remove(id);
+    for (const record of this.records) {
+      const { id } = record;
+      const check = this.checkOf(record);
+      const signature = JSON.stringify(check);
+      const known = this.running.get(id);
+      if (known?.signature === signature) known.handle.update(record);
+      else {
+        this.remove(id);
+        const handle = new StoredCheck({ subject: `check ${id}`, check }, record, this.storeOf(id), this.runtime);
+        this.running.set(id, { signature, handle });
+        this.runtime.boundary.attempt(`check ${id}`, () => handle.begin());
+      }
+    }
+  }
+
+  /** The cluster only says that a check is a script. Its command and timing come from this host's files. */
+  private checkOf({ id, definition = {} }: CheckRecord): AnyCheck {
+    if (!definition.script) return networkCheckOf(definition);
+    const why = "this script check is not in the agent's definition files";
+    return this.scripts.get(id) ?? { ...timingOf(definition), kind: 'invalid', why };
+  }
+
+  /** Members handle TTLs and deregistration. */
+  private storeOf(id: string): CheckStore {
+    const report: CheckStore['report'] = (status, output, done) => {
+      this.results.set(id, { id, status, output, done });
+      this.onResult();
+    };
+    return { report, isRenewed: () => true, expire: () => {}, deregister: () => {} };
+  }
+
+  private remove(id: string): void {
+    this.running.get(id)?.handle.end();
+    this.running.delete(id);
+    this.results.delete(id);
+  }
+}

@@ -1,0 +1,162 @@
+/** The agent's HTTP connections to the cluster. It uses one member until that member fails. */
+import http, { type ClientRequest, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
+import https from 'node:https';
+import { isIP } from 'node:net';
+import { parseAddress } from '../../base/address.js';
+import { messageOf } from '../../client/errors.js';
+import { secureContext, type TlsOptions } from '../../client/tls.js';
+import { agentHeaders } from '../../wire/agent.js';
+
+export interface MemberRequest {
+  readonly method: string;
+  readonly path: string;
+  readonly headers: OutgoingHttpHeaders;
+  readonly body: Buffer | string;
+  /** Cancels the request, including its response body. */
+  readonly signal: AbortSignal;
+}
+
+/** A request that got no response. */
+export class MemberError extends Error {
+  /** @param mayHaveArrived false if no connection was established, so that any request can be retried */
+  constructor(
+    member: string,
+    why: string,
+    readonly mayHaveArrived: boolean,
+  ) {
+    super(`${member}: ${why}`);
+  }
+}
+
+const connectMs = 2_000;
+const idleMs = 60_000;
+const maxIdleConnections = 16;
+/** The reasons with which a member asks its clients to use another one. */
+const unavailable = new Set(['MEMBER_STOPPING', 'MEMBER_DIFFERS']);
+
+export function reasonIn({ headers }: Pick<IncomingMessage, 'headers'>): string {
+  return String(headers[agentHeaders.reason] ?? '');
+}
+
+export class Members {
+  /** The member that gets the next request. */
+  current: string;
+  private addresses: readonly string[];
+  private readonly pool: http.Agent;
+  private readonly inFlight = new Map<ClientRequest, string>();
+
+  constructor(
+    private readonly endpoints: readonly string[],
+    private readonly tls: TlsOptions | undefined,
+  ) {
+    this.addresses = [...new Set(endpoints)];
+    // A random start spreads the agents over the members.
+    this.current = endpoints[Math.floor(Math.random() * endpoints.length)] ?? '';
+    const options = { keepAlive: true, timeout: idleMs, maxFreeSockets: maxIdleConnections };
+    this.pool = tls ? new https.Agent({ ...options, secureContext: secureContext(tls) }) : new http.Agent(options);
+  }
+
+  get count(): number {
+    return this.addresses.length;
+  }
+
+  /** Adds the cluster's current members to the configured endpoints, so that the agent survives their replacement. */
+  learn(addresses: readonly string[]): void {
+    this.addresses = [...new Set([...this.endpoints, ...addresses.filter((address) => parseAddress(address))])];
+  }
+
+  /** Moves on to the next member, unless another request has already done so. */
+  avoid(member: string): void {
+    if (member !== this.current) return;
+    this.current = this.addresses[(this.addresses.indexOf(member) + 1) % this.addresses.length] ?? member;
+  }
+
+  /** Fails the requests that still wait for a member that has stopped responding. */
+  abandon(member: string): void {
+    for (const [request, sentTo] of this.inFlight)
+      if (sentTo === member) request.destroy(new Error('the member stopped responding'));
+  }
+
+  /**
+   * Sends a request and resolves when the response's headers have arrived.
+   * @throws MemberError
+   */
+  send(member: string, { method, path, headers, body, signal }: MemberRequest): Promise<IncomingMessage> {
+    const { host = '', port } = parseAddress(member) ?? {};
+    return new Promise((resolve, reject) => {
+      let isConnected = false;
+      const request = (this.tls ? https : http).request({
+        host,
+        port,
+        // SNI must not be an IP address (RFC 6066 §3). The certificate is still verified against the address.
+        servername: isIP(host) === 0 ? host : '',
+        method,
+        path,
+        headers: { ...headers, 'content-length': Buffer.byteLength(body) },
+        agent: this.pool,
+        signal,
+      });
+      this.inFlight.set(request, member);
+      const timer = setTimeout(() => request.destroy(new Error('timed out connecting')), connectMs);
+      const onConnect = (): void => {
+        isConnected = true;
+        clearTimeout(timer);
+      };
+      request.on('socket', (socket) => {
+        if (request.reusedSocket) onConnect();
+        else socket.once(this.tls ? 'secureConnect' : 'connect', onConnect);
+      });
+      request.on('response', (response) => {
+        onConnect();
+        if (!unavailable.has(reasonIn(response))) return resolve(response);
+        response.resume();
+        this.avoid(member);
+        reject(new MemberError(member, 'the member is not serving requests', true));
+      });
+      request.on('error', (error) => {
+        // A caller that gave up says nothing about the member.
+        if (!signal.aborted) this.avoid(member);
+        const why = signal.aborted ? 'timed out' : messageOf(error) || 'cannot connect';
+        reject(new MemberError(member, why, isConnected));
+      });
+      request.on('close', () => {
+        clearTimeout(timer);
+        this.inFlight.delete(request);
+      });
+      request.end(body);
+    });
+  }
+
+  /**
+   * Sends a request to the current member and reads the whole response. After a failure, the next request goes to
+   * another member.
+   * @throws MemberError
+   */
+  async put(path: string, headers: OutgoingHttpHeaders, body: Buffer | string, timeoutMs: number): Promise<Reply> {
+    const member = this.current;
+    const timeout = new AbortController();
+    const timer = setTimeout(() => timeout.abort(), timeoutMs);
+    try {
+      const request = { method: 'PUT', path: `/v1/${path}`, headers, body, signal: timeout.signal };
+      const response = await this.send(member, request);
+      const bytes = Buffer.concat(await response.toArray());
+      return { member, status: response.statusCode ?? 0, reason: reasonIn(response), body: bytes };
+    } catch (error) {
+      this.avoid(member);
+      throw error instanceof MemberError ? error : new MemberError(member, messageOf(error), true);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  close(): void {
+    this.pool.destroy();
+  }
+}
+
+export interface Reply {
+  readonly member: string;
+  readonly status: number;
+  readonly reason: string;
+  readonly body: Buffer;
+}

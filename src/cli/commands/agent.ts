@@ -1,0 +1,102 @@
+import { hostname } from 'node:os';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Address, isHost, isLoopback, isUnspecified } from '../../base/address.js';
+import { checkNodeName } from '../../core/model/validate.js';
+import type { LogOptions } from '../../member/log.js';
+import { callCommand, callSettings } from '../call.js';
+import { asUsage } from '../credentials.js';
+import { errorLine, exitCodeOf } from '../exit-codes.js';
+import { address, filePath, pair } from '../parse.js';
+import type { Terminal } from '../terminal.js';
+
+interface Options {
+  readonly node: string | undefined;
+  readonly address: string | undefined;
+  readonly nodeMeta: Record<string, string> | undefined;
+  readonly http: Address;
+  readonly dns: Address | false;
+  readonly insecure: boolean | undefined;
+  readonly configDir: readonly string[] | undefined;
+  readonly enableLocalScriptChecks: boolean | undefined;
+  readonly logLevel: LogOptions['level'];
+}
+
+export function agentCommand(terminal: Terminal): Command {
+  return callCommand('agent', "serve Consul's API and DNS on an application host, and run its health checks")
+    .option('--node <name>', "this host's node name (default: its host name)")
+    .option('--address <host>', "this host's address (default: the one with which it reaches the cluster)", host)
+    .option('--node-meta <name=value>', 'node metadata; repeatable', pair)
+    .addOption(listener('--http <address>', "host:port for Consul's HTTP API", 8500))
+    .addOption(listener('--dns <address>', 'host:port for DNS queries', 8600))
+    .option('--no-dns', 'do not serve DNS')
+    .option('--insecure', 'trust the network, and allow an --http address that other hosts can reach')
+    .option(
+      '--config-dir <directory>',
+      'load service and check definitions from *.json and *.hcl files; repeatable',
+      (text: string, previous: readonly string[] = []) => [...previous, filePath(text)],
+    )
+    .option('--enable-local-script-checks', 'run the script checks in the definition files')
+    .addOption(
+      new Option('--log-level <level>', 'log level').choices(['debug', 'info', 'warn', 'error']).default('info'),
+    )
+    .addHelpText(
+      'after',
+      `
+The agent stores nothing. It forwards requests to a live member and holds a 15 s lease for the host. When the
+lease expires, the host's services turn critical and its sessions end. Stopping the agent leaves the lease in
+place, so a prompt restart changes nothing. SIGHUP reloads the definition files.
+
+With authentication enabled, the agent needs the grant "node write NAME", and "service register" for the
+services in its files. Forwarded requests use only the caller's token.
+
+Examples:
+  quorate agent --node web-1 --http 127.0.0.1:8500 --dns 127.0.0.1:8600
+  quorate agent --endpoints 10.0.0.1:7101,10.0.0.2:7101 --config-dir /etc/consul.d
+  quorate agent --cacert ca.crt --token-file agent.token`,
+    )
+    .action(async (options: Options, command: Command) => {
+      const cluster = callSettings(command, terminal);
+      const { node = hostname(), http, dns, configDir = [], enableLocalScriptChecks = false } = options;
+      asUsage(() => checkNodeName(node));
+      if (!isLoopback(http.host) && !options.insecure)
+        command.error(
+          'error: --http has no TLS, and whoever connects to it acts as this host: use a loopback address, or add --insecure',
+        );
+      // Loaded lazily to keep other commands fast.
+      const { runAgent } = await import('../agent/agent.js');
+      const { ownAddress } = await import('../run/own-address.js');
+      const { createLog } = await import('../../member/log.js');
+      const self = { node, address: options.address ?? (await ownAddress(cluster.endpoints)), meta: options.nodeMeta };
+      const log = createLog({ level: options.logLevel, format: 'auto', role: 'agent', name: node });
+      const exitCode = await runAgent(
+        {
+          host: self,
+          cluster,
+          http,
+          dns: dns || undefined,
+          directories: configDir,
+          allowsScripts: enableLocalScriptChecks,
+        },
+        log,
+      ).then(
+        () => 0,
+        (error: unknown) => {
+          terminal.writeError(errorLine(error));
+          return exitCodeOf(error);
+        },
+      );
+      await log.close();
+      // Blocking queries and open ports would keep the process alive.
+      process.exit(exitCode);
+    });
+}
+
+function listener(flags: string, description: string, port: number): Option {
+  return new Option(flags, description).argParser(address).default({ host: '127.0.0.1', port }, `127.0.0.1:${port}`);
+}
+
+function host(text: string): string {
+  if (!isHost(text) || isUnspecified(text))
+    throw new InvalidArgumentError('Expected an IP address or host name that other hosts can connect to.');
+  return text;
+}
