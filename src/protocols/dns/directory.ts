@@ -28,11 +28,11 @@ export interface Split {
 }
 
 export class Directory {
-  /** Services by DNS name. If several share a name, this holds the highest-ranked one. */
+  /** Services by DNS name. If several services share a name, this holds the one that `byRank` sorts first. */
   private readonly services = new Map<string, Endpoints>();
-  /** The remaining services that share a DNS name, in rank order. */
+  /** The other services that share a DNS name with the preferred one, in order of preference. */
   private readonly others = new Map<string, readonly Endpoints[]>();
-  /** The number of services under each proper suffix of a DNS name. */
+  /** For each parent domain of a service's DNS name, the number of services below that domain. */
   private readonly suffixes = new Map<string, number>();
   /** `suffixes` counts only the services that these permissions allow reading. */
   private countedFor = Rights.all;

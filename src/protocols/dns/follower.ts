@@ -34,8 +34,8 @@ export class RegistryFollower implements InstanceSubscriber {
   }
 
   /**
-   * Undefined until this member has caught up with the cluster once. Otherwise a member that returns after a long
-   * outage would serve stale instances.
+   * The DNS index, or undefined until this member has caught up with the cluster once. This keeps a member that returns
+   * after a long outage from serving stale instances.
    */
   get directory(): Directory | undefined {
     return this.confirmed && this.complete ? this.all : undefined;

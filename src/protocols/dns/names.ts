@@ -55,8 +55,8 @@ function parseServiceName(all: readonly string[], split?: Split): ParsedName {
 }
 
 /**
- * Returns the `addr` name of an IP address, for records that require a name. Returns undefined if the host is already a
- * name.
+ * Returns a DNS name that encodes an IP address (`<hex>.addr.<zone>`), for records that require a name. Returns
+ * undefined if the host is already a name.
  */
 export function nameOfAddress({ kind, text }: Host): string | undefined {
   return kind === 'name' ? undefined : `${hexOf({ kind, text })}.addr.${zone}`;

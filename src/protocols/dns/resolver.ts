@@ -48,7 +48,7 @@ export class DnsResolver {
   private readonly follower: RegistryFollower;
   private readonly boundary: Boundary;
   private isStarted = false;
-  /** Cached name server list, valid for one membership. */
+  /** The cached list of name servers. It is rebuilt when the cluster's membership changes. */
   private hosts: { readonly membersHash: number; readonly list: readonly Host[] } | undefined;
 
   constructor(private readonly options: DnsResolverOptions) {

@@ -156,7 +156,8 @@ export class MessageWriter {
 
   /** Writes a name, replacing any suffix that was already written with a compression pointer (RFC 1035 §4.1.4). */
   private name(name: string): void {
-    // The question's name may contain any bytes, but it is only ever referenced by a pointer.
+    // Validate only names that are not in the message yet. The queried name may contain any bytes, but it is already in
+    // the question section and is written as a compression pointer.
     if (!this.names.has(name)) assertHostName(name);
     let rest = name;
     while (rest !== '') {

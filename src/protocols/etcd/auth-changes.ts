@@ -73,8 +73,8 @@ function changing<Req>(
 }
 
 /**
- * Reads auth state after a read barrier. If this member knows of no user or role even after trying to catch up, it
- * responds without a quorum.
+ * Reads users and roles after a read barrier. If this member still knows of no user or role after trying to catch up,
+ * it skips the barrier and responds from local state, which needs no quorum.
  */
 export function readUsers<Res extends object>(call: UnaryCall<Res>, read: (machine: StateMachine) => void): void {
   const proceed = (): void => call.readAt(call.machine.auth.isUnused ? staleRead : undefined, read);
@@ -146,7 +146,8 @@ function grantPermission(auth: AuthTable, { name, perm }: AuthRoleGrantPermissio
   const grant = grantOf(perm);
   if (!grant) throw etcdError('InvalidAuthMgmt');
   const role = roleNamed(auth, name).name;
-  // A script written for etcd does not know that this role name is special.
+  // Reject grants to the anonymous role: a script written for etcd would not know that they apply to unauthenticated
+  // callers.
   if (role === ANONYMOUS_ROLE)
     throw new QuorateError(
       'INVALID_FIELD',

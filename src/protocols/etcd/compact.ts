@@ -30,8 +30,8 @@ export function onCompact(request: CompactionRequest, call: UnaryCall<Compaction
 }
 
 /**
- * Handles a compaction to revision 0 or below, because the state machine gives 0 a different meaning. Revision 0
- * succeeds until any revision has been compacted (in etcd, until 0 itself has).
+ * Handles a Compact request for revision 0 or below without submitting it, because the state machine gives 0 a
+ * different meaning. Revision 0 succeeds as long as nothing has been compacted. In etcd it succeeds only once.
  */
 function compactNothing(request: CompactionRequest, call: UnaryCall<CompactionResponseIn>): void {
   call.readAt(undefined, (machine) => {

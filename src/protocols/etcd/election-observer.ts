@@ -92,7 +92,8 @@ export class Observer implements Running {
     for (const { current } of changes) {
       if (!current.deleted) this.send(current, revision);
       else {
-        // The oldest remaining key is reported next, even if this key is recreated.
+        // The election leader's key was deleted, so stop following it. Even if it is recreated, the next leader is the
+        // oldest remaining key.
         this.watcher?.cancel();
         this.wake();
         return true;
@@ -102,8 +103,8 @@ export class Observer implements Running {
   }
 
   private send(leader: KeyVersion, revision: Revision): void {
-    // Recheck permission: the election name "" covers reserved keys too, and a former administrator may be observing
-    // one.
+    // Recheck the read permission for each leader key. The election name "" also covers Quorate's reserved keys, and
+    // the observer may have lost the admin permission that they require.
     const denial = this.call.caller.denialOf([need.keys('read', leader.key)]);
     if (denial) this.call.fail(clientError(denial));
     const message = LeaderResponse.encode({ header: this.steps.headerAt(revision), kv: keyValueOf(leader) });

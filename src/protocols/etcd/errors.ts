@@ -145,7 +145,8 @@ export function withCode(code: number, failure: Failure): QuorateError {
  */
 export function etcdTextOf(failure: Failure): { readonly code: number; readonly text: string } {
   if (failure instanceof EtcdError) return { code: failure.status, text: failure.text };
-  // The message of a configurable limit names its setting, which etcd's text would hide.
+  // If a configurable limit was exceeded, keep Quorate's message: it names the setting to change, and etcd's text does
+  // not.
   const name = failure.metadata.limit === undefined ? namesOfReasons[failure.reason] : undefined;
   if (name !== undefined) return etcdErrors[name];
   return { code: reasons[failure.reason], text: `etcdserver: ${failure.message}` };

@@ -43,7 +43,10 @@ export function encodeGetResponse({ items, more, count }: RangeResult, replica: 
   return writer.written;
 }
 
-/** The work per step: items measured, or approximate bytes written. */
+/**
+ * The work done in one encoding step: the number of items whose size is computed, or the approximate number of bytes
+ * written.
+ */
 const stepItems = 10_000;
 const stepBytes = 128 * 1024;
 

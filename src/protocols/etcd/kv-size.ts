@@ -9,7 +9,10 @@ const wrapperBytes = 17;
 /** An upper bound on an operation's framing and on all its fields other than keys and values. */
 const otherBytes = 128;
 
-/** Like the other checks in this file, throws QuorateError RequestTooLarge. */
+/**
+ * Enforces etcd's request size limit on a put.
+ * @throws QuorateError RequestTooLarge
+ */
 export function checkPutSize(request: PutRequest): void {
   if (putBytes(request) > limits.commandBytes) checkExactly(PutRequest, request);
 }

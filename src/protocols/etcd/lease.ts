@@ -143,7 +143,10 @@ function onLeases(_request: LeaseLeasesRequest, call: UnaryCall<LeaseLeasesRespo
   });
 }
 
-/** Another user's lease is visible only through its keys. */
+/**
+ * Whether to hide a lease from the caller. Non-administrators see another user's lease only if they can see some of its
+ * keys.
+ */
 function isPrivate(call: Access, id: LeaseId, keys: readonly Key[]): boolean {
   return keys.length === 0 && !call.rights.isAdmin && call.machine.isForeignLease(id, call.caller.principal);
 }

@@ -31,7 +31,7 @@ export interface Done<R extends Result> {
 /** A caller's key in the queue of a lock or election. */
 export interface Claim {
   readonly key: Key;
-  /** Determines the queue order: claims with a lower create revision come first. */
+  /** Determines the order in the lock or election queue: keys with a lower create revision come first. */
   readonly createRevision: Revision;
 }
 
@@ -46,8 +46,8 @@ export function inSteps<Req, Res extends object>(
       call.beginLongWait();
       call.waitsForOthers = true;
     });
-    // Start after the handler returns. Inside it, this member would reject commands based on possibly stale
-    // permissions, but the state machine should decide.
+    // Run the steps asynchronously, after the handler has returned. A command submitted inside the handler would be
+    // checked against this member's possibly stale permissions, instead of being authorized by the state machine.
     const response = Promise.resolve()
       .then(() => act(steps, request))
       .catch((thrown: unknown) => {
@@ -59,14 +59,17 @@ export function inSteps<Req, Res extends object>(
 }
 
 /**
- * etcd's lock and election services are clients of its other services, so their errors keep the message but get the
- * code UNKNOWN. Exceptions other than QuorateError pass through unchanged.
+ * Converts an error to code UNKNOWN with the same message. etcd's lock and election services do this, because they call
+ * its other services as a client. Exceptions other than QuorateError pass through unchanged.
  */
 export function clientError(thrown: unknown): unknown {
   return thrown instanceof QuorateError ? withCode(Code.UNKNOWN, thrown) : thrown;
 }
 
-/** See Caller.require and clientError. */
+/**
+ * Checks permissions like Caller.require, but reports a denial with code UNKNOWN, as etcd's lock and election services
+ * do.
+ */
 export function requireAsClient(call: Access, needs: readonly RequiredPermission[]): void {
   try {
     call.require(...needs);
@@ -81,8 +84,8 @@ export function needsToSee({ name }: { readonly name: Uint8Array }): RequiredPer
 }
 
 /**
- * Returns the permissions needed to lock or campaign. Without a lease, the caller's key could be any key under the
- * name.
+ * Returns the permissions needed to lock or campaign. The caller's key is named after its lease, so a request without a
+ * lease needs write access to every key under the lock or election name.
  */
 export function needsToClaim(request: { readonly name: Uint8Array; readonly lease: string }): RequiredPermission[] {
   const prefix = claimPrefix(request.name);
@@ -208,8 +211,8 @@ export class Steps implements Waiting {
   }
 
   /**
-   * Runs `success` if the key was created at the claim's revision (0 means that it does not exist), and `failure`
-   * otherwise.
+   * Submits a txn that runs `success` if the lock or election key still has the given create revision (0 means that the
+   * key does not exist), and `failure` if it does not.
    */
   txn(
     { key, createRevision }: Claim,
@@ -266,7 +269,10 @@ export class Steps implements Waiting {
     });
   }
 
-  /** Waits until there is no older claim under the prefix. */
+  /**
+   * Waits until the caller is first in the queue of a lock or election, meaning that no older key remains under the
+   * prefix.
+   */
   async waitForTurn(prefix: Key, claim: Claim): Promise<void> {
     const older = firstOf(prefix, 'descend', revisionOf(claim.createRevision - 1));
     for (;;) {
@@ -278,7 +284,10 @@ export class Steps implements Waiting {
     }
   }
 
-  /** Deletes a claim, even if the caller has disconnected. If that fails, the claim expires with its lease. */
+  /**
+   * Deletes the caller's lock or election key, even if the caller has disconnected. If the delete fails, the key
+   * expires with its lease.
+   */
   async release(claim: Claim): Promise<void> {
     const remove: Operation = { kind: 'deleteRange', key: claim.key, end: undefined, prevKv: false };
     try {

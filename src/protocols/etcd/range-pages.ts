@@ -12,8 +12,8 @@ import { checkResponseSize } from '../../server/call/response-size.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 
 /**
- * How many times a read of the current revision restarts because that revision was compacted. After that it reads
- * everything in one step.
+ * How many times a paginated read of the current revision restarts because that revision was compacted mid-read. After
+ * that, the whole range is read in one step.
  */
 const attempts = 3;
 

@@ -84,8 +84,8 @@ class RangeStream implements Running {
   private sendPage(pages: PlainPages): boolean {
     const { call } = this;
     const isLast = pages.next(call.machine);
-    // Hold back the keys that reach the limit until the rest has been counted. Kubernetes stops reading at that message
-    // and takes the revision and count from it.
+    // Once the request's limit is reached, hold back the last keys until the rest of the range has been counted.
+    // Kubernetes stops reading at the message that reaches the limit, and takes the revision and count from it.
     if (!isLast && pages.wanted === 0) return true;
     const items = encodeItems(pages.take());
     if (!isLast) return call.write(messageOf(items));

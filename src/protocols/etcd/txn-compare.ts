@@ -18,8 +18,9 @@ export function compareOf(request: CompareRequest): Compare {
   const operator = operators[request.result];
   const target = targetOf(request);
   if (operator !== undefined && target !== undefined) return { operator, key, end, target };
-  // Express the edge cases as version comparisons. Versions are never negative, and only a missing key, which has no
-  // value to compare, has version 0.
+  // Express an unknown operator or target as a version comparison with the same outcome. With a value target, the
+  // result is true if the key exists (version > 0). With any other target it is constant, because every version is
+  // greater than -1.
   if (target?.kind === 'value') return { operator: 'greater', key, end, target: { kind: 'version', value: 0 } };
   const holds = operator === undefined || operator === 'equal';
   return { operator: holds ? 'greater' : 'less', key, end, target: { kind: 'version', value: -1 } };

@@ -75,8 +75,8 @@ export class EventEncoder {
 }
 
 /**
- * Caches encoded events by the changes array, which the hub shares among watches of the same range, and then by event
- * options.
+ * Caches encoded events by changes array, and then by event options. The watch dispatcher (WatchHub) passes the same
+ * array to all watches of the same range.
  */
 const encoded = new WeakMap<readonly Change[], (EncodedEvents | undefined)[]>();
 
@@ -106,8 +106,8 @@ export function messageOf(head: WatchResponseIn, events: readonly EncodedEvents[
 }
 
 /**
- * Like messageOf, for a synced watch. Watches of one key on different streams often have the same watch ID, so they can
- * share the bytes.
+ * Builds the WatchResponse for a watch that has caught up, reusing the bytes of an identical response. Watches of one
+ * key on different streams often have the same watch ID.
  */
 export function sharedMessage(
   watch: string,
@@ -125,8 +125,8 @@ export function sharedMessage(
 }
 
 /**
- * Like messageOf, for a watch with `fragment`. A response of limits.watchFragmentBytes or more is split, and all parts
- * but the last are flagged as fragments.
+ * Builds the WatchResponses for a watch with the `fragment` option. A response of limits.watchFragmentBytes or more is
+ * split, and all parts but the last are flagged as fragments.
  */
 export function fragmentsOf(head: WatchResponseIn, events: readonly EncodedEvents[]): Buffer[] {
   const message = messageOf(head, events);

@@ -40,7 +40,7 @@ export function watchSpecOf(request: WatchCreateRequest): WatchSpec | undefined 
   };
 }
 
-/** Estimates a watch's heap usage. The hub's index keeps a second copy of its keys. */
+/** Estimates a watch's heap usage. Its keys count twice, because the WatchHub's index keeps a second copy. */
 export function memoryOf({ range: { key, end } }: WatchSpec): number {
   return 1_024 + 2 * (key.length + (end?.length ?? 0));
 }

@@ -29,7 +29,10 @@ const goCodeNames: Readonly<Record<number, string>> = {
   16: 'Unauthenticated',
 };
 
-/** Formats a denial as Go prints a gRPC status, because clients compare the entire string. */
+/**
+ * Formats a permission error as a watch's cancel reason. It must look exactly like a gRPC status printed by Go, because
+ * clients compare the entire string.
+ */
 function cancelReasonOf(denial: QuorateError): string {
   const { code, text } = etcdTextOf(denial);
   return `rpc error: code = ${goCodeNames[code] ?? 'Unknown'} desc = ${text}`;

@@ -22,7 +22,8 @@ export function serveWatch(table: Handlers, replica: Member, chosen: Partial<Wat
   const leaders = new LeaderMonitor(replica, timing.leaderGraceMs);
   table.bidi(watchService.watch, (call) => {
     call.caller.requireByParts();
-    // A lagging member would report old changes as new. etcd clients retry on another member.
+    // Reject watches while this member is lagging, because it would report old changes as new. etcd clients retry on
+    // another member.
     if (call.replica.isBehind) throw catchingUpError();
     return new EtcdWatchStream(call, timing.progressMs, leaders.watch(call));
   });

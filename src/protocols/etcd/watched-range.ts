@@ -99,7 +99,7 @@ export class WatchedRange implements WatchSink {
     return watcher.deliveredRevision;
   }
 
-  // Callbacks from the watch hub.
+  // Callbacks from the WatchHub, which dispatches applied changes to watches.
 
   onChanges(revision: Revision, changes: readonly Change[]): boolean {
     if (this.ended) return true;
@@ -175,8 +175,8 @@ export class WatchedRange implements WatchSink {
   }
 
   /**
-   * Sends the buffered events with this revision in the header. The hub may be partway through a batch, but this watch
-   * has everything up to that revision.
+   * Sends the buffered events with this revision in the header. That is safe even while a batch of changes is still
+   * being dispatched, because this watch has received everything up to that revision.
    */
   private sendNow(revision: Revision): void {
     assert(!this.stream.full, 'a full stream has no live watches');

@@ -10,7 +10,9 @@ import type { VipPolicy } from './vip-policy.js';
 /** State shared by a member's Eureka handlers and its peer replication links. */
 export interface Context {
   readonly namespace: string;
-  /** Undefined if no Eureka peers are configured. See ownSid. */
+  /**
+   * This cluster's marker in the `sid` field of instances (see ownSid). Undefined if no Eureka peers are configured.
+   */
   readonly sid: string | undefined;
   readonly calls: Calls;
   readonly directory: Directory;

@@ -20,8 +20,8 @@ export interface Listing extends Entry {
 }
 
 /**
- * The delta can hold thousands of removed instances, which do not count against the quota. Clients need only their
- * names, so metadata longer than this is dropped.
+ * The maximum metadata length kept for a removed instance; longer metadata is dropped. Eureka's delta can hold
+ * thousands of removed instances outside the memory quota, and clients need only their names.
  */
 const maxRemovedMetadataLength = 2_048;
 
@@ -45,7 +45,10 @@ export class Directory implements InstanceSubscriber {
    */
   private readonly changed = new Map<Key, Listing>();
   private readonly removed = new RecentMap<Key, Listing>(limits.eurekaDeltaRemovals);
-  /** The stored form of the instances whose VIP addresses the policy may hide. */
+  /**
+   * The instances whose VIP addresses may be hidden from listings for lack of permission, as stored and with nothing
+   * hidden.
+   */
   private readonly unfiltered = new Map<Key, Entry>();
   private filteredAt = '';
   private unsubscribe: (() => void) | undefined;

@@ -82,8 +82,8 @@ export function findEntry(machine: StateMachine, namespace: string, name: Name):
 }
 
 /**
- * Returns the keys that a Eureka name can refer to: a Eureka registration first, then an instance that assumedDetails()
- * gives this name.
+ * Returns the keys that a Eureka application name and instance ID can refer to: first the key of a Eureka registration,
+ * then that of an instance registered through another protocol.
  */
 function possibleKeys(namespace: string, { app, id }: Name): readonly Key[] {
   const service = serviceOfApp(app);

@@ -47,7 +47,8 @@ export const eurekaEndpoints: readonly Endpoint[] = [
   ['DELETE', '/eureka/apps/{app}/{id}/status', onEndOverride],
   ['PUT', '/eureka/apps/{app}/{id}/metadata', onMetadata],
   ['GET', '/eureka/apps', (request, context) => onList('all', request, context)],
-  // The delta shares this route, because a dedicated one would prevent an application named "delta" from registering.
+  // `/eureka/apps/delta` is served by this route too, because a dedicated route would prevent an application named
+  // "delta" from registering.
   [
     'GET',
     '/eureka/apps/{app}',

@@ -6,7 +6,10 @@ export type ActionType = 'ADDED' | 'MODIFIED' | 'DELETED';
 export type InstanceInfo = ReturnType<typeof instanceInfo>;
 
 export interface InfoOptions {
-  /** See ownSid. */
+  /**
+   * This cluster's marker for the `sid` field, by which it recognizes its own instances in a peer's registry (see
+   * ownSid).
+   */
   readonly sid: string | undefined;
   readonly actionType?: ActionType;
   readonly renewedAtMs?: number | undefined;

@@ -75,7 +75,10 @@ export function instanceResponse(
   return { status, headers: { 'content-type': format.contentType, vary: 'accept' }, body };
 }
 
-/** Runs the step once the VIP policy can evaluate this instance, which requires the directory to be loaded. */
+/**
+ * Runs the step once the instance's VIP addresses can be authorized. If they need authorization, this waits for the
+ * in-memory index of Eureka instances to load.
+ */
 export function withVipPolicy(
   request: EurekaRequest,
   context: Context,

@@ -84,8 +84,9 @@ export class Registrar {
       ? placeOf(known)
       : { namespace: this.namespace, service: serviceOfApp(details.app), instance: sanitizeName(details.id) };
     if (!known) await this.dropLeftoverOverride(place);
-    // A peer sends only the effective status. Assume UP underneath an override, but only once that override is in
-    // effect here.
+    // A Eureka peer sends only the effective status, so an override hides the status that the instance reported. Assume
+    // that it is UP, but only if an override is already in effect here, so that the instance does not briefly receive
+    // traffic.
     const isCovered = override === details.status;
     const status = isCovered && known?.override ? 'UP' : details.status;
     const { metadata } = source === 'peer' && known && isRepeat(registration, known) ? known.instance : registration;
@@ -120,7 +121,10 @@ export class Registrar {
     return status === 'UP' ? this.release(entry, status) : this.setOverride(placeOf(entry), status);
   }
 
-  /** @param status the instance's new status, if it was registered through the Eureka API */
+  /**
+   * Removes an instance's status override.
+   * @param status the instance's new status, if it was registered through the Eureka API
+   */
   async endOverride(name: Name, status: Status): Promise<boolean> {
     const entry = this.find(name);
     return entry?.override ? this.release(entry, status) : entry !== undefined;

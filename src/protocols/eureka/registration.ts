@@ -137,7 +137,10 @@ export const storedDetails = z.object({
   durationInSecs: storedInt,
   lastDirtyTimestamp: z.int().min(0),
   verbatim: z.partialRecord(verbatim.keyof(), z.string()),
-  /** The foreign VIP addresses that the caller who last registered or renewed the instance was authorized to use. */
+  /**
+   * The VIP addresses, other than the application's own name, that the caller who last registered or renewed the
+   * instance was authorized to use.
+   */
   authorizedVips: z.array(z.string()).optional(),
 });
 

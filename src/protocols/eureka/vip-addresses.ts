@@ -18,7 +18,7 @@ function nameOf(vip: string): string {
   return foldCase(vip.split(':', 1)[0]?.trim() ?? '');
 }
 
-/** Returns the lowercase names in an instance's foreign VIP addresses. */
+/** Returns the lowercase names in an instance's VIP addresses that differ from its application name. */
 export function foreignVips({ app, verbatim }: Details): readonly string[] {
   const vips = vipFields.flatMap((field) => verbatim[field]?.split(',') ?? []);
   const own = foldCase(app);

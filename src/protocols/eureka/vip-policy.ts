@@ -46,12 +46,18 @@ export class VipPolicy {
     else this.instanceCounts.delete(name);
   }
 
-  /** Whether the policy applies to this instance: authentication is enabled and it has foreign VIP addresses. */
+  /**
+   * Whether the instance's VIP addresses need authorization: authentication is enabled, and at least one differs from
+   * the application name.
+   */
   appliesTo(details: Details): boolean {
     return this.replica.machine.auth.enabled && foreignVips(details).length > 0;
   }
 
-  /** Returns the instance's foreign VIP addresses that the caller may also register as services. */
+  /**
+   * Returns the instance's VIP addresses, other than its application name, that the caller may also register as
+   * services.
+   */
   authorizedFor(rights: Rights, details: Details): readonly string[] {
     return foreignVips(details).filter((name) => this.mayRegister(rights, name));
   }
@@ -70,7 +76,10 @@ export class VipPolicy {
     return hidden.length > 0 ? { ...entry, details: withoutVips(entry.details, hidden) } : entry;
   }
 
-  /** Services `Web` and `web` map to one application, so the permission for either is enough. */
+  /**
+   * Whether the caller may register a service under this name in any letter case. Services `Web` and `web` map to one
+   * Eureka application, so the permission for either is enough.
+   */
   private mayRegister(rights: Rights, name: string): boolean {
     const services = [sanitizeName(name), ...this.spellingsOf(name)];
     return services.some((service) => rights.allows(need.service('register', this.namespace, service)));
@@ -79,7 +88,8 @@ export class VipPolicy {
   private isService(name: string): boolean {
     if (this.spellingsOf(name).length > 0) return true;
     if (this.replica.machine.leaseOf(settingsKey(this.namespace, sanitizeName(name))) !== undefined) return true;
-    // A grant on `shop*` does not reserve the host name shop.example.com.
+    // A prefix grant reserves only names without dots, so a grant on `shop*` does not make the host name
+    // shop.example.com count as a service.
     return !name.includes('.') && this.grantedNames.prefixes.some((prefix) => name.startsWith(prefix));
   }
 
@@ -99,8 +109,8 @@ export class VipPolicy {
 }
 
 /**
- * Returns the foreign VIP addresses that the instance's registrant was not authorized to use. Peers are authorized for
- * every service.
+ * Returns the VIP addresses, other than the application name, that the instance's registrant was not authorized to use.
+ * Eureka peers are authorized for every service.
  */
 export function unauthorizedVips({ details, source }: Entry): readonly string[] {
   if (source !== 'client') return [];

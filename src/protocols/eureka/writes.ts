@@ -36,7 +36,7 @@ export function onRegister(request: EurekaRequest, context: Context): void {
   });
 }
 
-/** Records which of the instance's foreign VIP addresses the caller is authorized to use. */
+/** Records which of the instance's VIP addresses, other than its application name, the caller is authorized to use. */
 function authorized(request: EurekaRequest, { vips }: Context, details: Details): Details {
   return vips.appliesTo(details)
     ? withAuthorizedVips(details, vips.authorizedFor(request.call.rights, details))

@@ -23,8 +23,8 @@ export function onChange(request: ChangeAuthRequest, call: ChangeCall): void {
   const own = setPassword ?? addToken ?? revokeToken;
   const user = own?.user || holder?.user.name || '';
   const needs = own && !holder?.token && user === holder?.user.name ? [] : [need.admin];
-  // A request can remove its own caller's permission, for example by enabling authentication. A retry of such a request
-  // gets the original response, without hashing the password again.
+  // Detect a retry of a request that removed its own caller's permission, for example by enabling authentication. The
+  // retry gets the original response instead of a denial, and its password is not hashed again.
   const isRepeat =
     call.machine.hasCachedOutcome(requestId, call.caller.principal) && call.caller.denialOf(needs) !== undefined;
   if (!isRepeat) call.require(...needs);
@@ -43,7 +43,10 @@ function withHash(change: AuthChange, passwordHash: string | undefined): AuthCha
   return change.action === 'addUser' || change.action === 'setPassword' ? { ...change, passwordHash } : change;
 }
 
-/** @param user the owner of the password or token */
+/**
+ * Converts a ChangeAuth request to a validated change.
+ * @param user the owner of the password or token
+ */
 function changeOf(request: ChangeAuthRequest, user: string): AuthChange {
   const { enable, addUser, deleteUser, grantRole, revokeRole, addRole, deleteRole, addGrants, revokeGrants } = request;
   if (enable) {

@@ -23,7 +23,10 @@ export interface BulkPacket {
   readonly command: Buffer;
 }
 
-/** Returns the publication to log for a document change, an error to reject it, or undefined to log it unchanged. */
+/**
+ * Decides what a bulk write appends to the Raft log for a document change. Returns a replacement publication, an error
+ * to reject the change, or undefined to append it unchanged.
+ */
 export type Substitute = (change: ConfigChange, position: number) => Publication | QuorateError | undefined;
 
 /** @throws QuorateError if the caller may not attach a key to this lease */
@@ -114,7 +117,8 @@ class PacketReader {
 
   /** Adds the operation that was just parsed from this byte range. */
   private add(start: number, end: number): void {
-    // checkSize() rejects the packet, and a million empty operations would each cost an error first.
+    // Past the operation limit, only count: checkSize() will reject the packet, and building an error for each of a
+    // million empty operations would be slow.
     if (++this.count > limits.bulkOperations) return;
     const reencoded = this.reencode(end - start);
     if (reencoded === undefined) {

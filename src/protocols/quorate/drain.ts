@@ -81,8 +81,8 @@ export function awaitSubscribers<Res>(
     replica.awaitSubscribers(query, deadline, (error, known) => {
       if (!known) return call.fail(error);
       const silent = known.silent.map((id) => replica.members.find((member) => member.id === id)?.name ?? String(id));
-      // The drain does not wait for a member that has been unreachable for a long time. That member is still listed as
-      // unresponsive, but the result arrives before the deadline.
+      // Unresponsive members do not keep the drain from being done if the wait ended before its deadline. That happens
+      // only if they have been unreachable for so long that the drain no longer waits for them.
       const done = known.acknowledged === known.subscribers && (silent.length === 0 || performance.now() < deadline);
       call.reply(toResponse({ ...known, revision: query.revision, done, missing: [...known.missing], silent }));
     }),

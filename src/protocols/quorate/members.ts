@@ -54,7 +54,8 @@ async function add(
   const promote = !stayLearner || replaces !== undefined;
   const asked = { name, clientAddress, peerAddress };
   const id = await call.changeMembership({ kind: 'add', ...asked, promote, replaces });
-  // By now the new member may already be a voter, or may have been removed again.
+  // Fall back to the requested values if the new member is no longer listed. Since it was added, it may have been
+  // promoted or removed again.
   const added = replica.members.find((member) => member.id === id) ?? { id, ...asked, learner: true };
   return { header: headerOf(replica, call.revision), member: memberView(added) };
 }

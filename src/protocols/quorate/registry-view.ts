@@ -34,7 +34,10 @@ interface Item {
 
 export class RegistryView implements WatchView<Item, Content> {
   readonly selection: string;
-  /** True with a selector, where `shown` tracks the client's instances. Without a selector the client has them all. */
+  /**
+   * True if the watch has a selector, in which case `shown` tracks which instances the client has. Without a selector
+   * the client has every instance.
+   */
   readonly tracksClientState: boolean;
   readonly nothing: Content = { updated: [], removed: [] };
   /** The checksum contribution of each instance that the client has. */

@@ -13,7 +13,7 @@ export class Backlog {
   private revisions = 0;
   private last: Revision | undefined;
 
-  /** @param nameOf see WatchView */
+  /** @param nameOf returns the key by which a change is conflated, or undefined if the watch did not select it */
   constructor(private readonly nameOf: (version: KeyVersion) => Key | undefined) {}
 
   get size(): number {

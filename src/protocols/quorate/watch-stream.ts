@@ -17,12 +17,12 @@ import { type IdleListener, progressClock } from './watch-progress.js';
 import type { StateReader, WatchView } from './watch-view.js';
 
 /**
- * Cache of encoded messages, keyed by the changes array (which the hub shares among watchers of equal ranges) and then
- * by selection.
+ * Cache of encoded messages, keyed by changes array and then by selection. The WatchHub passes the same array to all
+ * watchers of equal ranges.
  */
 const encoded = new WeakMap<readonly Change[], Map<string, Buffer | undefined>>();
 
-/** Estimated heap usage per watched range, across the view, the required permissions and the hub's index. */
+/** Estimated heap usage per watched range, across the WatchView, the required permissions and the WatchHub's index. */
 const rangeBytes = 768;
 
 export class WatchStream<Item, Content> implements Running, WatchSink, IdleListener, WatchPosition {
@@ -51,7 +51,10 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
     call.onDrain(() => this.catching(() => this.onDrain()));
   }
 
-  /** @param after the revision to resume after, or undefined to start with a snapshot */
+  /**
+   * Starts the watch stream.
+   * @param after the revision to resume after, or undefined to start with a snapshot
+   */
   start(after: Revision | undefined): this {
     if (after !== undefined && after <= this.call.revision) {
       this.run(() => this.resume(after));
@@ -83,7 +86,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
     this.onWritable();
   }
 
-  // ---- watch hub callbacks ----
+  // ---- WatchHub callbacks ----
 
   onChanges(revision: Revision, stored: readonly Change[]): boolean {
     if (this.ended) return true;
@@ -247,7 +250,10 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
     else this.resync();
   }
 
-  /** @param upTo every change up to this revision is in the backlog or was already sent */
+  /**
+   * Sends the changes that a slow client has missed.
+   * @param upTo every change up to this revision is in the backlog or was already sent
+   */
   private sendBacklog(backlog: Backlog, upTo: Revision): void {
     const { conflated, lastRevision } = backlog;
     // If the conflated changes cancel out, send an empty message, unless the watch has a selector: such a client must
@@ -315,8 +321,8 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   }
 
   /**
-   * Turns an exception into an error status for the client. If the exception reached the watch hub, the hub would
-   * cancel the watch without notifying the client.
+   * Turns an exception into an error status for the client. If the exception reached the WatchHub, which dispatches
+   * changes, the watch would be canceled without notifying the client.
    */
   private catching(step: () => void): void {
     try {

@@ -30,7 +30,7 @@ export interface StateReader<Item> {
  * @typeParam Content the payload of one changes message
  */
 export interface WatchView<Item, Content> {
-  /** The key ranges to watch in the hub. They may cover more than the selection. */
+  /** The key ranges to watch. They may cover more keys than the client selected. */
   readonly ranges: readonly KeyRange[];
   /** Cache key for encoded messages: streams with the same selection receive identical messages. */
   readonly selection: string;

@@ -87,8 +87,8 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   }
 
   /**
-   * Whether backpressure applies. Withheld watch events do not count, because only a request can renew the session and
-   * release them.
+   * Whether backpressure applies. Watch events that are held until the session is renewed do not count: the renewal
+   * needs a request from the client, so the socket must still be read.
    */
   private get isFull(): boolean {
     return this.socket.writableLength >= windowBytes || (this.owesReply && this.out.length >= windowBytes);
@@ -129,7 +129,10 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     this.finish();
   }
 
-  /** Only a connection with a local session can be evicted to make room for others. */
+  /**
+   * Returns the time used to choose a connection to evict at the connection limit. Returns undefined, which prevents
+   * eviction, unless the connection has a session that is not replicated to the cluster.
+   */
   idleSince(): number | undefined {
     return this.client?.session.isLocal ? this.openedAt : undefined;
   }
@@ -199,7 +202,8 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   private chargeBuffers(): void {
     const { socket, input } = this;
     if (socket.destroyed) return;
-    // Count the socket's buffer only under backpressure. Otherwise it is small, and no 'drain' event would release it.
+    // Charge the socket's write buffer to the memory budget only under backpressure. Without backpressure the buffer is
+    // small, and no 'drain' event would come to release the charge.
     this.output.resize(this.out.length + (socket.writableNeedDrain ? socket.writableLength : 0));
     if (!input.resize(this.frames.bufferedBytes)) input.onEvicted();
   }
@@ -232,8 +236,8 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     }
     if (out.length > 0 && session?.maySend(now) !== false) socket.write(out.take());
     if (out.length === 0) this.owesReply = false;
-    // The reply took so long, for example during an election, that the session must be renewed again before it can be
-    // sent.
+    // If a reply is still unsent, the session's last renewal is too old to allow sending, for example after a leader
+    // election. Renew the session first.
     if (this.owesReply) this.renew(now);
     else if (this.isFinishing && !this.isSuspended) socket.destroySoon();
   }

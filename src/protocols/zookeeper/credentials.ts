@@ -40,7 +40,7 @@ export class Credentials {
     return this.isAuthEnabled && (caller.isAnonymous ? this.isUnchecked : hasNoPermissions(caller));
   }
 
-  /** See Caller.submit. */
+  /** Submits a command to the cluster as this connection's user (see Caller.submit). */
   submit(command: Command, deadlineMs: number, done: OutcomeCallback): Waiting {
     return this.caller.submit(command, '', deadlineMs, done, this.calls.queues.ofStreams(this.socket));
   }
@@ -92,7 +92,8 @@ export class Credentials {
     const id = `${name}:${createHash('sha1').update(secret).digest('base64')}`;
     if (id.length > limits.znodeIdentityLength || this.digests.add(id).size > limits.zookeeperDigests) return false;
     const { caller } = this;
-    // Digests that are only meant for ACLs must not count as failed logins.
+    // Treat a digest as a login attempt only if it names a Quorate user or the connection has no permissions yet.
+    // Digests that are only meant for znode ACLs must not count as failed logins.
     const isLogin =
       this.isAuthEnabled && (hasNoPermissions(caller) || caller.machine.auth.users.get(name) !== undefined);
     if (isLogin && (await this.logIn(`Basic ${secret.toString('base64')}`))) this.caller.audit?.onLogin(name, 'ok');

@@ -45,7 +45,8 @@ export class FourLetterWords {
   }
 
   /**
-   * The version line. Tools match on its date format, so it has a placeholder date, because Quorate builds have none.
+   * The version line of four-letter word replies. Tools expect a build date in it, and Quorate builds have none, so the
+   * date is a placeholder.
    */
   private get version(): string {
     return `${protocolVersion}-quorate-${this.shared.calls.version}, built on 01/01/1970 00:00 GMT`;

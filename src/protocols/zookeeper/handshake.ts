@@ -72,8 +72,8 @@ export async function openSession(
     if (!hasNoPermissions(caller)) await session.establish(caller.userId);
     return session;
   }
-  // The client has seen writes that a restore discarded. Expire its session, whereas ZooKeeper would reject the client
-  // forever.
+  // The client has seen a newer revision than the cluster has, so a restore from backup discarded writes. Expire its
+  // session; ZooKeeper would instead reject the client forever.
   if (seenZxid > replica.machine.revision) return undefined;
   const session = new Session(replica, renewals, timeoutMs, id, password);
   return (await session.takeOver()) ? session : undefined;

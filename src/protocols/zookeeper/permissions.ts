@@ -17,7 +17,10 @@ export function callerOf(calls: Calls, socket: Socket): Caller {
   return caller;
 }
 
-/** @param credential a value in the format of an Authorization header */
+/**
+ * Authenticates a ZooKeeper connection as a Quorate user.
+ * @param credential a value in the format of an Authorization header
+ */
 export function logIn(calls: Calls, socket: Socket, credential: string): Promise<Caller> {
   const caller = new Caller(calls, socket, callPath, undefined, credential);
   return new Promise((resolve) => caller.admit(suspendable(calls), () => resolve(caller)));

@@ -112,7 +112,8 @@ export class Pipeline {
       case 'auth':
         link.after(client.credentials.add(body.scheme, body.secret), (isAccepted) => {
           if (!this.caller.isAnonymous) client.watcher.onPermissionsChanged();
-          // Reply with zxid 0, because clients authenticate before they have restored their watches.
+          // Reply with zxid 0. Clients authenticate before they restore their watches, and a newer zxid would make them
+          // skip the events that they missed.
           this.reply(request, isAccepted ? ZnodeCode.ok : ZnodeCode.authFailed, 0);
           if (!isAccepted) link.finish();
         });

@@ -51,8 +51,8 @@ class NodeRead implements Read {
     private readonly path: Key,
     private readonly watches: boolean,
     /**
-     * Caches child lists across the parts of a multiRead. Hidden children cost time but add no bytes, so the reply size
-     * limit does not bound their cost.
+     * Caches child lists across the parts of a multiRead. Children that the caller may not see take time to filter but
+     * add no bytes, so the reply size limit does not bound the cost of listing them repeatedly.
      */
     private readonly listed?: Map<Key, readonly Key[]>,
   ) {}

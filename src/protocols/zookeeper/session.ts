@@ -18,8 +18,8 @@ import { PASSWORD_BYTES } from './jute/records.js';
 export class Session {
   readonly timeoutMs: number;
   /**
-   * See SessionState. 0 means a *local* session, known only to this connection, because callers without permissions
-   * must not write to the Raft log.
+   * The session's epoch (see SessionState). 0 means a *local* session, known only to this connection. Callers without
+   * permissions get one, because they must not write to the Raft log.
    */
   epoch = 0;
   /** The user that this connection has recorded as the session's owner. */
@@ -28,8 +28,8 @@ export class Session {
   /** When the renewal in flight was requested. */
   private renewingSince: number | undefined;
   /**
-   * The amount by which the lease TTL exceeds the session timeout. Half of it lets requests share a renewal, and the
-   * other half is a safety margin.
+   * The amount by which the lease TTL exceeds the session timeout. Half of this time lets several requests share one
+   * lease renewal, and the other half is a safety margin.
    */
   private readonly slackMs: number;
 
@@ -107,7 +107,7 @@ export class Session {
 
   async end(): Promise<void> {
     const { epoch } = this;
-    // Make the session local first, so that isLost() does not treat its removal as an expiry.
+    // Reset the epoch first, so that isLost() does not treat the session's removal as an expiry.
     this.epoch = 0;
     if (epoch > 0) await this.replicate(epoch, 0);
   }

@@ -91,7 +91,8 @@ const missedData: Missed = (tree, path, since) => {
 const missedCreation: Missed = (tree, path) => tree.get(path) !== undefined && EventType.created;
 
 const missedChildren: Missed = (tree, path, since) => {
-  // Without a record the last change is unknown, so fire the event. A spurious one is harmless.
+  // If the znode has no metadata record, the last change to its children is unknown, so fire the event. A spurious
+  // event is harmless.
   const changedAt = tree.records.get(path)?.pzxid ?? Number.POSITIVE_INFINITY;
   return tree.get(path) ? changedAt > since && EventType.childrenChanged : EventType.deleted;
 };

@@ -1,6 +1,7 @@
 /**
- * The index of ZooKeeper watches by path. Events come directly from the apply loop instead of the watch hub, which may
- * defer delivery. ZooKeeper requires an event to be sent before any reply that reflects its change.
+ * The index of ZooKeeper watches by path. Events come directly from the apply loop instead of the WatchHub that other
+ * protocols use, which may defer delivery. ZooKeeper requires an event to be sent before any reply that reflects its
+ * change.
  */
 
 import type { Key } from '../../base/ids.js';

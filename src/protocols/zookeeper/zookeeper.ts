@@ -39,7 +39,10 @@ export class ZooKeeper implements ZnodeListener {
     calls.replica.znodeListeners.add(this);
   }
 
-  /** @param socket a socket with a complete four-letter word, or the start of a handshake, ready to read */
+  /**
+   * Serves a new ZooKeeper connection.
+   * @param socket a socket with a complete four-letter word, or the start of a handshake, ready to read
+   */
   accept(socket: Socket, slot: Slot, isClientPort: boolean): void {
     if (!this.boundary.attempt('a connection', () => this.serve(socket, slot, isClientPort))) socket.destroy();
   }

@@ -7,7 +7,10 @@ export interface Exchange {
   readonly transport: ServerCall;
   /** The bytes that the client sends. */
   readonly input: Readable;
-  /** Reads the request of a method that takes a single message. If none arrives, the exchange ends itself. */
+  /**
+   * Reads the request of a method that takes a single message. If no request arrives, the HTTP or WebSocket exchange is
+   * ended without calling `onText`.
+   */
   readRequest(onText: (text: string) => void): void;
   send(text: string): void;
   readonly queuedBytes: number;

@@ -76,8 +76,8 @@ const bounds: Readonly<Record<IntegerType, readonly [bigint, bigint]>> = {
 
 /** Reads an integer field. A 64-bit value is returned as a decimal string, which the protobuf codecs accept. */
 function readInteger(type: IntegerType, given: JsonValue): string | number {
-  // A string contains the number as text. An array or object inside it has bypassed the element limit, so reject it
-  // without parsing.
+  // A quoted integer is parsed as JSON again. Reject a string that holds an array or object without parsing it, because
+  // its elements were not counted toward the request's element limit.
   const bracket = typeof given === 'string' ? /^\s*([[{])/.exec(given)?.[1] : undefined;
   if (bracket) throw mismatch(bracket === '[' ? [] : new Map(), type);
   const number = typeof given === 'string' ? parseJson(given) : given;

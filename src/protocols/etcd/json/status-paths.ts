@@ -69,7 +69,8 @@ async function onHealth(calls: Calls, request: IncomingMessage, response: Server
 
 async function healthProblem(calls: Calls, query: URLSearchParams, response: ServerResponse): Promise<Problem> {
   if (calls.replica.differsFromMajority && !query.getAll('exclude').includes('CORRUPT')) return 'ALARM CORRUPT';
-  // Liveness probes use this form, because restarting a member does not restore quorum.
+  // With `?serializable=true`, skip the quorum checks. Liveness probes use this option, because restarting a member
+  // does not restore quorum.
   if (query.get('serializable') === 'true') return undefined;
   if (calls.replica.status().leader === undefined) return 'RAFT NO LEADER';
   const problem = await confirm(calls, response);

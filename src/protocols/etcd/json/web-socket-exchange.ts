@@ -22,7 +22,8 @@ const server = new WebSocketServer({
   noServer: true,
   clientTracking: false,
   autoPong: false,
-  // Each chunk or fragment is a heap object. A message of the maximum size fits into this many TCP segments.
+  // Limit buffered chunks and fragments, because each is a heap object. The limit is enough for a maximum-size message
+  // that arrives one TCP segment at a time.
   maxBufferedChunks: 8_192,
   maxFragments: 8_192,
   maxPayload: limits.httpBodyBytes,

@@ -68,8 +68,9 @@ export class Backlog {
   }
 
   /**
-   * Drops expired entries. A full registry comparison recovers old registrations and removals, but not the end of an
-   * override, so the sending member keeps those entries.
+   * Drops expired backlog entries. A later comparison with the peer's registry recovers missed registrations and
+   * removals, but not the removal of a status override, so the member that replicates to the peer keeps override
+   * entries.
    */
   dropExpired(isSender: boolean): void {
     const oldestMs = performance.now() - limits.eurekaDeltaMs;
@@ -101,7 +102,8 @@ export class Backlog {
     if (!entry) return [{ action: 'Cancel', appName: name.app, id: name.id }];
     const isOwn = entry.source !== 'peer';
     const registers = isOwn && topics.has('registration');
-    // Eureka may have stored UP as an override, which would hide that the instance has taken itself out of service.
+    // Also send the override state when an instance registers as OUT_OF_SERVICE. The Eureka peer may hold an override
+    // of UP, which would hide that status.
     const sendsOverride = topics.has('override') || (registers && entry.status === 'OUT_OF_SERVICE');
     const tasks: Task[] = [];
     if (sendsOverride && !hasPeersOverride(entry))
@@ -110,8 +112,8 @@ export class Backlog {
           ? { ...taskOf('StatusUpdate', entry), status: entry.override }
           : taskOf('DeleteStatusOverride', entry),
       );
-    // In Eureka an override replaces even a worse status, so follow it with a registration that restores the effective
-    // status.
+    // Follow an override change with a registration that restores the effective status. A Eureka server lets an
+    // override replace even a worse status that the instance itself reported.
     if (registers || (isOwn && tasks.length > 0))
       tasks.push({ ...taskOf('Register', entry), instanceInfo: instanceInfo(entry, { sid }) });
     else if (isOwn && topics.has('heartbeat')) tasks.push(taskOf('Heartbeat', entry));

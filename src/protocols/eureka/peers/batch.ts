@@ -90,7 +90,8 @@ async function run(task: Task, registrar: Registrar, context: Context): Promise<
     case 'Heartbeat': {
       const outcome = await registrar.heartbeat(name, task.lastDirtyTimestamp);
       const entry = outcome === true ? registrar.find(name) : undefined;
-      // A mismatch means that an override change was lost. A 404 makes the peer resend the full instance.
+      // If the peer's status override differs from ours, a change was lost. Respond with 404, which makes the peer
+      // resend the full instance.
       return responseOf(entry ? !lacksOverride(entry, overrideOf(task.overriddenStatus)) : outcome, context);
     }
     case 'Cancel':

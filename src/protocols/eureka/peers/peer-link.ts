@@ -78,7 +78,9 @@ export class PeerLink {
     this.schedule(pauseMs);
   }
 
-  /** Returns false if the peer or the cluster failed. */
+  /**
+   * Runs one pass of replication to the Eureka peer. Returns false if a request to the peer or to this cluster failed.
+   */
   private async update(): Promise<boolean> {
     const { directory, throttledLog } = this.context;
     try {
@@ -165,8 +167,9 @@ export class PeerLink {
   }
 
   /**
-   * Returns a recently removed instance that the peer may still list. A peer's own instance that was removed longer ago
-   * than its cache lasts does not count, because it only expired during the peer's outage.
+   * Returns a recently removed instance that the Eureka peer may still list. An instance that came from the peer is
+   * returned only while the peer's response cache may be stale. If the peer lists it after that, it is alive and merely
+   * expired here during an outage.
    */
   private cancelledAt(key: Key): Entry | undefined {
     const gone = this.context.directory.removedAt(key);

@@ -100,7 +100,8 @@ function onHistory(request: HistoryRequest, call: UnaryCall<HistoryResponseIn>):
       const fits = found !== undefined && (versions.length === 0 || bytes <= limits.pageBytes);
       if (fits) versions.push(documentOf(found, withValues, call));
       before = found?.version ?? 0;
-      // Stop at version 1: asking for versions before 0 would return the newest again.
+      // Stop at version 1: a next lookup with `before` set to 0 would mean "no bound" and return the newest version
+      // again.
       const done = !fits || versions.length === limit || before <= 1;
       if (done) call.reply({ header, versions });
       return done;

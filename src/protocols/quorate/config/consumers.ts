@@ -115,7 +115,7 @@ function awaitAdoption<Res>(
 ): void {
   const { replica } = call;
   const querier = new PeerQuerier(replica, 'uptake');
-  // Leave time before the caller's deadline for a final query round in which a member does not respond.
+  // Stop polling early enough that the last query to the other members can time out before the caller's deadline.
   const deadline = call.waitAtMost(waitMs + limits.peerQueryMs) - limits.peerQueryMs;
   const poll = (): void =>
     call.after(

@@ -7,7 +7,10 @@ import { checkAtMost, checkConfigKey, checkNamespace, invalidField, shown } from
 import type { RequestedContent } from '../../../server/config/publish-request.js';
 import { parts } from '../../../wire/proto/parts.js';
 
-/** @param at prefix for field names in error messages */
+/**
+ * Parses the fields of a request that say how a document is layered.
+ * @param at prefix for field names in error messages
+ */
 export function layeringOf(
   { part, layers, merge: rules }: { readonly part: number; readonly layers: readonly string[]; readonly merge: string },
   at: string,

@@ -128,6 +128,7 @@ export function labelOf({ author, comment }: Provenance): VersionLabel {
 }
 
 /**
+ * Validates one document change of a request.
  * @param at prefix for field names in error messages
  * @throws QuorateError INVALID_NAME, INVALID_KEY, INVALID_FIELD
  */

@@ -80,7 +80,8 @@ export function onCheck({ changes }: wire.CheckConfigRequest, call: UnaryCall<wi
         call.reply({ header: headerOf(call.replica, revision), merged, knowsMergeRules: level >= since.springMerge }),
       ),
     );
-  // Clients take a successful response as proof that no member will ignore the `secret` or `part` field.
+  // Require the feature level for the `secret` and `part` fields if the request uses them. Clients take a successful
+  // check as proof that no member will ignore those fields.
   const usesNewFields = requested.changes.some(
     ({ content }) => content !== 'delete' && (content.secret || content.part === 'own'),
   );

@@ -14,7 +14,10 @@ export interface ConfigSelection {
   readonly name: string;
   readonly needs: readonly RequiredPermission[];
   readonly documents: readonly Span[];
-  /** Ranges of the history keys. Each holds one version with all its metadata, which the document's own key lacks. */
+  /**
+   * The key ranges of the documents' history. Each history key holds one version with all its metadata, which the
+   * document's own key lacks.
+   */
   readonly history: readonly Span[];
   readonly selects: (key: string) => boolean;
 }

@@ -152,7 +152,8 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
     if (!subject.reports) return undefined;
     return {
       spreadMs: Math.floor(call.replica.subscribers.all.size * limits.reportSpreadMs),
-      // Consumers also report between releases: their request counts are the baseline for a step with no control group.
+      // Consumers send periodic reports even when no canary release is running. Canary analysis uses those request
+      // counts as its baseline when a step has no control group.
       everyMs: subject.consumer ? limits.reportEveryMs : 0,
     };
   }

@@ -30,7 +30,8 @@ export function auditRoutes({ replica }: Calls) {
   return {
     'GET /audit': json((input, call) => {
       const request = { ...unfiltered, ...input };
-      // Validate the filter here. If the members rejected it, they would all appear unresponsive.
+      // Validate the audit filter before querying the other members. If they rejected it, they would all be reported as
+      // unresponsive.
       filterOf(request);
       const tokens = new URLSearchParams(cursorOf(input.pageToken));
       const queryFor = (member: string): PeerQueries['audit'] | undefined => {
@@ -47,7 +48,8 @@ export function auditRoutes({ replica }: Calls) {
 /** Merges the members' pages, newest first. The page token holds a cursor for each member that has more entries. */
 function merged({ answers, silent }: PeerResponses<'audit'>, limit: number): Output<'GET /audit'> {
   const pages = [...answers].map(([member, page]) => ({ ...page, member, taken: 0 }));
-  // A member's next page may hold entries newer than everything the other members have left.
+  // A member that has used up its page but has another one sorts first, which ends the merge. Its next page may hold
+  // entries newer than those the other members have left.
   const nextAtMs = ({ entries, taken, nextPageToken }: (typeof pages)[number]): number =>
     entries[taken]?.atMs ?? (nextPageToken ? Number.MAX_SAFE_INTEGER : 0);
   const entries: AuditEntry[] = [];
@@ -68,8 +70,8 @@ function merged({ answers, silent }: PeerResponses<'audit'>, limit: number): Out
 
 const cacheSize = 100;
 /**
- * Cache TTL. It is short because audit entries are written just after their revision is applied, and a member may not
- * have responded.
+ * How long to cache the lookup of who wrote a key. It is short because a result may be incomplete: audit entries are
+ * written just after their revision is applied, and a member may not have responded.
  */
 const cacheTtlMs = 10_000;
 
@@ -84,7 +86,10 @@ export class KeyWriters {
     this.querier = new PeerQuerier(calls.replica, 'audit');
   }
 
-  /** @param revisions newest first */
+  /**
+   * Returns the audit entries for the writes of a key.
+   * @param revisions the revisions of the writes, newest first
+   */
   async of(key: Key, revisions: readonly number[]): Promise<AuditEntry[]> {
     if (!this.calls.audit.isOn) return [];
     const what = namesText({ key });

@@ -18,7 +18,10 @@ import { Unparsed } from './unparsed.js';
 
 /** How long the catalog is kept after its last use. */
 const idleTimeoutMs = 60_000;
-/** The mirror lags only during a full reload, or when a batch is too large to deliver in one event loop turn. */
+/**
+ * How often to poll while the in-memory mirror of instances lags. It lags only during a full reload, or when a batch is
+ * too large to deliver in one event loop turn.
+ */
 const lagPollMs = 5;
 
 /** Returns `namespace/service` for an instance key or a service settings key. */
@@ -35,7 +38,10 @@ export class Catalog implements InstanceSubscriber {
   readonly task = 'service-catalog';
   private readonly listed = new Map<string, ListedService>();
   private readonly unparsed = new Unparsed((version) => this.boundary.retry(version.key, () => this.list(version)));
-  /** Instances are parsed lazily on read, outside the mirror's fault boundary, so the catalog needs its own. */
+  /**
+   * Contains exceptions from parsing instances. The catalog parses them lazily on read, so the instance mirror's own
+   * error handling does not cover that.
+   */
   private readonly boundary: Boundary;
   private readonly unsubscribe: () => void;
 

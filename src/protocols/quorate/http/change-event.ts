@@ -56,7 +56,8 @@ export class ChangeEvent {
 
   private addService(catalog: Catalog, path: string, revision: number): void {
     const service = catalog.services.get(path);
-    // The catalog may have been built after an instance was removed, and so may have missed that revision.
+    // Advance the service's revision if needed. A catalog that was built after an instance was removed has no record of
+    // that removal.
     if (service && service.revision < revision) service.onChanged(revision);
     if (service) this.services.push(service.summary);
     else this.removedServices.push(serviceNameOf(path));

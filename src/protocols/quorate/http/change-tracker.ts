@@ -24,7 +24,10 @@ class ChangedNames<Name> implements WatchSink {
   readonly watcher: Watcher;
   isLost = false;
   changes = 0;
-  /** Maps each name to the revision of a change, no older than the last deletion of one of its keys. */
+  /**
+   * Maps each changed name to the revision of one of its changes. If a key of that name was deleted, the revision is at
+   * least that of the last deletion.
+   */
   private names = new Map<Name, number>();
   /** The first revision recorded in `names`. */
   private since: number | undefined;

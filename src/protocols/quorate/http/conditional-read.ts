@@ -106,7 +106,7 @@ export class ConditionalRead {
     call.endsAtStop = true;
     const recheck = (): void => {
       stop();
-      // Defer the read: the watch hub may be in the middle of delivering changes.
+      // Defer the read, because this callback may run while changes are still being dispatched to watches.
       setImmediate(() => call.readAt(staleRead, this.read));
     };
     const watcher = call.watch(this.ranges, after, {

@@ -34,7 +34,10 @@ export function delayAfter(changes: number, batchedMs: number): number {
   return changes < heavyChanges ? burstDelayMs : heavyDelayMs;
 }
 
-/** State shared by all event streams: one watch, one cluster survey and two timers. Idle while no stream is open. */
+/**
+ * State shared by all server-sent event streams: one watch, one poll of the members' status and two timers. Idle while
+ * no stream is open.
+ */
 export class EventFeed {
   private readonly readers = new Set<EventReader>();
   private touched: ChangeTracker | undefined;
@@ -63,7 +66,8 @@ export class EventFeed {
     reader.resume(after);
     reader.heartbeat();
     call.after(this.survey.read(), ({ cluster }) => reader.write(eventBytes('cluster', cluster)));
-    // A resuming client may have missed subscriber changes while it was disconnected.
+    // Tell a resuming client to reload the subscriber lists, because it may have missed changes to them while it was
+    // disconnected.
     if (after !== undefined) reader.write(eventBytes('subscribers', { services: true, documents: true }));
     return { cancel: () => this.remove(reader), checkPermissions: () => reader.checkPermissions() };
   }
@@ -104,7 +108,8 @@ export class EventFeed {
   }
 
   /**
-   * A resuming reader joins the shared feed once it has caught up with everything the live readers may have received.
+   * Sends a resuming event stream the changes that it missed. The stream joins the shared feed only once it has
+   * everything that the other streams may have received.
    */
   private async catchUp(reader: EventReader, missed: ChangeTracker): Promise<void> {
     if (missed.isLost) return reader.reset();

@@ -16,7 +16,8 @@ export function eventRoutes(feed: EventFeed) {
       const call = new StreamingCall(calls, jsonDialect, transport, new EventStream(transport), noInput, path);
       call.run(() => {
         call.require(need.status);
-        // A lagging member would report old changes as new, and filter them by outdated permissions.
+        // Reject the stream while this member is lagging, because it would report old changes as new and filter them by
+        // outdated permissions.
         if (call.replica.isBehind) throw catchingUpError();
         return feed.add(call, lastId ? Number(lastId) : input.after);
       });

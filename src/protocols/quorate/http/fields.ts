@@ -17,7 +17,10 @@ export function readOf({ stale }: { readonly stale?: boolean }): ReadOptions | n
   return stale ? { consistency: Consistency.SERIALIZABLE, minRevision: 0 } : null;
 }
 
-/** Never returns an empty name: a status change without an author would not count as an operator's override. */
+/**
+ * Returns the author to record: the user, the name in the request, or the client's address. It is never empty, because
+ * a status change without an author would not count as an operator's override.
+ */
 export function authorOf({ author }: { readonly author?: string }, call: Access): string {
   return call.caller.userName ?? (author || call.caller.origin.address);
 }
@@ -37,7 +40,10 @@ export function published(
   return { ...written(response), version: response.version, merged };
 }
 
-/** @param maxBytes truncation limit; text is truncated at a character boundary */
+/**
+ * Converts bytes to JSON: text if they are valid UTF-8, and hex if not.
+ * @param maxBytes truncation limit; text is truncated at a character boundary
+ */
 export function bytesJson(bytes: Uint8Array, maxBytes = bytes.length): Bytes {
   const buffer = asBuffer(bytes);
   if (!isUtf8(buffer)) return { hex: buffer.toString('hex', 0, maxBytes) };

@@ -109,7 +109,8 @@ function readHistory(call: InTurns, newest: KeyVersion, done: (history: Instance
   const before = ({ key, modRevision }: KeyVersion, machine: StateMachine) => previous(machine, key, modRevision);
   readBack(call, newest, maxEvents, before, (versions) => {
     const events = versions.map(listedOf).map(lastEventOf);
-    // Drop repeated events: a version may change only a field without a timestamp, such as the lease.
+    // Drop consecutive duplicate events. A write that changes only a field without a timestamp, such as the lease,
+    // yields the same event as the version before it.
     done(events.filter(({ what, atMs }, at) => what !== events[at + 1]?.what || atMs !== events[at + 1]?.atMs));
   });
 }

@@ -49,11 +49,12 @@ function readAsConsumer(call: HttpCall, { namespace, key }: DocumentName, poll: 
     const content = document
       ? contentOf(call, document)
       : { body: '', ...errorResponse(notFound(namespace, key)), tag: String(version), isMissing: true };
-    // No confirmation follows a one-time read, or the wait for a missing document.
+    // Count the version as applied at once if no confirming poll will follow: the request has no cursor, and is either
+    // a one-time read or for a missing document.
     poller?.deliver({ version }, !poll.cursor && !(document && call.query.has('wait')));
     found(content);
   });
-  // A HEAD request delivers nothing, so it says nothing about the consumer.
+  // Track only GET requests as consumer polls, because a HEAD request does not deliver the document.
   const isTracked = call.request.method === 'GET';
   const poller = isTracked ? call.pollers.track(call, poll) : undefined;
   if (isTracked && !poller)

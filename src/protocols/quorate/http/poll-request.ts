@@ -12,7 +12,7 @@ import { issueMessage } from './input.js';
 export const pollParams = ['consumer', 'rejected', 'using', 'ttl', 'leaving'];
 
 const text = z.string().default('');
-/** The JSON form of QUORATE_CONSUMER. */
+/** The consumer identity that the QUORATE_CONSUMER environment variable holds, in JSON form. */
 const Identity = z.strictObject({
   name: text,
   service: text,

@@ -34,8 +34,8 @@ export class SessionCookie {
   }
 
   /**
-   * The cookie name is derived from the signing key. Cookies are not scoped by port, and two clusters on one host may
-   * share a name and ID, but never a signing key.
+   * The session cookie's name, derived from the cluster's signing key so that it is unique per cluster. Cookies are not
+   * scoped by port, and two clusters on one host may share a cluster name and ID.
    */
   private get name(): string {
     return `quorate-${createHmac('sha256', this.signingKey() ?? '')

@@ -40,8 +40,8 @@ function sessionOf({ machine: { auth }, caller: { principal }, rights, replica }
   const { user, token } = auth.holderOf(principal) ?? {};
   const roles = [...(user?.roles ?? [])];
   const grants = [...auth.grantsOf([...roles, ANONYMOUS_ROLE]), ...(token?.grants ?? [])];
-  // Any name range allowed by both a token and its user appears in a grant of one of them, so testing the grants is
-  // enough.
+  // To list the names that the caller may access, test only the name ranges of the grants. Any range that both a token
+  // and its user allow appears in a grant of one of them.
   const names = (kind: NamedKind, verb: NamedGrant['verb']): string[] => {
     const named = [allNames, ...grants.flatMap((grant) => ('verb' in grant && grant.kind === kind ? grant : []))];
     return [...new Set(named.filter(({ key, end }) => rights.allows({ kind, verb, key, end })).map(namesText))];

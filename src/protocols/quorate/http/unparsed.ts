@@ -14,7 +14,8 @@ interface Queued {
 
 /**
  * Defers parsing of instance versions, so that an instance that changes repeatedly between two reads is parsed once.
- * Parsing every version would add about 7% to the cost of a write, and even a map by key would add 1%.
+ * Parsing every version would add about 7% to the cost of a write. Versions are kept in a plain queue, because even a
+ * map by key would add 1%.
  */
 export class Unparsed {
   private queue: Queued[] = [];

@@ -74,6 +74,7 @@ export class JuteWriter {
   }
 
   /**
+   * Writes a znode path as a string.
    * @param path a binary string with one character per byte
    * @param from the index of the first character to write
    */

@@ -14,7 +14,8 @@ export type Detail = 'names' | 'contents' | 'secrets';
 export function proposalMessage(call: Access, proposal: Proposal, detail: Detail): ProposalIn {
   const { machine } = call;
   const { id, namespace, state, terms, author, comment, proposedAtMs } = proposal;
-  // Publishing does not update pending proposals, so the stored proposal is marked outdated only when it comes due.
+  // Look for a conflicting change now. Publishing a document does not update its pending proposals, so a stored
+  // proposal is not marked outdated until it comes due.
   const overtaken = state === 'WAITING' || state === 'TEMPORARY' ? machine.proposals.findConflict(proposal) : undefined;
   const isPending = isUnpublished(proposal);
   return {

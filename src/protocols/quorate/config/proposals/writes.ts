@@ -41,7 +41,8 @@ export function onPropose(request: ProposeRequest, call: ProposalCall): void {
 }
 
 /**
- * A duplicate gets the first response, even if its scheduled time has passed or the proposal that it replaces is gone.
+ * Responds to a retried Propose request with the proposal that the first attempt created, even if its scheduled time
+ * has passed or the proposal that it replaces is gone.
  */
 function replyToDuplicate(request: ProposeRequest, call: ProposalCall): void {
   const empty: Publication = { changes: [], preconditions: [], preparedAt: call.revision };
@@ -62,7 +63,8 @@ async function propose(
   const changes = former ? amended(changesToResubmit(call.machine, former), given) : (given ?? []);
   const rollout = request.rollout ? rolloutOf(request.rollout) : former?.terms.plan;
   const planned = rollout && (await planRelease(call, clusterConsumers(call.replica), changes, rollout));
-  // The leader selects the canaries when the release starts, from the consumers that exist then.
+  // Store the plan without a canary selection. The leader selects the canaries when the release starts, from the
+  // consumers that exist then.
   const plan = planned && { ...planned.plan, limit: NO_PLACE, pins: undefined };
   const command: ProposeCommand = {
     kind: 'propose',

@@ -67,7 +67,8 @@ export function onMoveRelease(request: MoveReleaseRequest, call: UnaryCall<MoveR
   // No feature level check is needed: an existing release implies the required level.
   call.readAt(undefined, () => {
     const release = requireRelease(call, namespace, id);
-    // The canary selection is valid for one step only, and canary analysis may advance the release first.
+    // Make the command conditional on the release's current step. The canaries are selected for one specific step, and
+    // canary analysis may advance the release before the command is applied.
     const ifStep = command.ifStep || currentStep(release) + 1;
     if (command.move !== 'NEXT') submit(command);
     else
