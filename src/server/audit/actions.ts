@@ -19,6 +19,7 @@ import type { MemberChange, MemberInfo } from '../../replica/types.js';
 import type { Action } from './entry.js';
 
 /**
+ * Returns the audit actions of a command.
  * @param result undefined if the command was not applied or its outcome is unknown; every action it might have
  * performed is then returned
  */
@@ -100,7 +101,10 @@ export function actionOfNeed(need: RequiredPermission): Action {
   return 'verb' in need ? onNames(`${need.kind} ${need.verb}`, need) : { action: need.kind };
 }
 
-/** @param need a required permission, as written in the metadata of a permission error */
+/**
+ * Returns the audit action for a denied request.
+ * @param need a required permission, as written in the metadata of a permission error
+ */
 export function actionOfNeedText(need: string): Action {
   const [, action = 'call', name] = /^(\w+(?: \w+)?)(?: (.+))?$/.exec(need) ?? [];
   return { action, name };
@@ -127,7 +131,10 @@ const znodeActions: Partial<Record<ZnodeOperation['kind'], string>> = {
   setAcl: 'key acl',
 };
 
-/** @param key for a sequential znode, the path including its sequence number */
+/**
+ * Returns the audit actions of a ZooKeeper operation.
+ * @param key for a sequential znode, the path including its sequence number
+ */
 export function onZnode({ kind, path }: ZnodeOperation, key = path): readonly Action[] {
   const action = znodeActions[kind];
   return action === undefined ? [] : [onNames(action, { key })];
@@ -167,8 +174,9 @@ function operationActions(operation: Operation, result?: Result): readonly Actio
 }
 
 /**
- * Reserved keys mean nothing to operators and may contain a session ID, so the required permissions are logged instead.
- * A transaction whose comparisons failed is not logged, because it will be retried.
+ * Returns the audit actions of a transaction on a protocol's internal records. It lists the required permissions
+ * instead of the keys, which mean nothing to operators and may contain a session ID. A transaction whose comparisons
+ * failed is not logged, because it will be retried.
  */
 function recordTxnActions(
   { success, registry, needs = [] }: TxnCommand,

@@ -72,7 +72,7 @@ export class Audit {
     else this.denials.add(actor, what, outcome);
   }
 
-  /** See listPage. */
+  /** Returns one page of this member's audit log, newest entries first (see listPage). */
   list(request: ListAuditRequest, scanBytes?: number): Promise<Page> {
     return this.read(async () => {
       await this.lines.flush();
@@ -80,7 +80,7 @@ export class Audit {
     });
   }
 
-  /** See verifyNext. The member must have passed a read barrier. */
+  /** Verifies the next audit file whose name sorts after `after`. The member must have passed a read barrier. */
   verifyNext(after: string, sinceMs: number): Promise<VerifiedFile | undefined> {
     return this.read(async () => {
       const names = await this.directory.names();
@@ -91,7 +91,8 @@ export class Audit {
 
   start(): void {
     if (this.settings.mode === 'off') return;
-    // If there is no leader yet, the timer below retries after a minute.
+    // Commit the audit files' latest hashes to the cluster now. If there is no leader yet, the timer below retries
+    // after a minute.
     void this.boundary.round(committing, () => this.heads.commit().catch(rethrowBugs));
     this.timer = setInterval(() => {
       this.boundary.retry('summarizing denied requests', () => this.denials.endMinute());
@@ -99,7 +100,10 @@ export class Audit {
     }, minuteMs).unref();
   }
 
-  /** Commits the heads early: if all members stop together, quorum is lost by the time stop() runs. */
+  /**
+   * Commits the audit files' latest hashes before shutdown starts. If all members stop together, quorum is lost by the
+   * time stop() runs.
+   */
   async beforeStop(): Promise<void> {
     this.denials.flush();
     await within(commitAtStopMs, this.commit());

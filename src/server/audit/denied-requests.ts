@@ -13,7 +13,10 @@ interface Aggregate {
 /** A token bucket that limits audit entries. */
 interface Budget {
   lines: number;
-  /** Number of per-address summary entries started this minute, after `lines` ran out. */
+  /**
+   * Number of per-address summary entries started this minute, after the budget for individual entries (`lines`) ran
+   * out.
+   */
   addresses: number;
 }
 

@@ -3,7 +3,7 @@ import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 
 export interface FileSettings {
-  /** Used by this member only. */
+  /** The directory of the audit files. Members must not share it. */
   readonly directory: string;
   readonly fileBytes: number;
   readonly files: number;

@@ -20,7 +20,10 @@ import type { AuditWriter } from './writer.js';
 export class Heads {
   private readonly queue = new CommandQueue(true);
   private readonly serial = new Serial();
-  /** Heads of the files that earlier runs left open. Undefined until recovery has run. */
+  /**
+   * The latest hash and length of each audit file that was left open before this member restarted. Undefined until
+   * recovery has run.
+   */
   private recovered: readonly AuditHead[] | undefined;
 
   constructor(
@@ -30,15 +33,19 @@ export class Heads {
     private readonly lines: LineBuffer,
   ) {}
 
-  /** This member's committed heads by file name, oldest first. */
+  /**
+   * The hash and length that the cluster has committed for each of this member's audit files, by file name, oldest
+   * first.
+   */
   get committed(): ReadonlyMap<string, AuditHead> {
     const own = this.replica.machine.auth.auditHeads.all(({ member }) => member === this.replica.memberId);
     return new Map(own.map(({ head }) => [head.file, head]));
   }
 
   /**
-   * The oldest file to retain, or '' to retain all files. Retention is measured in bytes, so the short files left by
-   * restarts do not shorten the history. Sizes come from the heads, so planted files cannot force a deletion.
+   * The oldest audit file to retain, or '' to retain all files. Retention is measured in bytes, so the short files left
+   * by restarts do not shorten the history. It uses the recorded lengths instead of the sizes on disk, so files planted
+   * by an attacker cannot force a deletion.
    */
   get oldestKept(): string {
     const { files, fileBytes } = this.directory.settings;
@@ -53,8 +60,8 @@ export class Heads {
   }
 
   /**
-   * Commits heads that cover all entries so far, and deletes old files. Entries are synced first, or a power failure
-   * would look like truncation.
+   * Commits each audit file's hash and length to the cluster, covering all entries so far, and deletes old files.
+   * Entries are synced to disk first, or a power failure would look like truncation.
    */
   commit(): Promise<void> {
     return this.serial.runShared(async () => {
@@ -93,7 +100,8 @@ export class Heads {
       if (!known || known.closed) continue;
       const head = await recoverFile(directory.pathOf(name), known);
       heads.push(head);
-      // With authentication disabled, writing this entry would create a file that the next start would report again.
+      // Do not record a recovery that found no new lines while authentication is disabled. The entry would create a new
+      // audit file, which the next start would have to recover and report in turn.
       if (head.lines === known.lines && !replica.machine.auth.enabled) continue;
       const detail = `it was left open; ${head.lines - known.lines} lines after line ${known.lines} are taken as found`;
       lines.addOwn({ action: 'audit recover', name, detail });

@@ -37,7 +37,10 @@ export class LineBuffer {
     this.throttledLog = new ThrottledLog(log);
   }
 
-  /** @param entry see entryText */
+  /**
+   * Queues an audit entry, or drops it if the buffer is full.
+   * @param entry the serialized entry, from entryText
+   */
   add(entry: string): void {
     if (this.bytes >= limits.auditBufferBytes) {
       this.drop(1, 'the disk cannot keep up');

@@ -3,8 +3,9 @@ import type { AuditHead } from '../../core/model/audit-head.js';
 import { blocksOf } from './chain.js';
 
 /**
- * Closes a file that an earlier run left open. Advances the head over the valid blocks that follow the committed one,
- * and truncates a torn write after them. Any other damage is left for verification to find.
+ * Closes an audit file that was left open before a restart, and returns its new head (hash and length). Valid blocks
+ * after the committed head are accepted, and a torn write after them is truncated. Any other damage is left for
+ * verification to find.
  */
 export async function recoverFile(file: string, committed: AuditHead): Promise<AuditHead> {
   let head = { ...committed, closed: true };

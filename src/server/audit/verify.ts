@@ -1,4 +1,7 @@
-/** Verifies a member's audit files against their seals and the heads committed to the cluster. */
+/**
+ * Verifies a member's audit files against their hash chains and against the hashes and lengths committed to the
+ * cluster.
+ */
 import { limits } from '../../base/limits.js';
 import type { AuditHead } from '../../core/model/audit-head.js';
 import { type Block, blocksOf } from './chain.js';
@@ -6,7 +9,7 @@ import { type AuditDirectory, begunAtMs, ifMissing } from './directory.js';
 import type { Heads } from './heads.js';
 
 export interface Finding {
-  /** See AuditFinding in proto/quorate/v1/audit.proto. */
+  /** The kind of damage found in an audit file. See AuditFinding in proto/quorate/v1/audit.proto. */
   readonly kind: 'changed' | 'cut' | 'added' | 'rewritten' | 'missing' | 'unknown';
   readonly firstLine: number;
   readonly lastLine: number;
@@ -20,8 +23,9 @@ export interface VerifiedFile {
 }
 
 /**
- * Verifies the first file whose name sorts after `after`. Returns undefined if there is none.
- * @param names the files on disk, listed before the heads were committed, because a newer file has no head yet
+ * Verifies the first audit file whose name sorts after `after`. Returns undefined if there is none.
+ * @param names the files on disk. List them before committing their hashes to the cluster, because a file created after
+ * the commit has no hash to verify against.
  * @param sinceMs skips files whose successor was created before this time
  */
 export async function verifyNext(
@@ -57,7 +61,7 @@ async function findingsIn(file: string, head: AuditHead): Promise<readonly Findi
   let isPast = head.hash === '';
   let last: Block | undefined;
   for await (const block of blocksOf(file)) {
-    // The member is still appending past the committed head.
+    // In a file that is still open, blocks after the committed hash are new entries, not tampering.
     if (isPast && !head.closed) break;
     if (isPast) add('added', block.firstLine, block.lines);
     else if (!block.isValid && block.hash !== undefined) add('changed', block.firstLine, block.lines);

@@ -12,11 +12,11 @@ interface OpenFile {
 }
 
 /**
- * Seals blocks and appends them. Calls must not overlap. It writes only to files that it created, so heads are computed
- * in memory and never vouch for data that someone else put on disk.
+ * Appends blocks of audit entries, each followed by its chained hash. Calls must not overlap. The writer appends only
+ * to files that it created, so hashes are computed in memory and never vouch for data that someone else put on disk.
  */
 export class AuditWriter {
-  /** The synced head of each file that this writer created. */
+  /** The hash and length, as of the last fsync, of each audit file that this writer created. */
   readonly synced = new Map<string, AuditHead>();
   private file: OpenFile | undefined;
 

@@ -21,7 +21,10 @@ export class AnonymousCallers {
   /** The time when counting started. */
   private readonly startedAtMs = this.nowMs;
 
-  /** @param calls the number of new requests; 0 only refreshes the timestamp, for a stream that is still open */
+  /**
+   * Counts unauthenticated requests from an address.
+   * @param calls the number of new requests; 0 only refreshes the timestamp, for a stream that is still open
+   */
   count(address: string, call: string, calls = 1): void {
     const row = this.byCall.get(call)?.get(address) ?? this.add(address, call);
     row.count += calls;

@@ -144,7 +144,10 @@ export function parseBasicAuth(credential: string, address: string): Attempt | u
   return { name, password: rest.join(':'), address };
 }
 
-/** Compares in constant time, because callers behind a proxy share a connection. */
+/**
+ * Compares two credentials in constant time. Callers behind a proxy share a connection, so timing could reveal another
+ * caller's cached credential.
+ */
 function isSameSecret(a: string, b: string): boolean {
   const left = Buffer.from(a);
   const right = Buffer.from(b);

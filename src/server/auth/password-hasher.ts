@@ -37,7 +37,10 @@ export class PasswordHasher {
     return ['scrypt', this.cost, salt, hash.toString('base64url')].join('$');
   }
 
-  /** @param stored undefined if the user has no password; verification then fails but takes just as long */
+  /**
+   * Checks a password against its stored hash.
+   * @param stored undefined if the user has no password; verification then fails but takes just as long
+   */
   async verify(password: string, stored: string | undefined): Promise<boolean> {
     const [, cost = this.cost, salt = '', hash = ''] = stored?.split('$') ?? [];
     const expected = Buffer.from(hash, 'base64url');

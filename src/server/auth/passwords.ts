@@ -46,17 +46,18 @@ export class Passwords {
     if (waitMs > 0) await pause(Math.min(waitMs + 1, holdMs), undefined, { ref: false });
     const known = this.checkCached(attempt);
     const { name } = attempt;
-    // A cached password must not overtake queued guesses that are not yet counted, or a thousand could be tried at
-    // once.
+    // Accept a cached password immediately only if no attempt for this user is queued. Queued guesses are not counted
+    // as failures yet, so an attacker could otherwise test a thousand at once against the cache.
     if (known !== undefined && !this.waiting.includes(name)) return this.accept(attempt, known);
     if (this.waiting.length >= limits.waitingLogins) {
-      // Count a failure: a cache miss reveals that the guess is wrong, just as hashing it would.
+      // Count a failed login even though the queue is full. The correct password would have been accepted from the
+      // cache, so this rejection reveals that the guess is wrong.
       if (!this.waiting.includes(name)) this.throttle.onFailure(attempt.address, name, performance.now());
       throw new QuorateError('OVERLOADED', 'too many concurrent logins');
     }
     this.waiting.push(name);
-    // No hash is needed for an attempt queued behind the same correct password, or behind the failure that triggers
-    // throttling.
+    // Check the cache and the throttle again when the attempt's turn comes. An earlier attempt may have verified the
+    // same password or triggered throttling, and then no hash is needed.
     const checked = Promise.all([this.last, this.users.catchUp()]).then(
       () => this.checkCached(attempt) ?? this.checkByHashing(attempt),
     );

@@ -56,7 +56,7 @@ export abstract class Access implements Suspendable {
 
   abstract after<T>(promise: Promise<T>, step: (value: T) => void): void;
 
-  /** See Caller.require. */
+  /** Requires these permissions of the caller, and throws if one is missing (see Caller.require). */
   require(...needs: readonly RequiredPermission[]): void {
     this.caller.require(needs);
   }
@@ -146,18 +146,18 @@ export abstract class Access implements Suspendable {
     this.retain(longLivedBytes + (this.transport.unaccountedBytes ?? 0));
   }
 
-  /** See Caller.submit. */
+  /** Authorizes a command and replicates it in the caller's name, with an audit entry (see Caller.submit). */
   replicate(command: Command, requestId: string, deadlineMs: number, done: OutcomeCallback): Waiting {
     return this.caller.submit(command, requestId, deadlineMs, done, this.queue);
   }
 
-  /** See Replica.changeMembership. */
+  /** Changes the cluster's membership and audits the outcome (see Replica.changeMembership). */
   changeMembership(change: MemberChange): Promise<MemberId> {
     const what = actionOfMemberChange(change, this.replica.members);
     return this.audited(this.calls.replica.changeMembership(change, this.waitUntil), () => what);
   }
 
-  /** See Replica.transferLeadership. */
+  /** Transfers leadership and audits the outcome (see Replica.transferLeadership). */
   transferLeadership(to: MemberId | undefined): Promise<MemberId> {
     return this.audited(this.calls.replica.transferLeadership(to), (leader = to) => ({
       action: 'leader transfer',
@@ -165,7 +165,7 @@ export abstract class Access implements Suspendable {
     }));
   }
 
-  /** See Replica.raiseLevel. */
+  /** Raises the cluster's feature level and audits the outcome (see Replica.raiseLevel). */
   raiseLevel(): Promise<number> {
     return this.audited(this.calls.replica.raiseLevel(this.waitUntil), (level) => ({
       action: 'cluster upgrade',
@@ -173,18 +173,18 @@ export abstract class Access implements Suspendable {
     }));
   }
 
-  /** See CallAudit.followPromise. */
+  /** Audits the outcome of an operation that is not a command, and returns the same promise. */
   protected audited<T>(promise: Promise<T>, what: (value: T | undefined) => Action): Promise<T> {
     this.caller.audit?.followPromise(promise, what);
     return promise;
   }
 
-  /** See Replica.readBarrier. */
+  /** Calls back once this member's state is fresh enough for a linearizable read (see Replica.readBarrier). */
   readBarrier(...[deadlineMs, done]: Parameters<Replica['readBarrier']>): Waiting {
     return this.calls.replica.readBarrier(deadlineMs, done);
   }
 
-  /** See WatchHub.watch. */
+  /** Watches key ranges for changes after a revision (see WatchHub.watch). */
   watch(...[ranges, after, sink]: Parameters<WatchHub['watch']>): Watcher {
     return this.calls.replica.hub.watch(ranges, after, sink);
   }

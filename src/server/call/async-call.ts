@@ -22,12 +22,12 @@ export function readBarrier<Res>(call: Call<Res>): Promise<void> {
   return new Promise((resolve) => call.over || call.readAt(undefined, () => resolve()));
 }
 
-/** See atLevel. */
+/** Resolves once the cluster has reached the feature level (see atLevel). */
 export function waitForLevel<Res>(call: Call<Res>, level: number): Promise<void> {
   return new Promise((resolve) => call.over || atLevel(call, level, resolve));
 }
 
-/** See Call.execute. The command is queued before this returns. */
+/** Replicates a command and resolves to its outcome (see Call.execute). The command is queued before this returns. */
 export function execute<Res>(call: Call<Res>, command: Command, requestId: string): Promise<Outcome> {
   return new Promise((resolve) => call.over || call.execute(command, requestId, resolve));
 }

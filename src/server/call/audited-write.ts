@@ -4,7 +4,10 @@ import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 
 export interface WriteListener {
   onWritten(command: Command | Uint8Array, outcome: Outcome, wasOn: boolean): void;
-  /** @param error undefined if the client disconnected */
+  /**
+   * Called when a command's outcome did not arrive.
+   * @param error undefined if the client disconnected
+   */
   onNoOutcome(command: Command | Uint8Array, error: unknown, wasOn: boolean): void;
 }
 

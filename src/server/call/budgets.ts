@@ -25,7 +25,10 @@ export class Budgets {
     this.calls = new CallMemory(limits.watchMemoryBytes);
   }
 
-  /** Call periodically: buffers added in one burst count as stalled only later. */
+  /**
+   * Evicts the buffers of stalled clients while a memory budget is exceeded. Call it periodically, because buffers that
+   * were added in one burst are too new to count as stalled at the time.
+   */
   evictStalled(): void {
     this.responses.makeRoom();
     this.streams.makeRoom();

@@ -138,8 +138,8 @@ export class CallAudit implements WriteListener {
   }
 
   /**
-   * Derives each operation's revision by counting back from the result's final revision. A delete may not have created
-   * a revision, so the revisions logged for earlier operations may be too high.
+   * Audits the operations of a bulk write. Each one's revision is derived by counting back from the final revision. A
+   * delete may not have created a revision, so the revisions logged for earlier operations may be too high.
    */
   private onBulk({ operations }: BulkCommand, result: BulkResult): void {
     const reasons = new Map(result.refusals.map(({ position, error }) => [position, error.reason]));
@@ -169,8 +169,8 @@ export class CallAudit implements WriteListener {
     let hasRecorded = false;
     for (const each of partsOf(command)) {
       if (each.kind === 'leaseKeepAlive' && outcome === 'unknown') continue;
-      // Rate-limit unauthorized commands even if their outcome is unknown. Otherwise a client with no permissions could
-      // fill the audit files by disconnecting.
+      // Rate-limit the audit entries of unauthorized commands even if their outcome is unknown. Without that, a client
+      // with no permissions could fill the audit files by sending writes and disconnecting.
       const isRejected = outcome !== 'unknown' || replica.machine.authorize(each, this.principal, Date.now());
       if (isRejected && !audit.isOn) continue;
       for (const what of actionsOf(each)) {

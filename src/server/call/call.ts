@@ -130,7 +130,10 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
     this.wait(this.replicate(command, requestId, this.waitUntil, onOutcome));
   }
 
-  /** Creates the leases of a record transaction separately, for feature levels at which the transaction cannot. */
+  /**
+   * Creates and revokes a RecordTxn's leases with separate commands, at feature levels where a transaction cannot
+   * change leases itself.
+   */
   get leaseCommands(): LeaseCommands {
     return leaseCommands(this.calls.replica, this.queue, this.caller.principal);
   }
@@ -240,7 +243,10 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
     });
   }
 
-  /** @param thrown any thrown value; see Calls.errorOf */
+  /**
+   * Completes the request with an error response.
+   * @param thrown any thrown value; see Calls.errorOf
+   */
   fail(thrown: unknown): void {
     const error = this.calls.errorOf(thrown, this.path);
     if (!this.finished) this.failWith(error);
@@ -272,8 +278,8 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
   }
 
   /**
-   * While the request waited, this member may have learned that authentication is enabled, but not yet the caller's
-   * grants.
+   * Reads local state, but catches up first if the caller would now be denied. While the request waited, this member
+   * may have applied the enabling of authentication, but not yet the caller's grants.
    */
   private readWithoutBarrier(read: (machine: StateMachine) => void): void {
     if (this.caller.denialOf()) this.after(this.authenticator.catchUp(), () => this.readNow(read));

@@ -47,7 +47,10 @@ export class Caller {
   principal = ANONYMOUS;
   readonly origin: Origin;
   private required: readonly RequiredPermission[] | undefined;
-  /** `required` without duplicates and without `provisional`. Computed lazily. */
+  /**
+   * The required permissions without duplicates, and without the preliminary one from requireAtLeast(). Computed
+   * lazily.
+   */
   private exact: readonly RequiredPermission[] | undefined;
   private provisional: RequiredPermission | undefined;
   private toList: RequiredPermission | undefined;
@@ -101,7 +104,7 @@ export class Caller {
     request.after(settled, (principal) => this.start(request, principal, handler, hasCaughtUp));
   }
 
-  /** See Authenticator.login. */
+  /** Verifies a password and returns a new session (see Authenticator.login). */
   login(name: string, password: string): Promise<Session & { readonly token: string }> {
     const session = this.calls.authenticator.login({ name, password, address: this.origin.address });
     session.then(
@@ -134,7 +137,7 @@ export class Caller {
     return (this.credential ?? this.origin.certificateName) !== undefined;
   }
 
-  /** See Authenticator.identify. etcd's clients send the header `token`. */
+  /** The credential that the request presents, if any. etcd's clients send it in the header `token`. */
   private get credential(): string | undefined {
     const { token, headers } = this;
     return token ?? ((headers?.get('token')[0] ?? headers?.get('authorization')[0])?.toString() || undefined);
@@ -195,8 +198,8 @@ export class Caller {
   }
 
   /**
-   * Rejects unauthorized callers before any record is read. The permissions required later must imply this one, and
-   * replace it.
+   * Requires a preliminary permission, to reject unauthorized callers before any record is read. The exact permissions
+   * that are required later must imply it, and replace it.
    */
   requireAtLeast(provisional: RequiredPermission): void {
     this.provisional = provisional;
@@ -237,7 +240,10 @@ export class Caller {
     return undefined;
   }
 
-  /** @throws QuorateError see denialOf */
+  /**
+   * Checks that the caller has these permissions now.
+   * @throws QuorateError see denialOf
+   */
   check(needs = this.needs): void {
     const denial = this.denialOf(needs);
     if (denial) throw denial;
@@ -289,8 +295,8 @@ export class Caller {
   }
 
   /**
-   * The current time, but only for tokens: nothing else expires here, and reading the clock costs more than the rest of
-   * a permission check.
+   * The current time for checking token expiry, or 0 if the caller did not use a token. Reading the clock costs more
+   * than the rest of a permission check.
    */
   private get wallMs(): number {
     return this.holder?.token ? Date.now() : 0;
@@ -304,8 +310,8 @@ export class Caller {
   }
 
   /**
-   * Returns the audit recorder for a write. Once users or roles exist, auditing may be enabled by the time the write is
-   * applied.
+   * Returns the audit recorder for a write. Once users or roles exist, a write gets one even while auditing is off,
+   * because auditing may be on by the time the write is applied.
    */
   auditOfWrite(enablesAuth = false): CallAudit | undefined {
     const { users, roles } = this.auth;
@@ -339,7 +345,9 @@ export class Caller {
   }
 }
 
-/** Leaves out `provisional`, unless nothing else was required. */
+/**
+ * Deduplicates required permissions. The preliminary one (`provisional`) is left out, unless nothing else was required.
+ */
 function distinct(
   needs: readonly RequiredPermission[],
   provisional: RequiredPermission | undefined,

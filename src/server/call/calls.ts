@@ -33,7 +33,7 @@ export class Calls {
   readonly queues = new CommandQueues();
   readonly longWork = new LongWork();
   readonly anonymous = new AnonymousCallers();
-  /** The fault boundary for code that handles a request outside a Call. */
+  /** Catches and reports exceptions in code that handles a request outside a Call. */
   readonly requests: Boundary;
   private readonly authorization: Boundary;
   readonly budgets: Budgets;
@@ -141,8 +141,9 @@ const managementPaths =
   /^\/(?:quorate\.v1\.(?:Cluster|Audit)Service|etcdserverpb\.(?:Cluster|Maintenance))\/(?!Snapshot$)|^\/quorate\.v1\.AuthService\/Login$|^\/etcdserverpb\.Auth\/Authenticate$|^\/api\/v1\/(?:cluster|session|audit)\b/;
 
 /**
- * The error of a member whose data differs from the majority's, which can serve the request instead. If no majority
- * agrees, all members keep serving: the correct state is unknown, and rejecting requests would stop the whole cluster.
+ * The error that a member returns when its data has diverged from the majority, so that the client uses another member.
+ * If no majority agrees, all members keep serving: the correct state is unknown, and rejecting requests would stop the
+ * whole cluster.
  */
 export function divergedError(): QuorateError {
   return new QuorateError(

@@ -14,7 +14,10 @@ export interface OpenCall {
   stop(error: QuorateError): void;
 }
 
-/** An unordered collection of open requests. A Set would keep deleted requests reachable; see StreamTable. */
+/**
+ * An unordered collection of open requests. It avoids a Set, which in V8's old generation would keep deleted requests
+ * from being collected (see StreamTable).
+ */
 export class OpenCalls {
   size = 0;
   /**

@@ -163,7 +163,7 @@ export class RecordScan {
       inTurns: (step) =>
         longWork.add(() => {
           try {
-            // The store closes soon after the calls have stopped.
+            // End the scan at shutdown, because the store is about to close.
             if (this.calls.stopping) throw stoppingError();
             return step(replica.machine);
           } catch (error) {

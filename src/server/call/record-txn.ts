@@ -54,7 +54,7 @@ export class RecordTxn {
   /** The keys that were put with each lease. A later write may have replaced one. */
   private readonly attached = new Map<LeaseId, Set<Key>>();
   private readonly instances = new Map<Key, InstanceWrite>();
-  /** Keyed by node name. */
+  /** The health changes of Consul nodes to apply to their instances, keyed by node name. */
   private readonly nodeFaults = new Map<string, NodeFault>();
   private readonly grants = new Map<LeaseId, number>();
   private readonly renewals = new Set<LeaseId>();
@@ -113,7 +113,10 @@ export class RecordTxn {
     return lease === NO_LEASE ? [] : [...keys].filter((key) => this.get(key)?.lease === lease);
   }
 
-  /** @param lease an existing lease, or one that this transaction creates */
+  /**
+   * Buffers a write of a key.
+   * @param lease an existing lease, or one that this transaction creates
+   */
   put(key: Key, value: string | Uint8Array, lease: LeaseId = NO_LEASE): void {
     this.writes.set(key, putOf(key, typeof value === 'string' ? Buffer.from(value) : value, lease));
     if (lease !== NO_LEASE) this.attached.set(lease, (this.attached.get(lease) ?? new Set<Key>()).add(key));
@@ -123,7 +126,7 @@ export class RecordTxn {
     this.writes.set(key, deleteOf(key));
   }
 
-  /** The same transaction must not put any key in the range. */
+  /** Buffers the deletion of a key range. The same transaction must not put any key in the range. */
   deleteRange({ key, end }: KeyRange): void {
     this.writes.set(`${key}\0${end}` as Key, { kind: 'deleteRange', key, end, prevKv: false });
   }
@@ -132,7 +135,8 @@ export class RecordTxn {
   register(key: Key, json: Uint8Array): void {
     this.get(key);
     this.get(overrideKey(key));
-    // The registration is applied first and copies the status override, so the override record must stay.
+    // Cancel any buffered write of the instance's status override. The state machine applies the registration first and
+    // copies the stored override into the instance, so the override record must not change afterward.
     this.writes.delete(overrideKey(key));
     this.instances.set(key, { action: 'register', key, json, atMs: 0 });
   }
@@ -160,7 +164,8 @@ export class RecordTxn {
   setNodeFault(node: string, fault: NodeFault): void {
     this.nodeFaults.set(node, fault);
     if (this.machine.level >= since.registryTxn) return;
-    // Below this feature level the state machine cannot do it, so the transaction must read every instance.
+    // Below this feature level the state machine cannot mark a node's instances itself, so the transaction must read
+    // and update each one.
     for (const { value } of this.list(prefixRange(fault.index))) {
       const version = this.get(keyOf(asBuffer(value)));
       const changed = version && withNodeFault(parseObject(version.value) ?? {}, fault.reason);
@@ -217,7 +222,10 @@ export class RecordTxn {
     return batch;
   }
 
-  /** Reserves half of the record limit for the rest of the transaction. */
+  /**
+   * Whether a cleanup step that writes this many records fits. Half of the record limit is reserved for the rest of the
+   * transaction.
+   */
   private hasRoomFor(records: number): boolean {
     return this.writes.size + records <= maxRecordsAt(this.machine.level) / 2;
   }
@@ -227,7 +235,10 @@ export class RecordTxn {
     this.abandoned = true;
   }
 
-  /** @param writes if false, the command only validates the read set */
+  /**
+   * Builds the command that commits this transaction.
+   * @param writes if false, the command only validates the read set
+   */
   command(writes: boolean): TxnCommand {
     const { success, registry } = writes && !this.abandoned ? this.changes() : { success: [], registry: undefined };
     return { kind: 'txn', compares: [...this.compares.values()], success, failure: [], ownsRecords: true, registry };
@@ -254,8 +265,8 @@ export class RecordTxn {
   }
 
   /**
-   * When the state machine applies a node fault, it skips the instances that the same transaction writes, so apply it
-   * here.
+   * Applies a change in a Consul node's health to an instance that this transaction writes. The state machine updates
+   * the node's other instances, but skips those that the same transaction writes.
    */
   private withFaultOfNode(write: InstanceWrite): InstanceWrite {
     const instance = this.nodeFaults.size > 0 ? parseObject(write.json) : undefined;

@@ -66,7 +66,8 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   checkPermissions(): void {
     if (!this.running || this.stopped) return;
     this.attempt(() => {
-      // The credentials may be valid by now, so return a retryable error instead of a denial.
+      // If the caller's credentials were unknown when the stream started, this member may only have been lagging.
+      // Return a retryable error instead of a denial.
       if (this.caller.mayBeKnownNow && this.caller.denialOf()) throw catchingUpError();
       this.caller.check();
       this.running?.checkPermissions?.();
@@ -151,7 +152,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     return this.calls.queues.ofStreams(this.transport.socket);
   }
 
-  /** See Replica.submitPacked. */
+  /** Replicates an already encoded command in the caller's name, and audits it (see Replica.submitPacked). */
   replicatePacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback): Waiting {
     const write = this.caller.auditOfWrite()?.follow(command, done);
     const packed = withPrincipal(command, this.caller.principal);
@@ -159,7 +160,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     return write?.submitted(waiting) ?? waiting;
   }
 
-  /** See Replica.openSnapshot. */
+  /** Opens a snapshot of this member's state for a backup, and audits it (see Replica.openSnapshot). */
   openSnapshot(): Promise<Snapshot> {
     return this.audited(this.calls.replica.openSnapshot(), () => ({ action: 'snapshot' }));
   }

@@ -12,7 +12,7 @@ import { choose } from './canary/served-version.js';
 
 export interface UptakeQuery {
   readonly documents: readonly DocumentName[];
-  /** A watch is current once it has applied this revision. */
+  /** A watch counts as up to date once its client has applied this revision. */
   readonly revision: number;
 }
 
@@ -55,7 +55,8 @@ export function watchStates({ machine, subscribers, memberName }: Host, query: U
       current: hasProcessed && !held,
       version: version?.version ?? 0,
       release: version?.release ?? 0,
-      // Until the client has processed the revision, any rejection refers to an earlier version.
+      // Report a rejection only once the client has processed the queried revision. Until then, it refers to an earlier
+      // version of the document.
       refusal: hasProcessed && held ? shownReason(machine, { namespace, key: held.key }, held.reason) : '',
       tookMs: reports?.tookMs ?? 0,
     };
@@ -73,7 +74,10 @@ export function shownReason(machine: StateMachine, { namespace, key }: DocumentN
   return machine.secrets.has(namespace, key) ? '(secret)' : reason;
 }
 
-/** Clamps to the compacted revision, because the document's last change may have been compacted long ago. */
+/**
+ * Returns the revision at which to look up the versions that watches should have. It is at least the compacted
+ * revision, because the document's last change may have been compacted long ago.
+ */
 function currentAt(machine: StateMachine, { revision }: UptakeQuery): number {
   return Math.max(revision, machine.compactedRevision);
 }
@@ -87,7 +91,7 @@ export function versionFinder(machine: StateMachine, { namespace, key }: Documen
   const read = (revision: Revision): FindVersion => {
     const canaryState = machine.releases.canaryState(namespace, key, revision);
     const [newest] = machine.configHistory(namespace, key, 0, 1);
-    // A deletion is recorded only in the history.
+    // Prefer the newest history entry, because a document's deletion is recorded only in its history.
     const plain = newest && newest.revision <= revision ? newest : machine.config(namespace, key, revision);
     if (!canaryState) return () => plain;
     return (consumer) => (consumer ? choose(canaryState, consumer) : canaryState.base);

@@ -17,7 +17,10 @@ import { encryptSecrets, markSecrets } from './encrypt.js';
 import type { RequestedChange } from './publish-request.js';
 import type { Candidate } from './worker/jobs.js';
 
-/** Both maps are keyed by the operation's position in the packet. */
+/**
+ * Validates and encrypts the document changes of a bulk write packet. The input and the result are both keyed by the
+ * operation's position in the packet.
+ */
 export async function prepareOperations(
   call: Access,
   changes: ReadonlyMap<number, ConfigChange>,

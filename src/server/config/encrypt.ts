@@ -13,8 +13,9 @@ import { type DataKey, newKey } from '../secrets/cipher.js';
 import type { RequestedChange } from './publish-request.js';
 
 /**
- * Errs on the safe side for any namespace with secrets. A lagging member may not know that a document is a secret, and
- * the state machine would reject it only after the plaintext was in the Raft log.
+ * Whether a change may need encryption, which is assumed for any namespace with secrets. A lagging member may not know
+ * that a document is a secret, and the state machine would reject the change only after its plaintext was in the Raft
+ * log.
  */
 export function mayBeSecret({ secrets }: StateMachine, { namespace, content }: RequestedChange): boolean {
   return content !== 'delete' && (content.secret === true || secrets.areUsedIn(namespace));

@@ -21,7 +21,10 @@ export interface HistoryRetentionOptions {
   readonly retentionMs: number | undefined;
 }
 
-/** A round reads the last version of every deleted document, so long retentions are checked less often. */
+/**
+ * How many scans for expired deleted documents run per retention period. A scan reads the last version of every deleted
+ * document, so long retentions are checked less often.
+ */
 const roundsPerRetention = 10;
 const maxPauseMs = 600_000;
 
@@ -39,7 +42,7 @@ export class HistoryRetention {
     return replica.machine.level >= since.stableHistory && performance.now() >= this.dueAt;
   }
 
-  /** Never rejects. Failures are retried in a later round. */
+  /** Purges expired deleted documents once. Never rejects; failures are retried in a later scan. */
   async round(): Promise<void> {
     const { retentionMs } = this.options;
     if (retentionMs === undefined) return;
@@ -54,7 +57,7 @@ export class HistoryRetention {
   /** Returns true if more documents remain to be purged. */
   private async purgeExpired(retentionMs: number): Promise<boolean> {
     const { replica, queryClocks, log } = this.options;
-    // A purge cannot be undone, so one wrong clock must not cause it.
+    // Use the time that a majority of members agree on. A purge cannot be undone, so one wrong clock must not cause it.
     const nowMs = await majorityTime(replica, queryClocks);
     if (nowMs === undefined) return false;
     try {

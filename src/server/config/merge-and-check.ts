@@ -94,7 +94,7 @@ class Plan {
   /** In dependency order: each document comes after its layers. */
   readonly candidates = new Map<string, Candidate>();
   private readonly machine: StateMachine;
-  /** The version that each candidate will have once the changes are published. */
+  /** The version number that each document in the job will have once the changes are published. */
   private readonly versions = new Map<string, number>();
   private readonly layers = new Map<string, Layer[]>();
 

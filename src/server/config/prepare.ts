@@ -9,15 +9,15 @@ import type { RequestedChange } from './publish-request.js';
 
 export interface Prepared {
   readonly changes: readonly ConfigChange[];
-  /** See Publication.preparedAt. */
+  /** The revision of the state that the changes were merged and validated against (see Publication.preparedAt). */
   readonly preparedAt?: Revision;
-  /** Returned in the response only; not stored in the Raft log. */
+  /** Details of the layer merges. They are returned in the response only, and not stored in the Raft log. */
   readonly merged?: Merged[];
 }
 
 /**
- * Returns false if the change can be logged as is. If a lagging member gets this wrong, the command is rejected as
- * stale.
+ * Whether a change needs merging, validation or encryption before it enters the Raft log. If a lagging member gets this
+ * wrong, the command is rejected as stale.
  */
 export function needsPreparing(machine: StateMachine, change: RequestedChange): boolean {
   if (mayBeSecret(machine, change)) return true;
@@ -26,7 +26,7 @@ export function needsPreparing(machine: StateMachine, change: RequestedChange): 
   return !rules.isEmpty && (rules.checkedSince(change) > 0 || rules.mergedAt(change) > 0);
 }
 
-/** Uses the member's state at the time of the call. */
+/** Merges, validates and encrypts changes against this member's state at the time of the call. */
 export async function prepare(call: Access, requested: readonly RequestedChange[]): Promise<Prepared> {
   const preparedAt = call.revision;
   const typed = requested.map((change) => withKeptType(change, call.machine));

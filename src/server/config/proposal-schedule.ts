@@ -36,7 +36,10 @@ const pauseMs = 250;
 /** Interval between clock queries while nothing is due, in case the clocks are adjusted. */
 const clockQueryIntervalMs = 10_000;
 const duePerRound = 100;
-/** Delay between attempts at a blocked revert. Each attempt costs a merge and a log entry. */
+/**
+ * Delay between attempts to revert a temporary change whose revert is blocked. Each attempt costs a merge and a log
+ * entry.
+ */
 const retryMs = 2_000;
 
 export class ProposalSchedule {
@@ -62,11 +65,12 @@ export class ProposalSchedule {
     return machine.proposals.hasTimed && leadsSinceMs !== undefined;
   }
 
-  /** Never rejects. Failures are retried in a later round. */
+  /** Handles the scheduled proposals that are due. Never rejects; failures are retried on a later call. */
   async round(): Promise<void> {
     this.dueAt = Number.POSITIVE_INFINITY;
     await this.boundary.round('finding due proposals', async () => {
-      // The next leader takes over the retries and the alarm.
+      // Forget blocked reverts if this member no longer has to handle them. After a leader change, the new leader takes
+      // over the retries and the alarm.
       if (this.blocked.size > 0 && !this.hasWork) this.blocked.clear();
       else if (this.needsClocks()) await this.announceAll();
       this.updateAlarm();
@@ -103,8 +107,8 @@ export class ProposalSchedule {
   }
 
   /**
-   * Submits the command that marks a proposal as due. Returns false if the outcome is unknown. If the merge was stale,
-   * the proposal stays due for the next round.
+   * Submits the command that marks a proposal as due. Returns false if the outcome is unknown. If its layer merge was
+   * stale, the proposal stays due and is tried again later.
    */
   private async announce(id: number, nowMs: number): Promise<boolean> {
     const { replica, merge } = this.options;
@@ -117,7 +121,7 @@ export class ProposalSchedule {
       const remerged = await remerge(replica.machine, proposal, move, deadline, merge);
       command = { kind: 'proposalMove', ...move, id, names: proposal.changes.map(fullName), remerged };
     } catch (error) {
-      // The content worker is busy; retry in the next round.
+      // The content worker is busy, so leave the proposal for the next check of due proposals.
       if (error instanceof QuorateError) return true;
       throw error;
     }

@@ -47,7 +47,7 @@ export async function publish<Res>(call: Call<Res>, command: PublishCommand, req
     let prepared: Prepared;
     if (isPlain && attempt === 1) prepared = { changes: requested.map((change) => withKeptType(change, call.machine)) };
     else {
-      // Without the barrier, a schema that was just deleted could reject the request.
+      // Wait for a read barrier, or a schema that was just deleted on another member could still reject the request.
       await readBarrier(call);
       // A duplicate request gets the original response, even if it would now be rejected.
       prepared = call.machine.hasCachedOutcome(requestId, call.caller.principal)
@@ -81,7 +81,7 @@ function changesOf(command: PublishCommand, machine: StateMachine): readonly Req
   if (command.kind !== 'configRollback') return command.changes;
   const { namespace, key, toVersion, ifVersion } = command;
   const target = machine.configVersion(namespace, key, toVersion);
-  // The state machine reports why a version cannot be restored.
+  // Return no changes for a version that cannot be restored, and let the state machine report why.
   if (!target || target.deleted || target.forgotten) return [];
   return [{ namespace, key, content: asRequested(target), ifVersion }];
 }

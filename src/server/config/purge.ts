@@ -73,7 +73,10 @@ async function findDeleted(host: PurgeHost, { selects, deletedByMs, dryRun }: Pu
   return found;
 }
 
-/** A deletion in a release takes effect when the release ends. */
+/**
+ * Returns the time of a document's last change. A deletion that is part of a canary release takes effect when the
+ * release ends.
+ */
 function lastChangeMs(machine: StateMachine, { namespace, key }: DocumentName): number {
   const last = machine.documents.lastVersion(namespace, key);
   const release = machine.releases.ofVersion(namespace, key, last);

@@ -24,12 +24,13 @@ export interface NewSchema extends SchemaName {
 }
 
 interface Covered extends DocumentName, ConfigContent {
-  /** For content that is not the stable version yet, where it is pending, such as "release 41207". */
+  /** The release or proposal that holds this content, such as "release 41207". Undefined for the stable version. */
   readonly pendingIn?: string;
 }
 
 /**
- * A job ends at either limit, so that other requests get a turn between jobs, both on this thread and in the worker.
+ * Limits on one validation job. The job ends at either limit, so that other requests get a turn between jobs, both on
+ * the main thread and in the worker.
  */
 const documentsPerJob = 100;
 const bytesPerJob = 128 * 1024;
@@ -94,8 +95,8 @@ function* inJobs(call: Access, contents: Iterable<Covered>): Generator<{ job: Co
 }
 
 /**
- * Lazily yields the covered content changed after a revision that is live, or that can go live without being validated
- * again.
+ * Lazily yields the content that a schema covers and that changed after a revision: current documents, and pending
+ * content that can go live without being validated again.
  */
 function* coveredContents(call: Access, name: SchemaName, after: Revision): Generator<Covered> {
   yield* coveredDocuments(call, name, after);

@@ -104,7 +104,10 @@ export class HandlerTable implements Handlers {
   }
 }
 
-/** @param handler returns undefined if the RPC was rejected and the stream has ended */
+/**
+ * Decodes a stream's requests and passes them to its handler.
+ * @param handler returns undefined if the RPC was rejected and the stream has ended
+ */
 function requestsOf<ReqOut extends object>(
   call: StreamingCall,
   decode: (bytes: Buffer) => ReqOut,

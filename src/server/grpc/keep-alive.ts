@@ -56,7 +56,10 @@ export class KeepAliveBatcher {
 
   constructor(private readonly replica: Replica) {}
 
-  /** While true, a stream should not add another renewal until one of its own completes. */
+  /**
+   * Whether too many lease renewals are pending. While true, a stream should not add another renewal until one of its
+   * earlier ones completes.
+   */
   get isBacklogged(): boolean {
     return this.pending >= limits.pendingKeepAlives;
   }

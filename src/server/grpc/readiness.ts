@@ -4,8 +4,8 @@ import type { Serving } from './health-service.js';
 /** Determines whether this member should receive requests, for its health endpoints. */
 export class Readiness {
   /**
-   * Stale reads count as healthy only after the member has seen a leader, because scripts poll health to wait for
-   * startup.
+   * Whether this member has ever been ready. Until it has seen a leader, it does not report itself healthy for stale
+   * reads either, because scripts poll health to wait for startup.
    */
   private wasReady = false;
 

@@ -27,7 +27,7 @@ export const publicFiles = [
   'etcd/rpc.proto',
   'etcd/lock.proto',
   'etcd/election.proto',
-  // The error details type.
+  // Defines google.rpc.Status, which tools need to decode error details.
   'google/rpc/status.proto',
   healthFile,
   'grpc/reflection/v1/reflection.proto',

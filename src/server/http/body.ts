@@ -3,7 +3,10 @@ import type { BufferBudget } from '../../base/buffer-budget.js';
 import { ByteQueue } from '../../base/byte-queue.js';
 import { limits } from '../../base/limits.js';
 
-/** For 'no room', see requestBuffersFull(). */
+/**
+ * Why a request body could not be read. 'no room' means that the memory budget for requests is exhausted (see
+ * requestBuffersFull).
+ */
 export type BodyProblem = 'too large' | 'too slow' | 'no room';
 
 /**

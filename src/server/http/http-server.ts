@@ -102,7 +102,7 @@ export class HttpServer {
     this.server.close();
   }
 
-  /** Runs a request's handler inside the fault boundary. */
+  /** Runs a request's handler, catching and reporting any exception. */
   private attempt(response: ServerResponse, handle: () => unknown): void {
     const fail = (thrown: unknown): void => {
       this.calls.requests.report('an HTTP request', thrown);

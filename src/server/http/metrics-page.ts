@@ -22,19 +22,25 @@ export class MetricsPage {
     for (const [labels, value] of values) this.sample(name, labels, value);
   }
 
-  /** For a gauge whose name, kept for compatibility with another system, looks like a counter's. */
+  /**
+   * Adds an untyped metric. Use it for a gauge whose name, kept for compatibility with another system, looks like a
+   * counter's.
+   */
   untyped(name: string, help: string, value: number): void {
     this.head(name, help, 'untyped');
     this.sample(name, {}, value);
   }
 
-  /** @param name must end with _total */
+  /**
+   * Adds a counter.
+   * @param name must end with _total
+   */
   counter(name: string, help: string, values: readonly (readonly [Labels, number])[]): void {
     this.head(name, help, 'counter');
     for (const [labels, value] of values) this.sample(name, labels, value);
   }
 
-  /** @param name the metric name; values are exported in seconds */
+  /** Adds a histogram, with its values exported in seconds. */
   histogram(name: string, help: string, histograms: readonly (readonly [Labels, Histogram])[]): void {
     this.head(name, help, 'histogram');
     for (const [labels, histogram] of histograms) {

@@ -13,7 +13,10 @@ export function isCharged(body: object): boolean {
   return charged.has(body);
 }
 
-/** @param shared the body, if other responses may share it */
+/**
+ * Charges a response to the memory budget until the client has read it.
+ * @param shared the body, if other responses may share it
+ */
 export function chargeResponse(budget: BufferBudget, response: ServerResponse, bytes: number, shared?: object): void {
   if (bytes <= smallBufferBytes || response.destroyed || (shared && charged.has(shared))) return;
   const reservation = budget.reserve(() => response.destroy());
@@ -41,7 +44,8 @@ export function chargeStream(budget: BufferBudget, socket: Socket): () => void {
     socket.off('drain', release).off('close', release);
   };
   return () => {
-    // Without backpressure, little is buffered and no 'drain' event would release the charge.
+    // Charge the socket's buffer only under backpressure. Without backpressure little is buffered, and no 'drain' event
+    // would come to release the charge.
     if (!socket.writableNeedDrain) return;
     // Prepend the listener, because other 'drain' listeners write again.
     if (reservation.bytes === 0) socket.prependListener('drain', release).on('close', release);

@@ -116,8 +116,8 @@ function quorumOf(members: readonly Member[], replica: Replica) {
   const majority = Math.floor(voters.length / 2) + 1;
   const spare = voters.filter(({ state, report }) => state !== 'silent' && !report?.recovering).length - majority;
   const leader = members.find(({ id, state }) => id === status.leader && state !== 'silent');
-  // A leader takes an election timeout to notice that it has lost quorum. A follower may reach fewer members than its
-  // leader.
+  // On the leader, also count the responding voters, because a leader takes an election timeout to notice that it has
+  // lost quorum. A follower trusts its leader, which may reach more members than the follower does.
   const hasQuorum = leader !== undefined && (status.role !== 'leader' || spare >= 0);
   return { leader: leader?.name, hasQuorum, voters: voters.length, majority, canLose: Math.max(0, spare) };
 }

@@ -46,7 +46,8 @@ export class MasterKeyMonitor {
   private async check(): Promise<void> {
     const { replica } = this;
     if (!replica.machine.secrets.master) return;
-    // Members of version 0.2.0 do not check their own key file, so the others do it for them.
+    // Members of version 0.2.0 do not check their own master key file, so below this feature level each member checks
+    // all members' key files.
     const checksOthers = replica.machine.level < since.masterKeyAlarm;
     const { answers } = await this.querier.queryEach((name) =>
       checksOthers || name === replica.memberName ? null : undefined,

@@ -21,7 +21,10 @@ export class PeerQuerier<T extends Topic> {
     private readonly waitMs: number = limits.peerQueryMs,
   ) {}
 
-  /** Callers with the same query share one round, which never starts before their call. */
+  /**
+   * Queries all members. Concurrent callers with the same query share one set of requests, but never one that was sent
+   * before their call.
+   */
   async queryAll(question: PeerQueries[T]): Promise<PeerResponses<T>> {
     const key = JSON.stringify(question);
     const round = this.rounds.get(key) ?? { work: new SharedWork(() => this.queryEach(() => question)), callers: 0 };

@@ -43,7 +43,7 @@ const currentRevision = 0 as Revision;
 
 interface Known {
   revision: number;
-  /** The reload round in which the instance was last seen. */
+  /** The number of the last full reload that saw this instance. */
   round: number;
 }
 

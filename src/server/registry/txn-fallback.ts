@@ -50,8 +50,8 @@ export function sendWithLeases(
   try {
     send(plain);
   } finally {
-    // The caller may disconnect before the transaction's outcome is known. The outcome is final once a later command
-    // has been applied.
+    // Revoke the new leases that have no keys, but only after a no-op command has been applied. The caller may have
+    // disconnected before the transaction's outcome was known, and a later command proves that the outcome is final.
     if (candidates.length > 0)
       submit(noop, 'member', () => {
         for (const id of candidates)

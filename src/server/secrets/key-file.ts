@@ -8,7 +8,10 @@ import { platform } from '../../base/platform.js';
 import { decodeTextFile } from '../../base/text-file.js';
 import { MasterKey, newKey } from './cipher.js';
 
-/** Names are displayed, so they are limited to a length that a misplaced key cannot have. */
+/**
+ * A valid master key name. Names are displayed, so they are limited to 32 characters, which keeps a base64 key pasted
+ * in the name's place from being shown.
+ */
 export const masterKeyName = /^[A-Za-z0-9][\w.-]{0,31}$/;
 export const masterKeyNameRule = 'up to 32 letters, digits, ".", "_" and "-", starting with a letter or digit';
 const base64Key = /^[A-Za-z0-9+/]{43}=$/;

@@ -44,9 +44,12 @@ export class CanaryAnalyzer {
   private readonly queue = new CommandQueue(true);
   private readonly times: NonNullable<CanaryAnalyzerOptions['times']>;
   private readonly boundary: Boundary;
-  /** The ranks of the pinned canaries that were absent in the last round, keyed by the release record of that round. */
+  /**
+   * The canaries that the previous analysis found absent, identified by their selection hash and keyed by the release
+   * record that it analyzed.
+   */
   private readonly absent = new WeakMap<Release, ReadonlySet<number>>();
-  /** The time since which no member has had any record of a canary, keyed by release record. */
+  /** For each release, the time since which one of its canaries has been unknown to every member. */
   private readonly missingSince = new WeakMap<Release, number>();
   private dueAt = 0;
 
@@ -100,8 +103,8 @@ export class CanaryAnalyzer {
   }
 
   /**
-   * Returns why the counts are unreliable, or ''. After an election, consumers reconnect and health checks are
-   * reassigned.
+   * Returns why the consumer counts are unreliable for canary analysis, or '' if they are reliable. For example, after
+   * a leader election consumers reconnect and health checks are reassigned.
    */
   private doubt(silent: readonly string[]): string {
     const { replica, clock } = this.options;
@@ -112,7 +115,10 @@ export class CanaryAnalyzer {
     return ageMs < this.times.leaderWarmupMs ? 'the leader was elected recently' : '';
   }
 
-  /** Restores a step's target size after canaries have left or consumers have been added. */
+  /**
+   * Selects more canaries to restore a release step's target size, after canaries have left or consumers have been
+   * added.
+   */
   private async refill(release: Release, found: ConsumerList, evidence: Evidence): Promise<Selection | undefined> {
     const index = currentStep(release);
     const step = release.steps[index];
@@ -129,13 +135,15 @@ export class CanaryAnalyzer {
     const removed = selection.pins?.removed ?? [];
     if (this.mayHaveCrashed(release, removed, found)) return undefined;
     this.absent.set(release, new Set(removed));
-    // A canary gets one round to restart under its name.
+    // Replace absent canaries only if one was absent in the previous analysis too, which gives a canary time to restart
+    // under the same name.
     return removed.length === 0 || removed.some((place) => wasAbsent?.has(place)) ? selection : undefined;
   }
 
   /**
-   * Only the member that served a canary knows how it disconnected, and a restart loses that. A canary unknown to every
-   * member keeps its slot like a crashed one, or a bad release would spread to the next consumer.
+   * Whether an absent canary may have crashed. Only the member that served a canary knows how it disconnected, and
+   * forgets that if it restarts. A canary unknown to every member is therefore not replaced for a while, or a bad
+   * release would spread to the next consumer.
    */
   private mayHaveCrashed(release: Release, absent: readonly number[], { knownRanks }: ConsumerList): boolean {
     if (!knownRanks || absent.every((place) => knownRanks.has(place))) return false;
@@ -146,8 +154,8 @@ export class CanaryAnalyzer {
   }
 
   /**
-   * Raises the rank limit if the step selected nobody or all its canaries are gone. Only for releases in the older
-   * format, without `Release.pinned`.
+   * Raises the hash threshold below which consumers are canaries, if the step selected nobody or all its canaries are
+   * gone. Only for releases in the older format, without `Release.pinned`.
    */
   private async higherLimit(release: Release, { chosen, doubt }: Evidence): Promise<Selection | undefined> {
     const before = currentLimit(release);
@@ -156,7 +164,9 @@ export class CanaryAnalyzer {
     return selection.limit > before ? selection : undefined;
   }
 
-  /** Failures are ignored: the next round counts again. */
+  /**
+   * Submits the canary analysis command. Failures are ignored, because the next analysis counts the consumers again.
+   */
   private async propose(command: ReleaseJudgeCommand): Promise<void> {
     const { replica, clock } = this.options;
     if (replica.leadsSinceMs === undefined) return;
@@ -170,7 +180,10 @@ export class CanaryAnalyzer {
   }
 }
 
-/** Limits refills, because each one grows the release record, which is rewritten on every state change. */
+/**
+ * Whether a release has reached its limit on canary selections. Each selection grows the release record, which is
+ * rewritten on every state change.
+ */
 function isFull({ admissions }: Release): boolean {
   const places = admissions.reduce((sum, { pins }) => sum + (pins ? pins.added.length + pins.removed.length : 0), 0);
   return admissions.length >= limits.releaseAdmissions || places >= limits.releasePins;

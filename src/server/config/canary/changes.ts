@@ -12,7 +12,10 @@ import { isOpen, parseRelease, RELEASE_ROOT, type Release } from '../../../core/
 import { enteredAt, membership } from './rank.js';
 import { choose, concerns, type DocumentReadScope, type ServedVersion } from './served-version.js';
 
-/** A synthetic history record added to a revision's changes, so that it is conflated like a real one. */
+/**
+ * A synthetic history record for a document version that a release delivers or reverts. It is added to a revision's
+ * changes, so that it is conflated like a real change.
+ */
 export interface ServedRecord extends KeyVersion {
   readonly given?: ServedVersion;
 }
@@ -31,7 +34,10 @@ interface Moves {
   readonly changes: Map<string, readonly Change[]>;
 }
 
-/** Cache keyed by the changes array, which the hub shares among watchers of equal ranges. */
+/**
+ * Caches each revision's release state changes, keyed by its changes array. The WatchHub passes the same array to all
+ * watchers of equal ranges.
+ */
 const knownMoves = new WeakMap<readonly Change[], Moves>();
 
 /**
@@ -53,7 +59,8 @@ export function withReleaseChanges(
   );
   if (relevant.length === 0) return changes;
   if (revision < machine.compactedRevision) return undefined;
-  // One revision can add one consumer to a release and remove another.
+  // The cache key includes whether the consumer is a canary, because one revision can add one consumer to a release and
+  // remove another.
   const name = relevant.map(({ release }) => `${release.id} ${enteredAt(release, consumer) !== undefined}`).join();
   const result = moves.changes.get(name) ?? mergeChanges(changes, servedRecords(relevant, machine, reading, consumer));
   moves.changes.set(name, result);
@@ -61,8 +68,8 @@ export function withReleaseChanges(
 }
 
 /**
- * Returns false if the releases that the consumer holds do not match its membership, for example because its attributes
- * have changed and now put it in a release that it never received.
+ * Whether a consumer's watch can resume after this revision. It cannot if the releases that the consumer has received
+ * differ from those that select it, for example because its attributes have changed.
  */
 export function canResume(machine: StateMachine, reading: DocumentReadScope, after: Revision): boolean {
   const { consumer } = reading;
@@ -93,13 +100,17 @@ function affectsConsumer(release: Release, consumer: Consumer, revision: Revisio
   return isOpen(release) ? (entered ?? removedAt) === revision : entered !== undefined;
 }
 
-/** Returns records by document key, because one release can supersede another in the same revision. */
+/**
+ * Returns the synthetic records for the document versions that a consumer is now served. There is one per document,
+ * even if one release supersedes another in the same revision.
+ */
 function servedRecords(moves: readonly Move[], machine: StateMachine, reading: DocumentReadScope, consumer: Consumer) {
   const { namespace, selects } = reading;
   const records = new Map<string, ServedRecord>();
   for (const { release, record } of moves) {
     for (const { key, version } of release.versions) {
-      // The document has no release state if the same revision publishes a new stable version.
+      // Skip a document without release state: the same revision published a new stable version, which is delivered as
+      // an ordinary change.
       const canaryState = selects(key) && machine.releases.canaryState(namespace, key, record.modRevision);
       if (!canaryState) continue;
       const given = choose(canaryState, consumer);

@@ -23,7 +23,11 @@ export interface ConsumerSource {
    * format, without `Release.pinned`.
    */
   places(query: RanksQuery): Promise<Ranks & Coverage>;
-  /** @param step the index of the step used to rank the consumers; only if `Release.pinned` is set */
+  /**
+   * Lists the consumers of a release.
+   * @param step the index of the release step whose rules order the consumers for canary selection; only if
+   * `Release.pinned` is set
+   */
   followers(namespace: string, release: number, step?: number): Promise<ConsumerList>;
 }
 
@@ -36,7 +40,9 @@ export interface CandidateSource extends ConsumerSource {
 
 export interface ConsumerList extends Coverage {
   readonly followers: ReleaseConsumer[];
-  /** The ranks of all watches that any member knows about, including watches that have ended. */
+  /**
+   * The canary selection hashes (ranks) of all watches that any member knows about, including watches that have ended.
+   */
   readonly knownRanks?: ReadonlySet<number | undefined>;
 }
 
@@ -80,9 +86,12 @@ export interface ReleaseConsumer extends Pick<Consumer, 'name' | 'service' | 'in
   readonly isUnconfirmed?: boolean;
 }
 
-/** Collected only if `Release.pinned` is set. */
+/** Consumer details that are collected only for releases that record their canaries individually (`Release.pinned`). */
 interface Details {
-  /** The consumer's rank in the canary order, or undefined if it is not in the step's audience. */
+  /**
+   * The hash that orders the consumer for canary selection, or undefined if the consumer does not match the step's
+   * filters.
+   */
   readonly place: number | undefined;
   /** The revision at which the consumer became a canary, or undefined if it is not one. */
   readonly enteredAt: number | undefined;
@@ -111,7 +120,10 @@ export interface WatchRow extends Omit<ReleaseConsumer, 'live' | 'brokenMs'> {
 const maxRows = limits.consumersPerRelease + 1;
 const noCalls: CallCounts = { calls: 0, errors: 0 };
 
-/** @param polling the polling consumers, which are ranked along with the watches */
+/**
+ * Returns the canary selection hashes (ranks) of the consumers connected to this member.
+ * @param polling the polling consumers, which are included along with the watches
+ */
 export function localRanks(
   subscriptions: Subscriptions,
   { namespace, keys, salt, step }: RanksQuery,
@@ -144,7 +156,10 @@ export function localCandidates(subscriptions: Subscriptions, { namespace, keys,
   return rows;
 }
 
-/** @param step see ConsumerSource.followers */
+/**
+ * Returns a row for each watch of a release's documents on this member.
+ * @param step see ConsumerSource.followers
+ */
 export function localWatches(subscriptions: Subscriptions, release: Release, step?: number): WatchRow[] {
   const nowMs = subscriptions.now();
   const rankInStep = step === undefined ? undefined : ranksIn(release, step);
@@ -168,7 +183,10 @@ export function localWatches(subscriptions: Subscriptions, release: Release, ste
   return rows;
 }
 
-/** A pinned canary whose labels no longer match the audience still has the release, so it keeps its rank. */
+/**
+ * Returns a function that computes a consumer's canary selection hash (rank) for a step. An already selected canary
+ * keeps its hash even if its labels no longer match the step's filters, because it still has the release.
+ */
 export function ranksIn(release: Release, index: number): (consumer: Consumer, isIn: boolean) => number | undefined {
   const step = release.steps[index];
   const pinned = pinnedPlaces(release, index);
@@ -229,7 +247,10 @@ export function mergeWatches(rows: readonly WatchRow[]): ReleaseConsumer[] {
   return [...byConsumer.values()].map(mergeConsumer);
 }
 
-/** @param rows newest first */
+/**
+ * Merges one consumer's watches into a single row.
+ * @param rows newest first
+ */
 function mergeConsumer(rows: readonly [WatchRow, ...WatchRow[]]): ReleaseConsumer {
   const { name, service, instance, place, enteredAt } = rows[0];
   const instances = rows.flatMap((row) => row.instances ?? []);

@@ -90,8 +90,8 @@ export class EvidenceCollector {
 }
 
 /**
- * Returns the consumer groups that a step can select. A crashed canary keeps its slot, or a bad release would spread to
- * the next consumer.
+ * Returns the consumer groups that a release step can select as canaries. A crashed canary is not replaced, or a bad
+ * release would spread to the next consumer.
  */
 export async function groupsOf(
   machine: StateMachine,
@@ -151,7 +151,10 @@ function isPassing({ health, status }: Instance): boolean {
   return healthName(health) === 'PASSING' && statusName(status) !== 'STARTING';
 }
 
-/** A rejection reason may quote the secret value, and the analysis input is written to the Raft log. */
+/**
+ * Whether a release contains a secret. If so, consumers' rejection reasons must be hidden: they may quote the value,
+ * and the analysis input is written to the Raft log.
+ */
 function hasSecret(machine: StateMachine, { namespace, versions }: Release): boolean {
   return versions.some(({ key, version }) => isSecret(machine.configVersion(namespace, key, version)));
 }
@@ -170,7 +173,8 @@ function conditionOf(machine: StateMachine, release: Start, consumer: ReleaseCon
   if (broken) return broken;
   if (consumer.isUnconfirmed) return 'unchecked';
   if (instance) return isPassing(instance) ? 'well' : 'unchecked';
-  // Other instances of the consumer's service are registered, so this one may be failing to start.
+  // The consumer's instance is not registered. If other instances of its service are, it may be failing to start, so do
+  // not count it as healthy.
   return consumer.instance !== '' && serviceOf(machine, consumer)?.listed ? 'unchecked' : 'well';
 }
 
@@ -182,7 +186,8 @@ function conditionAfterDisconnect(
   instance?: Instance,
   ended?: Instance,
 ): Condition | undefined {
-  // `quorate run` drains an instance before stopping its process, which the signal may then kill abruptly.
+  // An abrupt disconnect of a draining instance is not a crash: `quorate run` drains an instance before it signals the
+  // process, which may then exit without closing its watch.
   if ([instance, ended].some((each) => each && statusName(each.status) === 'DRAINING'))
     return live ? undefined : 'left';
   if (live) return instance || ended ? { failure: 'exited unexpectedly and restarted' } : undefined;

@@ -23,7 +23,7 @@ type Host = { readonly machine: StateMachine };
 
 export interface Planned {
   readonly plan: ReleasePlan;
-  /** The first step reaches `chosen` out of `of` processes. */
+  /** The number of consumer processes that the release's first step reaches, out of the total in `of`. */
   readonly chosen: number;
   readonly of: number;
   readonly silent: string[];
@@ -35,9 +35,11 @@ export interface Planned {
 
 export interface PlannedStep {
   readonly audience: readonly ReleaseConsumer[];
-  /** The consumers in the audience that receive the release in this step. */
+  /** The consumers that match the step's filters and receive the release in this step. */
   readonly added: readonly ReleaseConsumer[];
-  /** After this step, `chosen` out of the audience's `of` processes have the release. */
+  /**
+   * The number of processes that have the release after this step, out of the `of` processes that match its filters.
+   */
   readonly chosen: number;
   readonly of: number;
 }
@@ -94,15 +96,18 @@ function processesOf(followers: readonly ReleaseConsumer[]): string[] {
 }
 
 /**
- * Derives the salt from the documents' versions, so that it differs between releases but is the same for a preview and
- * the release that follows it.
+ * Returns the salt for the hash that selects canaries. It is derived from the documents' versions, so that it differs
+ * between releases but is the same for a preview and the release that follows it.
  */
 function saltOf(machine: StateMachine, namespace: string, documents: readonly DocumentName[]): string {
   const versions = documents.map(({ key }) => `${key} ${machine.configHistory(namespace, key, 0, 1)[0]?.version ?? 0}`);
   return hash('sha256', JSON.stringify([namespace, versions.sort()])).slice(0, 32);
 }
 
-/** Fallback for feature levels without pinned canaries: selects by rank limit only. */
+/**
+ * Plans a release at feature levels that cannot record individual canaries. Each step then selects the consumers whose
+ * hash is below a threshold.
+ */
 async function planByLimits(
   host: Host,
   consumers: ConsumerSource,
@@ -121,7 +126,10 @@ async function planByLimits(
   return { plan: { ...rollout, salt, limit }, chosen, of: places.length, silent, keys, steps: [] };
 }
 
-/** @param index the zero-based step index; past the last step, no consumers are selected */
+/**
+ * Selects the canaries for one step of a release.
+ * @param index the zero-based step index; past the last step, no consumers are selected
+ */
 export async function selectStep(
   host: Host,
   consumers: ConsumerSource,

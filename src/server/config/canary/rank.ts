@@ -1,13 +1,17 @@
-/** A consumer's rank in a release's canary order, and whether the release has reached it. */
+/**
+ * Computes a consumer's rank, the hash that orders consumers for canary selection, and whether a release has reached
+ * the consumer.
+ */
 import { hash } from 'node:crypto';
 import { type Consumer, consumerName } from '../../../core/model/consumer.js';
 import { attributesOf, type Membership, membershipOf, type Release } from '../../../core/model/release.js';
 
-/** 12 hex digits are 48 bits. */
+/** The number of hex digits of the hash that form a consumer's rank (48 bits). */
 const rankDigits = 12;
 
 /**
- * Returns the consumer's rank. All members must compute the same value, so changing this requires a new feature level.
+ * Returns the hash that orders a consumer for canary selection. All members must compute the same value, so changing
+ * this requires a new feature level.
  * @param by the attribute to hash instead of the consumer's name; a consumer without that attribute has no rank
  * @param pinned see Release.pinned
  */
@@ -22,8 +26,8 @@ export function rankOf(salt: string, consumer: Consumer, by = '', pinned = false
 }
 
 /**
- * A consumer that already has the release stays in it even if its attributes change, unless it was replaced as a
- * canary.
+ * Returns whether and when a consumer became a canary of a release. A consumer that already has the release stays in it
+ * even if its attributes change, unless it was replaced as a canary.
  */
 export function membership(release: Release, consumer: Consumer): Membership {
   const found = membershipOf(release, consumer, (by) => rankOf(release.salt, consumer, by, release.pinned));

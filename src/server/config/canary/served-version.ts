@@ -54,8 +54,9 @@ export function servedFinder(machine: StateMachine, { namespace, key }: Document
 }
 
 /**
- * Chooses between the canary and the stable version. `since` must not depend on which step selected the consumer or on
- * whether it had a rolled-back version, or it could decrease when the consumer's attributes change.
+ * Chooses between the canary and the stable version for a consumer. The returned `since` revision must never decrease
+ * when the consumer's attributes change. It therefore does not depend on which step selected the consumer, or on
+ * whether the consumer had a rolled-back version.
  */
 export function choose({ release, released, base, takenBackAt }: CanaryState, consumer: Consumer): ServedVersion {
   const admittedAt = release.admissions.at(-1)?.revision ?? 0;

@@ -42,7 +42,8 @@ export function pollerStates(
     }
     const { processed, received } = poller;
     const isServed = (cursor: Cursor | undefined) => own.every(({ servedTo }) => covers(cursor, servedTo(consumer)));
-    // A lagging member does not know yet what the consumer should have.
+    // Do not count the consumer as up to date while this member is lagging, because it does not know yet which version
+    // the consumer should have.
     const hasProcessed = machine.revision >= query.revision && isServed(processed) && isServed(received);
     const isCurrent = hasProcessed && !rejection;
     const held = () =>
@@ -56,7 +57,8 @@ export function pollerStates(
       current: isCurrent,
       version: version?.version ?? 0,
       release: version?.release ?? 0,
-      // Until the consumer has processed its version, any rejection refers to an earlier one.
+      // Report a rejection only once the consumer has processed the version that it should have. Until then, the
+      // rejection refers to an earlier version.
       refusal: hasProcessed && rejection ? shownReason(machine, first, rejection.reason) : '',
       tookMs: 0,
     };
@@ -76,13 +78,16 @@ function knownVersion(machine: StateMachine, namespace: string, key: string, ver
   return { version, release: release?.state === 'FOR_ALL' ? undefined : release?.id };
 }
 
-/** Returns the consumers that are listed. */
+/** Returns the documents and identity of each polling consumer that has neither left nor expired. */
 export function listedScopes(pollers: Pollers): DocumentReadScope[] {
   const nowMs = pollers.now();
   return [...pollers].filter((poller) => poller.isListed(nowMs)).map(({ request }) => request);
 }
 
-/** The equivalent of localCandidates. */
+/**
+ * Returns the polling consumers that are eligible for a step of a release that has not started, as localCandidates does
+ * for watches.
+ */
 export function pollerCandidates(pollers: Pollers, { namespace, keys, salt, step }: RanksQuery): WatchRow[] {
   const nowMs = pollers.now();
   return [...pollers].flatMap((poller) => {
@@ -94,7 +99,7 @@ export function pollerCandidates(pollers: Pollers, { namespace, keys, salt, step
   });
 }
 
-/** The equivalent of localWatches. */
+/** Returns a row for each polling consumer of a release's documents, as localWatches does for watches. */
 export function pollerWatches(pollers: Pollers, release: Release, step?: number): WatchRow[] {
   const nowMs = pollers.now();
   const rankInStep = step === undefined ? undefined : ranksIn(release, step);
@@ -118,7 +123,8 @@ export function pollerWatches(pollers: Pollers, release: Release, step?: number)
       refusal,
       refusing: refusal === undefined ? undefined : [processOf(poller)],
       endedMs: isListed ? undefined : Math.round(poller.idleMs(nowMs)),
-      // The release cannot have crashed a consumer that never received it.
+      // Treat a consumer that stopped polling before it received the release as a graceful exit, because the release
+      // cannot have crashed it.
       leaving: isLeaving || (!isListed && !has),
       isUnconfirmed: has && isListed && (!hasProcessed || poller.hasHungUp),
       place: rankInStep?.(consumer, entered !== undefined),

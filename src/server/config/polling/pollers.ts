@@ -14,7 +14,7 @@ export type Cursor = { readonly version: number } | { readonly revision: number 
 
 export interface Rejection {
   readonly reason: string;
-  /** The version that the consumer uses instead, or 0 if it has none or did not say. */
+  /** The version that the consumer uses instead of the rejected one, or 0 if it has none or did not report it. */
   readonly version: number;
 }
 
@@ -38,7 +38,7 @@ export interface PollCall {
   onEnd: ((isAbandoned: boolean) => void) | undefined;
 }
 
-/** One consumer of one selection, as of its latest poll on this member. */
+/** A polling consumer of one set of documents, as of its latest poll on this member. */
 export class Poller {
   readonly sinceMs = Date.now();
   /** What the consumer has applied or rejected. */
@@ -53,7 +53,7 @@ export class Poller {
   address = '';
   bytes = 0;
 
-  /** @param id the same on every member */
+  /** @param id identifies the poller, and is the same on every member */
   constructor(
     readonly id: string,
     public request: PollRequest,
@@ -83,7 +83,10 @@ const pollerBytes = 1_536;
 const sweepIntervalMs = 1_000;
 
 export class Pollers implements Iterable<Poller> {
-  /** Also holds pollers that are no longer listed, because they supersede older polls on other members. */
+  /**
+   * Pollers by ID. Pollers that have left or expired stay for a while, because their last poll supersedes older polls
+   * on other members.
+   */
   private readonly byId = new Map<string, Poller>();
   private bytes = 0;
   private sweptAtMs = Number.NEGATIVE_INFINITY;
@@ -135,7 +138,10 @@ export class Pollers implements Iterable<Poller> {
     return this.byId.values();
   }
 
-  /** Forgets the pollers that no longer matter. If the member ran out of room, that is all that are not listed. */
+  /**
+   * Removes pollers that have left or expired and are no longer needed. If the member has run out of room, it removes
+   * all that have left or expired.
+   */
   private sweep(): void {
     const nowMs = this.now();
     if (nowMs - this.sweptAtMs < sweepIntervalMs) return;
@@ -159,7 +165,10 @@ function stillMatters(poller: Poller, releases: readonly Release[], nowMs: numbe
   return idleMs < limits.endedWatchMs && releases.some((release) => concerns(release, request));
 }
 
-/** Returns a valid rejection for any text. A multi-line exception message must not keep a bad release running. */
+/**
+ * Builds a rejection from any text by normalizing and truncating it. Failing on a multi-line exception message would
+ * lose the rejection and keep a bad release running.
+ */
 export function rejectionOf(text: string, version: number): Rejection {
   const words = text.replace(/[\s\p{Cc}]+/gu, ' ').trim();
   // Copy the text, because a slice would keep the whole request alive.

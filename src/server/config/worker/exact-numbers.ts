@@ -71,7 +71,10 @@ function unsigned({ text }: Scalar): string {
   return text.replace(/^-/, '');
 }
 
-/** Returns a double near the number, leaving each exactly representable double for the number that it represents. */
+/**
+ * Returns a stand-in double for a number. If the number is not exactly representable, the result is one step away from
+ * its rounded value, so that it does not collide with the number that the rounded value represents.
+ */
 function closestDouble(text: string, magnitude: Magnitude): number {
   const double = Math.min(Number(text), 1e308);
   return step(double, BigInt(Math.sign(compare(magnitude, magnitudeOf(String(double))))));

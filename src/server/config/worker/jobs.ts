@@ -31,7 +31,10 @@ export interface MergeResult {
   readonly value: Uint8Array;
   readonly own: string;
   readonly removed: string[];
-  /** Under the patch rules: the properties that Spring would read differently from the separate files. */
+  /**
+   * For a document merged with JSON Merge Patch: the properties that Spring would resolve differently if it read the
+   * layers as separate files.
+   */
   readonly springDiffers: string[];
 }
 

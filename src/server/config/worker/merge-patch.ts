@@ -4,7 +4,10 @@ import { isMapping, isNull, type Mapping, type Node } from '../../../base/format
 import { childPointer, truncate } from '../../../base/formats/tree.js';
 import { limits } from '../../../base/limits.js';
 
-/** @param removed receives the JSON Pointers of the values that a null removes */
+/**
+ * Applies each layer as a JSON Merge Patch on top of the previous ones.
+ * @param removed receives the JSON Pointers of the values that a null removes
+ */
 export function mergePatches([lowest = new Map(), ...patches]: readonly Node[], removed: string[]): Node {
   return withStringKeys(patches.reduce((target, patch) => patched(target, patch, '', removed), lowest));
 }

@@ -30,7 +30,10 @@ export function merge(own: JobDocument, layers: readonly JobDocument[]): MergeRe
   return { value: new TextEncoder().encode(text), own: textOf(own), ...notes };
 }
 
-/** A blank part contributes nothing, whatever its format. */
+/**
+ * Whether a layer or a document's overrides are only whitespace. They then contribute nothing to the merge, whatever
+ * their format.
+ */
 export function isBlank(part: JobDocument): boolean {
   return textOf(part).trim() === '';
 }
@@ -69,7 +72,8 @@ function differences(result: Node, parts: readonly JobDocument[], format: Format
   try {
     return springDifferences(format === 'YAML' ? asSpringReads(result, true) : result, springSections(parts, format));
   } catch (error) {
-    // A limit of Spring's rules must not reject a document that does not use them.
+    // The comparison with Spring's merge rules is only advisory, so content that those rules cannot handle must not
+    // fail a document that does not use them.
     if (error instanceof Malformed) return [];
     throw error;
   }

@@ -1,4 +1,7 @@
-/** Finds where each value of a layered document came from: the topmost part that defines it. */
+/**
+ * Finds where each value of a layered document came from: its own overrides, or the topmost layer that defines the
+ * value.
+ */
 import { QuorateError } from '../../../base/errors.js';
 import { isMapping, type Node, previewNode, stringOf } from '../../../base/formats/node.js';
 import { childPointer } from '../../../base/formats/tree.js';
@@ -16,7 +19,7 @@ interface Leaf {
   readonly value: Node;
 }
 
-/** The values of a part, by path and by property. */
+/** The values of one layer or of a document's overrides, indexed by path and by Spring property. */
 interface Index {
   readonly leaves: readonly Leaf[];
   readonly paths: ReadonlySet<string>;
@@ -34,7 +37,7 @@ export function origins(document: Lineage): Origin[] {
     const parts = [...at.source.layers, at];
     const topmost = (has: (index: Index) => unknown) =>
       parts.findLast((part) => has(part === at ? own(part) : merged[at.merge ?? 'patch'](part)));
-    // Several sections may define a property, so a part with the same value is preferred.
+    // Under Spring's rules several sections may define a property, so prefer the topmost layer that has the same value.
     const setter =
       at.merge === 'spring'
         ? (topmost(({ properties }) => properties.get(leaf.property)?.has(value)) ??

@@ -73,8 +73,9 @@ export function findViolation(schema: CompiledSchema, node: Node, confidential: 
 }
 
 /**
- * Stand-in doubles do not preserve divisibility. Substituting a probe value that is a multiple of nothing reveals where
- * `multipleOf` applies to a rounded number.
+ * Rejects a document in which `multipleOf` applies to a number that a double would round, because the check would be
+ * inexact. To find such places, it substitutes a probe value that is a multiple of nothing and sees where validation
+ * fails.
  */
 function checkNoRoundedMultiples(schema: CompiledSchema, node: Node): void {
   const probe = Math.PI * 1e6;

@@ -27,7 +27,7 @@ export class CompiledSchema {
   private readonly root: Tree;
   private readonly draft: Draft;
   private readonly lookup: ReturnType<typeof dereference>;
-  /** Every subschema, with the subschemas that it applies in place. */
+  /** Every subschema, with the subschemas that it applies to the same value (such as through `allOf` or `$ref`). */
   private readonly nodes = new Map<Branch, { readonly pointer: string; readonly applies: Tree[] }>();
 
   /** @throws QuorateError SCHEMA_INVALID */

@@ -8,18 +8,26 @@ import { limits } from '../../../base/limits.js';
 import { configurationsOf } from './spring-merge.js';
 import { Names, propertiesOf, relaxedName, textOfProperty } from './spring-names.js';
 
-/** Spring collects these from every section instead of taking the topmost. */
+/**
+ * Matches `spring.config.import` and `spring.profiles.include`, which Spring collects from every section instead of
+ * taking the topmost value.
+ */
 const cumulative = /^\0spring\0(?:config\0import|profiles\0include)(?:\0|$)/;
 
 interface Property {
   readonly name: string;
-  /** One value for each spelling of the name. */
+  /** The property's values, one for each spelling of its name that Spring's relaxed binding treats as equal. */
   readonly values: Set<string>;
 }
 
-/** @param sections the result under Spring's rules */
+/**
+ * Returns the properties that Spring would resolve differently from the patch-merged document than from the separate
+ * files.
+ * @param sections the result of merging under Spring's rules
+ */
 export function springDifferences(patched: Node, sections: readonly Node[]): string[] {
-  // The first configuration is enough: with more than one, the activation keys already differ.
+  // Compare only the configuration with no active profile. If there are profile sections, their activation keys already
+  // show up as differences.
   const [configuration = new Map()] = configurationsOf(sections);
   const [merged, separate] = [propertiesOf(patched), propertiesOf(configuration)];
   if (sections.length <= 1 && areIdentical(merged, separate)) return [];

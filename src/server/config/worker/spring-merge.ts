@@ -38,7 +38,10 @@ export function mergeForSpring(layers: readonly (readonly Node[])[]): Node[] {
   return sections;
 }
 
-/** An imported file ranks directly above the section that imports it, and included profiles accumulate. */
+/**
+ * Whether two adjacent sections can be joined without changing what Spring reads. They cannot if either is conditional,
+ * if the lower one imports a file (which takes effect between them), or if both include profiles (which accumulate).
+ */
 function canJoin(lower: Node, upper: Node): boolean {
   if (conditionOf(lower) !== '' || conditionOf(upper) !== '') return false;
   return !hasImports(lower) && !(includesProfiles(lower) && includesProfiles(upper));
@@ -86,10 +89,11 @@ function hide(mapping: Mapping, name: string, isHidden: Test): Mapping {
   return result;
 }
 
-/** Returns the node itself if nothing in it is hidden. */
+/** Removes the values that a higher section overrides from a node. Returns the node itself if there are none. */
 function hideIn(node: Node, name: string, isHidden: Test): Node {
   if (isScalar(node) || (isMapping(node) ? node.size : node.length) === 0) return isHidden(name, node) ? HIDDEN : node;
-  // The remaining items of a list keep their indexes, as keys.
+  // Convert a list to a mapping keyed by `[index]`, so that the remaining items keep their indexes when others are
+  // removed.
   const mapping: Mapping = isMapping(node) ? node : new Map(node.map((value, i) => [`[${i}]`, { value }]));
   const result = hide(mapping, name, isHidden);
   return [...result].every(([key, entry]) => entry === mapping.get(key)) ? node : result;

@@ -42,7 +42,10 @@ function typedKey(plainKey: string | undefined): string | undefined {
   return text === undefined || /^\w+$/.test(text) ? text : `[${text}]`;
 }
 
-/** Spring puts keys that are not strings in brackets. They are map keys here, never the indexes of a list. */
+/**
+ * Returns the Spring property name of a child key. Spring puts keys that are not strings, such as numbers, in brackets.
+ * Such keys are map keys here, never the indexes of a list.
+ */
 export function childName(parent: string, key: string, bracketTypedKeysOf?: Entry): string {
   if (key.startsWith('[')) return parent + key;
   if (key !== '0' && typedKey(bracketTypedKeysOf?.plainKey) !== undefined) return `${parent}[${key}]`;

@@ -157,7 +157,8 @@ function valuesOf(document: JobDocument): readonly Node[] {
   if (formatOf(document) === 'text' && document.contentType === '') return [jsonOrText(textOf(document))];
   const nodes = nodesOf(document, document.merge);
   if (nodes.length === 0) return formatOf(document) === 'properties' ? [new Map()] : [NULL];
-  // A profile section is not a complete configuration by itself.
+  // Under Spring's rules, validate the effective configuration of each profile, because a profile section is not
+  // complete by itself.
   return document.merge === 'spring' ? withDocumentName(document, () => [...configurationsOf(nodes)]) : nodes;
 }
 

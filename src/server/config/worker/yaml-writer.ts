@@ -15,7 +15,7 @@ export function writeYaml(documents: readonly Node[]): string {
   return documents.map((node) => `${block(node, '')}\n`).join('---\n');
 }
 
-/** The first line is not indented. */
+/** Formats a node in YAML block style. The first line is not indented. */
 function block(node: Node, indent: string): string {
   if (isScalar(node)) return scalarText(node, indent || '  ');
   const inner = `${indent}  `;

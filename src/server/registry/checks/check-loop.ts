@@ -20,7 +20,7 @@ export interface CheckLoopOptions {
   readonly probe: Probe;
   readonly clock: Clock;
   readonly limiter: ProbeLimiter;
-  /** An exception fails one probe and is reported under the name in `subject`. */
+  /** Catches exceptions in a probe. An exception fails only that probe, and is reported under the name in `subject`. */
   readonly boundary: Boundary;
   readonly subject: string;
   readonly onResult: (result: ProbeResult) => void;
@@ -105,7 +105,8 @@ export class CheckLoop {
     const started = boundary.attempt(subject, () => {
       abort = probe.run(finish, guard);
     });
-    // A probe that cannot start fails asynchronously, or the limiter would start all queued probes recursively.
+    // If the probe cannot start, report its failure asynchronously. A synchronous failure would free its slot at once,
+    // and the limiter would start all queued probes recursively.
     stopTimer = started
       ? clock.after(check.timeoutMs, () => {
           if (clock.now() - begin < check.timeoutMs + lateMs) timeOut();

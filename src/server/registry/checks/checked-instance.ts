@@ -35,9 +35,9 @@ export class CheckedInstance {
   }
 
   /**
-   * Called with the instance's replicated health. This member's own reports change nothing. Any other change, such as
-   * from a new registration or a member that briefly checks the same instance, resets the counters, so the rise and
-   * fall thresholds still apply.
+   * Called with the instance's replicated health. A change that this member reported itself has no effect. Any other
+   * change, such as from a new registration or from another member that briefly checks the same instance, resets the
+   * counters of consecutive results, so that the rise and fall thresholds still apply.
    */
   onKnown(verdict: Verdict): void {
     const changed = verdict !== this.known;

@@ -13,7 +13,10 @@ import { canonicalHost, isThisHost, loopbackAddresses } from './this-host.js';
 type Resolved = (outcome: readonly string[] | Error) => void;
 
 export class Dialer {
-  /** The host that the latest connection replaced with the check's `thisHost`. */
+  /**
+   * The local host name or address, such as `localhost`, that the latest connection replaced with the check's
+   * `thisHost`. Undefined if nothing was replaced.
+   */
   private replaced: string | undefined;
 
   constructor(
@@ -31,7 +34,8 @@ export class Dialer {
         else callback(null, found[0]?.address ?? '', found[0]?.family);
       });
     this.replaced = undefined;
-    // Node does not call `lookup` for an IP address, so one that may be replaced or denied needs a placeholder name.
+    // Node skips the custom `lookup` for an IP address. Use a placeholder name to force the lookup if the address may
+    // be substituted or denied by the target policy.
     const options = { host: this.directAddress(target) ?? 'check-target.invalid', port: target.port, lookup };
     if (!target.tls) return connect(options);
     const name = canonicalHost(this.check.serverName || target.host).replace(/\.$/, '');
@@ -58,7 +62,8 @@ export class Dialer {
     };
     this.replaced = undefined;
     addressesOf(host, (outcome) => {
-      // Some systems map their own host name to a loopback address. That name means the member, not the checked host.
+      // A name that resolves to loopback means the checked host, except for this member's own host name, which some
+      // systems map to a loopback address.
       const isLocal = !(outcome instanceof Error) && outcome.some(isThisHost) && (isThisHost(host) || !isOwnName(host));
       if (thisHost === undefined || thisHost === host || !isLocal) return permit(outcome);
       this.replaced = host;

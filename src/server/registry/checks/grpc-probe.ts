@@ -84,7 +84,7 @@ export class GrpcProbe implements Probe {
           connection.error = error;
         });
       },
-      // The connection is closed next, and the probe fails with this error.
+      // Keep the exception, so that the probe fails with it when the connection closes next.
       onBug: (thrown) => {
         this.connection.error = thrown;
       },

@@ -70,7 +70,7 @@ export class HealthChecks implements CheckCatalogListener {
   private readonly subjects = new Map<Key, Subject>();
   readonly clock: Clock;
   private readonly runtime: CheckRuntime;
-  /** The pool for the checks of native instances. */
+  /** The group of members that share the health checks of instances registered through the native API. */
   private readonly pool: Pool;
   /** A priority queue, so that client writes cannot delay health reports. */
   private readonly queue = new CommandQueue(true);
@@ -147,7 +147,10 @@ export class HealthChecks implements CheckCatalogListener {
     this.subjects.delete(key);
   }
 
-  /** Runs a stored check on one member of the pool until delete() is called. */
+  /**
+   * Runs a check whose results a protocol stores itself, such as a Consul check, on one member of the pool until
+   * delete() is called.
+   */
   add(key: Key, id: string, { plan, state, store, host }: StoredCheckOptions, pool: Pool): StoredCheck {
     const { check } = plan;
     const located = 'host' in check ? { ...plan, check: this.locate(check, host) } : plan;
@@ -167,7 +170,8 @@ export class HealthChecks implements CheckCatalogListener {
     const { members, memberId } = this.options.replica;
     const own = parseAddress(members.find(({ id }) => id === memberId)?.clientAddress ?? '')?.host;
     if (host !== '') return host === own || isThisHost(host) ? check : { ...check, thisHost: host };
-    // If the members use loopback addresses, everything runs on this host.
+    // The registering host is unknown, so a check of localhost is valid only if the members use loopback addresses, in
+    // which case everything runs on this host.
     if (!isThisHost(check.host) || (own !== undefined && isThisHost(own))) return check;
     return { ...check, kind: 'invalid', why: `cannot check ${check.host}: the node's address is unknown` };
   }
@@ -224,7 +228,10 @@ export class HealthChecks implements CheckCatalogListener {
   }
 }
 
-/** Members of version 0.2.0 hash the same name, so all versions agree on which member owns a check. */
+/**
+ * Returns the name that is hashed to assign a check to a member. It must match version 0.2.0, so that all versions
+ * agree on which member runs the check.
+ */
 function storedName(key: Key, id: string): string {
   return `${key}\0${id}`;
 }

@@ -49,7 +49,7 @@ export class HttpProbe implements Probe {
           'close',
           guard(() => hasResponse || finish(failed('the connection closed without an HTTP response'))),
         );
-        // With a string, Node would encode the headers as UTF-8 a second time.
+        // Send the body as a Buffer. With a string body, Node would encode the headers as UTF-8 a second time.
         sent.end(wanted.body ? Buffer.from(wanted.body) : undefined);
       } catch (error) {
         // Node throws for an invalid path, method or header.

@@ -19,7 +19,7 @@ export function outputOf(check: AnyCheck, result: ProbeResult): string {
       const request = `HTTP ${check.method ?? 'GET'} ${target}`;
       if (!result.response) return withoutLogins(`${request}: ${why}`);
       const { status, body } = result.response;
-      // Some servers echo the request.
+      // Redact the check's credentials from the response body, because some servers echo the request.
       const text = credentialsOf(check)
         .filter(({ length }) => length >= minCredentialLength)
         .flatMap(spellingsOf)

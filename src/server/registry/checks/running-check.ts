@@ -68,7 +68,7 @@ export class RunningCheck<Kind extends AnyCheck = AnyCheck> {
     this.loop.start(this.tally.verdict === 'unknown' ? 0 : this.runtime.clock.random() * this.check.intervalMs);
   }
 
-  /** Restarts counting from a verdict that came from elsewhere. */
+  /** Restarts the count of consecutive results from a health verdict that this member's probes did not produce. */
   reset(verdict: Verdict): void {
     this.tally = new ThresholdCounter(this.check, verdict);
     if (verdict === 'unknown') this.loop.probeNow();

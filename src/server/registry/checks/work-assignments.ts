@@ -37,7 +37,7 @@ export interface Pool {
 
 interface Owner {
   readonly id: MemberId;
-  /** Undefined below the feature level that supports preferred hosts. */
+  /** The member's host. Undefined below the feature level that supports assigning work to a preferred host. */
   readonly host: string | undefined;
 }
 
@@ -78,7 +78,8 @@ export class WorkAssignments {
   }
 
   /**
-   * @param name must be the same on all members and in all versions
+   * Adds a work item, and starts it if this member owns it.
+   * @param name is hashed to choose the owner, so it must be the same on all members and in all versions
    * @param preferredHost if any live members are on this host, one of them gets the work
    */
   add(name: string, work: Work, pool: Pool, preferredHost?: string): void {
