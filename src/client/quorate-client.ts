@@ -18,11 +18,11 @@ export class QuorateClient {
   readonly registry: RegistryClient;
   /** Cluster administration. */
   readonly cluster: ClusterClient;
-  /** The keys that encrypt secrets. */
+  /** Manages the keys that encrypt secrets. */
   readonly secrets: SecretsClient;
-  /** Users, roles and tokens. */
+  /** Manages users, roles and tokens. */
   readonly auth: AuthClient;
-  /** The members' audit logs. */
+  /** Reads and verifies the members' audit logs. */
   readonly audit: AuditClient;
   private closing: Promise<void> | undefined;
 

@@ -89,7 +89,7 @@ export interface ApiOptions {
   /** host:port of a port without TLS for liveness probes and metrics. */
   readonly probes?: string | undefined;
   readonly checks?: Pick<HealthChecks, 'lastProbes'>;
-  /** The audit log. By default nothing is recorded. */
+  /** The audit log to write to. If this option is omitted, requests are not audited. */
   readonly audit?: Audit;
   /** Path of the master key file. */
   readonly keyFile?: string;

@@ -189,7 +189,10 @@ export class Drains {
     return [this.host.subscribers.state({ ...query, sought: vanishedIn(others) }), ...others];
   }
 
-  /** A member that has long been unreachable is not waited for, because its clients have moved to other members. */
+  /**
+   * Returns true if the drain must still wait for this member. It does not wait for one that refuses connections or has
+   * been unreachable for a long time, because that member's clients have moved to other members.
+   */
   private isAwaited(id: MemberId, pending: Pending, now: number): boolean {
     if (this.isLost(id, now)) return true;
     if (this.hasResponded(id, pending, now)) return false;
@@ -208,7 +211,10 @@ export class Drains {
     return loss !== undefined && now - loss.since < limits.subscriberReturnMs;
   }
 
-  /** Only a recent response counts, because a subscriber may have moved between members since an older one. */
+  /**
+   * Returns true if the member has reported on its subscribers recently. An older report may be stale, because
+   * subscribers can move between members.
+   */
   private hasResponded(id: MemberId, { answers }: Pending, now: number): boolean {
     if (id === this.host.memberId) return true;
     const answer = answers.get(id);

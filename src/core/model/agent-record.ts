@@ -84,8 +84,8 @@ export interface AgentRecord {
   /** The reason why the service's whole node is out of service. */
   readonly nodeFault?: string;
   /**
-   * Self-preservation keeps the service in use until this Unix time, although its host is lost. It is 0 once the hold
-   * has ended, and absent after the host has returned.
+   * While the host's agent is unreachable, self-preservation reports the node as alive for this service until this Unix
+   * time, in milliseconds. It is 0 once self-preservation has ended, and absent after the agent has reconnected.
    */
   readonly heldUntilMs?: number;
   /** The reason why the stored service is unusable. The service stays critical until it is registered again. */

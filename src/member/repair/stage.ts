@@ -62,7 +62,8 @@ async function copy(
   const of = generationKey(Prefix.machine, generation);
   const [from, to] = [Buffer.concat([of, Buffer.of(kind)]), Buffer.concat([of, Buffer.of(kind + 1)])];
   await forEachRecord(files, from, to, [], (key, value) => {
-    // Decoding throws for a corrupt record, which skips it. Such records were left out of the record counts too.
+    // Decode only to validate: a corrupt record throws, and forEachRecord skips it. The record counts also exclude
+    // corrupt records.
     decodeSnapshotRecord(key, value);
     return snapshot.add({ key: key.subarray(GENERATION_BYTES), value });
   });

@@ -310,8 +310,8 @@ export class Caller {
   }
 
   /**
-   * Returns the audit recorder for a write. Once users or roles exist, a write gets one even while auditing is off,
-   * because auditing may be on by the time the write is applied.
+   * Returns the audit recorder for a write. In `auto` mode, authentication, and with it auditing, may be enabled before
+   * the write is applied. So if users or roles exist, the write gets a recorder even though auditing has not started.
    */
   auditOfWrite(enablesAuth = false): CallAudit | undefined {
     const { users, roles } = this.auth;

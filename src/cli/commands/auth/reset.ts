@@ -43,7 +43,7 @@ Examples:
     .action(async (user: string, options: Options, command: Command) => {
       checkLoginName(user);
       if (!platform.hasUnixSockets)
-        throw new CommandError('this command needs a Unix socket: run it on a member that is not on Windows');
+        throw new CommandError('this command is not available on Windows, because it needs a Unix socket');
       const directory = await runningMember(options);
       const member = await requestReset(directory, user, await newPassword(user, options, terminal));
       printResult(

@@ -21,7 +21,10 @@ export interface JobSchema {
 }
 
 export interface Candidate extends JobDocument {
-  /** Names of earlier documents in the job. If set, `value` holds this document's overrides. */
+  /**
+   * The layers to merge, as names of earlier documents in the job. If set, `value` holds only this document's
+   * overrides.
+   */
   readonly layers?: readonly string[] | undefined;
   /** If undefined, not even the syntax is checked. */
   readonly schemas?: readonly JobSchema[] | undefined;

@@ -62,8 +62,8 @@ export class Dialer {
     };
     this.replaced = undefined;
     addressesOf(host, (outcome) => {
-      // A name that resolves to loopback means the checked host, except for this member's own host name, which some
-      // systems map to a loopback address.
+      // If the target resolves to a loopback address, connect to the instance's host instead. The exception is this
+      // member's own host name, which some systems map to a loopback address.
       const isLocal = !(outcome instanceof Error) && outcome.some(isThisHost) && (isThisHost(host) || !isOwnName(host));
       if (thisHost === undefined || thisHost === host || !isLocal) return permit(outcome);
       this.replaced = host;
