@@ -206,6 +206,22 @@ it.each([
   expect((await config.consumers(name)).total).toBe(3);
 });
 
+it.each(['1', 'null', '"1", "2"', '*'])('rejects If-None-Match: %s instead of ignoring it', async (tag) => {
+  const { endpoint } = await fleet();
+  expect(await new HttpConsumer(endpoint, name, 'x', { 'if-none-match': tag }).poll({ wait: '30s' })).toBe(400);
+});
+
+it("accepts a weak ETag from a proxy, and Python's spelling of a boolean", async () => {
+  const { config, endpoint } = await fleet();
+  const consumer = new HttpConsumer(endpoint, name, 'x');
+  await consumer.poll();
+  consumer.tag = `W/${consumer.tag}`;
+  expect(await consumer.poll({ leaving: 'False' })).toBe(304);
+  expect((await config.consumers(name)).total).toBe(4);
+  await consumer.poll({ leaving: 'True' });
+  expect((await config.consumers(name)).total).toBe(3);
+});
+
 it('does not let a link on another site act as a consumer', async () => {
   const { endpoint } = await fleet();
   expect(await new HttpConsumer(endpoint, name, 'x', { referer: 'http://other.example/' }).poll()).toBe(403);

@@ -33,18 +33,22 @@ export function checkQuery(query: URLSearchParams, own: readonly string[]): void
       );
 }
 
-/** Parses a boolean query parameter. Both `?name` and `?name=true` mean true. */
+/** Parses a boolean query parameter. Both `?name` and `?name=true` mean true, and so does Python's `True`. */
 export function flagOf(query: URLSearchParams, name: string): boolean {
-  const value = query.get(name);
-  if (value === null || value === 'false') return false;
+  const value = query.get(name)?.toLowerCase();
+  if (value === undefined || value === 'false') return false;
   if (value === '' || value === 'true') return true;
   throw new QuorateError('INVALID_FIELD', `${name} must be true or false`, { field: name });
 }
 
+/** Returns the `If-None-Match` header, or an empty string. */
+export function ifNoneMatchOf(call: HttpCall): string {
+  return call.metadata.get('if-none-match').join(',');
+}
+
 /** Returns the ETags in `If-None-Match`, without their quotes. */
-export function clientTagsOf(call: HttpCall): string[] {
-  const tags = call.metadata.get('if-none-match').join(',');
-  return [...tags.matchAll(/\*|"([^"]*)"/g)].map(([all, tag]) => tag ?? all);
+function clientTagsOf(call: HttpCall): string[] {
+  return [...ifNoneMatchOf(call).matchAll(/\*|"([^"]*)"/g)].map(([all, tag]) => tag ?? all);
 }
 
 /**

@@ -10,7 +10,7 @@ import type { PollRequest } from '../../../server/config/polling/pollers.js';
 import type { HttpCall } from '../../../server/http/http-call.js';
 import type { OriginCheck } from '../../../server/http/origin-check.js';
 import { notFound } from '../config/config.js';
-import { ConditionalRead, checkQuery, clientTagsOf, type Found } from './conditional-read.js';
+import { ConditionalRead, checkQuery, type Found, ifNoneMatchOf } from './conditional-read.js';
 import { errorResponse } from './json-transport.js';
 import { pollParams, pollRequestOf } from './poll-request.js';
 
@@ -23,7 +23,7 @@ export function onDocument(call: HttpCall, originCheck: OriginCheck): void {
   checkNamespace(namespace);
   checkConfigKey(key);
   checkQuery(call.query, pollParams);
-  const poll = pollRequestOf(call.query, clientTagsOf(call), { namespace, key });
+  const poll = pollRequestOf(call.query, ifNoneMatchOf(call), { namespace, key });
   if (poll && originCheck.isLinkedFromElsewhere(call.request))
     throw new QuorateError('PERMISSION_DENIED', 'a cross-site link cannot act as a consumer');
   call.require(need.document('read', namespace, key));

@@ -24,12 +24,11 @@ const Identity = z.strictObject({
 
 /**
  * Returns undefined if the reader is not a consumer.
- * @param tags the ETags in `If-None-Match`
  * @throws QuorateError INVALID_FIELD, INVALID_NAME
  */
 export function pollRequestOf(
   query: URLSearchParams,
-  tags: readonly string[],
+  ifNoneMatch: string,
   { namespace, key }: DocumentName,
 ): PollRequest | undefined {
   const identity = query.get('consumer');
@@ -38,9 +37,13 @@ export function pollRequestOf(
     if (stray) throw invalidField(stray, 'requires the consumer parameter');
     return undefined;
   }
-  const version = tags.length === 1 ? versionOf(tags[0]) : undefined;
-  if (version === undefined && tags.length > 0)
-    throw invalidField('If-None-Match', 'of a consumer must be the ETag of the last response, such as "7"');
+  const version = versionOf(/^(?:W\/)?"(\d+)"$/.exec(ifNoneMatch)?.[1]);
+  // Ignoring a malformed ETag would make the consumer poll in a busy loop, without ever confirming a version.
+  if (version === undefined && ifNoneMatch !== '')
+    throw invalidField(
+      'If-None-Match',
+      'of a consumer must be the ETag of the last response with its quotes, such as "7"',
+    );
   const reason = query.get('rejected');
   if (reason !== null && version === undefined)
     throw invalidField('rejected', 'requires If-None-Match with the ETag of the rejected version, such as "7"');
