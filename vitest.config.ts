@@ -7,6 +7,7 @@ const long = [
   'test/console/{broken-demo,browser,documents,live,login,released,services,views}.test.ts',
   'test/cli/{agent/agent,examples}.test.ts',
   'test/client/grpc/channel.test.ts',
+  'test/examples/python.test.ts',
   'test/fuzz/apply.test.ts',
   'test/protocols/consul/{example,clients/python-consul}.test.ts',
   'test/protocols/dns/dig.test.ts',

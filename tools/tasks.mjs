@@ -7,6 +7,10 @@ const ts = (file) => ['node', '--import', 'tsx', file];
 const vitest = (config) => ['node', 'node_modules/vitest/vitest.mjs', 'run', '--config', config];
 const withoutNetwork = (command) => ['unshare', '--net', ...command];
 const deploymentImages = [['npm', 'run', 'archive', '--silent'], ts('test/deploy/prepare.ts')];
+const languageExample = (name, needs) => [
+  `A service that registers, discovers its peers and rejects a bad canary; --secure adds TLS and authentication (needs ${needs})`,
+  [...ts('examples/languages/main.ts'), name],
+];
 
 export const tasks = {
   verify: {
@@ -31,6 +35,10 @@ export const tasks = {
     dns: [
       'HAProxy, nginx and BIND find instances by DNS (1 min)',
       vitest('test/protocols/dns/programs/vitest.config.ts'),
+    ],
+    languages: [
+      'The Python, Go and Java examples, without and with TLS and authentication; parts: python, go, java (4 min; needs Python 3.10, Go 1.22, Java 17 and Maven)',
+      [...ts('examples/languages/main.ts'), '--both'],
     ],
     spring: [
       "Merged layers against Spring Boot's own loaders; --files FOLDER uses yours (needs Java 17 and Maven)",
@@ -104,6 +112,9 @@ export const tasks = {
     compute: ['Two Python services written for Consul', ts('examples/compute/main.ts')],
     kubernetes: ['A Kubernetes API server that stores its data in Quorate', ts('examples/kubernetes/main.ts')],
     patroni: ['PostgreSQL failover with Patroni', ts('examples/patroni/main.ts')],
+    python: languageExample('python', 'Python 3.10'),
+    go: languageExample('go', 'Go 1.22'),
+    java: languageExample('java', 'Java 17 and Maven'),
   },
 };
 
