@@ -111,6 +111,7 @@ export const tasks = {
   example: {
     compute: ['Two Python services written for Consul', ts('examples/compute/main.ts')],
     kubernetes: ['A Kubernetes API server that stores its data in Quorate', ts('examples/kubernetes/main.ts')],
+    nginx: ['Three nginx servers go through a bad and a good canary release', ts('examples/nginx/main.ts')],
     patroni: ['PostgreSQL failover with Patroni', ts('examples/patroni/main.ts')],
     python: languageExample('python', 'Python 3.10'),
     go: languageExample('go', 'Go 1.22'),

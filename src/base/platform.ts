@@ -20,6 +20,8 @@ export const platform = {
   hasSignals: !isWindows,
   /** FlushFileBuffers needs a handle with write access, so fsync of a directory fails with EPERM on Windows. */
   canSyncDirectories: !isWindows,
+  /** Windows cannot rename a symlink over another one that points to a directory. */
+  canReplaceSymlinks: !isWindows,
   /** LevelDB uses fcntl() locks, but on Windows it opens its LOCK file without sharing. See openExclusively(). */
   locksByOpening: isWindows,
   /** On Linux, setpriority(2) applies to a single thread. On other systems it affects the whole process. */

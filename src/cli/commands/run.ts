@@ -1,23 +1,33 @@
 import { Argument, type Command, Option } from 'commander';
 import { consumerOf, consumerVariable } from '../../client/consumer.js';
 import type { InstanceData } from '../../client/index.js';
+import { QuorateClient } from '../../client/quorate-client.js';
+import type { Registration } from '../../client/registration.js';
 import { callCommand, callSettings, eventText } from '../call.js';
 import { addCheckOptions } from '../check-options.js';
-import { connect } from '../connect/connect.js';
+import { openConnection } from '../connect/connect.js';
 import { ProgramExit } from '../exit-codes.js';
 import { addInstanceOptions, type InstanceOptions, instanceData } from '../instance-options.js';
 import { duration, port, shortServiceName } from '../parse.js';
 import { RenamedOption } from '../renamed-option.js';
+import { Configuration } from '../run/configuration.js';
+import {
+  addConfigurationOptions,
+  type ConfigurationOptions,
+  checkConfigurationOptions,
+} from '../run/configuration-options.js';
 import { inheritedCredentials } from '../run/inherited.js';
 import { freePort, ownAddress } from '../run/own-address.js';
-import { Program } from '../run/program.js';
-import { killAfterMs, type RunEvent, runRegistered } from '../run/runner.js';
+import { Program, shellExitCode } from '../run/program.js';
+import { Reloader } from '../run/reloader.js';
+import { killAfterMs, type RunEvent, type RunOptions, runRegistered } from '../run/runner.js';
 import { Signals } from '../run/signals.js';
 import { startChecks } from '../run/start-check.js';
+import { Supervisor } from '../run/supervisor.js';
 import { announceCluster } from '../session.js';
 import type { Terminal } from '../terminal.js';
 
-interface Options extends InstanceOptions {
+interface Options extends InstanceOptions, ConfigurationOptions {
   readonly service: { readonly namespace?: string; readonly service: string };
   readonly namespace: string;
   readonly port: number | 'auto';
@@ -57,7 +67,8 @@ export function runCommand(terminal: Terminal): Command {
         '15s',
       ),
     );
-  return addCheckOptions(command, 'health check to pass before registration, which the cluster then keeps running')
+  addCheckOptions(command, 'health check to pass before registration, which the cluster then keeps running');
+  return addConfigurationOptions(command)
     .passThroughOptions()
     .addHelpText(
       'after',
@@ -75,6 +86,10 @@ ended it. Quorate's own messages go to standard error.
 Canary releases select the program by its name, zone, version and metadata, which it receives in
 QUORATE_CONSUMER.
 
+With --sync or --env, the program starts once its configuration is valid, or from the last good files if the
+cluster is unreachable. A change that fails --sync-check, --reload or --restart is undone and reported as
+rejected, which rolls back a canary release. See docs/guides/files.md.
+
 With authentication enabled, this command requires the "service register" permission. The program inherits the
 token, or the user and password, through QUORATE_TOKEN_FILE and related variables, unless the secret was typed
 or piped.
@@ -84,7 +99,9 @@ In a container, use an init process and allow time for draining: docker run --in
 Examples:
   quorate run --service compute --port 5000 -- node server.js
   quorate run --service prod/web --port 8080 --check http/ready --zone eu-1 -- ./web --verbose
-  quorate run --service prod/rpc --port auto --check grpc -- python3 server.py`,
+  quorate run --service prod/rpc --port auto --check grpc -- python3 server.py
+  quorate run --service prod/web --port 8080 --sync prod/web --sync-dir conf --reload-signal HUP -- ./web
+  quorate run --service prod/api --port auto --env prod/api/app.env --expand --restart -- node api.js`,
     )
     .action(([file = '', ...arguments_]: string[], options: Options, self: Command) =>
       run(file, arguments_, options, self, terminal),
@@ -92,6 +109,7 @@ Examples:
 }
 
 async function run(file: string, arguments_: string[], options: Options, self: Command, terminal: Terminal) {
+  checkConfigurationOptions(options);
   const settings = callSettings(self, terminal);
   const { endpoints, tls, tlsEnvironment, format } = settings;
   const instance = await describe(options, endpoints);
@@ -104,33 +122,55 @@ async function run(file: string, arguments_: string[], options: Options, self: C
       'trouble',
       'quorate is running as PID 1 and cannot reap orphaned processes: start the container with an init process (docker run --init)',
     );
-  const client = connect(settings);
+  const consumer = consumerOf(instance);
+  const connection = openConnection({ ...settings, consumer: options.sync || options.env ? consumer : false });
+  const client = new QuorateClient(connection);
+  const configuration = new Configuration(connection, options, terminal.environment, report);
   void announceCluster(client, settings, terminal);
   // Install the signal handlers before starting the program, or a signal in between would orphan it.
-  let program: Program | undefined;
+  let program: Supervisor | undefined;
   const signals = new Signals((signal) => program?.signal(signal));
-  try {
-    program = new Program(file, arguments_, {
+  const start = () =>
+    new Program(file, arguments_, {
       ...terminal.environment,
+      ...configuration.variables(),
       PORT: String(instance.port),
       QUORATE_ENDPOINTS: endpoints.map((endpoint) => (tls ? `https://${endpoint}` : endpoint)).join(','),
       ...tlsEnvironment,
       ...inheritedCredentials(settings, terminal.environment),
       QUORATE_INSTANCE: name,
-      [consumerVariable]: JSON.stringify(consumerOf(instance)),
+      [consumerVariable]: JSON.stringify(consumer),
     });
-    const code = await runRegistered(program, signals, {
-      client,
-      instance,
-      startChecks: startChecks(instance),
-      ttlMs: options.ttl,
-      startupTimeoutMs: options.startWithin,
-      drainMs: options.drainWait,
-      report,
-    });
-    throw new ProgramExit(code);
+  const runOptions: RunOptions = {
+    client,
+    instance,
+    startChecks: startChecks(instance),
+    ttlMs: options.ttl,
+    startupTimeoutMs: options.startWithin,
+    drainMs: options.drainWait,
+    report,
+  };
+  const ending = new AbortController();
+  const end = () => {
+    ending.abort();
+    void configuration.stopFollowing(!signals.ended.aborted);
+  };
+  signals.ended.addEventListener('abort', end);
+  try {
+    await configuration.load(signals.ended, options.startWithin);
+    if (signals.ended.aborted) throw new ProgramExit(shellExitCode(null, signals.terminationSignal ?? null));
+    program = new Supervisor(start, signals.ended);
+    program.exited.then(end, end);
+    const reloader = new Reloader(program, runOptions, options.reloadTimeout, ending.signal);
+    configuration.reloader = reloader;
+    const onRegistered = (registration: Registration) => {
+      reloader.registration = registration;
+    };
+    throw new ProgramExit(await runRegistered(program, signals, { ...runOptions, onRegistered }));
   } finally {
+    end();
     await program?.stop(killAfterMs);
+    await configuration.close();
     signals.close();
     await client.close();
   }

@@ -8,7 +8,12 @@ import { lightTransport } from './light-transport.js';
  * documents must see the stable version.
  */
 export function connect(options: ConnectOptions, beforeWrite?: () => void): QuorateClient {
-  const connection = new Connection({ ...options, consumer: options.consumer ?? false }, lightTransport);
+  const connection = openConnection(options);
   connection.beforeWrite = beforeWrite;
   return new QuorateClient(connection);
+}
+
+/** Like connect(), for commands that need more control over a watch than the client's API offers. */
+export function openConnection(options: ConnectOptions): Connection {
+  return new Connection({ ...options, consumer: options.consumer ?? false }, lightTransport);
 }

@@ -31,7 +31,7 @@ export class Program {
       this.child.once('exit', (code, signal) => {
         this.hasExited = true;
         // A shell does not forward the termination signal, so signal the group to avoid orphaning its children.
-        if (this.terminationSignal) this.signalGroup(this.terminationSignal);
+        if (this.terminationSignal) signalGroup(this.pid, this.terminationSignal);
         resolve(shellExitCode(code, signal));
       });
     });
@@ -55,21 +55,21 @@ export class Program {
   async stop(graceMs: number): Promise<void> {
     this.signal('SIGTERM');
     const killing = setTimeout(() => {
-      if (this.running) this.signalGroup('SIGKILL');
+      if (this.running) signalGroup(this.pid, 'SIGKILL');
     }, graceMs);
     await this.exited.catch(() => {});
     clearTimeout(killing);
   }
+}
 
-  /** Signals the program's process group, which includes children that have not created their own group. */
-  private signalGroup(signal: NodeJS.Signals): void {
-    if (this.pid === undefined || !platform.hasSignals) return;
-    try {
-      process.kill(-this.pid, signal);
-    } catch (error) {
-      // ESRCH means that the group has no processes left.
-      if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error;
-    }
+/** Signals a detached child's process group, which includes its children unless they have created their own group. */
+export function signalGroup(pid: number | undefined, signal: NodeJS.Signals): void {
+  if (pid === undefined || !platform.hasSignals) return;
+  try {
+    process.kill(-pid, signal);
+  } catch (error) {
+    // ESRCH means that the group has no processes left.
+    if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error;
   }
 }
 

@@ -26,6 +26,7 @@ export interface RunOptions {
   readonly drainMs: number;
   /** Reports progress with a machine-readable event name and a human-readable message. */
   readonly report: (event: RunEvent, message: string) => void;
+  readonly onRegistered?: (registration: Registration) => void;
 }
 
 export type RunEvent =
@@ -36,6 +37,10 @@ export type RunEvent =
   | 'draining'
   | 'drained'
   | 'deregistered'
+  | 'restarting'
+  | 'restarted'
+  | 'synced'
+  | 'rejected'
   | 'trouble';
 
 const reportAfterMs = 5_000;
@@ -62,10 +67,11 @@ export async function runRegistered(
     ? await register(stop, signals.forced, options)
     : undefined;
   if (registration) {
+    options.onRegistered?.(registration);
     await aborted(stop);
     if (signals.ended.aborted && program.running && !registration.replaced)
       await Promise.race([
-        drain(registration, signals.terminationSignal, options),
+        drain(registration, `${signals.terminationSignal ?? 'a signal'} to quorate run`, options),
         aborted(signals.forced),
         exited.catch(() => {}),
       ]);
@@ -148,18 +154,15 @@ function isTransient({ reason }: QuorateError): boolean {
   );
 }
 
-async function drain(
-  registration: Registration,
-  signal: NodeJS.Signals | undefined,
-  options: RunOptions,
-): Promise<void> {
+/** Never rejects. */
+export async function drain(registration: Registration, reason: string, options: RunOptions): Promise<void> {
   const { drainMs, report } = options;
   report('draining', 'draining');
   try {
     const drained = await registration.drain({
       waitMs: drainMs,
       timeoutMs: drainMs + drainGraceMs,
-      reason: `${signal ?? 'a signal'} to quorate run`,
+      reason,
     });
     const pending = pendingText(drained);
     if (pending === '') report('drained', `drained: ${drainedText(drained)}`);

@@ -28,6 +28,22 @@ export async function withLock<T>(directory: string, act: () => Promise<T>): Pro
   }
 }
 
+/**
+ * Takes a lock that the operating system releases if the process dies, by opening an empty database in `directory`.
+ * Returns a function that releases it, or undefined if another process holds it.
+ */
+export async function tryLock(directory: string): Promise<(() => Promise<void>) | undefined> {
+  const database = new Level(directory);
+  try {
+    await database.open();
+    return () => database.close();
+  } catch (error) {
+    const cause = error instanceof Error ? (error.cause ?? error) : error;
+    if (cause instanceof Error && 'code' in cause && cause.code === 'LEVEL_LOCKED') return undefined;
+    throw cause;
+  }
+}
+
 async function withExclusiveOpen<T>(directory: string, act: () => Promise<T>): Promise<T> {
   const lock = await openExclusively(path.join(directory, LOCK));
   if (!lock) throw Object.assign(new Error(`${LOCK} is open in another process`), { code: 'LEVEL_LOCKED' });

@@ -1,29 +1,27 @@
 import type { Command } from 'commander';
 import { spawnProgram } from '../../../base/platform.js';
 import { shellWord } from '../../../base/shell-word.js';
-import { decodeTextFile } from '../../../base/text-file.js';
-import { checkHasValue } from '../../../client/document.js';
+import type { BindingScope } from '../../../client/binding/document-tree.js';
 import type { ConfigClient, ConfigDocument } from '../../../client/index.js';
 import { callCommand, formatOf, printResult } from '../../call.js';
 import { consumerOption } from '../../consumer-option.js';
 import { shown } from '../../diff-text.js';
 import { CommandError, CommandExit, ProgramExit } from '../../exit-codes.js';
-import { type DocumentName, documentFolder } from '../../parse.js';
+import { type DocumentName, documentPrefix } from '../../parse.js';
 import { writeContent } from '../../printable.js';
 import { runInForeground } from '../../run/foreground.js';
-import { bareLine } from '../../saved-text.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
-
-/** The longest `NAME=value` that Linux allows in a process environment (MAX_ARG_STRLEN). */
-const maxVariableBytes = 128 * 1024 - 1;
+import { type VariableOptions, variableOptions, variableScope, variablesOf } from '../../variables.js';
 
 export function envCommand(terminal: Terminal): Command {
-  return callCommand('env', 'run a program with documents as its environment variables')
+  const command = callCommand('env', 'run a program with documents as its environment variables')
     .usage('[options] <prefix> [-- program [arguments...]]')
-    .argument('<prefix>', 'namespace or namespace/prefix', documentFolder)
+    .argument('<prefix>', 'namespace or namespace/prefix; with --expand, also one document', documentPrefix)
     .argument('[program...]', 'program and arguments, after --; if omitted, the variables are printed as shell exports')
-    .addOption(consumerOption())
+    .addOption(consumerOption());
+  for (const option of variableOptions()) command.addOption(option);
+  return command
     .addHelpText(
       'after',
       `
@@ -31,12 +29,20 @@ The document db/url under the prefix becomes DB_URL. It is an error if two docum
 documents are read once, at a single revision, and override inherited variables, including PATH. The command
 exits with the program's exit code.
 
+With --expand, each entry of a .env, properties or JSON document becomes a variable: {"db": {"url": …}} and
+db.url=… both set DB_URL. Variables that can run code, such as PATH and LD_PRELOAD, then require --allow-env.
+
 Examples:
   quorate config env prod -- node server.js
+  quorate config env prod/web/app.env --expand -- node server.js
   eval "$(quorate config env prod/web)"`,
     )
-    .action(async (prefix: DocumentName, [program, ...words]: string[], _options: object, self: Command) => {
-      const variables = await withClient(self, terminal, ({ client }) => variablesUnder(client.config, prefix));
+    .action(async (prefix: DocumentName, [program, ...words]: string[], options: VariableOptions, self: Command) => {
+      const scope = variableScope(prefix, options);
+      const documents = await withClient(self, terminal, ({ client }) => documentsIn(client.config, scope));
+      // Released versions allow every name, so only the newer options restrict them.
+      const allowEnv = options.allowEnv ?? (options.expand ? [] : 'all');
+      const variables = variablesOf(documents, scope, { ...options, allowEnv });
       if (program !== undefined) {
         const env = { ...terminal.environment, ...variables };
         const start = () => spawnProgram(program, words, { stdio: 'inherit', env });
@@ -49,31 +55,16 @@ Examples:
     });
 }
 
-async function variablesUnder(config: ConfigClient, { namespace, key }: DocumentName): Promise<Record<string, string>> {
-  const found = new Map<string, ConfigDocument>();
-  for await (const document of config.list(namespace, { prefix: key })) {
-    checkHasValue(document);
-    const name = document.key
-      .slice(key.length)
-      .toUpperCase()
-      .replace(/\W|^(?=\d|$)/g, '_');
-    const other = found.get(name);
-    if (other) throw new CommandError(`${other.name} and ${document.name} both map to ${name}: rename one of them`);
-    found.set(name, document);
-  }
-  if (found.size === 0)
+async function documentsIn(config: ConfigClient, scope: BindingScope): Promise<ConfigDocument[]> {
+  const { namespace } = scope;
+  const prefix = 'key' in scope ? scope.key : scope.prefix;
+  const documents: ConfigDocument[] = [];
+  for await (const document of config.list(namespace, { prefix }))
+    if ('prefix' in scope || document.key === scope.key) documents.push(document);
+  if (documents.length === 0)
     throw new CommandError(
-      `no documents found under ${namespace}/${key}; see "quorate config ${key === '' ? 'namespaces' : `list ${namespace}`}"`,
+      `no documents found under ${namespace}/${prefix}; see "quorate config ${prefix === '' ? 'namespaces' : `list ${namespace}`}"`,
       CommandExit.NOT_FOUND,
     );
-  return Object.fromEntries([...found].map(([name, document]) => [name, textOf(name, document)]));
-}
-
-function textOf(variable: string, { name, value }: ConfigDocument): string {
-  const invalid = (why: string) => new CommandError(`${name} cannot be an environment variable: it ${why}`);
-  const { text, problem } = decodeTextFile(value);
-  if (problem !== undefined) throw invalid(problem);
-  if (text.includes('\0')) throw invalid('contains a NUL byte');
-  if (Buffer.byteLength(`${variable}=${text}`) > maxVariableBytes) throw invalid('is larger than 128 KiB');
-  return bareLine(text);
+  return documents;
 }

@@ -37,6 +37,7 @@ export function configCommands(): Command {
       consumers: async () => (await import('./consumers.js')).consumersCommand,
       pull: async () => (await import('./pull.js')).pullCommand,
       push: async () => (await import('./push.js')).pushCommand,
+      sync: async () => (await import('./sync.js')).syncCommand,
       env: async () => (await import('./env.js')).envCommand,
     },
   );

@@ -1,0 +1,304 @@
+/** Follows documents for `config sync` and `run`: checks and applies each change, and reports the result. */
+import { createHash } from 'node:crypto';
+import { setTimeout as pause } from 'node:timers/promises';
+import { QuorateError } from '../../base/errors.js';
+import { Serial } from '../../base/serial.js';
+import { setLongTimeout, type Timer } from '../../base/timers.js';
+import { type BindingScope, type Documents, scopeName } from '../../client/binding/document-tree.js';
+import { changesTo, Publications, publicationsOf, type ValidationResult } from '../../client/binding/publications.js';
+import { rejectedDocumentsOf } from '../../client/binding/rejected-documents.js';
+import { ConfigSource } from '../../client/config-watch.js';
+import type { Connection } from '../../client/connection.js';
+import { type ConfigDocument, checkHasValue } from '../../client/document.js';
+import { messageOf } from '../../client/errors.js';
+import type { ConfigEvent } from '../../client/events.js';
+import { CommandError, CommandExit } from '../exit-codes.js';
+import { counted } from '../table.js';
+import type { SyncDirectory } from './directory.js';
+import { type Hook, runHook } from './hook.js';
+import { Rejection } from './rejection.js';
+
+export type SyncEvent = 'synced' | 'rejected' | 'trouble';
+
+export interface SyncOptions {
+  readonly scope: BindingScope;
+  /** Without a directory, the documents are only kept in memory. */
+  readonly directory?: SyncDirectory | undefined;
+  readonly check?: Hook | undefined;
+  /** Throws to reject the documents before they are installed. */
+  readonly validate?: ((documents: Documents) => unknown) | undefined;
+  /**
+   * Makes the program use the installed documents, or throws to reject them.
+   * @param restoring true if these are the last good documents, restored after a failure
+   */
+  readonly reload: (documents: Documents, restoring: boolean) => Promise<void>;
+  /** How long to wait for the first response from the cluster. */
+  readonly connectMs: number;
+  readonly report: (event: SyncEvent, message: string) => void;
+}
+
+/** Publications within this time share one check and one reload. */
+const coalesceMs = 100;
+/** An idle cluster sends a progress event every 2 s, so a longer silence indicates an outage. */
+const silenceMs = 10_000;
+const firstRetryMs = 5_000;
+const maxRetryMs = 300_000;
+
+export class Sync {
+  /** The documents in effect, from the cluster or from an earlier run. */
+  documents: Documents | undefined;
+  /** Resolves after the first attempt to sync: with undefined if it succeeded, and otherwise with the error. */
+  readonly firstResult: Promise<Error | undefined>;
+  /** Resolves when `documents` is set. */
+  readonly usable: Promise<void>;
+  /** Resolves if the watch ends with an error that retrying cannot fix. */
+  readonly failed: Promise<Error>;
+  private onResult: (error: Error | undefined) => void = () => {};
+  private onUsable: () => void = () => {};
+  private onFailed: (error: Error) => void = () => {};
+  private readonly source: ConfigSource;
+  private readonly publications = new Publications();
+  private readonly rounds = new Serial();
+  private readonly stopping = new AbortController();
+  /** The latest documents from the cluster, and the changes that no round has seen yet. */
+  private known = new Map<string, ConfigDocument>();
+  private arrived: Map<string, ConfigDocument | undefined>[] = [];
+  private revision = 0;
+  private foundNothing = false;
+  /** Failed sets of documents by fingerprint, so that unrelated publications do not run them again. */
+  private readonly failures = new Map<string, Error>();
+  private rejection: string | undefined;
+  private outage: string | undefined;
+  private silence: Timer | undefined;
+  private retry: Timer | undefined;
+  private retryMs = firstRetryMs;
+
+  constructor(
+    connection: Connection,
+    private readonly options: SyncOptions,
+  ) {
+    this.source = new ConfigSource(connection, options.scope, { isBound: true });
+    this.firstResult = new Promise((resolve) => {
+      this.onResult = resolve;
+    });
+    this.usable = new Promise((resolve) => {
+      this.onUsable = resolve;
+    });
+    this.failed = new Promise((resolve) => {
+      this.onFailed = resolve;
+    });
+  }
+
+  async start(): Promise<void> {
+    const { directory, connectMs } = this.options;
+    const { stored, changed } = (await directory?.recover()) ?? {};
+    if (stored) {
+      this.documents = stored.documents;
+      this.known = new Map(stored.documents);
+      this.publications.begin(stored.documents);
+      this.source.inherit(stored.holds);
+      if (changed) await this.restore(stored.documents);
+      this.onUsable();
+    }
+    if (this.stopping.signal.aborted) return;
+    this.expectEvent(connectMs);
+    this.source.start(
+      {
+        onEvent: (event) => this.onEvent(event),
+        retriesAfter: (denial) => {
+          if (!this.documents) return false;
+          this.expectEvent(Number.POSITIVE_INFINITY);
+          this.onOutage(denial);
+          return true;
+        },
+        onEnd: (error) => {
+          if (!error) return;
+          this.onResult(error);
+          this.onFailed(error);
+        },
+      },
+      undefined,
+    );
+  }
+
+  /**
+   * Stops following, kills a running check, and waits for a running reload.
+   * @param crashed true to omit the report of a clean shutdown, so that canary analysis counts a failure
+   */
+  async close(crashed = false): Promise<void> {
+    if (!this.stopping.signal.aborted) {
+      this.stopping.abort();
+      this.silence?.cancel();
+      this.retry?.cancel();
+      if (crashed && this.rejection === undefined) this.source.reporter.onLost();
+      this.source.close();
+    }
+    await this.rounds.run(async () => {});
+  }
+
+  private expectEvent(withinMs: number): void {
+    this.silence?.cancel();
+    this.silence = setLongTimeout(
+      () => this.onOutage(new QuorateError('UNREACHABLE', 'no response from the cluster')),
+      withinMs,
+    );
+  }
+
+  private onOutage(error: Error): void {
+    if (this.outage !== error.message) this.options.report('trouble', this.withFallback(error));
+    this.outage = error.message;
+    this.onResult(error);
+  }
+
+  private withFallback({ message }: Error): string {
+    return this.documents ? `${message}; keeping the last good configuration` : message;
+  }
+
+  private onEvent(event: ConfigEvent): void {
+    this.expectEvent(silenceMs);
+    if (this.outage !== undefined) this.options.report('trouble', 'the cluster is responding again');
+    this.outage = undefined;
+    if (event.kind === 'progress') return;
+    this.revision = event.revision;
+    const isFullState = event.kind === 'snapshot' || this.foundNothing;
+    this.foundNothing = isFullState && event.items.length === 0;
+    if (this.foundNothing) {
+      // A mistyped prefix or a new, empty cluster must not wipe the files.
+      const error = new CommandError(`no documents found at ${scopeName(this.options.scope)}`, CommandExit.NOT_FOUND);
+      this.options.report('trouble', this.withFallback(error));
+      this.source.acknowledge(event.revision);
+      this.onResult(error);
+      return;
+    }
+    // Snapshots and conflated events do not show which changes were published together, so they are applied as a unit.
+    const changes = isFullState ? changesTo(this.known, event.items) : publicationsOf(event.items);
+    const publication = new Map(changes.flatMap((each) => [...each]));
+    for (const [key, document] of publication) {
+      if (document) this.known.set(key, document);
+      else this.known.delete(key);
+    }
+    if (publication.size > 0) this.arrived.push(publication);
+    this.retryMs = firstRetryMs;
+    this.schedule();
+  }
+
+  private schedule(): void {
+    this.rounds.runShared(() => this.settle()).catch((error: unknown) => this.onFailed(asError(error)));
+  }
+
+  private async settle(): Promise<void> {
+    const { scope, report, directory } = this.options;
+    const { publications, source } = this;
+    await pause(coalesceMs);
+    if (this.stopping.signal.aborted) return;
+    this.retry?.cancel();
+    const { revision } = this;
+    for (const publication of this.arrived.splice(0)) {
+      publications.add(publication);
+      // Publishing the same content again is a request to try it again.
+      if (publications.heldKeys.length === publication.size) this.failures.clear();
+    }
+    const [error] = (await publications.settle((documents) => this.attempt(documents))).issues;
+    if (this.stopping.signal.aborted) return;
+    const { heldKeys } = publications;
+    const { document, reason, retry } = error instanceof Rejection ? error.details : { retry: true };
+    const names = heldKeys.map((key) => `${scope.namespace}/${key}`);
+    const issues = (document !== undefined && names.includes(document) ? [document] : names).map((name) => ({
+      document: name,
+      message: reason ?? error?.message ?? '',
+      path: [],
+    }));
+    source.reporter.setRejected(rejectedDocumentsOf(scope, publications, issues));
+    source.acknowledge(revision);
+    // A retry can change the result without changing the revision.
+    source.reporter.sendSoon();
+    const failure = heldKeys.length > 0 ? error : undefined;
+    const rejection = failure && `rejected ${listed(names)}: ${this.withFallback(failure)}`;
+    if (rejection !== undefined && rejection !== this.rejection) report('rejected', rejection);
+    this.rejection = rejection;
+    if (!failure) this.failures.clear();
+    else if (retry) this.retryLater();
+    if (this.documents)
+      await directory
+        ?.remember({ documents: this.documents, holds: source.holds })
+        .catch((cause: unknown) => report('trouble', messageOf(cause)));
+    this.onResult(failure);
+  }
+
+  /** A check or reload can fail because of the host, such as a full disk or a program that is not running yet. */
+  private retryLater(): void {
+    if (this.stopping.signal.aborted) return;
+    this.retry = setLongTimeout(() => {
+      this.failures.clear();
+      this.schedule();
+    }, this.retryMs);
+    this.retryMs = Math.min(this.retryMs * 2, maxRetryMs);
+  }
+
+  private async attempt(documents: Documents): Promise<ValidationResult<undefined, Error>> {
+    const fingerprint = fingerprintOf(documents);
+    let error = this.failures.get(fingerprint);
+    try {
+      if (this.documents && fingerprint === fingerprintOf(this.documents)) this.documents = documents;
+      else if (error) throw error;
+      else await this.apply(documents);
+      return { valid: true, value: undefined };
+    } catch (cause) {
+      error = asError(cause);
+      this.failures.set(fingerprint, error);
+      return { valid: false, issues: [error] };
+    }
+  }
+
+  private async apply(documents: Documents): Promise<void> {
+    const { directory, check, validate, reload, report, scope } = this.options;
+    const { signal } = this.stopping;
+    for (const document of documents.values()) checkHasValue(document);
+    validate?.(documents);
+    await directory?.check(documents, check && ((staged) => runHook(check, staged, documents, signal)));
+    signal.throwIfAborted();
+    await directory?.install({ documents, holds: this.source.holds });
+    const before = this.documents;
+    this.documents = documents;
+    try {
+      await reload(documents, false);
+    } catch (error) {
+      if (before) {
+        await this.restore(before);
+        throw error;
+      }
+      // There is nothing to restore, and the program may be waiting for these files in order to start.
+      report('trouble', `${messageOf(error)}; keeping the files, because there are no earlier ones`);
+      this.onResult(asError(error));
+    }
+    await directory?.commit().catch((error: unknown) => report('trouble', messageOf(error)));
+    report('synced', `synced ${counted(documents.size, 'document')} from ${scopeName(scope)}`);
+    this.onUsable();
+  }
+
+  /** Reloads again after reverting, because a reload that failed may have taken effect in part. */
+  private async restore(documents: Documents): Promise<void> {
+    const { directory, reload, report } = this.options;
+    const warn = (error: unknown) => report('trouble', `while restoring the last good files: ${messageOf(error)}`);
+    this.documents = documents;
+    await directory?.revert().catch(warn);
+    await reload(documents, true).catch(warn);
+    await directory?.commit().catch(warn);
+  }
+}
+
+/** Covers only what a program can see, so that promoting or republishing the same content causes no reload. */
+function fingerprintOf(documents: Documents): string {
+  const hash = createHash('sha256');
+  for (const [key, { value, secret, withheld, contentType }] of [...documents].sort(([a], [b]) => (a < b ? -1 : 1)))
+    hash.update(JSON.stringify([key, secret, withheld, contentType, value.length])).update(value);
+  return hash.digest('hex');
+}
+
+function listed(names: readonly string[]): string {
+  return names.length > 3 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', ');
+}
+
+function asError(error: unknown): Error {
+  return error instanceof Error ? error : new Error(String(error));
+}

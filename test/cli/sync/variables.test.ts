@@ -1,0 +1,46 @@
+import { expect, it } from 'vitest';
+import { variablesOf } from '../../../src/cli/variables.js';
+import { savedAs, unambiguousEncodings } from '../../support/saved-as.js';
+import { documentsOf, scope } from './documents.js';
+
+const expand = (values: Record<string, string | Uint8Array>, allowEnv: string[] = []) =>
+  variablesOf(documentsOf(values).values(), scope, { expand: true, allowEnv });
+
+it.each(unambiguousEncodings)('expands files saved as %s with CRLF', (encoding) => {
+  expect(
+    expand({
+      '.env': savedAs(encoding, 'export http_proxy="a b" # why\r\nA=1\r\nA=größe\r\n1x-y=$HOME\r\n'),
+      'app.properties': savedAs(encoding, 'db.url = x\\\r\n  y\r\nhosts[0].name: a\r\n'),
+      'app.json': savedAs(encoding, '{"id": 12345678901234567890,\r\n"l": [true, {"n": null}], "e": {}}'),
+      'plain/text': savedAs(encoding, 'one\r\n'),
+    }),
+  ).toEqual({
+    http_proxy: 'a b',
+    A: 'größe',
+    _1x_y: '$HOME',
+    DB_URL: 'xy',
+    HOSTS_0_NAME: 'a',
+    ID: '12345678901234567890',
+    L_0: 'true',
+    L_1_N: '',
+    PLAIN_TEXT: 'one',
+  });
+});
+
+it.each<[Record<string, string>, RegExp]>([
+  [{ 'a.json': '{"a": {"b": 1}, "a-b": 2}' }, /both map to A_B/],
+  [{ 'a.env': 'X=1', x: '2' }, /"X" in prod\/web\/a.env and prod\/web\/x both map to X/],
+  [{ 'a.json': '[1]' }, /not a JSON object/],
+  [{ 'a.json': '{"a": hunter2}' }, /a.json is not valid JSON( at line 1)?$/],
+  [{ 'a.json': '{"a": "\\u0000"}' }, /NUL byte/],
+  [{ 'a.env': 'A=1\nnonsense' }, /line 2/],
+  [{ 'a.properties': 'a=1\n#---\na=2' }, /several sections/],
+  [{ 'a.env': 'LD_PRELOAD=x' }, /sets LD_PRELOAD/],
+  [{ 'a.json': '{"node": {"options": ""}}' }, /sets NODE_OPTIONS/],
+])('rejects %j', (values, message) => {
+  expect(() => expand(values)).toThrow(message);
+});
+
+it('accepts an unsafe variable that is explicitly allowed', () => {
+  expect(expand({ 'a.env': 'NODE_OPTIONS=-v' }, ['NODE_OPTIONS'])).toEqual({ NODE_OPTIONS: '-v' });
+});

@@ -1,0 +1,185 @@
+/** `quorate config sync`, and the configuration options of `quorate run`, with a real member. */
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import type { ConfigClient } from '../../src/client/index.js';
+import { TestCluster } from '../support/cluster.js';
+import { quorate, type RunningCommand, start } from '../support/command.js';
+import { freePorts } from '../support/ports.js';
+import { until } from '../support/until.js';
+
+/** Prints its configuration at startup and on SIGHUP, and exits if PHASE says so. */
+const program = `
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+const show = (when) => console.log(when, process.env.PHASE, readFileSync(process.argv[2], 'utf8'));
+if (process.env.PHASE === 'crash') process.exit(9);
+process.on('SIGHUP', () => show('reloaded'));
+createServer((socket) => socket.on('error', () => {}).end()).listen(process.env.PORT, '127.0.0.1', () => show('started'));
+`;
+
+let cluster: TestCluster;
+let config: ConfigClient;
+let nowhere: string[];
+const started: RunningCommand[] = [];
+const at = (file: string) => path.join(cluster.directory, file);
+const read = (file: string) => (existsSync(at(file)) ? readFileSync(at(file), 'utf8') : undefined);
+const shows = (file: string, text: string | undefined) => until(`${file} is ${text}`, () => read(file) === text);
+const rejects = (name: string) =>
+  until(`${name} is rejected`, async () => (await config.consumers(name)).refused === 1);
+const prints = (run: RunningCommand, text: string) =>
+  until(text, () => (run.output + run.errors).includes(text)).catch((error: unknown) => {
+    throw new Error(`${error}\n${run.output}${run.errors}`);
+  });
+
+function begin(...words: string[]): RunningCommand {
+  const run = start(cluster, ...words);
+  started.push(run);
+  return run;
+}
+
+function run(name: string, ...options: string[]): RunningCommand {
+  const instance = ['--service', `prod/${name}`, '--port', 'auto', '--address', '127.0.0.1'];
+  const files = ['--sync', `prod/${name}`, '--sync-dir', name];
+  return begin('run', ...instance, ...files, ...options, '--', process.execPath, 'program.mjs', `${name}/a`);
+}
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 1 });
+  config = cluster.client().config;
+  nowhere = ['--endpoints', `127.0.0.1:${(await freePorts(1))[0]}`, '--timeout', '300ms'];
+  writeFileSync(at('program.mjs'), program);
+});
+afterEach(async () => {
+  for (const each of started) each.signal('SIGTERM');
+  await Promise.all(started.splice(0).map((each) => each.ended()));
+});
+afterAll(() => cluster?.stop());
+
+it('follows changes, and keeps the last good files if the check or the reload fails', async () => {
+  const hooks = ['--check', '! grep -H invalid {}/a', '--reload', 'cat {}/a >> reloads; ! grep -q fatal {}/a'];
+  const sync = begin('config', 'sync', 'prod/one', 'one', ...hooks);
+  await prints(sync, 'no documents found');
+  await config.put('prod/one/a', '1;');
+  await shows('reloads', '1;');
+
+  await config.publish([
+    { name: 'prod/one/a', put: 'invalid' },
+    { name: 'prod/one/sub/b', put: 'b' },
+  ]);
+  await rejects('prod/one/a');
+  expect(JSON.stringify(await config.consumers('prod/one/a'))).toContain('the check command exited with 1: a:invalid');
+  await config.put('prod/one/c', 'unrelated');
+  await shows('one/c', 'unrelated');
+  expect([read('one/a'), read('one/sub/b')]).toEqual(['1;', undefined]);
+
+  await config.put('prod/one/a', 'fatal;');
+  await prints(sync, 'the reload command exited with 1');
+  expect(read('reloads')).toContain('fatal;1;');
+
+  const { uptake } = await config.put('prod/one/a', '2;', { waitMs: 60_000 });
+  expect(uptake).toMatchObject({ current: 1, refused: 0 });
+  expect([read('one/a'), read('one/sub/b')]).toEqual(['2;', 'b']);
+  await config.delete('prod/one/sub/b');
+  await shows('one/sub/b', undefined);
+  expect((await quorate(cluster, 'config', 'sync', 'prod/one', 'one', '--once')).code).toBe(4);
+  sync.signal('SIGTERM');
+  expect((await sync.ended()).code).toBe(0);
+});
+
+it('rolls back a canary that fails the check, and restores the stable files after an abort', async () => {
+  await config.put('prod/two/a', 'stable');
+  begin('config', 'sync', 'prod/two', 'two', '--check', '! grep invalid {}/a');
+  await until('it follows', async () => (await config.consumers('prod/two/a')).current === 1);
+  const good = await config.release('prod/two/a', 'canary', { steps: [{ count: 1 }] });
+  await shows('two/a', 'canary');
+  await config.releases.abort(good);
+  await shows('two/a', 'stable');
+  const bad = await config.release('prod/two/a', 'invalid', { steps: [{ count: 1 }] });
+  expect((await bad.ended()).state).toBe('TAKEN_BACK');
+  expect(read('two/a')).toBe('stable');
+});
+
+it('withdraws a rejection when a retry succeeds', async () => {
+  await config.put('prod/retry/a', '1');
+  begin('config', 'sync', 'prod/retry', 'retry', '--check', 'test -e repaired');
+  await rejects('prod/retry/a');
+  writeFileSync(at('repaired'), '');
+  await until('it is applied', async () => (await config.consumers('prod/retry/a')).current === 1);
+  expect(read('retry/a')).toBe('1');
+});
+
+it('--once reports the result in its exit code', async () => {
+  const once = async (...options: string[]) =>
+    (await quorate(cluster, 'config', 'sync', 'prod/once', 'once', '--once', ...options)).code;
+  expect([await once(), await once(...nowhere)]).toEqual([3, 5]);
+  await config.put('prod/once/a', '1');
+  expect([await once('--check', 'false'), read('once/a')]).toEqual([1, undefined]);
+  expect([await once(), await once(...nowhere), read('once/a')]).toEqual([0, 0, '1']);
+});
+
+it('run signals its program, and starts it from the last good files without the cluster', async () => {
+  await config.put('prod/hup/a', '1');
+  const first = run('hup', '--reload-signal', 'hup');
+  await prints(first, 'started undefined 1');
+  await config.put('prod/hup/a', '2', { waitMs: 60_000 });
+  await prints(first, 'reloaded undefined 2');
+  first.signal('SIGTERM');
+  await first.ended();
+  await prints(run('hup', ...nowhere), 'started undefined 2');
+});
+
+it('run lets canary analysis see a program that dies after a reload', async () => {
+  await config.put('prod/dies/a', '1');
+  const running = run('dies', '--reload-signal', 'USR2');
+  await prints(running, 'registered at');
+  await until('it follows', async () => (await config.consumers('prod/dies/a')).current === 1);
+  const release = await config.release('prod/dies/a', '2', { steps: [{ count: 1 }] });
+  expect(await release.ended()).toMatchObject({ state: 'TAKEN_BACK', why: expect.stringContaining('exited') });
+});
+
+it('run restarts its program under one registration, and falls back if the new process exits', async () => {
+  await config.put('prod/again/a', '1');
+  await config.put('prod/again/app.env', 'PHASE=one');
+  const running = run('again', '--env', 'prod/again/app.env', '--expand', '--restart');
+  await prints(running, 'registered at');
+  await config.put('prod/again/app.env', 'PHASE=two');
+  await prints(running, 'back in service');
+  await config.put('prod/again/app.env', 'PHASE=crash');
+  await rejects('prod/again/app.env');
+  await until('it is back in service', () => running.errors.match(/back in service/g)?.length === 2);
+  expect(running.errors).toContain('the restarted program exited with 9');
+  expect(running.errors).not.toContain('deregistered');
+  running.signal('SIGTERM');
+  expect(await running.ended()).toMatchObject({ code: 143, output: 'started one 1\nstarted two 1\nstarted two 1\n' });
+});
+
+it('config env expands a document only on request', async () => {
+  await config.put('prod/env/app.json', '{"db":{"url":"x"}}');
+  const env = async (...words: string[]) => (await quorate(cluster, 'config', 'env', ...words)).output;
+  expect(await env('prod/env')).toBe(`export APP_JSON='{"db":{"url":"x"}}'\n`);
+  expect(await env('prod/env/app.json', '--expand')).toBe('export DB_URL=x\n');
+});
+
+// Runs last, because it enables authentication.
+it('needs permissions, and never writes a withheld secret as an empty file', async () => {
+  const succeed = async (line: string) => {
+    const { code, errors } = await quorate(cluster, ...line.split(' '));
+    expect(code, errors).toBe(0);
+  };
+  await succeed('secrets keygen k1');
+  await succeed('secrets use k1');
+  await config.put('prod/safe/key', 'hunter2', { secret: true });
+  writeFileSync(at('password'), 'a long password', { mode: 0o600 });
+  const { auth } = cluster.client();
+  await auth.addRole('reader', ['config read prod']);
+  await auth.addUser('reader', { password: 'a long password', roles: ['reader'] });
+  await auth.enable('root', 'a long password');
+  const once = async (...options: string[]) =>
+    (await quorate(cluster, 'config', 'sync', 'prod/safe', 'safe', '--once', ...options)).code;
+  const as = (user: string) => once('--user', user, '--password-file', 'password');
+  expect([await once(), await as('reader'), read('safe/key')]).toEqual([6, 6, undefined]);
+  expect([await as('root'), read('safe/key')]).toEqual([0, 'hunter2']);
+  expect(statSync(at('safe/key')).mode & 0o777).toBe(0o600);
+  expect([await once(), read('safe/key')]).toEqual([6, 'hunter2']);
+});
