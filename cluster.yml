@@ -154,6 +154,11 @@ consul:
   namespace: default
   # Maximum number of connections from one IP address to `consul.address`. Default: 200
   connections: 200
+  # Show the documents of namespaces as read-only keys (docs/compatibility/consul.md). Each mount has a `prefix` and a
+  # `namespace`. Version 0.2.0 rejects this field. Default: none
+  # - `prefix`: the KV prefix, such as config/. The mount is rejected while raw keys exist under it. Required.
+  # - `namespace`: the namespace whose documents appear there. Required.
+  # mounts: []
 
 eureka:
   # Serve the Eureka REST API under /eureka/ on each client address. Version 0.2.0 rejects this field. Default: true

@@ -309,6 +309,8 @@ export const limits = {
   /** How long a polling consumer stays listed after a poll ends: by default, and at most. */
   pollerTtlMs: 30_000,
   maxPollerTtlMs: 600_000,
+  /** The same for a reader of a Consul mount. Spring Cloud Consul waits 55 s on each of its prefixes in turn. */
+  consulPollerTtlMs: 300_000,
   /** Memory for the polling consumers of one member. Each takes about 2 KiB. */
   pollerBytes: 20 * MiB,
   /**
@@ -342,6 +344,8 @@ export const limits = {
    */
   consulBodyBytes: 512 * KiB,
   consulConnections: 200,
+  /** Maximum entries of `consul.mounts`. */
+  consulMounts: 64,
   /** A host is lost when its agent has sent no heartbeat for this long. Agents send five heartbeats per lease. */
   agentLeaseMs: 15_000,
   /** A lost host is removed with its services after this long, as in Consul. */

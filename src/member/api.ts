@@ -17,6 +17,7 @@ import { serveConsole } from '../protocols/console/console.js';
 import { type ConsulSettings, serveConsul } from '../protocols/consul/consul.js';
 import { DedicatedPort } from '../protocols/consul/dedicated-port.js';
 import { consulRecordRules } from '../protocols/consul/invalid-records.js';
+import { MountKeeper } from '../protocols/consul/mount-keeper.js';
 import {
   rejectConsole,
   rejectEtcdGateway,
@@ -148,9 +149,10 @@ export function assembleApi(options: ApiOptions): Api {
   addReflection(port.grpc);
   const consul = mountConsul(mount);
   const eureka = mountEureka(mount);
+  const mounts = new MountKeeper(replica, options.consul?.mounts ?? [], options.alarms, log);
 
   const monitors = options.alarms ? [records, new MasterKeyMonitor(replica, options.alarms, log)] : [];
-  return { calls, port, components: [consul, eureka, port, health, ...monitors] };
+  return { calls, port, components: [consul, eureka, port, health, mounts, ...monitors] };
 }
 
 function mountEtcd({ port, calls, etcd, enabled }: Mount): void {

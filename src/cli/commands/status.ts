@@ -156,7 +156,7 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
 }
 
 /** Kinds of alarm that a member raises locally, so the leader may not know of them. */
-const localAlarms = new Set(['snapshot', 'fault', 'record', 'masterkey']);
+const localAlarms = new Set(['snapshot', 'fault', 'record', 'masterkey', 'mount']);
 
 /** Returns the leader's alarms, which are the most current, plus local alarms. Without a leader, returns all alarms. */
 export function alarmsOf(members: readonly MemberView[]): AlarmView[] {

@@ -229,6 +229,28 @@ const etcd = section({
   metrics: z.enum(['basic', 'extensive'], { error: 'must be basic or extensive' }).default('basic'),
 });
 
+const mount = section({
+  prefix: z
+    .string({ error: (issue) => (issue.input === undefined ? undefined : 'must be a string, such as config/') })
+    .regex(
+      /^(?=.{1,256}$)[\w-][\w.-]*(?:\/[\w-][\w.-]*)*\/?$/,
+      'must be a path such as config/, without a leading slash, of at most 256 ASCII letters, digits and . _ - /',
+    )
+    .transform((prefix) => (prefix.endsWith('/') ? prefix : `${prefix}/`)),
+  namespace: name,
+});
+
+const mounts = z
+  .array(mount, { error: 'must be a list, such as [{ prefix: config/, namespace: prod }]' })
+  .max(limits.consulMounts, `must not have more than ${limits.consulMounts} entries`)
+  .superRefine((all, context) => {
+    for (const [at, { prefix }] of all.entries()) {
+      const other = all.slice(0, at).find((each) => each.prefix.startsWith(prefix) || prefix.startsWith(each.prefix));
+      if (other)
+        context.addIssue({ code: 'custom', path: [at, 'prefix'], message: `overlaps the mount at ${other.prefix}` });
+    }
+  });
+
 const consul = section({
   enabled,
   address: loopbackAddress.optional(),
@@ -239,6 +261,7 @@ const consul = section({
     .default('dc1'),
   namespace: name.default('default'),
   connections: count(1).default(limits.consulConnections),
+  mounts: mounts.optional(),
 });
 
 /** The error message omits the URL, because it may contain a password. */

@@ -102,6 +102,7 @@ export interface Settings {
     readonly datacenter: string;
     /** Namespace of the Consul services. */
     readonly namespace: string;
+    readonly mounts?: SettingsFile['consul']['mounts'];
     /** Maximum number of connections from one IP address to `address`. */
     readonly connections: number;
   };

@@ -10,6 +10,7 @@ import { Rights } from '../../core/model/rights.js';
 import type { Waiting } from '../../replica/types.js';
 import type { KeyRange } from '../../replica/watch/types.js';
 import { staleRead } from '../../server/call/call.js';
+import type { Poller } from '../../server/config/polling/pollers.js';
 import type { HttpCall, HttpResponse } from '../../server/http/http-call.js';
 import { parseGoDuration } from './duration.js';
 import type { EncodedResponse, Fingerprint, ResponseFormat } from './encoded-response.js';
@@ -53,6 +54,23 @@ export function serveBlockingQuery(
   new BlockingQuery(request, ranges, runQuery, queryKey, indexIn(request) || undefined).run();
 }
 
+/**
+ * Serves a blocking query whose result depends on the calling host, as mounted documents do.
+ * @param track lists the host as a consumer. It is called only if the query blocks, so a one-time read is not listed.
+ */
+export function serveConsumerQuery(
+  request: ConsulRequest,
+  ranges: readonly KeyRange[],
+  runQuery: Query,
+  track: (index: number) => readonly Poller[],
+): void {
+  const { node, address } = request.clientHost;
+  const index = indexIn(request) || undefined;
+  const query = new BlockingQuery(request, ranges, runQuery, `${request.queryKey} ${node} ${address}`, index);
+  if (index !== undefined) query.pollers = track(index);
+  query.run();
+}
+
 /** Like serveBlockingQuery, but blocks while `?hash=` equals the content hash. */
 export function serveHashBlockingQuery(
   request: ConsulRequest,
@@ -74,6 +92,7 @@ function isNewer({ index, isHash, contentHash }: QueryResult, known: Known): boo
 class BlockingQuery implements Requester, Waiter, Waiting {
   readonly call: HttpCall;
   rights = Rights.none;
+  pollers: readonly Poller[] | undefined;
   private readonly end: number;
   private readonly form: ResponseFormat;
   /** Fingerprint of the result that the client already has. */
@@ -121,6 +140,9 @@ class BlockingQuery implements Requester, Waiter, Waiting {
       return;
     }
     const hasChanged = this.seen ? response.differsFrom(this.seen) : isNewer(response.found, this.known);
+    // The client's next query confirms a change. Spring Cloud Consul never takes over the index of a 404.
+    const { index, status } = response.found;
+    for (const poller of this.pollers ?? []) poller.deliver({ revision: index }, !hasChanged || status === 404);
     if (hasChanged || performance.now() >= this.end) {
       call.reply(response.encodeAs(this.form, this.request.responses.knowsLeader(call.replica)));
       return;

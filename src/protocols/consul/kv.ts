@@ -1,17 +1,14 @@
 import { type Key, keyBytes } from '../../base/ids.js';
-import { limits } from '../../base/limits.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import { namesBelow, need, type RequiredPermission } from '../../core/model/grant.js';
-import type { KeyVersion } from '../../core/model/key-version.js';
-import type { ReadFilter } from '../../core/model/read-filter.js';
-import type { KeyRange } from '../../replica/watch/types.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
-import { KeyPages, type Span } from '../../server/paging/key-pages.js';
-import { type QueryResult, serveBlockingQuery } from './blocking.js';
+import { type Query, type QueryResult, serveBlockingQuery, serveConsumerQuery } from './blocking.js';
 import { consulError } from './errors.js';
-import { filteredQuery } from './filtered.js';
-import { type Item, Items, isUint64, itemJson, itemOf, rangesOf, rangesUnder } from './items.js';
+import { type Item, Items, isUint64, itemJson, itemOf, rangesOf } from './items.js';
+import { emptyIndex, serveList } from './kv-list.js';
+import { MountedDocuments } from './mounted-documents.js';
+import { mountAt, readOnlyMessage } from './mounts.js';
 import { keyNamed, keysBelow } from './names.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
@@ -30,13 +27,23 @@ function onGet(request: ConsulRequest): void {
 
 function onOne(request: ConsulRequest): void {
   const key = keyIn(request);
-  request.call.require(need.keys('read', key));
   const isRaw = request.has('raw');
+  const resultOf = (item: Item) => (isRaw ? rawResult(item) : { index: item.modifyIndex, body: `[${itemJson(item)}]` });
+  const mount = mountAt(request, request.name);
+  if (mount) {
+    const document = new MountedDocuments(request, mount, request.name, false);
+    request.call.require(document.permission);
+    const query: Query = (_machine, found) => {
+      const { items, index } = document.read();
+      found(items[0] ? resultOf(items[0]) : { index, ...notFound });
+    };
+    serveConsumerQuery(request, document.ranges, query, (index) => document.track(index));
+    return;
+  }
+  request.call.require(need.keys('read', key));
   serveBlockingQuery(request, rangesOf(key), (machine, found) => {
     const version = current(machine, key);
-    if (!version) return found(emptyResult(machine, rangesOf(key)));
-    const item = itemOf(machine, version);
-    found(isRaw ? rawResult(item) : { index: item.modifyIndex, body: `[${itemJson(item)}]` });
+    found(version ? resultOf(itemOf(machine, version)) : { index: emptyIndex(machine, rangesOf(key)), ...notFound });
   });
 }
 
@@ -51,103 +58,47 @@ function rawResult({ modifyIndex, value }: Item): QueryResult {
 }
 
 function onRecurse(request: ConsulRequest): void {
-  const { name } = request;
-  const query = filteredQuery(request, toListBelow(name), notFound, (machine, found, readable) => {
-    const items: string[] = [];
-    visit(
-      request,
-      keysBelow(name),
-      readable,
-      (version, now) => void items.push(itemJson(itemOf(now, version))),
-      () =>
-        found(
-          items.length === 0
-            ? emptyResult(machine, rangesUnder(name))
-            : { index: indexBelow(machine, name), body: `[${items.join(',')}]` },
-        ),
-    );
+  serveList(request, {
+    hasValues: true,
+    empty: notFound,
+    entryOf: itemJson,
+    bodyOf: (entries) => `[${entries.join(',')}]`,
   });
-  serveBlockingQuery(request, rangesUnder(name), query);
 }
 
 function onKeys(request: ConsulRequest): void {
   const { name } = request;
   const separator = request.text('separator') || request.text('seperator');
-  const empty = name === '' ? { body: '[]' } : notFound;
-  const query = filteredQuery(request, toListBelow(name), empty, (machine, found, readable) => {
-    const names = new Set<string>();
-    visit(
-      request,
-      keysBelow(name),
-      readable,
-      ({ key }) => {
-        const text = keyBytes(key).toString();
-        const end = separator === '' ? -1 : text.indexOf(separator, name.length);
-        names.add(end < 0 ? text : text.slice(0, end + separator.length));
-      },
-      () =>
-        found(
-          names.size === 0 && name !== ''
-            ? emptyResult(machine, rangesUnder(name))
-            : { index: indexBelow(machine, name), body: JSON.stringify([...names]) },
-        ),
-    );
+  serveList(request, {
+    hasValues: false,
+    empty: name === '' ? { body: '[]' } : notFound,
+    entryOf({ key }) {
+      const text = keyBytes(key).toString();
+      const end = separator === '' ? -1 : text.indexOf(separator, name.length);
+      return end < 0 ? text : text.slice(0, end + separator.length);
+    },
+    bodyOf: (entries) => JSON.stringify([...new Set(entries)]),
   });
-  serveBlockingQuery(request, rangesUnder(name), query);
-}
-
-export function toListBelow(prefix: string): RequiredPermission {
-  const { key, end } = namesBelow(keyNamed(prefix));
-  return need.some(need.keys('read', key, end));
 }
 
 export function toDeleteBelow(prefix: string): readonly RequiredPermission[] {
   return keysBelow(prefix).map(({ key, end }) => need.keys('write', key, end));
 }
 
-/** Iterates over the readable keys in the ranges, yielding to the event loop between pages. */
-function visit(
-  { call }: ConsulRequest,
-  ranges: readonly KeyRange[],
-  readable: ReadFilter,
-  each: (version: KeyVersion, machine: StateMachine) => void,
-  done: () => void,
-): void {
-  const page = { keysOnly: false, pageKeys: 100, pageBytes: limits.pageBytes };
-  const pages = new KeyPages(ranges.map(spanOf), call.revision, page);
-  call.inTurns((machine) => {
-    for (const version of pages.next(machine))
-      if (readable.shows(need.keys('read', version.key))) each(version, machine);
-    if (pages.done) done();
-    return pages.done;
-  });
-}
-
-function spanOf({ key, end }: KeyRange): Span {
-  return { key, end: end ?? (`${key}\0` as Key) };
-}
-
-/**
- * Returns the blocking index for a prefix. Compaction discards tombstones, so the index is at least the compacted
- * revision. Otherwise a client with an older index could miss a deletion and keep blocking.
- */
-function indexBelow(machine: StateMachine, prefix: string): number {
-  return Math.max(machine.compactedRevision, ...rangesUnder(prefix).map((range) => machine.lastChange(range)));
-}
-
-function emptyResult(machine: StateMachine, ranges: readonly KeyRange[]): QueryResult {
-  const last = Math.max(...ranges.map((range) => machine.lastChange(range)));
-  return { index: last > 0 ? last : machine.revision, ...notFound };
-}
-
 function keyIn(request: ConsulRequest): Key {
   return keyNamed(request.nameOf('key'));
+}
+
+function requireWritable(request: ConsulRequest, isTree = false): void {
+  const message = readOnlyMessage(request, request.name, isTree);
+  if (message) throw consulError(403, message);
 }
 
 function onPut(request: ConsulRequest): void {
   const key = keyIn(request);
   const { call } = request;
   call.require(need.keys('write', key));
+  requireWritable(request);
   const modes = ['cas', 'acquire', 'release'].filter((mode) => request.has(mode));
   if (modes.length > 1) {
     const params = new URLSearchParams(call.query);
@@ -181,6 +132,7 @@ function onDelete(request: ConsulRequest): void {
   if (request.has('recurse')) {
     if (request.has('cas')) throw consulError(400, 'Conflicting flags: recurse and cas');
     request.call.require(...toDeleteBelow(name));
+    requireWritable(request, true);
     transact(
       request.call,
       (txn) => new Items(txn).deleteTree(name),
@@ -190,6 +142,7 @@ function onDelete(request: ConsulRequest): void {
   }
   const key = keyIn(request);
   request.call.require(need.keys('write', key));
+  requireWritable(request);
   const cas = request.has('cas') ? casIn(request) : undefined;
   transact(
     request.call,

@@ -12,10 +12,18 @@ import { indented } from './json-text.js';
 import { nodeOfAddress } from './names.js';
 import type { SharedResponses } from './shared-responses.js';
 
+/** A namespace whose documents appear under a KV prefix. */
+export interface Mount {
+  /** ASCII, with a trailing slash. The prefixes of two mounts never overlap. */
+  readonly prefix: string;
+  readonly namespace: string;
+}
+
 export interface ConsulSettings {
   readonly datacenter: string;
   /** The namespace that services are in if the request does not specify one. */
   readonly namespace: string;
+  readonly mounts?: readonly Mount[];
 }
 
 /** The calling host, which the agent API treats as a Consul node. */

@@ -3,7 +3,9 @@
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { ReadFilter } from '../../core/model/read-filter.js';
 import { filteredHeader } from './filtered.js';
-import { toListBelow } from './kv.js';
+import { toListBelow } from './kv-list.js';
+import { MountedDocuments } from './mounted-documents.js';
+import { mountAt } from './mounts.js';
 import { keyNamed } from './names.js';
 import type { ConsulRequest } from './request.js';
 
@@ -17,13 +19,20 @@ interface KvOperation {
  * operation is not a read.
  */
 export function missingReadPermission(
-  { call }: ConsulRequest,
+  request: ConsulRequest,
   { Verb: verb, Key: name = '' }: KvOperation = {},
 ): RequiredPermission | undefined {
   if (name === '') return undefined;
-  if (verb === 'get-tree') return call.rights.missing(toListBelow(name));
-  if (verb === 'get' || verb === 'get-or-empty') return call.rights.missing(need.keys('read', keyNamed(name)));
+  const { rights } = request.call;
+  if (verb === 'get-tree') return rights.missing(toListBelow(request, name));
+  if (verb === 'get' || verb === 'get-or-empty') return rights.missing(toRead(request, name));
   return undefined;
+}
+
+/** Returns the permission needed to read one KV entry. */
+export function toRead(request: ConsulRequest, name: string): RequiredPermission {
+  const mount = mountAt(request, name);
+  return mount ? new MountedDocuments(request, mount, name, false).permission : need.keys('read', keyNamed(name));
 }
 
 /**

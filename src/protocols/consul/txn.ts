@@ -1,6 +1,7 @@
 /** Consul's atomic transactions (https://developer.hashicorp.com/consul/api-docs/txn). */
 
 import * as z from 'zod';
+import { keyBytes } from '../../base/ids.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { ReadFilter } from '../../core/model/read-filter.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
@@ -8,7 +9,10 @@ import { consulError } from './errors.js';
 import { filteredHeader } from './filtered.js';
 import { type Item, Items, itemJson } from './items.js';
 import { decodeBody, listOf, struct, text } from './json-body.js';
-import { flagsIn, matchesCas, toDeleteBelow, toListBelow } from './kv.js';
+import { flagsIn, matchesCas, toDeleteBelow } from './kv.js';
+import { toListBelow } from './kv-list.js';
+import { MountedDocuments } from './mounted-documents.js';
+import { mountAt, mountsUnder, readOnlyMessage } from './mounts.js';
 import { keyNamed } from './names.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
@@ -16,7 +20,7 @@ import { requireUse } from './session-permissions.js';
 import { checkSessionId, sessionIn } from './sessions.js';
 import { CatalogOperations, checkOperation, nodeOperation, serviceOperation } from './txn-catalog.js';
 import { Failure, indexField, type Result } from './txn-operation.js';
-import { missingReadPermission, unlessAllFiltered } from './txn-reads.js';
+import { missingReadPermission, toRead, unlessAllFiltered } from './txn-reads.js';
 
 export const txnEndpoints: Endpoints = { txn: { PUT: onTxn } };
 
@@ -120,17 +124,21 @@ class Run {
     if (name === '') throw fail('Must provide key');
     const key = keyNamed(name);
     const { call } = this.request;
-    call.require(...needsOf(verb, name));
+    call.require(...needsOf(this.request, verb, name));
+    const readOnly = /^(?:get|check)\b/.test(verb)
+      ? undefined
+      : readOnlyMessage(this.request, name, verb === 'delete-tree');
+    if (readOnly) throw fail(readOnly);
     const value = bytesOf(Value);
     const flags = flagsIn(Flags);
     const { items, txn } = this;
     const known = (): Item => {
-      const item = items.get(key);
+      const item = this.get(name);
       if (!item) throw fail(`key "${name}" doesn't exist`);
       return item;
     };
     const checkIndex = (): void => {
-      const item = items.get(key);
+      const item = this.get(name);
       if (matchesCas(txn.machine, item, index)) return;
       throw fail(
         verb === 'check-index' && !item
@@ -161,7 +169,7 @@ class Run {
       case 'get':
         return [resultOf(this.counted(known()), true)];
       case 'get-or-empty': {
-        const item = items.get(key);
+        const item = this.get(name);
         if (item) return [resultOf(this.counted(item), true)];
         return [
           () =>
@@ -169,7 +177,9 @@ class Run {
         ];
       }
       case 'get-tree':
-        return items.list(name).map((item) => resultIfReadable(this.counted(item)));
+        return this.list(name).map((item) =>
+          resultIfReadable(this.counted(item), toRead(this.request, keyBytes(item.key).toString())),
+        );
       case 'check-index':
         checkIndex();
         return written();
@@ -179,7 +189,7 @@ class Run {
           `failed session check for key "${name}", current session "${known().session ?? ''}" != "${Session}"`,
         );
       case 'check-not-exists':
-        if (!items.get(key)) return [];
+        if (!this.get(name)) return [];
         throw fail(`key "${name}" exists`);
       case 'delete':
         items.delete(key);
@@ -196,6 +206,24 @@ class Run {
     }
   }
 
+  private get(name: string): Item | undefined {
+    const mount = mountAt(this.request, name);
+    if (!mount) return this.items.get(keyNamed(name));
+    return this.read(new MountedDocuments(this.request, mount, name, false))[0];
+  }
+
+  private list(prefix: string): readonly Item[] {
+    const mounts = mountsUnder(this.request, prefix);
+    const raw = this.items.list(prefix).filter(({ key }) => !mounts.some((mount) => key.startsWith(mount.prefix)));
+    const mounted = mounts.flatMap((mount) => this.read(new MountedDocuments(this.request, mount, prefix, true)));
+    return [...raw, ...mounted].sort((a, b) => (a.key < b.key ? -1 : 1));
+  }
+
+  private read(documents: MountedDocuments): readonly Item[] {
+    for (const range of documents.ranges) this.txn.unchanged(range);
+    return documents.read().items;
+  }
+
   private counted(item: Item): Item {
     this.resultBytes += item.key.length + item.value.length + resultOverheadBytes;
     if (this.resultBytes > maxResultBytes)
@@ -207,7 +235,7 @@ class Run {
   }
 }
 
-function needsOf(verb: string, name: string): readonly RequiredPermission[] {
+function needsOf(request: ConsulRequest, verb: string, name: string): readonly RequiredPermission[] {
   const key = keyNamed(name);
   switch (verb) {
     case 'get':
@@ -215,9 +243,9 @@ function needsOf(verb: string, name: string): readonly RequiredPermission[] {
     case 'check-index':
     case 'check-session':
     case 'check-not-exists':
-      return [need.keys('read', key)];
+      return [toRead(request, name)];
     case 'get-tree':
-      return [toListBelow(name)];
+      return [toListBelow(request, name)];
     case 'delete-tree':
       return toDeleteBelow(name);
     case 'lock':
@@ -241,9 +269,9 @@ function filteredResult(lacked: RequiredPermission): Result {
   };
 }
 
-function resultIfReadable(item: Item): Result {
+function resultIfReadable(item: Item, permission: RequiredPermission): Result {
   const result = resultOf(item, true);
-  return (revision, readable) => (readable.shows(need.keys('read', item.key)) ? result(revision, readable) : undefined);
+  return (revision, readable) => (readable.shows(permission) ? result(revision, readable) : undefined);
 }
 
 function resultOf(item: Item, hasValue: boolean): Result {

@@ -3,7 +3,17 @@ import type { MemberId } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
 
 /** Each kind has a section in docs/operations/runbook.md. */
-export const alarmKinds = ['corrupt', 'nospace', 'clock', 'snapshot', 'fault', 'record', 'undo', 'masterkey'] as const;
+export const alarmKinds = [
+  'corrupt',
+  'nospace',
+  'clock',
+  'snapshot',
+  'fault',
+  'record',
+  'undo',
+  'masterkey',
+  'mount',
+] as const;
 export type AlarmKind = (typeof alarmKinds)[number];
 
 export interface Alarm {

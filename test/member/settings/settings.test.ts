@@ -114,6 +114,22 @@ describe('values', () => {
     expect(parseError(`${minimal}limits: { ${field} }\n`)).toContain(message);
   });
 
+  it('ends the prefix of a Consul mount with a slash', () => {
+    const { consul } = parseSettings(`${minimal}consul: { mounts: [{ prefix: a/b, namespace: prod }] }\n`, 'c.yml');
+    expect(consul.mounts).toEqual([{ prefix: 'a/b/', namespace: 'prod' }]);
+  });
+
+  it.each([
+    ['{ config: prod }', 'must be a list'],
+    ['[{ prefix: config/ }]', 'namespace'],
+    ['[{ prefix: "", namespace: prod }]', 'must be a path'],
+    ['[{ prefix: /config, namespace: prod }]', 'must be a path'],
+    ['[{ prefix: a/../b, namespace: prod }]', 'must be a path'],
+    ['[{ prefix: a, namespace: prod }, { prefix: a/b, namespace: test }]', 'overlaps the mount at a/'],
+  ])('rejects the Consul mounts %s', (mounts, message) => {
+    expect(parseError(`${minimal}consul: { mounts: ${mounts} }\n`)).toContain(message);
+  });
+
   it('reads the etcd settings', () => {
     const { etcd } = parseSettings(`${minimal}etcd: { progress: 5s, origins: ["http://localhost:3000"] }\n`, 'c.yml');
     expect(etcd).toEqual({ progressMs: 5_000, origins: ['http://localhost:3000'], timesCalls: false });

@@ -2,6 +2,7 @@
 
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import type { Log } from '../../../src/base/log.js';
+import type { ApiOptions } from '../../../src/member/api.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { until } from '../../support/until.js';
 
@@ -19,8 +20,8 @@ export class ConsulApi {
     private readonly headers: Record<string, string> = {},
   ) {}
 
-  static async start(log?: Log, level = KNOWN_LEVEL): Promise<ConsulApi> {
-    const api = await startApi(log);
+  static async start(log?: Log, level = KNOWN_LEVEL, options: Partial<ApiOptions> = {}): Promise<ConsulApi> {
+    const api = await startApi(log, options);
     api.replica.level = level;
     api.replica.advance(1);
     return new ConsulApi(api);

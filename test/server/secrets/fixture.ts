@@ -4,6 +4,7 @@ import { onTestFinished } from 'vitest';
 import { silentLog } from '../../../src/base/log.js';
 import { run } from '../../../src/cli/program.js';
 import { connect } from '../../../src/client/index.js';
+import type { ApiOptions } from '../../../src/member/api.js';
 import { withNewKey } from '../../../src/server/secrets/key-file.js';
 import { FakeTerminal } from '../../cli/fake-terminal.js';
 import { HttpApi } from '../../support/http-api.js';
@@ -24,8 +25,8 @@ export async function startMember({ inUse = true } = {}) {
   const rootToken = users.enable().token('root', 'tests', ['admin']);
 
   /** Starts another API server on the same state, with no unwrapped keys cached. */
-  async function serve(file = keyFile): Promise<string> {
-    const api = await startApi(silentLog, { keyFile: file, audit }, replica);
+  async function serve(file = keyFile, options: Partial<ApiOptions> = {}): Promise<string> {
+    const api = await startApi(silentLog, { keyFile: file, audit, ...options }, replica);
     onTestFinished(() => api.stop());
     return `127.0.0.1:${api.server.port}`;
   }

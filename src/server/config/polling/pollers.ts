@@ -94,7 +94,7 @@ export class Pollers implements Iterable<Poller> {
 
   /** @param now a monotonic clock in milliseconds */
   constructor(
-    private readonly host: { readonly machine: StateMachine },
+    readonly host: { readonly machine: StateMachine },
     readonly now: () => number,
   ) {}
 
@@ -125,10 +125,13 @@ export class Pollers implements Iterable<Poller> {
     poller.hasHungUp = false;
     poller.startedAtMs = this.now();
     poller.openPolls++;
+    // One request can poll several namespaces.
+    const { onEnd } = call;
     call.onEnd = (isAbandoned) => {
+      onEnd?.(isAbandoned);
       poller.openPolls--;
       poller.endedAtMs = this.now();
-      if (poller.request === request) poller.hasHungUp = isAbandoned;
+      if (poller.request === request) poller.hasHungUp = isAbandoned && poller.openPolls === 0;
     };
     return poller;
   }

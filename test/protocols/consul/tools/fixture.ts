@@ -30,9 +30,13 @@ export class ToolFixture {
     readonly address: string,
   ) {}
 
-  static async start(): Promise<ToolFixture> {
+  /** @param settings more fields of the `consul` section */
+  static async start(settings = ''): Promise<ToolFixture> {
     const address = `127.0.0.1:${await freePort()}`;
-    const stage = new ToolFixture(await TestCluster.start({ settings: `consul: { address: "${address}" }` }), address);
+    const stage = new ToolFixture(
+      await TestCluster.start({ settings: `consul: { address: "${address}", ${settings} }` }),
+      address,
+    );
     await stage.answers();
     return stage;
   }
@@ -53,7 +57,7 @@ export class ToolFixture {
     return (await auth.createToken(user, { user })).secret;
   }
 
-  private get client(): QuorateClient {
+  get client(): QuorateClient {
     return this.admin?.client ?? this.cluster.client();
   }
 

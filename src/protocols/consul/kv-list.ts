@@ -1,0 +1,105 @@
+/** `GET /v1/kv/PREFIX` with `?recurse` or `?keys`: lists the raw keys and the mounted documents under a prefix. */
+import type { Key } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
+import { namesBelow, need, type RequiredPermission } from '../../core/model/grant.js';
+import type { ReadFilter } from '../../core/model/read-filter.js';
+import type { KeyRange } from '../../replica/watch/types.js';
+import { KeyPages, type Span } from '../../server/paging/key-pages.js';
+import { type QueryResult, serveBlockingQuery, serveConsumerQuery } from './blocking.js';
+import { filteredQuery } from './filtered.js';
+import { type Item, itemOf, rangesUnder } from './items.js';
+import { MountedDocuments } from './mounted-documents.js';
+import { mountAt, mountsUnder } from './mounts.js';
+import { keyNamed, keysBelow } from './names.js';
+import type { ConsulRequest } from './request.js';
+
+export type ListFormat = {
+  /** The response if there are no entries. */
+  readonly empty: Pick<QueryResult, 'body' | 'status'>;
+  bodyOf(entries: readonly string[]): string;
+} & (
+  | { readonly hasValues: true; entryOf(item: Item): string }
+  | { readonly hasValues: false; entryOf(item: Pick<Item, 'key'>): string }
+);
+
+const page = { keysOnly: false, pageKeys: 100, pageBytes: limits.pageBytes };
+
+export function serveList(request: ConsulRequest, format: ListFormat): void {
+  const { call, name } = request;
+  const mounts = mountsUnder(request, name);
+  const trees = mounts.map((mount) => new MountedDocuments(request, mount, name, true));
+  const isInMount = mountAt(request, name) !== undefined;
+  const rawRanges = isInMount ? [] : rangesUnder(name);
+
+  function* list(readable: ReadFilter): Generator<void, QueryResult> {
+    const { revision } = call;
+    const entries: { readonly key: Key; readonly text: string }[] = [];
+    let index = isInMount ? 0 : indexOf(call.machine, rawRanges);
+    const indexIfEmpty =
+      mounts.length === 0 && format.empty.status === 404 ? emptyIndex(call.machine, rawRanges) : undefined;
+    const pages = isInMount ? undefined : new KeyPages(keysBelow(name).map(spanOf), revision, page);
+    while (pages && !pages.done) {
+      for (const version of pages.next(call.machine)) {
+        const { key } = version;
+        if (mounts.some(({ prefix }) => key.startsWith(prefix)) || !readable.shows(need.keys('read', key))) continue;
+        const text = format.hasValues ? format.entryOf(itemOf(call.machine, version)) : format.entryOf(version);
+        entries.push({ key, text });
+      }
+      if (!pages.done) yield;
+    }
+    for (const tree of trees) {
+      if (!readable.shows(tree.permission)) continue;
+      const mounted = yield* tree.steps(readable, revision);
+      for (const item of mounted.items) entries.push({ key: item.key, text: format.entryOf(item) });
+      index = Math.max(index, mounted.index);
+    }
+    if (entries.length === 0) return { index: indexIfEmpty ?? index, ...format.empty };
+    if (trees.length > 0) entries.sort((a, b) => (a.key < b.key ? -1 : 1));
+    return { index, body: format.bodyOf(entries.map(({ text }) => text)) };
+  }
+
+  const query = filteredQuery(request, toListBelow(request, name), format.empty, (_machine, found, readable) => {
+    const steps = list(readable);
+    call.inTurns(() => {
+      const step = steps.next();
+      if (step.done) found(step.value);
+      return step.done === true;
+    });
+  });
+  if (trees.length === 0) {
+    serveBlockingQuery(request, rawRanges, query);
+    return;
+  }
+  const consumed = format.hasValues ? trees.filter(({ permission }) => call.rights.allows(permission)) : [];
+  const ranges = [...rawRanges, ...trees.flatMap((tree) => tree.ranges)];
+  serveConsumerQuery(request, ranges, query, (index) => consumed.flatMap((tree) => tree.track(index)));
+}
+
+/** Returns a permission that lets the caller see part of the list, or else the one that it lacks. */
+export function toListBelow(request: ConsulRequest, prefix: string): RequiredPermission {
+  const { key, end } = namesBelow(keyNamed(prefix));
+  const raw = need.some(need.keys('read', key, end));
+  const mounted = mountsUnder(request, prefix).map(
+    (mount) => new MountedDocuments(request, mount, prefix, true).permission,
+  );
+  const options = mountAt(request, prefix) ? mounted : [raw, ...mounted];
+  return options.find((permission) => request.call.rights.allows(permission)) ?? options[0] ?? raw;
+}
+
+function spanOf({ key, end }: KeyRange): Span {
+  return { key, end: end ?? (`${key}\0` as Key) };
+}
+
+/**
+ * Returns the blocking index of raw keys. Compaction discards tombstones, so the index is at least the compacted
+ * revision. Otherwise a client with an older index could miss a deletion and keep blocking.
+ */
+function indexOf(machine: StateMachine, ranges: readonly KeyRange[]): number {
+  return Math.max(machine.compactedRevision, ...ranges.map((range) => machine.lastChange(range)));
+}
+
+/** Returns the blocking index of raw keys that do not exist. */
+export function emptyIndex(machine: StateMachine, ranges: readonly KeyRange[]): number {
+  return Math.max(...ranges.map((range) => machine.lastChange(range))) || machine.revision;
+}
