@@ -158,7 +158,7 @@ export function callSettings(command: Command, terminal: Terminal): CallSettings
   return {
     ...credentials,
     settingsFile: cluster.settingsFile,
-    endpoints: cluster.endpoints.map(parseEndpoint),
+    endpoints: cluster.endpoints.map((each) => parseEndpoint(each)),
     tls: isEncrypted ? tlsFromEnvironment(tlsEnvironment) : undefined,
     tlsEnvironment,
     timeoutMs: typeof timeoutMs === 'number' ? timeoutMs : defaultTimeoutMs,

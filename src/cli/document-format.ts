@@ -1,7 +1,7 @@
 /** Formats documents for tables, single lines and JSON. */
 import { isUtf8 } from 'node:buffer';
 import type { ConfigDocument } from '../client/document.js';
-import { type Cell, escapeControls, time } from './table.js';
+import { type Cell, counted, escapeControls, time } from './table.js';
 
 /** Value previews are truncated to this length. */
 const previewLength = 60;
@@ -51,7 +51,7 @@ export function valuePreview(document: ConfigDocument): string {
   const hidden = placeholderFor(document);
   if (hidden) return hidden;
   const bytes = Buffer.from(document.value);
-  if (!isUtf8(bytes)) return `(${bytes.length} bytes)`;
+  if (!isUtf8(bytes)) return `(${counted(bytes.length, 'byte')})`;
   const text = escapeControls(bytes.subarray(0, previewLength * 4).toString('utf8'));
   return text.length > previewLength ? `${text.slice(0, previewLength)}…` : text;
 }

@@ -30,6 +30,10 @@ const synonyms: Readonly<Record<string, readonly string[]>> = {
   register: ['add', 'create'],
   deregister: ['delete', 'remove'],
   members: ['list', 'ls'],
+  role: ['acl', 'acls', 'policy', 'policies', 'rbac', 'permission', 'permissions'],
+  grant: ['acl', 'acls', 'policy', 'policies', 'rbac', 'permission', 'permissions'],
+  token: ['acl', 'acls'],
+  set: ['policy'],
 };
 
 /** Options that users often try on the wrong command. */
@@ -37,6 +41,9 @@ const optionsElsewhere: Readonly<Record<string, { readonly options: RegExp; read
   'quorate config put': { options: /^--(?:to|where|manual|by-hand)$/, meant: 'quorate config release' },
   'quorate config release': { options: /^--(?:at|propose|override)$/, meant: 'quorate config propose --to …' },
 };
+
+/** The names that other tools use for instance metadata. */
+const metadataOptions = /^--(?:tags?|labels?|metadata)$/;
 
 /** Removes secrets from Commander's error message and adds suggestions. */
 export function withHints(message: string, command: Command): string {
@@ -64,6 +71,8 @@ export function withHints(message: string, command: Command): string {
 
 function commandsWithOption(message: string, command: Command): string[] {
   const [, option = ''] = /unknown option '([\w-]+)/.exec(message) ?? [];
+  if (metadataOptions.test(option) && command.options.some(({ long }) => long === '--meta'))
+    return ['"--meta name=value"'];
   const elsewhere = optionsElsewhere[pathOf(command)];
   return elsewhere?.options.test(option) ? [`"${elsewhere.meant}"`] : [];
 }

@@ -92,15 +92,30 @@ export function serviceOrInstance(text: string): ServiceName | InstanceName {
   throw new InvalidArgumentError('Expected a service or an instance, such as prod/compute or prod/compute/i1.');
 }
 
-/** Parses `host:port`. An IPv6 host must be in brackets. */
+/** Parses one of a member's addresses as `host:port`. */
 export function address(text: string): Address {
+  return hostAndPort(text, '127.0.0.1:7101');
+}
+
+/** Parses the address of a service instance as `host:port`. */
+export function instanceAddress(text: string): Address {
+  return hostAndPort(text, '10.0.0.5:8080');
+}
+
+/** An IPv6 host must be in brackets. */
+function hostAndPort(text: string, example: string): Address {
   const parsed = parseAddress(text);
-  if (!parsed) throw new InvalidArgumentError('Expected host:port, such as 127.0.0.1:7101.');
+  if (!parsed) throw new InvalidArgumentError(`Expected host:port, such as ${example}.`);
   return parsed;
 }
 
 /** Splits a list such as `a:1,http://b:2/` into addresses. TLS endpoints keep their `https://` prefix. */
 export function endpoints(text: string): string[] {
+  return endpointsOf(text);
+}
+
+/** Like `endpoints`, but suggests the usual port of another system if a port is missing. */
+export function endpointsOf(text: string, usualPort?: number): string[] {
   const list = text
     .split(',')
     .map((part) => part.trim())
@@ -108,7 +123,7 @@ export function endpoints(text: string): string[] {
   if (list.length === 0) throw new InvalidArgumentError('Expected at least one host:port.');
   return list.map((part) => {
     try {
-      const endpoint = parseEndpoint(part);
+      const endpoint = parseEndpoint(part, usualPort);
       address(endpoint);
       return wantTls(part) ? `https://${endpoint}` : endpoint;
     } catch (error) {

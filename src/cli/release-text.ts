@@ -10,7 +10,7 @@ export function formatSpan(ms: number): string {
 }
 
 export function formatStepSize({ count, percent }: ReleaseStep): string {
-  return percent ? `${percent} %` : `${count ?? 'all matching consumers'}`;
+  return percent ? `${percent}%` : `${count ?? 'all matching consumers'}`;
 }
 
 /** Describes the state of a release and the reason for it. */

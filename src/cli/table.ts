@@ -57,7 +57,7 @@ export function time(ms: number): string {
   return ms > 0 ? new Date(ms).toISOString().slice(0, 19).replace('T', ' ') : '';
 }
 
-/** Formats a count with a pluralized noun: "1 file", "2 files". */
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+/** Formats a count with a pluralized noun: "1 file", "2 files". Pass `plural` if adding an s does not form it. */
+export function counted(count: number, noun: string, plural = `${noun}s`): string {
+  return `${count} ${count === 1 ? noun : plural}`;
 }

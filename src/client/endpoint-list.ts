@@ -13,7 +13,7 @@ export function parseEndpoints(endpoints: readonly string[] | string): string[] 
   const given = typeof endpoints === 'string' ? endpoints.split(',') : list(endpoints, 'endpoints');
   const named = given.map((endpoint, i) => text(endpoint, `endpoints[${i}]`).trim()).filter((each) => each !== '');
   if (named.length === 0) throw new QuorateError('INVALID_FIELD', 'endpoints is empty');
-  return [...new Set(named.map(parseEndpoint))];
+  return [...new Set(named.map((each) => parseEndpoint(each)))];
 }
 
 /** Returns true if any endpoint uses https://. TLS is then used for all of them. */
@@ -22,8 +22,11 @@ export function wantTls(endpoints: readonly string[] | string): boolean {
   return given.some((endpoint) => /^\s*https:/i.test(endpoint));
 }
 
-/** @throws QuorateError INVALID_FIELD with a message that suggests a fix */
-export function parseEndpoint(given: string): string {
+/**
+ * @param usualPort The port to suggest if it is missing.
+ * @throws QuorateError INVALID_FIELD with a message that suggests a fix
+ */
+export function parseEndpoint(given: string, usualPort = 7101): string {
   const [, scheme = '', rest = ''] = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(.*)$/is.exec(given.trim()) ?? [];
   const address = rest.replace(/\/+$/, '');
   const isKnown = /^(https?)?$/i.test(scheme);
@@ -33,12 +36,12 @@ export function parseEndpoint(given: string): string {
   const shown = given.trim().replace(/\/\/[^/]*@/, '//…@');
   throw new QuorateError(
     'INVALID_FIELD',
-    `endpoint '${shown}' is not host:port${isKnown ? hintFor(address) : `: remove the ${scheme}://`}`,
+    `endpoint '${shown}' is not host:port${isKnown ? hintFor(address, usualPort) : `: remove the ${scheme}://`}`,
   );
 }
 
 /** Returns a hint for fixing an invalid address. */
-function hintFor(address: string): string {
+function hintFor(address: string, usualPort: number): string {
   if (address.includes('/')) return ': remove the path';
-  return /^(?:\[[0-9A-Fa-f:.]+\]|[^\s:[\]]+)$/.test(address) ? `: add a port, as in ${address}:7101` : '';
+  return /^(?:\[[0-9A-Fa-f:.]+\]|[^\s:[\]]+)$/.test(address) ? `: add a port, as in ${address}:${usualPort}` : '';
 }

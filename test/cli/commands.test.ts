@@ -331,6 +331,19 @@ describe('service', () => {
     expect(await quorate('service register t9c/shop 10.0.0.5:80 --check-fall 2 --detach')).toMatchObject({ code: 2 });
   });
 
+  it.each([
+    ['service instances t9h/API', 0, 't9h/API has no instances; names are case-sensitive'],
+    ['service instances t9h/API --zone z', 0, 'has no instances that match the filters'],
+    ['service status t9h/API', 0, '"quorate service list t9h"'],
+    ['service health t9h/API', 4, '"quorate service list t9h"'],
+    ['service list t9h', 0, '"quorate config namespaces"'],
+  ])('%s explains an empty result, but only in a terminal', async (line, code, text) => {
+    const terminal = Object.assign(terminalOf(), { interactive: true });
+    expect(await run(line.split(' '), terminal)).toBe(code);
+    expect(terminal.errors.join('\n')).toContain(text);
+    expect((await quorate(line)).errors).not.toContain('hint:');
+  });
+
   it('selects instances by status, health, zone, version and metadata', async () => {
     const register = (id: string, more: string) =>
       quorate(`service register t9e/shop 127.0.0.1:${id.length} --id ${id} --ttl 1m --detach ${more}`);

@@ -37,3 +37,18 @@ it('storing a secret warns about older plain-text versions and a trailing newlin
   expect(await seal('x\r\n')).toContain('trailing newline');
   expect(await seal('a key\nof two lines\n')).toBe('');
 });
+
+it.each([
+  ['--to 150%', 'a percentage in --to must be between 1 and 100 (got 150)'],
+  ['--to 0', 'a number of consumers in --to must be at least 1'],
+  ['--to 1,2,3,4,5,6,7,8,9,10,11', '--to has 11 entries'],
+  ['--for 1s', '--for must be between'],
+  ['--where =', '--where '],
+  ['--service web', '--service '],
+  [`--by ${'x'.repeat(300)}`, '--by '],
+])('an invalid release step names its flag: %#', async (flags, text) => {
+  for (const command of ['release', 'propose']) {
+    const outcome = await quorate(`config ${command} prod/steps 1 ${flags}`);
+    expect(outcome).toMatchObject({ code: 1, errors: expect.stringContaining(`error: ${text}`) });
+  }
+});

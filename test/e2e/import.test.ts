@@ -100,7 +100,7 @@ describe.skipIf(missing !== undefined)('import', { timeout: 120_000 }, () => {
     expect(code).toBe(1);
     expect(JSON.parse(output)).toMatchObject({ same: false, missing: 1, different: 1, examples: ['"d/1"', '"d/2"'] });
     expect(errors).toMatch(
-      /^error: the sides differ: of 3 keys, 1 are missing in the cluster and 1 have a different value/,
+      /^error: the cluster differs from the source: of 3 keys, 1 is missing in the cluster and 1 has a different value/,
     );
   });
 
@@ -108,8 +108,8 @@ describe.skipIf(missing !== undefined)('import', { timeout: 120_000 }, () => {
     await put(source, '/quorate/config/x/y', 'theirs');
     const { code, output } = await quorate(cluster, 'import', '--from-etcd', etcd.endpoints.join(), '--timeout', '60s');
     expect(code).toBe(0);
-    expect(output).toContain('skipped: 1 keys under /quorate/, which is reserved for the cluster\n');
-    expect(output).toMatch(/checked: \d+ keys are equal/);
+    expect(output).toContain('skipped: 1 key under /quorate/, which is reserved for the cluster\n');
+    expect(output).toMatch(/checked: \d+ (key is|keys are) equal/);
     expect(await get(target, '/quorate/config/x/y')).toBeUndefined();
     expect((await run('--prefix', '/quorate/x')).code).toBe(2);
   });

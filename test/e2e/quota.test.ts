@@ -19,7 +19,7 @@ it('an import of 6,000 documents stops at a quota of 2 MiB, and deleting and pur
   await writeFile(file, lines.join('\n'));
   const { code, output, errors } = await quorate(cluster, 'import', file);
   expect(code).toBe(1);
-  const written = /written: (\d+) lines/.exec(output)?.[1];
+  const written = /written: (\d+) line/.exec(output)?.[1];
   expect(errors).toContain(`the import stopped at prod/app/${written} because of the cluster's quota (NO_SPACE)`);
   const statuses = cluster.endpoints.map((endpoint) => cluster?.client().cluster.status({ endpoint }));
   const usage = Math.max(...(await Promise.all(statuses)).map((status) => status?.dataBytes ?? 0));

@@ -11,6 +11,7 @@ import { documentsRoot } from '../lines/content-types.js';
 import { type Exported, exportDocuments, exportKeys } from '../lines/export-lines.js';
 import { omissions } from '../lines/omissions.js';
 import { writeContent } from '../printable.js';
+import { counted } from '../table.js';
 import type { Terminal } from '../terminal.js';
 
 interface ExportOptions {
@@ -81,10 +82,10 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
       for await (const line of exportDocuments(cluster, client.config, documents ?? '', revision, exported))
         writeContent(terminal, `${line}\n`);
     const { leased, secrets } = exported;
-    const leasedNote = leased.count > 0 ? `; omitted: ${leased.count} keys attached to leases` : '';
+    const leasedNote = leased.count > 0 ? `; omitted: ${counted(leased.count, 'key')} attached to leases` : '';
     const secretsNote = secrets.count > 0 ? `; secrets without their values: ${secrets.count}` : '';
     terminal.writeError(
-      `exported: ${exported.keys} keys, ${exported.documents} documents, at revision ${revision}${leasedNote}${secretsNote}`,
+      `exported: ${counted(exported.keys, 'key')}, ${counted(exported.documents, 'document')}, at revision ${revision}${leasedNote}${secretsNote}`,
     );
     for await (const line of omissions({ cluster, auth: client.auth, revision }, options, exported))
       terminal.writeError(line);

@@ -10,7 +10,7 @@ import { type EtcdOptions, importEtcd } from '../import/import-etcd.js';
 import { importZooKeeper, type ZooKeeperOptions } from '../import/zookeeper/import-zookeeper.js';
 import { importLines } from '../lines/import-lines.js';
 import { withConnection } from '../member-views.js';
-import { endpoints, filePath } from '../parse.js';
+import { endpointsOf, filePath } from '../parse.js';
 import { announceCluster, withClient } from '../session.js';
 import type { Terminal } from '../terminal.js';
 import { encodingOption } from '../to-utf8.js';
@@ -25,7 +25,9 @@ export function importCommand(terminal: Terminal): Command {
     'migrate data from a running etcd, Consul or ZooKeeper, or import a Quorate, Consul, Apollo or Nacos export',
   )
     .argument('[file]', 'output of "quorate export", or - for standard input', filePath)
-    .option('--from-etcd <endpoints>', 'import from the etcd at these client addresses: host:port,host:port', endpoints)
+    .option('--from-etcd <endpoints>', 'import from the etcd at these client addresses: host:port,host:port', (text) =>
+      endpointsOf(text, 2379),
+    )
     .option('--etcd-cacert <file>', 'CA certificate for verifying etcd', filePath)
     .option('--etcd-cert <file>', 'client certificate for etcd', filePath)
     .option('--etcd-key <file>', 'private key of the etcd client certificate', filePath)
@@ -38,7 +40,7 @@ export function importCommand(terminal: Terminal): Command {
     .option(
       '--from-zookeeper <endpoints>',
       'import from the ZooKeeper at these client addresses: host:port,host:port',
-      endpoints,
+      (text) => endpointsOf(text, 2181),
     )
     .option(
       '--zookeeper-auth-file <file>',
@@ -70,15 +72,15 @@ From etcd: copies into the cluster at --endpoints. Keys keep their values and le
 versions. A lease keeps its ID unless that ID is already in use. It gets its remaining time without --follow,
 and its full TTL with --follow. The import keeps a lease alive while it exists in etcd.
 An interrupted run resumes where it stopped. A later run copies what changed and deletes its own copies of
-deleted keys. Each run ends by comparing both sides, and exits with 0 only if they match. Keys under
-${reservedRoot} are reserved and are skipped.
+deleted keys. Each run ends by comparing the cluster with etcd, and exits with 0 only if they match.
+Keys under ${reservedRoot} are reserved and are skipped.
 Missing users and roles are created without passwords; existing ones are not changed. The import never enables
 authentication.
 
 From Consul: copies keys with their flags, nodes, services and health check status, and lists what it cannot
 import. A copied service is replaced when its application registers with Quorate. A later run deletes imported
-entries that were deleted in Consul. The exit code is 0 only if both sides match and Consul's ACLs hide nothing.
-The token is read from CONSUL_HTTP_TOKEN or CONSUL_HTTP_TOKEN_FILE.
+entries that were deleted in Consul. The exit code is 0 only if the cluster matches Consul and Consul's ACLs
+hide nothing. The token is read from CONSUL_HTTP_TOKEN or CONSUL_HTTP_TOKEN_FILE.
 
 From ZooKeeper: copies znodes with their ACLs, versions, timestamps and sequence counters, except ephemeral
 nodes. --prefix selects a subtree. Stop ZooKeeper's clients first, because later changes are not replicated.

@@ -1,7 +1,9 @@
 /** Reports the result of an import from etcd, and decides its exit code. */
+
 import { RESERVED_ROOT } from '../../base/ranges.js';
 import { type Format, printResult } from '../call.js';
 import { CommandError } from '../exit-codes.js';
+import { counted } from '../table.js';
 import type { Terminal } from '../terminal.js';
 import type { Check } from './check.js';
 import type { Copied, CopyContext } from './copy.js';
@@ -26,7 +28,7 @@ export function report(outcome: Outcome, context: CopyContext, format: Format, t
   printResult(terminal, format, documentOf(outcome, context), () => linesOf(outcome, context).join('\n'));
   if (check.same) return;
   if (format === undefined) for (const line of differenceLines(check)) terminal.writeError(line);
-  throw new CommandError(`the sides differ: ${problemsOf(check, context.state.file).join('; ')}`);
+  throw new CommandError(`the cluster differs from the source: ${problemsOf(check, context.state.file).join('; ')}`);
 }
 
 function documentOf({ check, copied, skipped, skippedLeases, auth }: Outcome, { leases, state }: CopyContext) {
@@ -60,16 +62,19 @@ function linesOf({ check, copied, skipped, skippedLeases }: Outcome, { leases, s
   const { etcd, cluster, others } = check;
   const { puts, deletes, overwritten } = copied;
   const lines = [
-    `copied: ${puts} keys, ${leases.granted} leases; deleted: ${deletes} keys`,
-    ...overwritten.lines(`overwritten: ${overwritten.count} keys that had a different value in the cluster`),
-    ...skipped.lines(`skipped: ${skipped.count} keys under ${RESERVED_ROOT}, which is reserved for the cluster`),
-    ...skippedLeases.lines(`skipped: ${skippedLeases.count} leases without keys`),
-    ...others.lines(`left alone: ${others.count} keys that are only in the cluster`),
+    `copied: ${counted(puts, 'key')}, ${counted(leases.granted, 'lease')}; deleted: ${counted(deletes, 'key')}`,
+    ...overwritten.lines(`overwritten: ${counted(overwritten.count, 'key')} that had a different value in the cluster`),
+    ...skipped.lines(
+      `skipped: ${counted(skipped.count, 'key')} under ${RESERVED_ROOT}, which is reserved for the cluster`,
+    ),
+    ...skippedLeases.lines(`skipped: ${counted(skippedLeases.count, 'lease')} without keys`),
+    ...others.lines(`left alone: ${counted(others.count, 'key that is', 'keys that are')} only in the cluster`),
   ];
-  if (leases.renamed > 0) lines.push(`${leases.renamed} leases got a new ID, because their etcd ID was already in use`);
+  if (leases.renamed > 0)
+    lines.push(`${counted(leases.renamed, 'lease')} got a new ID, because the etcd ID was already in use`);
   if (check.same)
     lines.push(
-      `checked: ${etcd.keys} keys are equal (etcd revision ${etcd.revision}, cluster revision ${cluster.revision}, sha256 ${etcd.sha256})`,
+      `checked: ${counted(etcd.keys, 'key is', 'keys are')} equal (etcd revision ${etcd.revision}, cluster revision ${cluster.revision}, sha256 ${etcd.sha256})`,
     );
   lines.push(`run the same command to copy later changes (its state is in ${state.file})`);
   return lines;
@@ -89,9 +94,12 @@ function problemsOf({ etcd, missing, different, stale, unknown, changing }: Chec
   const extra = stale.count + unknown.count;
   if (missing.count + different.count > 0)
     problems.push(
-      `of ${etcd.keys} keys, ${missing.count} are missing in the cluster and ${different.count} have a different value or lease`,
+      `of ${counted(etcd.keys, 'key')}, ${counted(missing.count, 'is', 'are')} missing in the cluster and ${counted(different.count, 'has', 'have')} a different value or lease`,
     );
-  if (extra > 0) problems.push(`${extra} keys that were, or may have been, deleted in etcd are still in the cluster`);
+  if (extra > 0)
+    problems.push(
+      `the cluster still has ${counted(extra, 'key that was', 'keys that were')}, or may have been, deleted in etcd`,
+    );
   if (changing) return [...problems, 'etcd is still changing: stop its writers and run the command again'];
   if (missing.count + different.count > 0)
     problems.push(

@@ -6,7 +6,7 @@ import { readPem } from '../../client/tls.js';
 import { leaseService } from '../../wire/proto/gen/etcd.js';
 import type { CallSettings, Format, Servers } from '../call.js';
 import { CommandError, CommandExit, exitCodeOf } from '../exit-codes.js';
-import { escapeControls } from '../table.js';
+import { counted, escapeControls } from '../table.js';
 import type { Terminal } from '../terminal.js';
 import { type Check, check } from './check.js';
 import { type Copied, type CopyContext, copy, retryOnCompaction } from './copy.js';
@@ -49,7 +49,10 @@ function etcdServers({ fromEtcd, etcdCacert, etcdCert, etcdKey }: EtcdOptions): 
     cert: file(etcdCert, '--etcd-cert'),
     key: file(etcdKey, '--etcd-key'),
   };
-  return { endpoints: fromEtcd.map(parseEndpoint), tls: wantTls(fromEtcd) || tls.ca || tls.cert ? tls : undefined };
+  return {
+    endpoints: fromEtcd.map((each) => parseEndpoint(each)),
+    tls: wantTls(fromEtcd) || tls.ca || tls.cert ? tls : undefined,
+  };
 }
 
 export async function importEtcd(options: EtcdOptions, settings: CallSettings, terminal: Terminal): Promise<void> {
@@ -155,7 +158,7 @@ class Import {
             total = keys;
             bar.line(
               since === '0'
-                ? `copying ${keys} keys at etcd revision ${revision}`
+                ? `copying ${counted(keys, 'key')} at etcd revision ${revision}`
                 : `copying the changes in etcd (last copied revision ${since}, current revision ${revision})`,
             );
           },
@@ -166,7 +169,7 @@ class Import {
     } catch (error) {
       if (!signal.aborted) throw error;
       throw new CommandError(
-        `interrupted after ${this.copied.puts} keys; run the same command again to resume (${this.parties.state.file})`,
+        `interrupted after ${counted(this.copied.puts, 'key')}; run the same command again to resume (${this.parties.state.file})`,
       );
     } finally {
       bar.clear();
@@ -178,7 +181,8 @@ class Import {
     const { etcd, client } = this.parties;
     this.auth = await new UsersImport(etcd, client.auth, this.interrupted).run();
     const { users, roles, notes } = this.auth;
-    if (users.length + roles.length > 0) this.bar.line(`added: ${users.length} users, ${roles.length} roles`);
+    if (users.length + roles.length > 0)
+      this.bar.line(`added: ${counted(users.length, 'user')}, ${counted(roles.length, 'role')}`);
     for (const note of notes) this.terminal.writeError(escapeControls(note));
   }
 
@@ -196,7 +200,7 @@ class Import {
           onRecovered: () => terminal.writeError('replication resumed'),
           onChanges: (count, revision) => {
             changes += count;
-            bar.status(`${changes} changes copied, up to etcd revision ${revision}`);
+            bar.status(`${counted(changes, 'change')} copied, up to etcd revision ${revision}`);
           },
         },
         this.interrupted,

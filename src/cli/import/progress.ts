@@ -1,5 +1,5 @@
 /** Shows import progress: a progress bar in a terminal, or an occasional line in a log. */
-import { escapeControls } from '../table.js';
+import { counted, escapeControls } from '../table.js';
 import type { Terminal } from '../terminal.js';
 
 const barWidth = 30;
@@ -21,7 +21,7 @@ export class ProgressBar {
   show(done: number, total: number): void {
     const { interactive } = this.terminal;
     if (!interactive && this.drawnAt === 0) this.drawnAt = this.startedAt;
-    const keys = `${done} of ${Math.max(done, total)} keys`;
+    const keys = `${done} of ${counted(Math.max(done, total), 'key')}`;
     this.status(interactive ? `${bar(done, total)}  ${keys}` : `copied ${keys}`);
   }
 
@@ -57,5 +57,5 @@ export class ProgressBar {
 function bar(done: number, total: number): string {
   const part = total === 0 ? 1 : Math.min(1, done / total);
   const filled = Math.round(part * barWidth);
-  return `[${'#'.repeat(filled)}${'.'.repeat(barWidth - filled)}] ${String(Math.floor(part * 100)).padStart(3)} %`;
+  return `[${'#'.repeat(filled)}${'.'.repeat(barWidth - filled)}] ${String(Math.floor(part * 100)).padStart(3)}%`;
 }

@@ -7,7 +7,7 @@ import { importMergeRules } from '../import/merge-rules.js';
 import { ProgressBar } from '../import/progress.js';
 import { quotaError } from '../import/quota-error.js';
 import type { Session } from '../session.js';
-import { escapeControls } from '../table.js';
+import { counted, escapeControls } from '../table.js';
 import type { Terminal } from '../terminal.js';
 import { type AnyLine, type Line, parseLine } from './line.js';
 import { readLines } from './read-lines.js';
@@ -62,10 +62,10 @@ export async function importLines(
   }
   const { number, revision, refused } = done;
   const written = number - refused;
-  printResult({ written, refused, revision }, () => `written: ${written} lines, up to revision ${revision}`);
+  printResult({ written, refused, revision }, () => `written: ${counted(written, 'line')}, up to revision ${revision}`);
   if (refused === 0) return;
   if (noSpace) throw quotaError(nameOf(noSpace), noSpace.error.message);
-  throw new CommandError(`the cluster rejected ${refused} of ${number} lines`);
+  throw new CommandError(`the cluster rejected ${refused} of ${counted(number, 'line')}`);
 }
 
 async function writeLines(

@@ -105,8 +105,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
    */
   check(now: number): void {
     const session = this.client?.session;
-    if (session?.isStalled(now))
-      this.fail(new QuorateError('NO_QUORUM', 'the session could not be renewed by a quorum'));
+    if (session?.isStalled(now)) this.fail(new QuorateError('NO_QUORUM', 'could not renew the session: no quorum'));
     else if (session ? session.isLost(now) : now - this.openedAt > limits.firstBytesMs) this.evict();
   }
 

@@ -12,7 +12,7 @@ describe('import progress', () => {
     const bar = new ProgressBar(terminal, false);
     bar.show(50, 200);
     bar.line('done');
-    expect(terminal.output).toBe('\r[########......................]  25 %  50 of 200 keys\u001b[K\r\u001b[Kdone\n');
+    expect(terminal.output).toBe('\r[########......................]  25%  50 of 200 keys\u001b[K\r\u001b[Kdone\n');
   });
 
   it('is not drawn in a pipe or with machine-readable output', () => {

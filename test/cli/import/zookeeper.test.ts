@@ -56,7 +56,7 @@ test('nodes keep data, ACLs, versions, times and counters, and a second run chan
   for (const path of ['/', '/app', '/app/é']) expect(await seenBy(here, path)).toEqual(await seenBy(there, path));
   expect((await here.must('create', '/other/n', { mode: Mode.sequential })).path).toBe('/other/n0000000001');
   const { revision } = target.replica.machine;
-  expect((await importing(options)).said).toContain('left alone: 1 nodes');
+  expect((await importing(options)).said).toContain('left alone: 1 node that');
   expect(target.replica.machine.revision).toBe(revision);
 });
 
@@ -113,7 +113,7 @@ test('ephemeral nodes and keys of other protocols in the cluster are listed, and
 test('a persistent node whose path is ephemeral in the cluster is a difference', async () => {
   const { here, importing } = await setUp();
   await here.must('create', '/other', { mode: Mode.ephemeral });
-  expect(await importing()).toEqual({ code: 1, said: expect.stringContaining('different: 1 nodes\n  "/other"') });
+  expect(await importing()).toEqual({ code: 1, said: expect.stringContaining('different: 1 node\n  "/other"') });
 });
 
 test('children that the source does not list are a difference', async () => {

@@ -49,7 +49,7 @@ test('an export survives a round trip through import', async () => {
   const first = await quorate(source, 'export');
   expect(first.code).toBe(0);
   expect(first.errors.split('\n')).toEqual([
-    expect.stringMatching(/^exported: 251 keys, 151 documents, at revision \d+; omitted: 1 keys attached to leases$/),
+    expect.stringMatching(/^exported: 251 keys, 151 documents, at revision \d+; omitted: 1 key attached to leases$/),
     'omitted: keys attached to leases',
     '  "leased"',
     'omitted: other versions of documents (3)',
@@ -84,7 +84,7 @@ test('import reports rejected lines and writes the rest', async () => {
   const input = '{"key":"/quorate/x","value":"1"}\n{"key":"fine","value":"2"}\n{"document":"app/none","delete":true}\n';
   const { code, output, errors } = await quorate(target, 'import -', input);
   expect(code).toBe(1);
-  expect(output).toMatch(/^written: 1 lines/);
+  expect(output).toMatch(/^written: 1 line,/);
   expect(errors).toMatch(
     /rejected: "\/quorate\/x": .+\nrejected: app\/none: .+\nerror: the cluster rejected 2 of 3 lines$/,
   );

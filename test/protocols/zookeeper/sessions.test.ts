@@ -88,7 +88,7 @@ test('a partitioned member disconnects a client in time to save its session', as
   await client.must('ping');
   skip(100_000);
   await client.closed;
-  expect(warnings).toEqual([expect.stringContaining('the session could not be renewed by a quorum')]);
+  expect(warnings).toEqual([expect.stringContaining('could not renew the session: no quorum')]);
 });
 
 test('an event is not delayed before the next ping is due', async () => {

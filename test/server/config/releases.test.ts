@@ -54,7 +54,7 @@ it('a release advances automatically from one canary to a percentage to all cons
   }
   await having(4);
   expect(audited).toEqual(['config next', 'config finish']);
-  const story = /version 2 goes to 1 of 4 now, 60 s later to 60 %, 60 s later to all\n.*\nrelease \d+: promoted/;
+  const story = /version 2 goes to 1 of 4 now, 60 s later to 60%, 60 s later is promoted\n.*\nrelease \d+: promoted/;
   expect(await command).toEqual({ code: 0, output: expect.stringMatching(story) });
 });
 

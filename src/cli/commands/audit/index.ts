@@ -3,7 +3,7 @@ import type { AuditEntry, AuditQuery } from '../../../client/index.js';
 import { callCommand, callSettings, printResult } from '../../call.js';
 import { positive } from '../../parse.js';
 import { RenamedOption } from '../../renamed-option.js';
-import { type Cell, table, time } from '../../table.js';
+import { type Cell, counted, table, time } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { failIfUnreachable, queryAllMembers } from './all-members.js';
 import { since } from './since.js';
@@ -45,7 +45,8 @@ Examples:
         printResult(terminal, settings.format, { entries, more, silent }, () =>
           entries.length === 0 ? 'no entries' : table(header, entries.map(rowOf)),
         );
-      if (more && !settings.format) terminal.writeError(`showing the newest ${limit} entries; use --limit to see more`);
+      if (more && !settings.format)
+        terminal.writeError(`showing the newest ${counted(limit, 'entry', 'entries')}; use --limit to see more`);
       failIfUnreachable(silent);
     });
 }

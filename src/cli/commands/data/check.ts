@@ -4,7 +4,7 @@ import { shellWord } from '../../../base/shell-word.js';
 import type { CheckResult } from '../../../member/repair/check.js';
 import { formatOf, localCommand, printResult } from '../../call.js';
 import { CommandError } from '../../exit-codes.js';
-import { size, table } from '../../table.js';
+import { counted, size, table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 
 export function checkCommand(terminal: Terminal): Command {
@@ -89,7 +89,7 @@ function checkedText(directory: string, { files, contents, problems, others }: C
         'state',
         state && `revision ${state.revision} (compacted up to ${state.compactedRevision}), index ${state.appliedIndex}`,
       ],
-      ['keys', `${machine.live.size} (${machine.versions} versions)`],
+      ['keys', `${machine.live.size} (${counted(machine.versions, 'version')})`],
       ['leases', String(machine.leases.size)],
     ],
   );

@@ -7,7 +7,7 @@ import type { Rescued } from '../../../member/repair/rescue.js';
 import { formatOf, localCommand, printResult } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { filePath } from '../../parse.js';
-import { size } from '../../table.js';
+import { counted, size } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { summaryJson } from '../snapshot/summary.js';
 
@@ -64,7 +64,7 @@ function rescuedText(file: string, rescued: Rescued): string {
   const { isComplete, summary } = rescued;
   const { state, keys, leases, bytes } = summary;
   return [
-    `${file}: revision ${state.revision}, ${keys} keys, ${leases} leases, ${size(bytes)}, verified`,
+    `${file}: revision ${state.revision}, ${counted(keys, 'key')}, ${counted(leases, 'lease')}, ${size(bytes)}, verified`,
     ...(isComplete ? ['all data in the directory was recovered'] : lossLines(rescued)),
     'next: give the new cluster a different name ("cluster:" in its settings), move the old data directories away, and run',
     `  quorate snapshot restore ${shellWord(file)}`,
@@ -73,7 +73,7 @@ function rescuedText(file: string, rescued: Rescued): string {
 
 function lossLines({ files, contents, missingEntries, repaired }: Rescued): string[] {
   const lines = losses(files, contents);
-  if (missingEntries > 0) lines.push(`${missingEntries} log entries could not be applied`);
+  if (missingEntries > 0) lines.push(`${counted(missingEntries, 'log entry', 'log entries')} could not be applied`);
   for (const { namespace, key } of repaired) lines.push(`${namespace}/${key} was rebuilt from one of its two records`);
   if (lines.length === 0)
     lines.push('the end of the newest log file: either a write in flight when the member was killed, or corruption');

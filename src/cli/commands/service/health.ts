@@ -8,6 +8,7 @@ import { type ServiceName, serviceName } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { table, time } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
+import { hintNoInstances } from './no-instances.js';
 
 export function healthCommand(terminal: Terminal): Command {
   return callCommand('health', "show the health check results of a service's instances")
@@ -41,6 +42,7 @@ Example:
             ]),
           ),
         );
+        if (instances.length === 0) hintNoInstances(terminal, name);
         if (usable === 0)
           throw new CommandError(
             `no instance of ${name.namespace}/${name.service} can receive traffic`,

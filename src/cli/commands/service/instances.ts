@@ -5,6 +5,7 @@ import { type ServiceName, serviceName } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
+import { hintNoInstances } from './no-instances.js';
 import { addSelectorOptions, type SelectorOptions, selectorOf } from './selector-options.js';
 
 export function instancesCommand(terminal: Terminal): Command {
@@ -22,8 +23,10 @@ Examples:
     )
     .action((name: ServiceName, options: SelectorOptions, self: Command) =>
       withClient(self, terminal, async ({ client, printResult }) => {
-        const instances = await client.registry.listInstances(name.namespace, name.service, selectorOf(options));
+        const selector = selectorOf(options);
+        const instances = await client.registry.listInstances(name.namespace, name.service, selector);
         printResult({ instances }, () => table(instanceHeader, instances.map(instanceRow)));
+        if (instances.length === 0) hintNoInstances(terminal, name, Object.keys(selector).length > 0);
       }),
     );
 }

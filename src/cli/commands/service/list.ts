@@ -3,7 +3,7 @@ import { callCommand } from '../../call.js';
 import { namespaceName } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { table } from '../../table.js';
-import type { Terminal } from '../../terminal.js';
+import { hint, type Terminal } from '../../terminal.js';
 
 export function listCommand(terminal: Terminal): Command {
   return callCommand('list', 'list the services in a namespace that have instances')
@@ -23,6 +23,8 @@ Example:
             services.map((service) => [service.name, service.instances, service.up]),
           ),
         );
+        if (services.length === 0)
+          hint(terminal, `${name} has no services with instances; "quorate config namespaces" lists the namespaces`);
       }),
     );
 }

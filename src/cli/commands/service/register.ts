@@ -7,7 +7,7 @@ import { callCommand } from '../../call.js';
 import { addCheckOptions } from '../../check-options.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { addInstanceOptions, type InstanceOptions, instanceData } from '../../instance-options.js';
-import { address, duration, type ServiceName, serviceName } from '../../parse.js';
+import { duration, instanceAddress, type ServiceName, serviceName } from '../../parse.js';
 import { aborted } from '../../run/signals.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
@@ -22,7 +22,7 @@ interface RegisterOptions extends InstanceOptions {
 export function registerCommand(terminal: Terminal): Command {
   const basics = callCommand('register', 'register an instance and keep it registered until Ctrl-C')
     .addArgument(new Argument('<service>', 'service name (namespace/service)').argParser(serviceName))
-    .addArgument(new Argument('<address>', 'host:port to advertise to consumers').argParser(address))
+    .addArgument(new Argument('<address>', 'host:port to advertise to consumers').argParser(instanceAddress))
     .option('--id <id>', 'instance ID (default: derived from the host and port)')
     .addOption(
       new Option('--ttl <duration>', 'how long the instance stays registered without a heartbeat')

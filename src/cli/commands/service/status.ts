@@ -9,6 +9,7 @@ import { withClient } from '../../session.js';
 import { time } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { asOperator } from './as-operator.js';
+import { hintNoInstances } from './no-instances.js';
 import { status } from './selector-options.js';
 
 interface Options {
@@ -62,6 +63,7 @@ Examples:
         }
         const info = await client.registry.getService(name.namespace, name.service);
         printResult(info, () => serviceText(info));
+        if (info.version === 0 && !Object.values(info.statuses).some(Boolean)) hintNoInstances(terminal, name);
       }),
     );
 }

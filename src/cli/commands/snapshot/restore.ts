@@ -6,6 +6,7 @@ import { loadSettings, type Settings } from '../../../member/settings/settings.j
 import { formatOf, offlineCommand, printResult, settingsFileOf } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { filePath } from '../../parse.js';
+import { counted } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 
 interface RestoreCommandOptions {
@@ -58,7 +59,7 @@ Examples:
       printResult(terminal, formatOf(command), document, () =>
         [
           ...directories.map((made) => `${made.name}: ${made.directory}`),
-          `cluster "${loaded.clusterName}" starts at revision ${revision} with ${summary.keys} keys`,
+          `cluster "${loaded.clusterName}" starts at revision ${revision} with ${counted(summary.keys, 'key')}`,
         ].join('\n'),
       );
     });

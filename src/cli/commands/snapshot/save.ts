@@ -3,7 +3,7 @@ import { packageVersion } from '../../../base/package.js';
 import { callCommand } from '../../call.js';
 import { filePath } from '../../parse.js';
 import { withClient } from '../../session.js';
-import { size } from '../../table.js';
+import { counted, size } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { summaryJson } from './summary.js';
 
@@ -31,7 +31,7 @@ Examples:
         const summary = await writeSnapshot(file, chunks, metadata);
         printResult(summaryJson(file, summary), () => {
           const { state, keys, leases, bytes } = summary;
-          return `${file}: revision ${state.revision}, ${keys} keys, ${leases} leases, ${size(bytes)}, verified`;
+          return `${file}: revision ${state.revision}, ${counted(keys, 'key')}, ${counted(leases, 'lease')}, ${size(bytes)}, verified`;
         });
       }),
     );

@@ -1,6 +1,6 @@
 /** Formats the summary of a snapshot file as text or JSON. */
 import type { SnapshotSummary } from '../../../member/backup/inspect.js';
-import { size, table } from '../../table.js';
+import { counted, size, table } from '../../table.js';
 
 export function summaryJson(file: string, { metadata, state, keys, versions, leases, bytes, sha256 }: SnapshotSummary) {
   return {
@@ -33,7 +33,7 @@ export function summaryText(file: string, summary: SnapshotSummary): string {
     ['saved', `${savedAt === null ? '' : `${savedAt.slice(0, 19).replace('T', ' ')} `}by ${savedBy}`],
     ['revision', `${shown.revision} (compacted up to ${shown.compactedRevision})`],
     ['index', `${shown.index} of term ${shown.term}`],
-    ['keys', `${shown.keys} (${shown.versions} versions)`],
+    ['keys', `${shown.keys} (${counted(shown.versions, 'version')})`],
     ['leases', String(shown.leases)],
     ['size', size(shown.bytes)],
     ['sha256', `${shown.sha256}, verified`],

@@ -131,7 +131,9 @@ async function publish(
     }
   } catch (error) {
     if (done > 0)
-      terminal.writeError(`published ${done} of ${pending.length} documents; run the same command again to continue`);
+      terminal.writeError(
+        `published ${done} of ${counted(pending.length, 'document')}; run the same command again to continue`,
+      );
     throw error;
   }
 }

@@ -81,8 +81,10 @@ class ConsulImport {
       if (interrupted.aborted) throw new CommandError('interrupted; run the same command again to continue');
       const { keys, services } = this.copied;
       const deleted =
-        keys.deletes + services.deletes > 0 ? `; deleted: ${keys.deletes} keys, ${services.deletes} services` : '';
-      this.bar.line(`copied: ${keys.puts} keys, ${services.puts} services${deleted}`);
+        keys.deletes + services.deletes > 0
+          ? `; deleted: ${counted(keys.deletes, 'key')}, ${counted(services.deletes, 'service')}`
+          : '';
+      this.bar.line(`copied: ${counted(keys.puts, 'key')}, ${counted(services.puts, 'service')}${deleted}`);
       if (this.options.follow) {
         await this.follow();
         await this.copy();
@@ -96,7 +98,7 @@ class ConsulImport {
     const summary = {
       fields: { copied: this.copied, state: this.state.file },
       overwritten: this.keys.overwritten,
-      equal: `${keys} keys are equal${this.hasCatalog ? catalog : ''}`,
+      equal: `${counted(keys, 'key is', 'keys are')} equal${this.hasCatalog ? catalog : ''}`,
       advice: 'stop the writers and run the command again; --keep-extra accepts entries that only the cluster has',
     };
     report(comparison, summary, this.settings.format, this.terminal);
@@ -160,7 +162,9 @@ class ConsulImport {
       await this.save();
       for (const reason of this.incomplete.values()) this.warnOnce(`${reason}; nothing is deleted until then`);
       const { keys, services } = this.copied;
-      this.bar.status(`copied ${changesOf(keys)} key changes and ${changesOf(services)} service changes`);
+      this.bar.status(
+        `copied ${counted(changesOf(keys), 'key change')} and ${counted(changesOf(services), 'service change')}`,
+      );
       if (!signal.aborted) await pause(isFailing ? retryMs : pauseMs, signal);
     }
   }

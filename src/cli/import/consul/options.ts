@@ -8,7 +8,7 @@ import { readPem, secureContext, type TlsOptions } from '../../../client/tls.js'
 import type { Servers } from '../../call.js';
 import { asUsage } from '../../credentials.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
-import { endpoints, filePath } from '../../parse.js';
+import { endpointsOf, filePath } from '../../parse.js';
 
 export interface ConsulFlags {
   /** True if the flag has no value, in which case the address comes from CONSUL_HTTP_ADDR. */
@@ -43,13 +43,16 @@ export function withConsulOptions(command: Command): Command {
 
 function consulEndpoints(text: string): string[] {
   if (/\.json$/i.test(text)) throw new InvalidArgumentError('To import a file, use --from-consul-export.');
-  return endpoints(text);
+  return endpointsOf(text, 8500);
 }
 
 export function consulServers(flags: ConsulFlags, environment: NodeJS.ProcessEnv): ConsulServers {
   const { fromConsul, consulCacert, consulCert, consulKey } = flags;
   const given = typeof fromConsul === 'object' ? fromConsul : addressIn(environment);
-  const servers = { endpoints: given.map(parseEndpoint), headers: asUsage(() => headersOf(environment)) };
+  const servers = {
+    endpoints: given.map((each) => parseEndpoint(each)),
+    headers: asUsage(() => headersOf(environment)),
+  };
   // As in Consul's CLI, certificates in the environment do not turn TLS on.
   const isEncrypted =
     wantTls(given) || consulCacert || consulCert || consulKey || switchIn(environment, 'CONSUL_HTTP_SSL');
@@ -66,7 +69,7 @@ export function consulServers(flags: ConsulFlags, environment: NodeJS.ProcessEnv
 function addressIn({ CONSUL_HTTP_ADDR: address }: NodeJS.ProcessEnv): readonly string[] {
   if (!address) throw usage('--from-consul needs an address such as 127.0.0.1:8500, or CONSUL_HTTP_ADDR');
   try {
-    return endpoints(address);
+    return endpointsOf(address, 8500);
   } catch (error) {
     throw error instanceof InvalidArgumentError ? usage(`CONSUL_HTTP_ADDR is invalid: ${error.message}`) : error;
   }

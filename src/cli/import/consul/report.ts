@@ -47,5 +47,7 @@ export function report(comparison: Comparison, summary: Summary, format: Format,
   );
   if (incomplete.size > 0) throw new CommandError(`the import may be incomplete: ${[...incomplete].join('; ')}`);
   if (!same)
-    throw new CommandError(`the sides differ (${counted(differences.count, 'difference')}): ${summary.advice}`);
+    throw new CommandError(
+      `the cluster differs from the source (${counted(differences.count, 'difference')}): ${summary.advice}`,
+    );
 }

@@ -1,4 +1,5 @@
 /** `quorate import --from-zookeeper`. */
+
 import { keyOfText } from '../../../base/ids.js';
 import { parseEndpoint, wantTls } from '../../../client/endpoint-list.js';
 import { readSecretFile } from '../../../client/secret-file.js';
@@ -6,6 +7,7 @@ import { isPath, isReservedPath } from '../../../core/model/znode-path.js';
 import { type CallSettings, printResult, type Servers } from '../../call.js';
 import { asUsage } from '../../credentials.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
+import { counted } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import type { Listing } from '../listing.js';
 import { ProgressBar } from '../progress.js';
@@ -32,7 +34,7 @@ export async function importZooKeeper(
   const source = new ZooKeeperServer('ZooKeeper', sourceOf(options), settings.timeoutMs);
   const cluster = new ZooKeeperServer('the cluster', settings, settings.timeoutMs);
   const bar = new ProgressBar(terminal, settings.format !== undefined || !terminal.interactive);
-  const copy = new TreeCopy(source, cluster, (nodes) => bar.status(`${nodes} nodes copied`));
+  const copy = new TreeCopy(source, cluster, (nodes) => bar.status(`${counted(nodes, 'node')} copied`));
   try {
     await copy.run(top).finally(() => bar.clear());
     await report(copy, options.keepExtra === true, settings, terminal);
@@ -42,7 +44,10 @@ export async function importZooKeeper(
 }
 
 function sourceOf({ fromZookeeper = [], zookeeperAuthFile: file }: ZooKeeperOptions): Servers {
-  const servers = { endpoints: fromZookeeper.map(parseEndpoint), tls: wantTls(fromZookeeper) ? {} : undefined };
+  const servers = {
+    endpoints: fromZookeeper.map((each) => parseEndpoint(each)),
+    tls: wantTls(fromZookeeper) ? {} : undefined,
+  };
   if (file === undefined) return servers;
   const [, user, password] = /^([^:]+):(.+)$/.exec(asUsage(() => readSecretFile(file).secret)) ?? [];
   if (!user) throw new CommandError(`${file} must contain one line, name:password`, CommandExit.USAGE);
@@ -74,18 +79,18 @@ async function report(copy: TreeCopy, keepExtra: boolean, { format }: CallSettin
   };
   printResult(terminal, format, document, () =>
     [
-      `copied: ${nodes} nodes`,
-      ...ephemeral.lines(`skipped: ${ephemeral.count} ephemeral nodes`),
-      ...quotas.lines(`skipped: the quotas of ${quotas.count} subtrees`),
-      ...unfit.lines(`skipped: ${unfit.count} subtrees that the cluster cannot store`),
-      ...others.lines(`left alone: ${others.count} nodes that other clients wrote in the cluster`),
-      ...extra.lines(`left alone: ${extra.count} nodes that are only in the cluster`),
-      ...differing.lines(`different: ${differing.count} nodes`),
-      ...hidden.lines(`incomplete: ${hidden.count} nodes with hidden children`),
-      ...(same ? [`checked: ${nodes} nodes are equal on both sides`] : []),
+      `copied: ${counted(nodes, 'node')}`,
+      ...ephemeral.lines(`skipped: ${counted(ephemeral.count, 'ephemeral node')}`),
+      ...quotas.lines(`skipped: the quotas of ${counted(quotas.count, 'subtree')}`),
+      ...unfit.lines(`skipped: ${counted(unfit.count, 'subtree')} that the cluster cannot store`),
+      ...others.lines(`left alone: ${counted(others.count, 'node')} that other clients wrote in the cluster`),
+      ...extra.lines(`left alone: ${counted(extra.count, 'node that is', 'nodes that are')} only in the cluster`),
+      ...differing.lines(`different: ${counted(differing.count, 'node')}`),
+      ...hidden.lines(`incomplete: ${counted(hidden.count, 'node')} with hidden children`),
+      ...(same ? [`checked: ${counted(nodes, 'node is', 'nodes are')} equal in ZooKeeper and the cluster`] : []),
     ].join('\n'),
   );
-  const aclWarning = `${foreignAcls.count} nodes have ACL entries with a scheme such as sasl or x509, which match no client in Quorate`;
+  const aclWarning = `${counted(foreignAcls.count, 'node has', 'nodes have')} ACL entries with a scheme such as sasl or x509, which match no client in Quorate`;
   for (const line of foreignAcls.lines(aclWarning)) terminal.writeError(line);
   if (!same) throw new CommandError(problems.join('. '));
 }

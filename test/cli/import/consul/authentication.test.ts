@@ -34,5 +34,5 @@ it.each(['a user', 'an anonymous caller'])('remembers a stale copy that is hidde
   expect(await run()).toEqual({ code: 1, text: expect.stringContaining('the cluster hides some keys') });
 
   users.grant('anonymous', 'key readwrite *');
-  expect(await run()).toEqual({ code: 0, text: expect.stringContaining('deleted: 1 keys') });
+  expect(await run()).toEqual({ code: 0, text: expect.stringContaining('deleted: 1 key,') });
 });

@@ -12,7 +12,7 @@ beforeEach(async () => {
   ({ consul } = test);
 });
 
-const equal = { code: 0, text: expect.stringContaining('keys are equal') };
+const equal = { code: 0, text: expect.stringMatching(/(key is|keys are) equal/) };
 const ping: FakeCheck = { CheckID: 'service:web', Status: 'passing', Type: 'ttl' };
 const critical = (CheckID: string): FakeCheck => ({ CheckID, Status: 'critical' });
 const webNode = (Address: string, checks = [ping], nodeChecks = [alive]): FakeNode => ({

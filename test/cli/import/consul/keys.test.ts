@@ -12,7 +12,7 @@ beforeEach(async () => {
   ({ consul } = test);
 });
 
-const equal = { code: 0, text: expect.stringContaining('keys are equal') };
+const equal = { code: 0, text: expect.stringMatching(/(key is|keys are) equal/) };
 const valueOfKey = async (key: string) => (await test.cluster.get(`kv/${key}?raw`)).text;
 
 async function expectFailure(running: ReturnType<ImportFixture['run']>, message: RegExp): Promise<void> {

@@ -7,7 +7,13 @@ import { type Session, withClient } from '../../../session.js';
 import type { Terminal } from '../../../terminal.js';
 import { addChangeOptions, type ChangeOptions } from '../change-options.js';
 import { addContentOptions, type ContentOptions, changeOf, givenContent } from '../content-options.js';
-import { addRolloutOptions, hasRollout, rolloutOptions, type StepOptions } from '../releases/rollout-options.js';
+import {
+  addRolloutOptions,
+  hasRollout,
+  rethrowWithFlagNames,
+  rolloutOptions,
+  type StepOptions,
+} from '../releases/rollout-options.js';
 import { differences } from './differences.js';
 import { addScheduleOptions, type ProposalOptions, propose } from './proposal-options.js';
 
@@ -54,7 +60,7 @@ Examples:
         if (!name && options.renew) await confirmRenewal(options.renew, options, session, terminal);
         const changes = name ? [await changeOf(session.client.config, name, content, terminal)] : [];
         await propose(session, changes, { ...options, rollout, replaces: options.renew });
-      });
+      }).catch(rethrowWithFlagNames);
     });
 }
 

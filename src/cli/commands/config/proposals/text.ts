@@ -56,7 +56,7 @@ function stateText(proposal: Proposal): string {
 function rolloutText({ steps, byHand, acceptRefusals }: NonNullable<Proposal['rollout']>): string {
   const each = steps.map((step) => `to ${audienceText(step)}${byHand ? '' : ` for ${formatSpan(step.forMs ?? 0)}`}`);
   const accepts = acceptRefusals > 0 ? `; accepts ${counted(acceptRefusals, 'rejection')}` : '';
-  return `${each.join(', ')}, then to all${byHand ? '; manual' : accepts}`;
+  return `${each.join(', ')}, then promoted${byHand ? '; manual' : accepts}`;
 }
 
 function audienceText(step: ReleaseStep): string {

@@ -6,7 +6,9 @@ import { escapeControls } from '../../../table.js';
 const maxWarnings = 5;
 
 export function previewText({ steps }: ReleasePreview): string {
-  return [...steps.flatMap(stepLines), 'then to all', 'Dry run: nothing was released.'].join('\n');
+  return [...steps.flatMap(stepLines), 'then promoted to the stable version', 'Dry run: nothing was released.'].join(
+    '\n',
+  );
 }
 
 function stepLines({ step, chosen, of, consumers, unlisted }: StepPreview, index: number): string[] {

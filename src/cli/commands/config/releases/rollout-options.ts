@@ -1,6 +1,7 @@
 /** Options that define the steps of a canary release. */
 
 import { type Command, InvalidArgumentError } from 'commander';
+import { QuorateError } from '../../../../base/errors.js';
 import type { ReleaseStep, RolloutOptions } from '../../../../client/index.js';
 import { count, duration, list } from '../../../parse.js';
 import { RenamedOption } from '../../../renamed-option.js';
@@ -65,6 +66,25 @@ export function rolloutOptions(options: StepOptions): RolloutOptions {
     byHand,
     acceptRefusals,
   };
+}
+
+/** How the cluster's errors start for each invalid field of a step, and the same words in terms of flags. */
+const flagNames: readonly (readonly [field: RegExp, flag: string])[] = [
+  [/^steps\[\d+\]\.percent/, 'a percentage in --to'],
+  [/^steps\[\d+\]\.count/, 'a number of consumers in --to'],
+  [/^steps\[\d+\]\.by/, '--by'],
+  [/^steps\[\d+\]\.who\.services/, '--service'],
+  [/^steps\[\d+\]\.who\.expressions/, '--where'],
+  [/^steps\[\d+\] must last/, '--for must be'],
+  [/^steps\[\d+\] lasts/, '--for is'],
+  [/^steps(?= has \d+ entries)/, '--to'],
+];
+
+/** Rethrows an error. If it is about a field of a release step, the message names the flag that set the field. */
+export function rethrowWithFlagNames(error: unknown): never {
+  if (!(error instanceof QuorateError)) throw error;
+  const message = flagNames.reduce((text, [field, flag]) => text.replace(field, flag), error.message);
+  throw message === error.message ? error : new QuorateError(error.reason, message, error.metadata);
 }
 
 function parseSteps(text: string, previous: readonly ReleaseStep[] = []): ReleaseStep[] {

@@ -11,7 +11,7 @@ import { addChangeOptions, type ChangeOptions, changeOptions } from '../change-o
 import { addContentOptions, type ContentOptions, changeOf, givenContent } from '../content-options.js';
 import { checkForSpringDifferences } from '../layering.js';
 import { previewText, warningsOf } from './preview.js';
-import { addRolloutOptions, rolloutOptions, type StepOptions } from './rollout-options.js';
+import { addRolloutOptions, rethrowWithFlagNames, rolloutOptions, type StepOptions } from './rollout-options.js';
 
 interface ReleaseOptions extends ContentOptions, StepOptions, ChangeOptions {
   readonly delete?: boolean;
@@ -58,7 +58,7 @@ Examples:
         for (const warning of preview ? warningsOf(preview) : []) terminal.writeError(warning);
         if (preview && options.dryRun) printPreview(preview, session, terminal);
         else await reportRelease(await config.releases.begin([change], releaseOptions), options, session, terminal);
-      });
+      }).catch(rethrowWithFlagNames);
     });
 }
 
@@ -113,7 +113,7 @@ function planText({
   const now = of > 0 ? `goes to ${chosen} of ${of} now` : 'is waiting for a consumer';
   const later = steps.map(({ forMs = 0 }, i) => {
     const next = steps[i + 1];
-    return `${byHand ? 'then' : `${formatSpan(forMs)} later`} to ${next ? formatStepSize(next) : 'all'}`;
+    return `${byHand ? 'then' : `${formatSpan(forMs)} later`} ${next ? `to ${formatStepSize(next)}` : 'is promoted'}`;
   });
   const advanceHint = byHand ? `\nAdvance: quorate config advance ${name}` : '';
   return `release ${id}: version ${first?.version} ${[now, ...later].join(', ')}${advanceHint}\nAbort:   quorate config abort ${name}`;

@@ -1,0 +1,8 @@
+import type { ServiceName } from '../../parse.js';
+import { hint, type Terminal } from '../../terminal.js';
+
+/** An unknown service is not an error, so a misspelled name looks like a service without instances. */
+export function hintNoInstances(terminal: Terminal, { namespace, service }: ServiceName, isFiltered = false): void {
+  const found = `${namespace}/${service} has no instances${isFiltered ? ' that match the filters' : ''}`;
+  hint(terminal, `${found}; names are case-sensitive, and "quorate service list ${namespace}" lists the services`);
+}
