@@ -91,7 +91,7 @@ describe('members', { timeout: 60_000 }, () => {
     const client = cluster.client(leader, healthy);
     await expect(client.cluster.removeMember(healthy)).rejects.toMatchObject({
       reason: 'QUORUM_AT_RISK',
-      message: expect.stringMatching(`of the 2 voters .* only ${leader} does: bring ${dead} back`),
+      message: expect.stringMatching(`of the 2 remaining voters .* only ${leader} is; bring ${dead} back`),
     });
     await client.cluster.removeMember(dead);
     expect((await membersOf()).map(({ name }) => name).toSorted()).toEqual([healthy, leader].toSorted());

@@ -43,7 +43,7 @@ describe('a member refuses settings', () => {
     [
       'a duplicate address',
       (t) => t.replaceAll(/"client":"[^"]+"/g, '"client":"127.0.0.1:7"'),
-      /:4:.*which is the client/,
+      /:4:.*which is already the client/,
     ],
     [
       'a non-loopback address without TLS',

@@ -209,7 +209,7 @@ it('selects a healthy canary, and rolls back although others were failing before
 it.each([
   ['FOR_ALL', ['w0'], [], '1 of 3 canaries failing, 1 of 3 before the step'],
   ['TAKEN_BACK', ['w0'], ['w1'], '2 of 3 canaries failing, 1 of 3 before the step (prod/web/w1: down)'],
-  ['RUNNING', names(3), [], 'all that have it were already failing before the step'],
+  ['RUNNING', names(3), [], 'all canaries were already failing before the step'],
 ])('compares health with the pre-step baseline if there is no control group: %s', async (state, before, after, why) => {
   const { config, startInstances, setHealthOf, canaries, judgeTimes } = await fleet();
   await startInstances(names(3));
