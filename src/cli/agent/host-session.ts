@@ -44,7 +44,7 @@ export class HostSession {
   private readonly startedAt = performance.now();
   private checksHash = '';
   private intervalMs = limits.agentLeaseMs / heartbeatsPerLease;
-  /** The members that have failed since the last successful heartbeat. */
+  /** The members that have not responded since the last successful heartbeat. */
   private readonly failed = new Set<string>();
   private failures = 0;
   private waiters: (() => void)[] = [];
@@ -165,7 +165,13 @@ export class HostSession {
 
   private async put(endpoint: string, body: object): Promise<Reply> {
     const json = JSON.stringify({ ...body, Key: this.key });
-    const send = () => this.members.put(endpoint + this.host.node, this.credentials.headers(), json, requestMs);
+    const send = () => {
+      const member = this.members.current;
+      return this.members.put(endpoint + this.host.node, this.credentials.headers(), json, requestMs).catch((error) => {
+        this.failed.add(member);
+        throw error;
+      });
+    };
     const reply = await send();
     return reply.status === 403 && this.credentials.reload() ? send() : reply;
   }
@@ -198,7 +204,6 @@ export class HostSession {
   private onFailure(member: string, error: MemberError): void {
     if (this.isStopped) return;
     this.failures++;
-    this.failed.add(member);
     this.members.avoid(member);
     const message = this.hasJoined ? 'a heartbeat failed; retrying' : 'cannot join the cluster yet; retrying';
     this.throttledLog.warn('heartbeat', { error: messageOf(error) }, message, member);

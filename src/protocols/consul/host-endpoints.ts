@@ -12,7 +12,7 @@ import { featureLevelError } from '../../server/call/level.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import type { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
 import { agentPaths } from '../../wire/agent.js';
-import { agentLeaseIn, hashOfKey, leaseHeldWith, startAgentLease, unknownAgent } from './agent-leases.js';
+import { agentLeaseIn, hashOfKey, leaseHeldWith, lostSince, startAgentLease, unknownAgent } from './agent-leases.js';
 import { type Report, storeResults } from './check-writes.js';
 import { statusOf } from './definitions.js';
 import { consulError } from './errors.js';
@@ -97,7 +97,9 @@ function onHeartbeat(request: ConsulRequest, renewals: KeepAliveBatcher, dns: Ag
     ]),
   );
   const held = leaseHeldWith(call.machine, node, key);
-  if (!held) throw unknownAgent();
+  const version = current(call.machine, nodeKey(node));
+  // If a catalog write has failed `serfHealth`, joining again restores it.
+  if (!held || !version || lostSince(nodeRecordOf(version)) !== undefined) throw unknownAgent();
   dns.start();
   const reply = () => replyWithChecks(request, node, hash);
   call.after(renewals.renew(held.lease, call.caller.principal), (isRenewed) => {

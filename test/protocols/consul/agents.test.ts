@@ -41,6 +41,16 @@ describe("a member's agent endpoints", () => {
     expect((await consul.put('internal/agent/heartbeat/web-1', { Key })).status).toBe(500);
   });
 
+  it('make a live agent join again if its node was marked as failed', async () => {
+    consul = await ConsulApi.start();
+    await consul.put('internal/agent/join/web-1', joining);
+    const Check = { CheckID: 'serfHealth', Status: 'critical' };
+    await consul.put('catalog/register', { Node: 'web-1', SkipNodeUpdate: true, Check });
+    expect((await consul.put('internal/agent/heartbeat/web-1', { Key })).text).toContain('does not hold');
+    await consul.put('internal/agent/join/web-1', joining);
+    expect((await consul.get('health/node/web-1')).json).toMatchObject([{ CheckID: 'serfHealth', Status: 'passing' }]);
+  });
+
   it('reject invalid joins, and scripts from a host without an agent', async () => {
     consul = await ConsulApi.start();
     expect((await consul.put('internal/agent/join/a%20b', joining)).status).toBe(400);

@@ -31,28 +31,29 @@ type Item = Readonly<Record<string, string>>;
 class Host {
   private agent: ChildProcess | undefined;
   private readonly resolver = new Resolver({ timeout: 2_000, tries: 2 });
-  private line: readonly string[] = [];
   readonly address: string;
 
   constructor(
     private readonly network: Hosts,
+    private readonly system: System,
+    private readonly definitions: string,
     readonly node: keyof typeof hostAddresses,
   ) {
     this.address = hostAddresses[node];
     this.resolver.setServers([`${this.address}:8600`]);
   }
 
-  async start(system: System, definitions: string): Promise<void> {
+  async start(): Promise<void> {
     const line = [process.execPath, ...process.execArgv, hostProgram, this.node, this.address];
     const { stdout } = this.network.start(this.address, line, { stdio: ['ignore', 'pipe', 'inherit'] });
     if (stdout) await once(stdout, 'data');
-    this.line = await system.agentLine(this.node, this.address, definitions);
     await this.restartAgent();
   }
 
   async restartAgent(): Promise<void> {
     await this.killAgent();
-    this.agent = this.network.start(this.address, this.line, { stdio: ['ignore', 'ignore', 'inherit'] });
+    const line = await this.system.agentLine(this.node, this.address, this.definitions);
+    this.agent = this.network.start(this.address, line, { stdio: ['ignore', 'ignore', 'inherit'] });
     await eventually(`${this.node} has joined`, async () => (await this.get(`health/node/${this.node}`)).length > 1);
   }
 
@@ -100,8 +101,8 @@ export async function runScenario(system: System, network: Hosts): Promise<Outco
   const observed = new Map<string, unknown>();
   const definitions = await mkdtemp(path.join(tmpdir(), 'definitions-'));
   await writeFile(path.join(definitions, 'db.hcl'), definitionFile);
-  const [a, b] = [new Host(network, 'host-a'), new Host(network, 'host-b')];
-  await Promise.all([a, b].map((host) => host.start(system, definitions)));
+  const [a, b] = [new Host(network, system, definitions, 'host-a'), new Host(network, system, definitions, 'host-b')];
+  await Promise.all([a, b].map((host) => host.start()));
 
   for (const host of [a, b]) {
     const { Config, Member } = await host.get('agent/self');
@@ -164,6 +165,8 @@ export async function runScenario(system: System, network: Hosts): Promise<Outco
   ]);
 
   await b.restartAgent();
+  // Consul's agent restarts its checks as critical. Quorate keeps their last status.
+  await eventually('its checks have run', async () => !(await b.checks('agent/checks')).join().includes('critical'));
   observed.set('a restarted agent: its checks and lock', [await b.checks('agent/checks'), await lock()]);
 
   const killedAt = performance.now();
