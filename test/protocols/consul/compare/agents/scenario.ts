@@ -166,12 +166,15 @@ export async function runScenario(system: System, network: Hosts): Promise<Outco
 
   await b.restartAgent();
   // Consul's agent restarts its checks as critical. Quorate keeps their last status.
-  await eventually('its checks have run', async () => !(await b.checks('agent/checks')).join().includes('critical'));
+  for (const target of ['agent/checks', 'health/node/host-b'])
+    await eventually('its checks have run', async () => !(await b.checks(target)).join().includes('critical'));
   observed.set('a restarted agent: its checks and lock', [await b.checks('agent/checks'), await lock()]);
 
   const killedAt = performance.now();
   await b.killAgent();
-  await eventually('the host is lost', async () => (await a.passing('web')).length === 1);
+  await eventually('the host is lost', async () =>
+    (await a.checks('health/node/host-b')).includes('host-b serfHealth critical'),
+  );
   const secondsToNoticeLostHost = (performance.now() - killedAt) / 1_000;
   observed.set('a killed host: its checks', await a.checks('health/node/host-b', 'Output'));
   observed.set('a killed host: services and DNS', [await a.passing('web'), await a.resolve('web.service.consul')]);
