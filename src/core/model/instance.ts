@@ -18,7 +18,6 @@ import {
 } from './instance-status.js';
 import type { KeyVersion } from './key-version.js';
 import { StoredFields } from './stored-fields.js';
-import { displayText } from './stored-text.js';
 import {
   checkAddress,
   checkInstanceId,
@@ -162,7 +161,7 @@ export function instanceFromVersion(version: KeyVersion): Instance {
     checks: json.checks?.map(healthCheckFromJson) ?? [],
     ports: json.ports ?? {},
     health: healthOfName(json.health),
-    healthReason: json.health === 'SUSPECT' ? displayText(json.healthReason ?? '') : (json.healthReason ?? ''),
+    healthReason: json.healthReason ?? '',
     healthChangedAtMs: Number(json.healthChangedAtMs ?? json.registeredAtMs ?? 0),
     statusReason: json.statusReason ?? '',
     statusChangedAtMs: Number(json.statusChangedAtMs ?? json.registeredAtMs ?? 0),

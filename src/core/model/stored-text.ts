@@ -83,7 +83,6 @@ const rules: readonly (readonly [stored: RegExp, shown: string])[] = [
   // Leases and instances
   [/^the instance hangs on lease (\S+), not on /, 'the instance is attached to lease $1, not to '],
   [/ may not write all that hangs on the lease$/, ' lacks write permission for some keys attached to the lease'],
-  [/ was not renewed, as those of most of its service$/, ' expired, as did those of most instances of its service'],
 
   // Users
   [/^this cluster has users: /, 'authentication is enabled: '],

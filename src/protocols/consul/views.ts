@@ -117,7 +117,7 @@ function maintenanceOf({ mark }: Instance, id: string): CheckRecord | undefined 
     id: `${serviceMaintenance}:${id}`,
     name: 'Service Maintenance Mode',
     status: 'critical',
-    notes: mark.reason || `${mark.operatorName} set the status to ${statusName(mark.status)}`,
+    notes: mark.reason || `${mark.operatorName} has set it ${statusName(mark.status)}`,
     changedAtMs: mark.setAtMs,
   };
 }

@@ -34,7 +34,11 @@ function maskVariable(word: string): string | 0 {
 /** Parses the bash completion script into the subcommands and flags of each command. */
 export function completions(script: string): Record<string, unknown> {
   const cases = script.matchAll(/^ *'([^']*)'\) words='([^']*)'/gm);
-  return Object.fromEntries(
+  const byPath = Object.fromEntries(
     [...cases].map(([, at = '', words = '']) => [at, Object.fromEntries(words.split(' ').map((word) => [word, true]))]),
   );
+  // The script maps each alias to its command's path, so a renamed command is still completed under its old name.
+  for (const [, spellings = '', at = ''] of script.matchAll(/^ *('.*')\) at='([^']*)'/gm))
+    for (const spelling of spellings.split('|')) byPath[spelling.slice(1, -1)] ??= byPath[at] ?? {};
+  return byPath;
 }

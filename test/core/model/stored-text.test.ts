@@ -37,7 +37,6 @@ it('is not used to produce replicated state', () => {
   const users = sourceFiles('src/core').filter(({ code }) => /\b(?:displayText|forDisplay)\(/.test(code));
   expect(users.map(({ path }) => path).sort()).toEqual([
     'src/core/machine/failure.ts',
-    'src/core/model/instance.ts',
     'src/core/model/stored-text.ts',
   ]);
 });
