@@ -97,7 +97,7 @@ function entriesOf(document: ConfigDocument, format: Format, text: string): Iter
       if (!isMapping(root)) throw new Malformed('is not a JSON object, so it cannot be expanded');
       return leavesOf(root, '');
     }
-    const sections = format === 'env' ? [readEnv(text)] : readProperties(text);
+    const sections = format === 'env' ? [readEnv(text, { strict: true })] : readProperties(text);
     if (sections.length > 1) throw new Malformed('has several sections (#---), so it cannot be expanded');
     // As in a shell and in Java, the last assignment to a key wins. Spring binds hosts[0] from HOSTS_0.
     return new Map(sections.flat().map(({ key, value }) => [key.replace(/\[(\d+)\]/g, '.$1'), value]));

@@ -47,17 +47,27 @@ function unescaped(text: string): string {
 /** Matches a comment, an assignment (which may span lines if quoted), or any other line. */
 const envLine = /#[^\n]*|(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*(?:"((?:[^"\\]|\\.)*)"|'([^']*)')?([^\n]*)|\S[^\n]*/gs;
 
-/** @throws Malformed */
-export function readEnv(text: string): Assignment[] {
+/**
+ * @param strict true to reject unbalanced quotes, which each application reads differently
+ * @throws Malformed
+ */
+export function readEnv(text: string, { strict = false } = {}): Assignment[] {
   return [...withLineFeeds(text).matchAll(envLine)].flatMap((match) => {
     const [written, key, doubleQuoted, singleQuoted, rest = ''] = match;
     if (written.startsWith('#')) return [];
-    if (key === undefined)
-      throw new Malformed(
-        `is not a valid env file: expected NAME=value at line ${match.input.slice(0, match.index).split('\n').length}`,
-      );
+    const malformed = (why: string) =>
+      new Malformed(`is not a valid env file: ${why} at line ${match.input.slice(0, match.index).split('\n').length}`);
+    if (key === undefined) throw malformed('expected NAME=value');
+    // Other backslashes are literal, as in a shell, so that "C:\Users" and "\d+" survive.
+    const quoted = doubleQuoted?.replace(/\\(?:u[\da-fA-F]{4}|[tnrf"'`$\\\n])/g, unescaped) ?? singleQuoted;
+    if (strict && (quoted === undefined ? /^["']/ : /^\s*[^\s#]/).test(rest))
+      throw malformed('expected the value to end with its closing quote');
     const value =
-      doubleQuoted === undefined ? (singleQuoted ?? rest.replace(/\s#.*/, '').trimEnd()) : unescaped(doubleQuoted);
+      quoted ??
+      written
+        .slice(written.indexOf('=') + 1)
+        .replace(/\s#.*/, '')
+        .trim();
     return { key, value, written };
   });
 }

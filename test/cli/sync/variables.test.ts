@@ -27,6 +27,18 @@ it.each(unambiguousEncodings)('expands files saved as %s with CRLF', (encoding) 
   });
 });
 
+it.each([
+  ['A= # fill this in', ''],
+  ['A=#fff', '#fff'],
+  ['A = x=y # why', 'x=y'],
+  ['A="x"# why', 'x'],
+  [String.raw`A="C:\Users\ann \d+"`, String.raw`C:\Users\ann \d+`],
+  [String.raw`A="a\n\"b\" \\n \$"`, 'a\n"b" \\n $'],
+  ['A="one\ntwo"', 'one\ntwo'],
+])('expands %j', (line, value) => {
+  expect(expand({ 'a.env': line })).toEqual({ A: value });
+});
+
 it.each<[Record<string, string>, RegExp]>([
   [{ 'a.json': '{"a": {"b": 1}, "a-b": 2}' }, /both map to A_B/],
   [{ 'a.env': 'X=1', x: '2' }, /"X" in prod\/web\/a.env and prod\/web\/x both map to X/],
@@ -34,6 +46,9 @@ it.each<[Record<string, string>, RegExp]>([
   [{ 'a.json': '{"a": hunter2}' }, /a.json is not valid JSON( at line 1)?$/],
   [{ 'a.json': '{"a": "\\u0000"}' }, /NUL byte/],
   [{ 'a.env': 'A=1\nnonsense' }, /line 2/],
+  [{ 'a.env': 'A=1\nB="{"a": 1}"' }, /closing quote at line 2/],
+  [{ 'a.env': 'A="open\nB="x"' }, /closing quote at line 1/],
+  [{ 'a.env': "A='open" }, /closing quote at line 1/],
   [{ 'a.properties': 'a=1\n#---\na=2' }, /several sections/],
   [{ 'a.env': 'LD_PRELOAD=x' }, /sets LD_PRELOAD/],
   [{ 'a.json': '{"node": {"options": ""}}' }, /sets NODE_OPTIONS/],
