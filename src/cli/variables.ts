@@ -44,7 +44,7 @@ export function variableOptions(): Option[] {
 
 /** Selects the documents under a prefix or, with --expand, the one document that a name such as `app.env` denotes. */
 export function variableScope({ namespace, key }: DocumentName, { expand }: VariableOptions): BindingScope {
-  if (expand && isExpandable(declaredFormat({ key, contentType: '' }))) return { namespace, key };
+  if (expand && isExpandable(formatOf({ key, contentType: '' }))) return { namespace, key };
   return { namespace, prefix: key === '' || key.endsWith('/') ? key : `${key}/` };
 }
 
@@ -58,7 +58,7 @@ export function variablesOf(
   for (const document of documents) {
     if ('key' in scope ? document.key !== scope.key : !document.key.startsWith(scope.prefix)) continue;
     checkHasValue(document);
-    const format = declaredFormat(document);
+    const format = formatOf(document);
     const isExpanded = expand && isExpandable(format);
     const text = textOf(document);
     const entries = isExpanded
@@ -78,6 +78,11 @@ export function variablesOf(
     }
   }
   return Object.fromEntries([...found].map(([name, { value }]) => [name, value]));
+}
+
+/** Also recognizes dotenv's names for an environment, such as `.env.production`. */
+function formatOf(document: { contentType: string; key: string }): Format | undefined {
+  return declaredFormat(document) ?? (/(?:^|\/)\.env\.[\w.-]+$/.test(document.key) ? 'env' : undefined);
 }
 
 function isExpandable(format: Format | undefined): format is 'env' | 'properties' | 'JSON' {

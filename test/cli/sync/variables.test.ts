@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { variablesOf } from '../../../src/cli/variables.js';
+import { variableScope, variablesOf } from '../../../src/cli/variables.js';
 import { savedAs, unambiguousEncodings } from '../../support/saved-as.js';
 import { documentsOf, scope } from './documents.js';
 
@@ -54,6 +54,12 @@ it.each<[Record<string, string>, RegExp]>([
   [{ 'a.json': '{"node": {"options": ""}}' }, /sets NODE_OPTIONS/],
 ])('rejects %j', (values, message) => {
   expect(() => expand(values)).toThrow(message);
+});
+
+it('expands .env.production, and keeps YAML as one variable', () => {
+  expect(expand({ '.env.production': 'A=1', 'app.yml': 'b: 2' })).toEqual({ A: '1', APP_YML: 'b: 2' });
+  const name = { namespace: 'prod', key: 'web/.env.production' };
+  expect(variableScope(name, { expand: true })).toEqual(name);
 });
 
 it('accepts an unsafe variable that is explicitly allowed', () => {
