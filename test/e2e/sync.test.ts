@@ -1,5 +1,5 @@
 /** `quorate config sync`, and the configuration options of `quorate run`, with a real member. */
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import type { ConfigClient } from '../../src/client/index.js';
@@ -55,6 +55,19 @@ afterEach(async () => {
   await Promise.all(started.splice(0).map((each) => each.ended()));
 });
 afterAll(() => cluster?.stop());
+
+it('recreates and locks a directory that is deleted while it runs', async () => {
+  await config.put('prod/gone/a', 'good');
+  await prints(begin('config', 'sync', 'prod/gone', 'gone', '--check', '! grep invalid {}/a'), 'synced');
+  // A rename, because a recursive delete could race with the sync's own writes.
+  renameSync(at('gone'), at('gone.old'));
+  await config.put('prod/gone/a', 'invalid');
+  await rejects('prod/gone/a');
+  expect(read('gone/a')).toBe('good');
+  await config.put('prod/gone/a', 'better');
+  await shows('gone/a', 'better');
+  await prints(begin('config', 'sync', 'prod/gone', 'gone', '--once'), 'already syncing');
+});
 
 it('follows changes, and keeps the last good files if the check or the reload fails', async () => {
   const hooks = ['--check', '! grep -H invalid {}/a', '--reload', 'cat {}/a >> reloads; ! grep -q fatal {}/a'];

@@ -34,7 +34,7 @@ export class SyncDirectory {
     readonly path: string,
     private readonly scope: PrefixScope,
     private readonly warn: (message: string) => void,
-    readonly unlock: () => Promise<void>,
+    public unlock: () => Promise<void>,
   ) {}
 
   /** Creates the directory if necessary, and locks it. */
@@ -59,6 +59,16 @@ export class SyncDirectory {
       `another process is already syncing into ${root}: stop it, or use another directory`,
       CommandExit.PRECONDITION,
     );
+  }
+
+  /** Creates and locks the directory again if it has been deleted since open(). Returns true if it was. */
+  async recreate(): Promise<boolean> {
+    if (await this.exists('lock')) return false;
+    await this.unlock();
+    this.unlock = async () => {};
+    this.unlock = (await SyncDirectory.open(this.path, this.scope, this.warn)).unlock;
+    this.warn(`${this.at()} was deleted; restoring the files`);
+    return true;
   }
 
   /**
@@ -168,8 +178,8 @@ export class SyncDirectory {
     return generationName.test(generation) && (await this.exists(generation)) ? generation : undefined;
   }
 
-  private async exists(generation: string): Promise<boolean> {
-    return (await lstat(this.at(generation)).catch(() => undefined))?.isDirectory() === true;
+  private async exists(name: string): Promise<boolean> {
+    return (await lstat(this.at(name)).catch(() => undefined))?.isDirectory() === true;
   }
 
   private async remove(generation: string): Promise<void> {

@@ -253,6 +253,11 @@ export class Sync {
   private async apply(documents: Documents): Promise<void> {
     const { directory, check, validate, reload, report, scope } = this.options;
     const { signal } = this.stopping;
+    if ((await directory?.recreate()) && this.documents) {
+      // The last good files come first, because the new ones may be rejected.
+      await directory?.install({ documents: this.documents, holds: this.source.holds });
+      await directory?.commit();
+    }
     for (const document of documents.values()) checkHasValue(document);
     validate?.(documents);
     await directory?.check(documents, check && ((staged) => runHook(check, staged, documents, signal)));
