@@ -69,6 +69,10 @@ it('recreates and locks a directory that is deleted while it runs', async () => 
   await prints(begin('config', 'sync', 'prod/gone', 'gone', '--once'), 'already syncing');
 });
 
+it('explains that a file name is not a prefix', async () => {
+  await prints(begin('config', 'sync', 'prod/web/nginx.conf', 'single', '--once'), 'specify a prefix, not a document');
+});
+
 it('follows changes, and keeps the last good files if the check or the reload fails', async () => {
   const hooks = ['--check', '! grep -H invalid {}/a', '--reload', 'cat {}/a >> reloads; ! grep -q fatal {}/a'];
   const sync = begin('config', 'sync', 'prod/one', 'one', ...hooks);

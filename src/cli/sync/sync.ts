@@ -164,7 +164,9 @@ export class Sync {
     this.foundNothing = isFullState && event.items.length === 0;
     if (this.foundNothing) {
       // A mistyped prefix or a new, empty cluster must not wipe the files.
-      const error = new CommandError(`no documents found at ${scopeName(this.options.scope)}`, CommandExit.NOT_FOUND);
+      const { scope } = this.options;
+      const hint = 'prefix' in scope && /\.\w+\/$/.test(scope.prefix) ? ': specify a prefix, not a document' : '';
+      const error = new CommandError(`no documents found at ${scopeName(scope)}${hint}`, CommandExit.NOT_FOUND);
       this.options.report('trouble', this.withFallback(error));
       this.source.acknowledge(event.revision);
       this.onResult(error);
