@@ -18,6 +18,7 @@ import {
 import { decodeBody, folded, struct, text } from '../../protocols/consul/json-body.js';
 import type { ScriptCheck } from '../../server/registry/checks/check.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
+import { validateKeys } from './definition-keys.js';
 import { parseHcl } from './hcl.js';
 
 export interface Definition {
@@ -81,7 +82,7 @@ class Reader {
     const stats = statSync(file);
     if (!stats.isFile()) return;
     if (stats.size > maxFileBytes) throw new Error(`is larger than ${maxFileBytes} bytes`);
-    const content = parse(file);
+    const content = unwrapBlocks(parse(file));
     if (!isObject(content)) throw new Error('is not an object with "service", "services", "check" or "checks"');
     for (const service of objectsAt(content, 'service', 'services')) this.addService(file, service);
     for (const check of objectsAt(content, 'check', 'checks')) this.addCheck(file, check);
@@ -90,6 +91,7 @@ class Reader {
   }
 
   private addService(file: string, service: JsonObject): void {
+    validateKeys('service', service);
     const checks = objectsAt(service, 'check', 'checks')
       .filter((check) => Object.keys(check).length > 0)
       .map((check) => this.splitScript(check));
@@ -130,6 +132,7 @@ class Reader {
     if (DockerContainerID) throw new Error('Docker checks are not supported: use args = ["docker", "exec", …]');
     if (Object.keys(given).some((key) => folded(key) === 'script'))
       throw new Error('"script" is not supported: specify the command as a list in "args"');
+    validateKeys('check', given);
     const check = without(given, 'args', 'scriptargs', 'localscript', 'token', 'namespace');
     const args = Args?.length ? Args : ScriptArgs;
     if (!args?.length) return { check };
@@ -149,6 +152,14 @@ function parse(file: string): unknown {
   // This reports syntax errors with their line.
   readJson(content);
   return JSON.parse(content);
+}
+
+/** Tools that convert HCL to JSON write each block as a list of one object, which Consul reads as that object. */
+function unwrapBlocks(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(unwrapBlocks);
+  if (!isObject(value)) return value;
+  const unwrap = (each: unknown) => (Array.isArray(each) && each.length === 1 && isObject(each[0]) ? each[0] : each);
+  return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, unwrapBlocks(unwrap(each))]));
 }
 
 /** Returns the objects under these keys. Each key may hold one object or a list. */

@@ -10,7 +10,8 @@ import { checkCheckCount } from './record-limits.js';
 /** Check fields common to the agent, catalog and transaction APIs. */
 export const checkFields = { ID: text, CheckID: text, Name: text, Notes: text, Status: text, ServiceID: text };
 
-export const checkBody = struct({
+/** Check fields of the agent API. */
+export const agentCheckFields = {
   ...checkFields,
   TTL: duration,
   HTTP: text,
@@ -40,7 +41,9 @@ export const checkBody = struct({
   FailuresBeforeCritical: integer,
   FailuresBeforeWarning: integer,
   DeregisterCriticalServiceAfter: duration,
-});
+};
+
+export const checkBody = struct(agentCheckFields);
 
 /** Service fields common to the agent and catalog APIs. */
 export const serviceFields = {

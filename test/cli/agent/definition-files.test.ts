@@ -82,6 +82,13 @@ it("skips other files and Consul's own settings, and puts services before checks
   expect(ignored).toMatchObject([{ keys: ['data_dir'] }]);
 });
 
+it('reads blocks that are written as lists of one object', () => {
+  const service = [{ name: 'a', meta: [{ v: '1' }], check: [{ ttl: '5s' }], connect: [{ native: true }] }];
+  expect(bodiesOf({ 'a.json': JSON.stringify({ service }) })).toEqual([
+    { name: 'a', meta: { v: '1' }, Checks: [{ ttl: '5s' }], connect: { native: true } },
+  ]);
+});
+
 it('keeps tokens and commands out of request bodies', () => {
   const { all, scripts } = read({
     'a.hcl': 'service { name = "a" token = "secret" check { args = ["/bin/probe", "-x"] interval = "5s" } }',
@@ -97,6 +104,9 @@ it.each([
   ['a.json', '{"service": {"name": "a", "port": "80"}}', 'Port: expected an integer'],
   ['a.json', '{"service": {}}', 'Missing service name'],
   ['a.json', '{"services": [{"name": "a"}, {"name": "a"}]}', 'is also defined in'],
+  ['a.json', '{"service": {"name": "a", "chek": {"ttl": "5s"}}}', 'unknown key "chek" in a service'],
+  ['a.hcl', 'service { name = "a" check { ttl = "5s" note = "b" } }', 'unknown key "note" in a check'],
+  ['a.json', '{"check": {"name": "a", "ttl": 30}}', '"ttl" must be a string with a unit, such as "30s"'],
   ['a.json', savedAs('Windows-1252', '{"service": {"name": "größe"}}'), 'is not UTF-8'],
   ['a.hcl', 'service {\n name = web\n}', 'line 2: expected a quoted string'],
   ['a.hcl', 'service {\n name = "web"\n', 'expected a name or "}"'],
