@@ -44,8 +44,6 @@ export class HostSession {
   private readonly startedAt = performance.now();
   private checksHash = '';
   private intervalMs = limits.agentLeaseMs / heartbeatsPerLease;
-  /** The members that have not responded since the last successful heartbeat. */
-  private readonly failed = new Set<string>();
   private failures = 0;
   private waiters: (() => void)[] = [];
   private wake = (): void => {};
@@ -142,14 +140,17 @@ export class HostSession {
   private async heartbeat(mayJoin = true): Promise<void> {
     const results = this.checks.takeResults(resultsPerHeartbeat);
     let reply: Reply;
+    let isStored = false;
     try {
       const Results = results.map(({ id, status, output }) => ({ ID: id, Status: status, Output: output }));
       reply = await this.put(agentPaths.heartbeat, { Hash: this.checksHash, Results });
-      if (reply.status === 200) this.accept(StoredFields.parse(reply.body));
+      isStored = reply.status === 200;
+      if (isStored) this.accept(StoredFields.parse(reply.body));
     } finally {
       for (const { done } of results) done();
+      if (!isStored) this.checks.putBack(results);
     }
-    if (reply.status === 200) return;
+    if (isStored) return;
     if (reply.reason !== unknownAgentReason || !mayJoin) throw this.rejection(reply);
     await this.join();
     await this.heartbeat(false);
@@ -165,13 +166,7 @@ export class HostSession {
 
   private async put(endpoint: string, body: object): Promise<Reply> {
     const json = JSON.stringify({ ...body, Key: this.key });
-    const send = () => {
-      const member = this.members.current;
-      return this.members.put(endpoint + this.host.node, this.credentials.headers(), json, requestMs).catch((error) => {
-        this.failed.add(member);
-        throw error;
-      });
-    };
+    const send = () => this.members.put(endpoint + this.host.node, this.credentials.headers(), json, requestMs);
     const reply = await send();
     return reply.status === 403 && this.credentials.reload() ? send() : reply;
   }
@@ -195,8 +190,7 @@ export class HostSession {
   private onSuccess(member: string): void {
     if (this.failures > 0) this.log.info({ member }, 'connected to the cluster');
     // Requests are abandoned only now: without a quorum every member fails, but each still serves stale reads.
-    for (const other of this.failed) if (other !== member) this.members.abandon(other);
-    this.failed.clear();
+    this.members.abandonSilent(member);
     this.failures = 0;
     this.throttledLog.reset('heartbeat');
   }

@@ -17,7 +17,9 @@ export interface CheckResult {
   readonly id: string;
   readonly status: CheckStatus;
   readonly output: string;
-  /** Must be called whether or not the result was stored. If it was not, the next probe reports it again. */
+  /** When the next probe is due, as a `performance.now()` time. */
+  readonly staleAt: number;
+  /** Must be called whether or not the result was stored. */
   readonly done: () => void;
 }
 
@@ -67,6 +69,14 @@ export class LocalChecks {
     return taken;
   }
 
+  /** Queues results again that were not stored, because the next probe may be hours away. */
+  putBack(results: readonly CheckResult[]): void {
+    for (const result of results) {
+      const { id, staleAt } = result;
+      if (performance.now() < staleAt && this.running.has(id) && !this.results.has(id)) this.results.set(id, result);
+    }
+  }
+
   private reconcile(): void {
     const ids = new Set(this.records.map(({ id }) => id));
     for (const id of this.running.keys()) if (!ids.has(id)) this.remove(id);
@@ -78,7 +88,8 @@ export class LocalChecks {
       if (known?.signature === signature) known.handle.update(record);
       else {
         this.remove(id);
-        const handle = new StoredCheck({ subject: `check ${id}`, check }, record, this.storeOf(id), this.runtime);
+        const store = this.storeOf(id, check.intervalMs);
+        const handle = new StoredCheck({ subject: `check ${id}`, check }, record, store, this.runtime);
         this.running.set(id, { signature, handle });
         this.runtime.boundary.attempt(`check ${id}`, () => handle.begin());
       }
@@ -93,9 +104,9 @@ export class LocalChecks {
   }
 
   /** Members handle TTLs and deregistration. */
-  private storeOf(id: string): CheckStore {
+  private storeOf(id: string, intervalMs: number): CheckStore {
     const report: CheckStore['report'] = (status, output, done) => {
-      this.results.set(id, { id, status, output, done });
+      this.results.set(id, { id, status, output, done, staleAt: performance.now() + intervalMs });
       this.onResult();
     };
     return { report, isRenewed: () => true, expire: () => {}, deregister: () => {} };

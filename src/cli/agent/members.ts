@@ -44,6 +44,8 @@ export class Members {
   private addresses: readonly string[];
   private readonly pool: http.Agent;
   private readonly inFlight = new Map<ClientRequest, string>();
+  /** The members that have failed to respond to any request since the last successful heartbeat. */
+  private readonly silent = new Set<string>();
 
   constructor(
     private readonly endpoints: readonly string[],
@@ -71,10 +73,15 @@ export class Members {
     this.current = this.addresses[(this.addresses.indexOf(member) + 1) % this.addresses.length] ?? member;
   }
 
-  /** Fails the requests that still wait for a member that has stopped responding. */
-  abandon(member: string): void {
-    for (const [request, sentTo] of this.inFlight)
-      if (sentTo === member) request.destroy(new Error('the member stopped responding'));
+  /**
+   * Fails the requests that still wait for members that have stopped responding.
+   * @param healthy the member that has just answered a heartbeat
+   */
+  abandonSilent(healthy: string): void {
+    this.silent.delete(healthy);
+    for (const [request, member] of this.inFlight)
+      if (this.silent.has(member)) request.destroy(new Error('the member stopped responding'));
+    this.silent.clear();
   }
 
   /**
@@ -115,7 +122,7 @@ export class Members {
       });
       request.on('error', (error) => {
         // A caller that gave up says nothing about the member.
-        if (!signal.aborted) this.avoid(member);
+        if (!signal.aborted) this.onSilence(member);
         const why = signal.aborted ? 'timed out' : messageOf(error) || 'cannot connect';
         reject(new MemberError(member, why, isConnected));
       });
@@ -142,11 +149,16 @@ export class Members {
       const bytes = Buffer.concat(await response.toArray());
       return { member, status: response.statusCode ?? 0, reason: reasonIn(response), body: bytes };
     } catch (error) {
-      this.avoid(member);
+      this.onSilence(member);
       throw error instanceof MemberError ? error : new MemberError(member, messageOf(error), true);
     } finally {
       clearTimeout(timer);
     }
+  }
+
+  private onSilence(member: string): void {
+    this.silent.add(member);
+    this.avoid(member);
   }
 
   close(): void {

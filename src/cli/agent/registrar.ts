@@ -58,11 +58,13 @@ export class Registrar {
   }
 
   /** Returns the member's error message, or undefined on success. */
-  private async send({ kind, body, token, namespace }: Definition): Promise<string | undefined> {
+  private async send(definition: Definition): Promise<string | undefined> {
+    const { kind, body, token, namespace } = definition;
     const headers = { ...this.session.headers, ...(token ? { 'x-consul-token': token } : this.credentials.headers()) };
     const query = namespace ? `?${new URLSearchParams({ ns: namespace })}` : '';
     const reply = await this.members.put(`agent/${kind}/register${query}`, headers, body, requestMs);
     if (reply.status === 200) return undefined;
+    if (reply.status === 403 && !token && this.credentials.reload()) return this.send(definition);
     const advice = `: ${token ? 'the token in the file' : 'the agent'} needs the grant "service register" for the service`;
     return `${reply.body.toString().slice(0, 500)}${reply.status === 403 ? advice : ''}`;
   }
