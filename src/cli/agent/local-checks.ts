@@ -40,6 +40,8 @@ export class LocalChecks {
     };
     this.runtime = {
       clock: systemClock,
+      // After a reboot, a stored status may be days old.
+      probesAtStart: true,
       limiter: new ProbeLimiter(limits.concurrentHealthProbes),
       boundary: new Faults({ ...systemClock, log, onFatal, onChange: () => {} }).boundary('health-checks'),
       openProbe: (check) => (check.kind === 'script' ? new ScriptProbe(check) : openProbe(check)),

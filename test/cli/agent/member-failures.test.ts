@@ -68,6 +68,16 @@ it('repeats a check result whose heartbeat failed, without waiting for the next 
   expect(JSON.parse(repeated).Results).toMatchObject([{ ID: 'disk', Status: 'passing' }]);
 });
 
+it('probes at startup, because the stored status may be from before a reboot', async () => {
+  const timing = { intervalMs: 86_400_000, timeoutMs: 60_000 };
+  const definition = { tcp: `127.0.0.1:${await freePort()}`, ...timing };
+  const checks = [{ id: 'web', name: 'web', status: 'passing', reportedAtMs: 1, definition }];
+  const bodies: string[] = [];
+  startSession(connectTo(await fakeMember((_, body) => bodies.push(body) && 200, { checks })));
+  const report = await until('a result is sent', () => bodies.find((body) => body.includes('"web"')));
+  expect(JSON.parse(report).Results).toMatchObject([{ ID: 'web', Status: 'critical' }]);
+});
+
 it('rereads the token file when a registration is denied', async () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));

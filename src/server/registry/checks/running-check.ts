@@ -10,6 +10,8 @@ import { ThresholdCounter, type Verdict } from './threshold-counter.js';
 /** Dependencies shared by all checks on a member. */
 export interface CheckRuntime {
   readonly clock: Clock;
+  /** Skips the random delay before the first probe of a check whose health is known. */
+  readonly probesAtStart?: boolean;
   readonly limiter: ProbeLimiter;
   readonly boundary: Boundary;
   readonly openProbe: (check: AnyCheck) => Probe;
@@ -65,7 +67,8 @@ export class RunningCheck<Kind extends AnyCheck = AnyCheck> {
 
   /** Probes immediately if the health is unknown, and otherwise at a random time within the interval. */
   start(): void {
-    this.loop.start(this.tally.verdict === 'unknown' ? 0 : this.runtime.clock.random() * this.check.intervalMs);
+    const isDue = this.runtime.probesAtStart || this.tally.verdict === 'unknown';
+    this.loop.start(isDue ? 0 : this.runtime.clock.random() * this.check.intervalMs);
   }
 
   /** Restarts the count of consecutive results from a health verdict that this member's probes did not produce. */
