@@ -5,7 +5,7 @@ import { isIP } from 'node:net';
 import { parseAddress } from '../../base/address.js';
 import { messageOf } from '../../client/errors.js';
 import { secureContext, type TlsOptions } from '../../client/tls.js';
-import { agentHeaders } from '../../wire/agent.js';
+import { agentHeaders, agentPaths } from '../../wire/agent.js';
 
 export interface MemberRequest {
   readonly method: string;
@@ -46,6 +46,8 @@ export class Members {
   private readonly inFlight = new Map<ClientRequest, string>();
   /** The members that have failed to respond to any request since the last successful heartbeat. */
   private readonly silent = new Set<string>();
+  /** Heartbeats keep their own connection, so that they never queue behind a burst of TLS handshakes. */
+  private readonly heartbeatPool: http.Agent;
 
   constructor(
     private readonly endpoints: readonly string[],
@@ -55,7 +57,10 @@ export class Members {
     // A random start spreads the agents over the members.
     this.current = endpoints[Math.floor(Math.random() * endpoints.length)] ?? '';
     const options = { keepAlive: true, timeout: idleMs, maxFreeSockets: maxIdleConnections };
-    this.pool = tls ? new https.Agent({ ...options, secureContext: secureContext(tls) }) : new http.Agent(options);
+    const context = tls && secureContext(tls);
+    const newPool = () => (tls ? new https.Agent({ ...options, secureContext: context }) : new http.Agent(options));
+    this.pool = newPool();
+    this.heartbeatPool = newPool();
   }
 
   get count(): number {
@@ -100,7 +105,7 @@ export class Members {
         method,
         path,
         headers: { ...headers, 'content-length': Buffer.byteLength(body) },
-        agent: this.pool,
+        agent: path.startsWith(`/v1/${agentPaths.heartbeat}`) ? this.heartbeatPool : this.pool,
         signal,
       });
       this.inFlight.set(request, member);
@@ -163,6 +168,7 @@ export class Members {
 
   close(): void {
     this.pool.destroy();
+    this.heartbeatPool.destroy();
   }
 }
 

@@ -55,6 +55,22 @@ it('gives up a blocking query on a hung member that a DNS query, not a heartbeat
   await expect(blocked).rejects.toThrow('stopped responding');
 });
 
+it("does not give the heartbeats' connection to a blocking query", async () => {
+  const ports: unknown[] = [];
+  const member = await fakeMember(({ method, socket }) => {
+    ports.push(socket.remotePort);
+    return method === 'PUT' ? 200 : undefined;
+  });
+  const members = connectTo(member);
+  const heartbeat = () => members.put('internal/agent/heartbeat/web-1', {}, '', 60_000);
+  await heartbeat();
+  const { signal } = new AbortController();
+  members.send(member, { method: 'GET', path: '/v1/kv/a?index=1', headers: {}, body: '', signal }).catch(() => {});
+  await until('the query has arrived', () => ports.length === 2);
+  await heartbeat();
+  expect(ports[2]).toBe(ports[0]);
+});
+
 it('repeats a check result whose heartbeat failed, without waiting for the next probe', async () => {
   const timing = { intervalMs: 3_600_000, timeoutMs: 60_000 };
   const checks = [{ id: 'disk', name: 'disk', status: 'critical', definition: { script: true, ...timing } }];
