@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
+import { platform } from '../../base/platform.js';
 import { credentialVariables } from '../../client/credentials.js';
 import type { ScriptCheck } from '../../server/registry/checks/check.js';
 import { type Probe, type ProbeResult, resultOf, unguarded } from '../../server/registry/checks/probe.js';
 
 const maxOutputBytes = 4 * 1024;
 const secretVariables = new Set<string>(Object.values(credentialVariables));
-const hasProcessGroups = process.platform !== 'win32';
 
 /** Runs a program without a shell. As in Consul, exit code 0 is passing, 1 is a warning, and any other is critical. */
 export class ScriptProbe implements Probe {
@@ -14,7 +14,7 @@ export class ScriptProbe implements Probe {
   run(done: (result: ProbeResult) => void, guard = unguarded): () => void {
     const [program = '', ...args] = this.check.args;
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !secretVariables.has(name)));
-    const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'pipe'], detached: hasProcessGroups });
+    const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'pipe'], detached: platform.hasSignals });
     let isOver = false;
     let output = Buffer.alloc(0);
     const finish = (result: ProbeResult): void => {
@@ -47,7 +47,7 @@ export class ScriptProbe implements Probe {
       for (const stream of [child.stdout, child.stderr]) stream?.destroy();
       try {
         // Kill the whole process group, so that a shell's children do not outlive the timeout.
-        if (child.pid !== undefined) process.kill(hasProcessGroups ? -child.pid : child.pid, 'SIGKILL');
+        if (child.pid !== undefined) process.kill(platform.hasSignals ? -child.pid : child.pid, 'SIGKILL');
       } catch {
         // It has already exited.
       }

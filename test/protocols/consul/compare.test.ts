@@ -77,7 +77,7 @@ test('a script line specifies a request and what to capture from its response', 
   });
   expect(parseCall('until "passing": GET /v1/agent/checks').mode).toEqual({ kind: 'until', text: 'passing' });
   expect(parseCall('slow: answer w')).toMatchObject({ slow: true, mode: { kind: 'answer', name: 'w' } });
-  expect(() => parseCall('GET somewhere')).toThrow('no call');
+  expect(() => parseCall('GET somewhere')).toThrow('invalid call');
 });
 
 test('a line can name its host and its caller', () => {
