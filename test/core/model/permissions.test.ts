@@ -23,7 +23,7 @@ describe('parseGrant', () => {
   });
 
   it.each([
-    ['', 'must start with one of config, service, key, session'],
+    ['', 'must start with one of config, service, key, node, session'],
     ['constructor read a', 'must start with one of'],
     ['service write prod', 'one of these verbs: read, register, manage'],
     ['config read', 'must end with a single name'],
