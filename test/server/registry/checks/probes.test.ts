@@ -303,12 +303,13 @@ describe('a gRPC check', () => {
     expect(connections).toBe(2);
   });
 
-  it.each(['host.1', 'xn--a', '1.2.3.4.x.5', 'fe80::1%nowhere'])(
+  it.each(['host.1', 'xn--a', '1.2.3.4.x.5', '::1%nowhere'])(
     'of %j, which is invalid in a URL, fails like any unknown host',
     async (host) => {
-      expect((await probe({ ...grpc(80), host })).kind).toBe('failed');
-      expect((await probe({ ...http(80), host })).kind).toBe('failed');
-      expect((await probe(tcp(80, host))).kind).toBe('failed');
+      const [port = 0] = await freePorts(1);
+      expect((await probe({ ...grpc(port), host })).kind).toBe('failed');
+      expect((await probe({ ...http(port), host })).kind).toBe('failed');
+      expect((await probe(tcp(port, host))).kind).toBe('failed');
     },
   );
 
