@@ -11,7 +11,7 @@ export const discoveryBugs: readonly Mutant[] = [
         file: 'src/core/machine/commands/deregister.ts',
         find: '  deleteLeased(parts, key, entry);\n',
         replace:
-          '  const own = parts.leases.ofClients(lease);\n  if (own?.ofRegistration) parts.leases.shorten(own, parts.clock);\n  else parts.keys.delete(key, entry);\n',
+          '  const own = parts.leases.getClientLease(lease);\n  if (own?.ofRegistration) parts.leases.shorten(own, parts.clock);\n  else parts.keys.delete(key, entry);\n',
       },
     ],
     seeds: 30,
