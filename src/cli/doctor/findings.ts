@@ -10,7 +10,7 @@ export interface Finding {
   readonly of: string;
   readonly state: 'ok' | 'warning' | 'failure';
   readonly found: string;
-  /** What the operator should do. Absent if the state is ok. */
+  /** Advice for the operator. Absent if the state is ok. */
   readonly advice?: string;
 }
 

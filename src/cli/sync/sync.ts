@@ -185,7 +185,7 @@ export class Sync {
   }
 
   private schedule(): void {
-    this.rounds.runShared(() => this.settle()).catch((error: unknown) => this.onFailed(asError(error)));
+    this.rounds.runShared(() => this.settle()).catch((error: unknown) => this.onFailed(toError(error)));
   }
 
   private async settle(): Promise<void> {
@@ -246,7 +246,7 @@ export class Sync {
       else await this.apply(documents);
       return { valid: true, value: undefined };
     } catch (cause) {
-      error = asError(cause);
+      error = toError(cause);
       this.failures.set(fingerprint, error);
       return { valid: false, issues: [error] };
     }
@@ -276,7 +276,7 @@ export class Sync {
       }
       // There is nothing to restore, and the program may be waiting for these files in order to start.
       report('trouble', `${messageOf(error)}; keeping the files, because there are no earlier ones`);
-      this.onResult(asError(error));
+      this.onResult(toError(error));
     }
     await directory?.commit().catch((error: unknown) => report('trouble', messageOf(error)));
     report('synced', `synced ${counted(documents.size, 'document')} from ${scopeName(scope)}`);
@@ -306,6 +306,6 @@ function listed(names: readonly string[]): string {
   return names.length > 3 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', ');
 }
 
-function asError(error: unknown): Error {
+function toError(error: unknown): Error {
   return error instanceof Error ? error : new Error(String(error));
 }

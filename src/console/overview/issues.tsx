@@ -27,7 +27,7 @@ import { Name } from '../ui/name.js';
 import { Time } from '../ui/time.js';
 
 export interface Issue {
-  /** What the issue is about. Stays the same while the issue lasts, so it also serves as a key. */
+  /** The subject of the issue. Stays the same while the issue lasts, so it also serves as a key. */
   readonly subject: string;
   readonly area: 'services' | 'config' | 'members';
   readonly tone: 'bad' | 'warn';

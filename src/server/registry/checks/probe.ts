@@ -10,7 +10,7 @@ export type ProbeResult = (
 ) & {
   /** Set only for an HTTP check with `keepsResponse`. */
   readonly response?: { readonly status: string; readonly body: Buffer };
-  /** What a script printed. */
+  /** The output of a script. */
   readonly printed?: string;
 };
 
