@@ -15,6 +15,8 @@ cluster: quorate
 #   127.0.0.1:7401. Default: none
 # - `zookeeper`: host:port of a dedicated port for ZooKeeper clients, such as 127.0.0.1:2181. They can also use the
 #   client port. Default: none
+# - `nacos`: host:port for Nacos clients, such as 127.0.0.1:8848. The member also listens on that port plus 1000, for
+#   gRPC. Default: none
 members:
   - name: n1
     client: 127.0.0.1:7101
@@ -171,6 +173,14 @@ eureka:
 # zookeeper:
 #   # Serve the ZooKeeper protocol. Version 0.2.0 rejects this section. Default: true
 #   enabled: true
+
+# nacos:
+#   # Namespace that Nacos clients get by default, which they call public. Members serve Nacos' protocol only if they
+#   # have a `nacos` address. Version 0.2.0 rejects this section. Default: default
+#   namespace: default
+#   # Namespaces by Nacos namespace id, such as { 5f3c9a1e-77b2-4c0d-9d3e-0a1b2c3d4e5f: prod }. Any other id is the name
+#   # of its namespace. Default: none
+#   namespaces: {}
 
 # prometheus:
 #   # Serve Prometheus HTTP service discovery; /metrics is not affected. Version 0.2.0 rejects this section.

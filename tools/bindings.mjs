@@ -10,6 +10,7 @@ const modules = {
   internal: { packages: ['quorate.internal'], schema: 'native' },
   rpc: { packages: ['google.rpc'], schema: 'native' },
   etcd: { packages: ['mvccpb', 'authpb', 'etcdserverpb', 'v3lockpb', 'v3electionpb'], schema: 'etcd' },
+  nacos: { packages: ['nacos'], schema: 'nacos' },
 };
 
 const fullName = (object) => object.fullName.slice(1);

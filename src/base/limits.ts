@@ -404,6 +404,20 @@ export const limits = {
   zookeeperSlackMs: 1_000,
   /** How long a ZooKeeper handshake or sync waits for the cluster. */
   zookeeperWaitMs: 5_000,
+  /** How long a Nacos request waits for the cluster. Nacos clients time out after 3 s. */
+  nacosWaitMs: 2_800,
+  /** How long a Nacos request waits for its connection's setup, and the maximum size of that setup. */
+  nacosSetupWaitMs: 1_000,
+  nacosSetupBytes: 16 * KiB,
+  /** Interval of the one timer that serves all Nacos connections. */
+  nacosTickMs: 1_000,
+  /** A Nacos client is probed after this much silence, and disconnected if it does not reply within the second time. */
+  nacosSilenceMs: 20_000,
+  nacosDetectionMs: 5_000,
+  /** A push to a Nacos client is repeated if it has no reply after this long. */
+  nacosPushRetryMs: 3_000,
+  /** A member closes its Nacos connections after this long without a leader. */
+  nacosLeaderlessMs: 5_000,
   /** Maximum nesting depth of a JSON request body. */
   jsonDepth: 100,
   /** File descriptors that a member reserves for itself: the database, the log, and two connections per peer. */

@@ -14,6 +14,7 @@ export interface InvitedOptions {
   readonly dns: Address | undefined;
   readonly probes: Address | undefined;
   readonly zookeeper: Address | undefined;
+  readonly nacos?: Address | undefined;
   readonly listen?: string | undefined;
   readonly stayLearner?: boolean | undefined;
 }
@@ -21,7 +22,7 @@ export interface InvitedOptions {
 /** @throws FatalError SETTINGS if the file is not a valid join file */
 export function invited(
   file: string,
-  { data, settings, dns, probes, zookeeper, listen, stayLearner }: InvitedOptions,
+  { data, settings, dns, probes, zookeeper, nacos, listen, stayLearner }: InvitedOptions,
   credentials: Credentials = {},
 ): Joining {
   const invitation = { stayLearner, ...loadJoinFile(file) };
@@ -33,6 +34,7 @@ export function invited(
       dns: dns && formatAddress(dns),
       probes: probes && formatAddress(probes),
       zookeeper: zookeeper && formatAddress(zookeeper),
+      nacos: nacos && formatAddress(nacos),
     },
     founds,
     requestJoin: (storedId) =>

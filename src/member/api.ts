@@ -32,6 +32,8 @@ import { addEtcdMetrics } from '../protocols/etcd/metrics.js';
 import { addPeerMetrics, type TrafficByPeer } from '../protocols/etcd/peer-metrics.js';
 import type { EurekaSettings } from '../protocols/eureka/eureka.js';
 import { lazyEureka } from '../protocols/eureka/lazy.js';
+import { lazyNacos } from '../protocols/nacos/lazy.js';
+import type { NacosSettings } from '../protocols/nacos/namespaces.js';
 import { prometheusPath, servePrometheus } from '../protocols/prometheus/prometheus.js';
 import { nativeServices, serveQuorate } from '../protocols/quorate/quorate.js';
 import { lazyZooKeeper } from '../protocols/zookeeper/lazy.js';
@@ -87,6 +89,9 @@ export interface ApiOptions {
   readonly eureka?: EurekaSettings;
   /** host:port of the dedicated ZooKeeper port. */
   readonly zookeeper?: string | undefined;
+  /** host:port of Nacos' HTTP port. Its gRPC port is 1000 higher. */
+  readonly nacosAddress?: string | undefined;
+  readonly nacos?: NacosSettings;
   /** host:port of a port without TLS for liveness probes and metrics. */
   readonly probes?: string | undefined;
   readonly checks?: Pick<HealthChecks, 'lastProbes'>;
@@ -145,6 +150,7 @@ export function assembleApi(options: ApiOptions): Api {
   mountEtcd(mount);
   mountConsole(mount);
   const zookeeper = mountZooKeeper(mount);
+  mountNacos(mount);
   const health = mountMonitoring(mount);
   addReflection(port.grpc);
   const consul = mountConsul(mount);
@@ -219,6 +225,11 @@ function mountZooKeeper(mount: Mount): ReturnType<typeof lazyZooKeeper> {
     destroy: () => listener.destroy(),
   });
   return zookeeper;
+}
+
+function mountNacos(mount: Mount): void {
+  const { port, readiness, nacosAddress: address, nacos: settings = { namespace: 'default', namespaces: {} } } = mount;
+  if (address !== undefined) port.add(lazyNacos({ ...mount, address, settings, isReady: readiness.isReady }));
 }
 
 /** Health endpoints, metrics, and Prometheus' service discovery. */

@@ -187,6 +187,8 @@ function apiSettings(context: MemberContext) {
     address: boundAddress(self.clientAddress, settings),
     probes: bound(self.probesAddress),
     zookeeper: bound(self.zookeeperAddress),
+    nacosAddress: bound(self.nacosAddress),
+    nacos: settings.nacos,
     hosts: settings.http.hosts,
     tls: tls?.clientPort,
     version: packageVersion(),

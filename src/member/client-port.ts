@@ -1,12 +1,11 @@
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Component } from '../base/components.js';
-import { limits } from '../base/limits.js';
 import type { Connections, Slot } from '../net/connections/connections.js';
-import { GrpcServer } from '../net/grpc/server.js';
+import type { GrpcServer } from '../net/grpc/server.js';
 import type { PortSecurity } from '../net/tls/port-security.js';
 import { type Calls, stoppingError } from '../server/call/calls.js';
-import { grpcMemory } from '../server/grpc/grpc-memory.js';
+import { clientGrpcServer } from '../server/grpc/client-server.js';
 import { HttpServer } from '../server/http/http-server.js';
 import { OriginCheck } from '../server/http/origin-check.js';
 import { Listener } from '../server/listener.js';
@@ -31,10 +30,6 @@ export interface ExtraPort {
   destroy(): void;
 }
 
-/** Detects clients that have vanished without closing their connections. */
-const keepaliveTimeMs = 30_000;
-const keepaliveTimeoutMs = 10_000;
-const slowPeerMs = 300_000;
 /** Delay after the last response, so that it can be flushed and clients can close their connections. */
 const lingerMs = 200;
 const pollMs = 10;
@@ -52,16 +47,7 @@ export class ClientPort implements Component {
 
   constructor({ address, hosts, calls, connections, security, acceptZooKeeper }: ClientPortOptions) {
     this.calls = calls;
-    this.grpc = new GrpcServer({
-      messageBytes: limits.clientMessageBytes,
-      memoryOf: (socket) => grpcMemory(calls.budgets, socket),
-      windowBytes: limits.clientWindowBytes,
-      streams: limits.streamsPerConnection,
-      keepaliveTimeMs,
-      keepaliveTimeoutMs,
-      slowPeerMs,
-      onBug: (thrown) => void calls.errorOf(thrown, 'a gRPC call'),
-    });
+    this.grpc = clientGrpcServer(calls);
     this.http = new HttpServer(new OriginCheck(address, hosts, () => this.listener.onLoopback), calls);
     this.listener = new Listener(address, connections, (accepted, slot) =>
       security.accept(accepted, (socket, protocol) => {

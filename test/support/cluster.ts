@@ -10,7 +10,7 @@ import { replaceFile } from '../../src/base/replace-file.js';
 import { CertificateFolder } from '../../src/cli/pki/folder.js';
 import { connectWith } from '../../src/client/client.js';
 import { connect, type QuorateClient, type TlsOptions } from '../../src/client/index.js';
-import { freePorts } from './ports.js';
+import { freeNacosPort, freePorts } from './ports.js';
 import { until } from './until.js';
 
 const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
@@ -28,6 +28,8 @@ export interface TestMember {
   readonly peer: string;
   /** The member's DNS address, if the `dns` option is set. */
   readonly dns?: string;
+  /** The member's Nacos HTTP address, if the `nacos` option is set. */
+  readonly nacos?: string;
 }
 
 /**
@@ -56,6 +58,8 @@ export interface TestClusterOptions {
   readonly timers?: keyof typeof raftSettings;
   /** Enables the DNS listener on every member. */
   readonly dns?: boolean;
+  /** Opens Nacos' ports on every member. */
+  readonly nacos?: boolean;
   /** Overrides for the built-in limits. */
   readonly limits?: Partial<Record<keyof typeof limits, number>>;
   /**
@@ -113,6 +117,7 @@ export class TestCluster {
     settings = '',
     timers = 'quick',
     dns = false,
+    nacos = false,
     detours,
     limits: changedLimits,
     slowSyncs: canBeSlow = false,
@@ -123,11 +128,13 @@ export class TestCluster {
   }: TestClusterOptions = {}): Promise<TestCluster> {
     const directory = await mkdtemp(path.join(tmpdir(), 'quorate-'));
     const ports = await freePorts((dns ? 3 : 2) * count);
+    const nacosPorts = nacos ? await Promise.all(Array.from({ length: count }, freeNacosPort)) : [];
     const members = Array.from({ length: count }, (_, i) => ({
       name: `n${i + 1}`,
       client: `${host}:${ports[i]}`,
       peer: `${host}:${ports[count + i]}`,
       ...(dns ? { dns: `${host}:${ports[2 * count + i]}` } : {}),
+      ...(nacos ? { nacos: `${host}:${nacosPorts[i]}` } : {}),
     }));
     const certificates = tls ? new CertificateFolder(path.join(directory, 'certs')) : undefined;
     const cluster = new TestCluster(

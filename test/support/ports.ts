@@ -1,6 +1,7 @@
 /** Allocates loopback ports for servers that tests, benchmarks and the demo start shortly afterwards. */
 import { createSocket } from 'node:dgram';
 import { createServer, type Server } from 'node:net';
+import { nacosGrpcOffset } from '../../src/base/nacos-ports.js';
 
 /**
  * The range lies below the ephemeral ports, so that an outgoing connection cannot take a port before its server binds
@@ -21,7 +22,7 @@ export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   while (ports.length < count) {
     const port = lowestPort + Math.floor(Math.random() * (highestPort - lowestPort));
-    if (port >= recordedPorts.from && port < recordedPorts.below) continue;
+    if (isRecorded(port)) continue;
     if ((await claim(port)) && (await isFree(port))) ports.push(port);
   }
   return ports;
@@ -31,6 +32,19 @@ export async function freePorts(count: number): Promise<number[]> {
 export async function freePort(): Promise<number> {
   const [port = 0] = await freePorts(1);
   return port;
+}
+
+/** Returns a free port for Nacos' HTTP API whose gRPC port is free too. */
+export async function freeNacosPort(): Promise<number> {
+  for (;;) {
+    const port = await freePort();
+    const grpc = port + nacosGrpcOffset;
+    if (grpc < highestPort && !isRecorded(grpc) && (await claim(grpc)) && (await isFree(grpc))) return port;
+  }
+}
+
+function isRecorded(port: number): boolean {
+  return port >= recordedPorts.from && port < recordedPorts.below;
 }
 
 /**

@@ -19,6 +19,7 @@ interface Options {
   readonly dns: ReturnType<typeof address> | undefined;
   readonly probes: ReturnType<typeof address> | undefined;
   readonly zookeeper: ReturnType<typeof address> | undefined;
+  readonly nacos: ReturnType<typeof address> | undefined;
   readonly listen: string | undefined;
   readonly data: string | undefined;
   readonly insecure: boolean | undefined;
@@ -46,6 +47,11 @@ export function memberCommand(): Command {
     .option(
       '--zookeeper <address>',
       'with --join: dedicated host:port for ZooKeeper clients (default: disabled)',
+      address,
+    )
+    .option(
+      '--nacos <address>',
+      'with --join: host:port for Nacos clients, which also use that port plus 1000 (default: disabled)',
       address,
     )
     .option(
@@ -130,7 +136,7 @@ function ip(text: string): string {
 }
 
 function joining(
-  { settings, client, peer, dns, probes, zookeeper, data, insecure, stayLearner }: Options,
+  { settings, client, peer, dns, probes, zookeeper, nacos, data, insecure, stayLearner }: Options,
   name: string,
   join: readonly string[],
   credentials: Credentials,
@@ -146,6 +152,7 @@ function joining(
       dns: dns && formatAddress(dns),
       probes: probes && formatAddress(probes),
       zookeeper: zookeeper && formatAddress(zookeeper),
+      nacos: nacos && formatAddress(nacos),
       data,
       insecure: insecure ?? false,
       settingsPath: settings,

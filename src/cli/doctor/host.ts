@@ -4,8 +4,10 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { open, rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
+import { formatAddress, parseAddress } from '../../base/address.js';
 import { silentLog } from '../../base/log.js';
 import { availableMemory } from '../../base/memory.js';
+import { nacosGrpcAddress } from '../../base/nacos-ports.js';
 import { openFilesLimit } from '../../base/open-files.js';
 import { minNodeVersion } from '../../base/package.js';
 import { messageOf } from '../../client/errors.js';
@@ -119,8 +121,11 @@ async function checkPorts({
   dnsAddress,
   probesAddress,
   zookeeperAddress,
+  nacosAddress,
 }: MemberSettings): Promise<Finding> {
-  const addresses = [clientAddress, peerAddress, dnsAddress, probesAddress, zookeeperAddress].filter(
+  const nacos = parseAddress(nacosAddress ?? '');
+  const nacosAddresses = nacos ? [nacos, nacosGrpcAddress(nacos)].map(formatAddress) : [];
+  const addresses = [clientAddress, peerAddress, dnsAddress, probesAddress, zookeeperAddress, ...nacosAddresses].filter(
     (each) => each !== undefined,
   );
   for (const address of addresses) {

@@ -5,6 +5,7 @@ import { type Address, formatAddress, isHost, isLoopback, isUnspecified, parseAd
 import { present } from '../../base/assert.js';
 import { durationHelp, formatDuration, parseDuration } from '../../base/duration.js';
 import { limits } from '../../base/limits.js';
+import { nacosGrpcAddress, nacosGrpcOffset } from '../../base/nacos-ports.js';
 import { memberPlaceholder } from '../../net/tls/member-names.js';
 import { parseSize, sizeHelp } from './size.js';
 
@@ -47,6 +48,11 @@ const address = z
 const loopbackAddress = address.refine(
   ({ host }) => isLoopback(host),
   'must be a loopback address, such as 127.0.0.1:8500: remote clients use the client addresses',
+);
+
+const nacosAddress = address.refine(
+  (http) => nacosGrpcAddress(http).port <= 65_535,
+  `must have a port of at most ${65_535 - nacosGrpcOffset}, because Nacos clients add ${nacosGrpcOffset} for gRPC`,
 );
 
 function duration(min: string, max: string) {
@@ -125,6 +131,7 @@ const members = z
       dns: address.optional(),
       probes: address.optional(),
       zookeeper: address.optional(),
+      nacos: nacosAddress.optional(),
     }),
     {
       error: (issue) => (issue.input === undefined ? undefined : 'must be a list of members'),
@@ -284,6 +291,18 @@ const eureka = section({
     .default([]),
 });
 
+const nacos = section({
+  namespace: name.default('default'),
+  namespaces: z
+    .record(z.string().regex(/^(?!public$)[\w-]{1,64}$/), name, {
+      error: ({ code }) =>
+        code === 'invalid_key'
+          ? 'must be a Nacos namespace id of at most 64 ASCII letters, digits, "_" and "-"; for public, set nacos.namespace'
+          : 'must map Nacos namespace ids to namespaces, such as { 5f3c9a1e: prod }',
+    })
+    .default({}),
+});
+
 const audit = section({
   mode: choice(['auto', 'always', 'off']).default('auto'),
   reads: z.boolean({ error: 'must be true or false' }).default(false),
@@ -346,6 +365,7 @@ export const settingsSchema = section({
   consul: consul.prefault({}),
   eureka: eureka.prefault({}),
   zookeeper: section({ enabled }).prefault({}),
+  nacos: nacos.prefault({}),
   prometheus: section({ enabled }).prefault({}),
   console: section({ enabled }).prefault({}),
   log: log.prefault({}),
@@ -379,15 +399,21 @@ function checkNames(members: SettingsFile['members'], context: Issues): void {
 function checkAddresses(members: SettingsFile['members'], allowsRemote: boolean, context: Issues): void {
   const seen = new Map<string, string>();
   members.forEach((member, i) => {
-    for (const port of ['client', 'peer', 'dns', 'probes', 'zookeeper'] as const) {
-      const path = ['members', i, port];
-      const address = member[port];
+    const addresses = { ...member, 'nacos gRPC': member.nacos && nacosGrpcAddress(member.nacos) };
+    for (const port of ['client', 'peer', 'dns', 'probes', 'zookeeper', 'nacos', 'nacos gRPC'] as const) {
+      const isDerived = port === 'nacos gRPC';
+      const path = ['members', i, isDerived ? 'nacos' : port];
+      const address = addresses[port];
       if (!address) continue;
       const text = formatAddress(address);
       const same = text.toLowerCase().replace(/^localhost:/, '127.0.0.1:');
       const owner = seen.get(same);
       if (owner !== undefined) {
-        context.addIssue({ code: 'custom', path, message: `is ${text}, which is already ${owner}` });
+        context.addIssue({
+          code: 'custom',
+          path,
+          message: `${isDerived ? 'serves gRPC on' : 'is'} ${text}, which is already ${owner}`,
+        });
       }
       seen.set(same, `the ${port} address of ${member.name}`);
       // The probe port exposes nothing sensitive, so it may be reachable without TLS.

@@ -30,6 +30,8 @@ export interface MemberSettings {
   readonly probesAddress?: string | undefined;
   /** "host:port" of the dedicated ZooKeeper port, if any. */
   readonly zookeeperAddress?: string | undefined;
+  /** "host:port" of Nacos' HTTP port, if any. Its gRPC port is 1000 higher. */
+  readonly nacosAddress?: string | undefined;
   /** Absolute path of this member's own data directory. */
   readonly dataDirectory: string;
 }
@@ -109,6 +111,7 @@ export interface Settings {
   /** Allowed targets of health checks. Undefined allows any target. */
   readonly checks?: SettingsFile['checks'];
   readonly eureka: Omit<SettingsFile['eureka'], 'enabled'>;
+  readonly nacos: SettingsFile['nacos'];
   readonly audit: Pick<SettingsFile['audit'], 'mode' | 'reads' | 'files'> & {
     /** Absolute path of the directory that has one subdirectory per member. By default the data directory is used. */
     readonly directory: string | undefined;
@@ -267,7 +270,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
     clusterName: settings.cluster,
     directory: data,
     clusterId: clusterIdOf(settings.cluster),
-    members: settings.members.map(({ name, client, peer, dns, probes, zookeeper }) => ({
+    members: settings.members.map(({ name, client, peer, dns, probes, zookeeper, nacos }) => ({
       id: memberIdOf(settings.cluster, name),
       name,
       clientAddress: formatAddress(client),
@@ -275,6 +278,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
       dnsAddress: dns && formatAddress(dns),
       probesAddress: probes && formatAddress(probes),
       zookeeperAddress: zookeeper && formatAddress(zookeeper),
+      nacosAddress: nacos && formatAddress(nacos),
       dataDirectory: path.join(data, name),
     })),
     insecure: settings.insecure,
@@ -318,6 +322,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
       dnsAddress: consul.dns && formatAddress(consul.dns),
     },
     eureka,
+    nacos: settings.nacos,
     audit: { ...audit, directory, fileBytes: size },
     snapshots: snapshots && { directory: snapshots.directory, everyMs: snapshots.every, keep: snapshots.keep },
     keyFile: settings.secrets.keys,

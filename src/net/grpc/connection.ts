@@ -39,6 +39,8 @@ export class Connection extends Session implements StreamHost {
   readonly caller: string;
   readonly isEncrypted: boolean;
   readonly memory: ConnectionMemory;
+  /** True once the client has announced that it is closing the connection. */
+  gotGoAway = false;
   private readonly heads = new Map<string, RequestHead>();
   /** The version of the HPACK dynamic table for which the `heads` cache is valid. */
   private headsAt = 0;
@@ -129,7 +131,9 @@ export class Connection extends Session implements StreamHost {
   }
 
   /** In-flight calls are still answered after the client's GOAWAY. */
-  protected onGoAway(): void {}
+  protected onGoAway(): void {
+    this.gotGoAway = true;
+  }
 
   protected onData(id: number, content: Buffer, taken: number, ended: boolean): void {
     const stream = this.open.get(id);

@@ -4,6 +4,7 @@ const protocols: readonly (readonly [path: RegExp, name: string])[] = [
   [/^\/v1\//, 'consul'],
   [/^\/eureka\//, 'eureka'],
   [/^\/(?:metrics|sd\/prometheus)$/, 'prometheus'],
+  [/^\/nacos\//, 'nacos'],
   [/^zookeeper$/, 'zookeeper'],
   [/^dns$/, 'dns'],
 ];

@@ -1,6 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import type { BufferBudget } from '../../base/buffer-budget.js';
 import { ByteQueue } from '../../base/byte-queue.js';
+import { QuorateError } from '../../base/errors.js';
+import { requestBuffersFull } from '../../base/limit-errors.js';
 import { limits } from '../../base/limits.js';
 
 /**
@@ -8,6 +10,12 @@ import { limits } from '../../base/limits.js';
  * requestBuffersFull).
  */
 export type BodyProblem = 'too large' | 'too slow' | 'no room';
+
+export function bodyError(problem: BodyProblem, budget: BufferBudget, tooLarge: () => QuorateError): QuorateError {
+  if (problem === 'too large') return tooLarge();
+  if (problem === 'no room') return requestBuffersFull(budget.maxBytes);
+  return new QuorateError('DEADLINE_EXCEEDED', 'timed out reading the request body');
+}
 
 /**
  * Chunks smaller than this are coalesced, because each costs an object and a client can send one byte at a time. Larger

@@ -1,11 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { QuorateError } from '../../base/errors.js';
-import { requestBuffersFull } from '../../base/limit-errors.js';
+import type { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { Call } from '../call/call.js';
 import type { Calls } from '../call/calls.js';
 import type { Failure } from '../call/status.js';
-import { readBody } from './body.js';
+import { bodyError, readBody } from './body.js';
 import type { HttpServer } from './http-server.js';
 import { HttpTransport } from './http-transport.js';
 import { offHeap } from './responses.js';
@@ -64,9 +63,7 @@ export class HttpCall extends Call<HttpResponse> {
     const { requests } = this.calls.budgets;
     const onBody: Parameters<typeof readBody>[2] = (problem, body) => {
       if (problem === undefined) this.serve(() => handler(body));
-      else if (problem === 'too large') this.fail(tooLarge());
-      else if (problem === 'no room') this.fail(requestBuffersFull(requests.maxBytes));
-      else this.fail(new QuorateError('DEADLINE_EXCEEDED', 'timed out reading the request body'));
+      else this.fail(bodyError(problem, requests, tooLarge));
     };
     readBody(this.request, requests, onBody, maxBytes);
   }

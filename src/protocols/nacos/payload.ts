@@ -1,0 +1,64 @@
+/** Encodes and decodes the gRPC envelope, which holds a type name, headers and a JSON body. */
+import { isUtf8 } from 'node:buffer';
+import { exceedsJsonElements } from '../../base/json-elements.js';
+import { tooManyElements } from '../../base/limit-errors.js';
+import { Payload } from '../../wire/proto/gen/nacos.js';
+import { ErrorCode, nacosError } from './errors.js';
+
+export const unaryPath = '/Request/request';
+export const streamPath = '/BiRequestStream/requestBiStream';
+
+const maxEnvelopeElements = 1_000;
+
+export interface Envelope {
+  readonly type: string;
+  readonly clientIp: string;
+  /** By lowercase name. */
+  readonly headers: ReadonlyMap<string, string>;
+  /** A view of the socket's buffer. */
+  readonly json: Buffer;
+}
+
+/** @throws DecodeError; QuorateError REQUEST_TOO_LARGE */
+export function decodePayload(bytes: Buffer): Envelope {
+  const { metadata, body } = Payload.decode(bytes, maxEnvelopeElements);
+  return {
+    type: metadata?.type ?? '',
+    clientIp: metadata?.clientIp ?? '',
+    headers: new Map(metadata?.headers.map(({ name, value }) => [name.toLowerCase(), value])),
+    json: body?.value ?? Buffer.alloc(0),
+  };
+}
+
+/** The value of a top-level field that is already JSON, so that it is encoded once for many clients. */
+export class EncodedJson {
+  constructor(readonly parts: readonly Uint8Array[]) {}
+}
+
+/** Leave absent fields undefined, never null: Python's client validates what it receives. */
+export function encodePayload(type: string, body: object): Buffer {
+  return Payload.encode({ metadata: { type }, body: { value: encodeJson(body) } });
+}
+
+function encodeJson(body: object): Buffer {
+  const fields = Object.entries(body).filter(([, value]) => value !== undefined);
+  if (!fields.some(([, value]) => value instanceof EncodedJson)) return Buffer.from(JSON.stringify(body));
+  const parts = fields.flatMap(([name, value], at) => [
+    Buffer.from(`${at === 0 ? '{' : ','}${JSON.stringify(name)}:`),
+    ...(value instanceof EncodedJson ? value.parts : [Buffer.from(JSON.stringify(value))]),
+  ]);
+  return Buffer.concat([...parts, Buffer.from('}')]);
+}
+
+/** @throws QuorateError with Nacos' code 502; REQUEST_TOO_LARGE */
+export function parseJson(json: Buffer, maxElements: number): unknown {
+  if (!isUtf8(json)) throw nacosError(ErrorCode.badJson, 'the request body is not valid UTF-8');
+  const text = json.toString();
+  if (exceedsJsonElements(text, maxElements)) throw tooManyElements(maxElements);
+  try {
+    return JSON.parse(text);
+  } catch {
+    // The parser's message would quote the body, which may hold a secret.
+    throw nacosError(ErrorCode.badJson, 'the request body is not valid JSON');
+  }
+}

@@ -1,0 +1,71 @@
+import { describe, expect, it } from 'vitest';
+import { limit } from '../eureka/member.js';
+import { NacosClient } from './client.js';
+import { startMember } from './member.js';
+
+const success = { resultCode: 200, errorCode: 0, success: true };
+
+describe('a Nacos connection', () => {
+  it('completes the handshake and answers health checks', async () => {
+    const { address } = await startMember();
+    const client = new NacosClient(address);
+    expect(await client.request('ServerCheckRequest')).toEqual({
+      type: 'ServerCheckResponse',
+      body: { ...success, connectionId: expect.any(String), supportAbilityNegotiation: true },
+    });
+    client.setUp();
+    expect((await client.nextPush('SetupAckRequest')).body.abilityTable).not.toHaveProperty('lock');
+    expect(await client.request('HealthCheckRequest')).toEqual({ type: 'HealthCheckResponse', body: success });
+  });
+
+  it('is closed after a health check without a setup, whose error Go and Python ignore', async () => {
+    const client = new NacosClient((await startMember()).address);
+    expect(await client.request('HealthCheckRequest')).toMatchObject({
+      type: 'ErrorResponse',
+      body: { errorCode: 301 },
+    });
+    await client.closed();
+  });
+
+  it('rejects unknown types and malformed payloads, and stays open', async () => {
+    const client = await (await startMember()).connect();
+    expect(await client.request('LockOperationRequest')).toMatchObject({
+      type: 'ErrorResponse',
+      body: { resultCode: 500, errorCode: 302, success: false },
+    });
+    expect((await client.requestRaw(Buffer.from([0x12, 0x7f]))).body.errorCode).toBe(400);
+    expect((await client.request('HealthCheckRequest')).body).toEqual(success);
+  });
+
+  it('probes a silent client, and is closed only if the client does not reply', async () => {
+    limit('nacosTickMs', 10);
+    limit('nacosSilenceMs', 30);
+    limit('nacosDetectionMs', 400);
+    const member = await startMember();
+    const alive = await member.connect();
+    const frozen = await member.connect({ acknowledges: false });
+    await frozen.closed();
+    expect(frozen.pushes[0]?.type).toBe('ClientDetectionRequest');
+    expect((await alive.request('HealthCheckRequest')).body).toEqual(success);
+  });
+
+  it('is closed when its stream ends, which an idle Python client would not notice', async () => {
+    const client = await (await startMember()).connect();
+    await client.end();
+    expect(client.isClosed).toBe(true);
+  });
+});
+
+describe('the HTTP port', () => {
+  it('reports health, and accepts any login while authentication is disabled', async () => {
+    const { http } = await startMember();
+    expect((await http('GET', 'v1/console/health/readiness')).text).toBe('OK');
+    expect((await http('GET', '/v1/ns/operator/metrics/')).json()).toEqual({ status: 'UP' });
+    for (const path of ['v1/auth/login', 'v1/auth/users/login', 'v3/auth/user/login'])
+      expect((await http('POST', path, { username: 'nacos', password: 'x' })).json()).toMatchObject({
+        accessToken: expect.any(String),
+        username: 'nacos',
+      });
+    expect((await http('GET', 'v3/admin/core/state')).status).toBe(404);
+  });
+});
