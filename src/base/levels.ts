@@ -87,6 +87,8 @@ export const since = {
    * hosts.
    */
   agents: 12,
+  /** Services have routing settings, which a put without them preserves. */
+  serviceRouting: 13,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -84,6 +84,11 @@ export const limits = {
   maxSelfPreservationWindowMs: 600_000,
   minSelfPreservationHoldMs: 1_000,
   maxSelfPreservationHoldMs: 86_400_000,
+  /** Maximum versions in a service's traffic split. */
+  splitVersions: 16,
+  hashHeaderLength: 128,
+  /** Maximum attempts in a service's retry policy. gRPC clients make no more than this by default. */
+  maxRetryAttempts: 5,
   servicesPerWatch: 128,
   /** How long a service's instance counts are kept up to date after they were last requested. */
   tallyKeptMs: 300_000,

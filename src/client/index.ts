@@ -1,6 +1,7 @@
 /** The Quorate client for TypeScript and JavaScript. This is the entry point of `import … from 'quorate'`. */
 import './bundler-support.js';
 
+export type { PolicyName } from '../base/balancing-policy.js';
 export { Code, QuorateError, type Reason } from '../base/errors.js';
 export type { Log } from '../base/log.js';
 export type { MergeRules } from '../base/merge-rules.js';
@@ -36,7 +37,6 @@ export type {
   UserOptions,
 } from './auth.js';
 export type { BalancerOptions } from './balancing/balancer.js';
-export type { PolicyName } from './balancing/policy.js';
 export type { Picked, PickOptions, ServicePickerOptions } from './balancing/service-picker.js';
 export { ServicePicker } from './balancing/service-picker.js';
 export type { BindingChange, BindingProblem, BindOptions, ConfigBinding } from './binding/binding.js';

@@ -1,14 +1,16 @@
-/** Client-side load balancing with zone affinity and slow start. Independent of gRPC, HTTP and the registry. */
+/**
+ * Client-side load balancing with a traffic split, zone affinity and slow start. Independent of gRPC, HTTP and the
+ * registry.
+ */
+import { defaultPolicy, type PolicyName } from '../../base/balancing-policy.js';
 import { hashText, mix } from '../../base/hash.js';
 import type { Random } from '../../base/random.js';
-import { ConsistentHash } from './consistent-hash.js';
-import { LeastRequest } from './least-request.js';
-import { PickFirst } from './pick-first.js';
-import { defaultPolicy, type PolicyName } from './policy.js';
-import { RoundRobin } from './round-robin.js';
-import { type Avoid, type Picker, Slot } from './slot.js';
-import { localShare } from './zones.js';
+import { groupAt, splitByVersion, splitByZone, type VersionShare, weightUnder } from '../../base/traffic.js';
+import { Pool } from './pool.js';
+import { type Avoid, Slot } from './slot.js';
 
+/** Adding the golden ratio modulo 1 covers the interval evenly, so a split holds even over a few requests. */
+const goldenRatio = (Math.sqrt(5) - 1) / 2;
 const initialWarmth = 0.1;
 
 /** A destination for requests. */
@@ -18,6 +20,7 @@ export interface Backend<T> {
   /** The load balancing weight, relative to other backends. Ignored by round_robin. */
   readonly weight: number;
   readonly zone: string;
+  readonly version: string;
   readonly target: T;
   /** False if the backend must not be picked right now, for example because it is unreachable. */
   readonly available: boolean;
@@ -54,18 +57,16 @@ export const defaultLoadFactor = 1.25;
 
 export class Balancer<T> {
   private readonly slots = new Map<string, Slot<T>>();
-  private local: readonly Slot<T>[] = [];
-  private remote: readonly Slot<T>[] = [];
-  private readonly localPicker: Picker<T>;
-  private readonly remotePicker: Picker<T>;
-  /** The fraction of requests that stay in the local zone. */
-  private localShare = 1;
-  private localCredit = 0;
+  private poolByVersion = new Map<string, Pool<T>>();
+  private pools: readonly Pool<T>[] = [];
+  /** The point from 0 to 1 that chose the last request's version. It starts at random, and pick_first keeps it. */
+  private point: number | undefined;
   /** When slow start next requires the weights to be recomputed, or Infinity if no backend is warming up. */
   private reweighAt = Number.POSITIVE_INFINITY;
   private readonly policy: PolicyName;
   private readonly zone: string;
   private readonly slowStartMs: number;
+  private readonly loadFactor: number;
   private readonly random: Random;
   private readonly now: () => number;
 
@@ -75,30 +76,32 @@ export class Balancer<T> {
     this.slowStartMs = options.slowStartMs ?? defaultSlowStartMs;
     this.random = options.random ?? Math.random;
     this.now = options.now ?? (() => performance.now());
-    const loadFactor = options.loadFactor ?? defaultLoadFactor;
-    this.localPicker = makePicker(this.policy, this.random, loadFactor);
-    this.remotePicker = makePicker(this.policy, this.random, loadFactor);
+    this.loadFactor = options.loadFactor ?? defaultLoadFactor;
   }
 
   /** Replaces the set of backends. Backends that remain keep their in-flight counts and round-robin positions. */
-  update(backends: readonly Backend<T>[]): void {
-    const available: Slot<T>[] = [];
-    const known = new Set<string>();
-    for (const backend of backends) {
-      known.add(backend.name);
-      const slot = this.slotOf(backend);
-      if (backend.available) available.push(slot);
-    }
+  update(backends: readonly Backend<T>[], split: readonly VersionShare[] = []): void {
+    const known = new Set(backends.map(({ name }) => name));
     for (const name of this.slots.keys()) if (!known.has(name)) this.slots.delete(name);
-    this.localShare = this.zone === '' ? 1 : localShare(available, this.zone);
-    this.local = this.zone === '' ? available : available.filter((slot) => slot.zone === this.zone);
-    this.remote = this.zone === '' ? [] : available.filter((slot) => slot.zone !== this.zone);
+    const available = backends.filter((backend) => backend.available);
+    const before = this.poolByVersion;
+    this.poolByVersion = new Map();
+    for (const { version, share, instances } of splitByVersion(available, split)) {
+      const { local, remote, localShare } = splitByZone(instances, this.zone, this.policy);
+      const pool = before.get(version) ?? new Pool<T>(this.policy, this.random, this.loadFactor);
+      pool.share = share;
+      pool.localShare = localShare;
+      pool.local = local.map((backend) => this.slotOf(backend));
+      pool.remote = remote.map((backend) => this.slotOf(backend));
+      this.poolByVersion.set(version, pool);
+    }
+    this.pools = [...this.poolByVersion.values()];
     this.updateWeights(this.now());
   }
 
-  /** The number of available backends. */
+  /** The number of backends that can be picked. */
   get size(): number {
-    return this.local.length + this.remote.length;
+    return this.pools.reduce((sum, pool) => sum + pool.size, 0);
   }
 
   /**
@@ -113,68 +116,53 @@ export class Balancer<T> {
       if (now >= this.reweighAt) this.updateWeights(now);
     }
     const hash = this.policy !== 'consistent_hash' ? 0 : key === undefined ? this.randomHash() : hashText(key);
-    if (this.staysLocal(hash))
-      return this.localPicker.pick(hash, attempt, avoid) ?? this.remotePicker.pick(hash, attempt, avoid);
-    return this.remotePicker.pick(hash, attempt, avoid) ?? this.localPicker.pick(hash, attempt, avoid);
+    if (this.pools.length <= 1) return this.pools[0]?.pick(hash, attempt, avoid);
+    const chosen = groupAt(this.pools, this.nextPoint(hash));
+    if (!chosen) return undefined;
+    // A retry moves to another version once it has tried every instance of its own.
+    const exhausted = this.policy === 'consistent_hash' && attempt >= chosen.size;
+    let slot = exhausted ? undefined : chosen.pick(hash, attempt, avoid);
+    // The unlisted versions come last, and are a safer fallback than another canary.
+    for (let i = this.pools.length - 1; i >= 0 && !slot; i--)
+      if (this.pools[i] !== chosen) slot = this.pools[i]?.pick(hash, exhausted ? attempt - chosen.size : 0, avoid);
+    return slot;
   }
 
-  private slotOf({ name, target, weight, zone, sinceMs }: Backend<T>): Slot<T> {
+  /** Returns the point that chooses a request's version: fixed per hash key, or per client with pick_first. */
+  private nextPoint(hash: number): number {
+    if (this.policy === 'consistent_hash') return mix(hash ^ 0x27d4eb2f) / 4_294_967_296;
+    this.point ??= this.random();
+    if (this.policy !== 'pick_first') this.point = (this.point + goldenRatio) % 1;
+    return this.point;
+  }
+
+  private slotOf({ name, target, weight, sinceMs }: Backend<T>): Slot<T> {
     let slot = this.slots.get(name);
     if (!slot) {
       slot = new Slot(name, target);
       this.slots.set(name, slot);
     }
     slot.target = target;
-    slot.fullWeight = this.policy === 'round_robin' ? 1 : weight;
-    slot.zone = zone;
+    slot.fullWeight = weightUnder(this.policy, weight);
     slot.sinceMs = sinceMs;
     return slot;
   }
 
   private updateWeights(now: number): void {
     let warming = false;
-    for (const slots of [this.local, this.remote]) {
-      for (const slot of slots) {
+    for (const pool of this.pools) {
+      for (const slot of [...pool.local, ...pool.remote]) {
         const part = warmth(slot.sinceMs, now, this.slowStartMs);
         if (part < 1) warming = true;
         slot.weight = slot.fullWeight * part;
       }
+      pool.refresh();
     }
-    this.localPicker.update(this.local);
-    this.remotePicker.update(this.remote);
     this.reweighAt = warming ? now + warmingStep(this.slowStartMs) : Number.POSITIVE_INFINITY;
-  }
-
-  /**
-   * Returns true if this request stays in the local zone. A hash key always gets the same result, until the fraction of
-   * local traffic changes.
-   */
-  private staysLocal(hash: number): boolean {
-    if (this.localShare === 1) return true;
-    if (this.policy === 'consistent_hash') return mix(hash ^ 0x5bd1e995) < this.localShare * 4_294_967_296;
-    if (this.policy === 'pick_first') return this.localShare > 0;
-    this.localCredit += this.localShare;
-    if (this.localCredit < 1) return false;
-    this.localCredit -= 1;
-    return true;
   }
 
   private randomHash(): number {
     return Math.floor(this.random() * 4_294_967_296);
-  }
-}
-
-function makePicker<T>(policy: PolicyName, random: Random, loadFactor: number): Picker<T> {
-  switch (policy) {
-    case 'pick_first':
-      return new PickFirst(random);
-    case 'round_robin':
-    case 'weighted_round_robin':
-      return new RoundRobin(random);
-    case 'least_request':
-      return new LeastRequest(random);
-    case 'consistent_hash':
-      return new ConsistentHash(loadFactor);
   }
 }
 

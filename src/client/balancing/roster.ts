@@ -1,7 +1,7 @@
 /** Selects the instances of a service that should receive requests, and resolves their addresses. */
 
 import { formatAddress } from '../../base/address.js';
-import { preferred } from '../../base/preferred.js';
+import { newestPerAddress, preferred, splitByVersion, type VersionShare } from '../../base/traffic.js';
 import type { Instance } from '../instance.js';
 
 /** An address that can receive requests. */
@@ -12,6 +12,7 @@ export interface RosterEntry {
   readonly port: number;
   readonly weight: number;
   readonly zone: string;
+  readonly version: string;
   /** When the address was added, by performance.now(). -Infinity if it was in the initial list. */
   readonly sinceMs: number;
   readonly instance: Instance;
@@ -47,27 +48,33 @@ export class Roster {
     return this.isPanicking;
   }
 
-  /** Replaces the instances and returns true if the roster changed. */
-  update(instances: Iterable<Instance>): boolean {
+  /**
+   * Replaces the instances and returns true if the roster changed. Instances that the split gives no traffic are left
+   * out, so they get none even while the others are still connecting.
+   */
+  update(instances: Iterable<Instance>, split: readonly VersionShare[] = []): boolean {
     const { chosen, panic } = preferred(instances);
-    const next = new Map<string, RosterEntry>();
     const now = this.first ? Number.NEGATIVE_INFINITY : this.now();
-    for (const instance of chosen) {
-      const port = this.options.port === undefined ? instance.port : (instance.ports[this.options.port] ?? 0);
-      if (port === 0) continue;
-      const name = formatAddress({ host: instance.address, port });
-      // A restarted process may be registered twice until its previous lease expires. Keep the newer registration.
-      const duplicate = next.get(name);
-      if (duplicate && duplicate.instance.createRevision > instance.createRevision) continue;
+    const addresses = newestPerAddress(chosen, (instance) => {
+      const port = this.portOf(instance);
+      return port === 0 ? undefined : formatAddress({ host: instance.address, port });
+    });
+    const entries = [...addresses].map(([name, instance]): RosterEntry => {
+      const { address: host, weight, zone, version } = instance;
       const sinceMs = this.items.get(name)?.sinceMs ?? now;
-      const { address: host, weight, zone } = instance;
-      next.set(name, { name, host, port, weight, zone, sinceMs, instance });
-    }
+      return { name, host, port: this.portOf(instance), weight, zone, version, sinceMs, instance };
+    });
+    const receiving = splitByVersion(entries, split).flatMap((group) => group.instances);
+    const next = new Map(receiving.map((entry) => [entry.name, entry]));
     const changed = panic !== this.isPanicking || !sameItems(this.items, next);
     this.items = next;
     this.isPanicking = panic;
     if (next.size > 0) this.first = false;
     return changed;
+  }
+
+  private portOf(instance: Instance): number {
+    return this.options.port === undefined ? instance.port : (instance.ports[this.options.port] ?? 0);
   }
 }
 
@@ -75,7 +82,8 @@ function sameItems(before: ReadonlyMap<string, RosterEntry>, after: ReadonlyMap<
   if (before.size !== after.size) return false;
   for (const [name, item] of after) {
     const old = before.get(name);
-    if (old?.weight !== item.weight || old.zone !== item.zone || old.instance.id !== item.instance.id) return false;
+    if (old?.weight !== item.weight || old.zone !== item.zone || old.version !== item.version) return false;
+    if (old.instance.id !== item.instance.id) return false;
   }
   return true;
 }

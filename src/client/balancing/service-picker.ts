@@ -1,11 +1,11 @@
 /** Client-side load balancing for callers that send requests themselves, for example over HTTP. */
 
+import { isPolicyName, type PolicyName, policyNames } from '../../base/balancing-policy.js';
 import { QuorateError } from '../../base/errors.js';
 import { setLongTimeout, type Timer } from '../../base/timers.js';
 import { invalidArgument, milliseconds, numberAtLeast, text } from '../checks.js';
 import type { Instance } from '../instance.js';
 import { Balancer, type BalancerOptions } from './balancer.js';
-import { isPolicyName, type PolicyName, policyNames } from './policy.js';
 import { Roster, type RosterEntry } from './roster.js';
 import { type ServiceSource, type WatchedService, watchService } from './service.js';
 import type { Slot } from './slot.js';
@@ -207,11 +207,11 @@ class ServiceTargets {
     this.tryAgainMs = Number.POSITIVE_INFINITY;
     const present = new Set<string>();
     const backends = list.map((target) => {
-      const { name, weight, zone, sinceMs } = target;
+      const { name, weight, zone, version, sinceMs } = target;
       present.add(name);
       const untilMs = this.failures.get(name)?.untilMs ?? 0;
       if (untilMs > now) this.tryAgainMs = Math.min(this.tryAgainMs, untilMs);
-      return { name, target, weight, zone, sinceMs, available: untilMs <= now };
+      return { name, target, weight, zone, version, sinceMs, available: untilMs <= now };
     });
     for (const name of this.failures.keys()) if (!present.has(name)) this.failures.delete(name);
     // If every instance is ejected, use all of them instead of failing the request.

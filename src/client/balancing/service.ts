@@ -1,9 +1,10 @@
 /** Watches one service's instances and load balancing policy. Consumers in the same process share the watch. */
+
+import { defaultPolicy, isPolicyName, type PolicyName } from '../../base/balancing-policy.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Instance } from '../instance.js';
 import type { ReadOptions } from '../options.js';
 import type { RegistryView } from '../registry.js';
-import { defaultPolicy, isPolicyName, type PolicyName } from './policy.js';
 
 /** The part of the registry client that load balancing needs. `quorate.registry` implements it. */
 export interface ServiceSource {

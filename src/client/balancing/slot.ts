@@ -14,7 +14,6 @@ export class Slot<T> {
   update = 0;
   /** The weight after slow start has finished. */
   fullWeight = 1;
-  zone = '';
   /** When slow start began, in milliseconds on the balancer's clock. -Infinity skips slow start. */
   sinceMs = Number.NEGATIVE_INFINITY;
   readonly hash: number;

@@ -1,7 +1,7 @@
 /** The configuration of Quorate's load balancing policies in a gRPC service config. */
 import type { experimental } from '@grpc/grpc-js';
+import { type PolicyName, policyNames } from '../../base/balancing-policy.js';
 import type { BalancerOptions } from '../balancing/balancer.js';
-import { type PolicyName, policyNames } from '../balancing/policy.js';
 
 /** The policies that this package implements. pick_first is built into grpc-js. */
 export type OwnPolicyName = Exclude<PolicyName, 'pick_first'>;

@@ -15,13 +15,13 @@ import { CallCounts, ChannelPicker } from './picker.js';
 export const attributesKey = `${experimental.SUBCHANNEL_ARGS_EXCLUDE_KEY_PREFIX}.quorate`;
 
 /** The resolver's attributes for each endpoint. */
-export type EndpointAttributes = ReadonlyMap<string, Pick<RosterEntry, 'weight' | 'zone' | 'sinceMs'>>;
+export type EndpointAttributes = ReadonlyMap<string, Pick<RosterEntry, 'weight' | 'zone' | 'version' | 'sinceMs'>>;
 
 type Endpoints = Parameters<experimental.LoadBalancer['updateAddressList']>[0];
 type Options = Parameters<experimental.LoadBalancer['updateAddressList']>[2];
 
 /** The attributes of an endpoint that came from a different resolver. */
-const defaultAttributes = { weight: 100, zone: '', sinceMs: Number.NEGATIVE_INFINITY };
+const defaultAttributes = { weight: 100, zone: '', version: '', sinceMs: Number.NEGATIVE_INFINITY };
 
 export class ServiceLoadBalancer implements experimental.LoadBalancer {
   private readonly leaves = new Map<string, experimental.LeafLoadBalancer>();
@@ -100,8 +100,16 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
     for (const [name, leaf] of this.leaves) {
       const state = leaf.getConnectivityState();
       if (state === connectivityState.CONNECTING || state === connectivityState.IDLE) connecting = true;
-      const { weight, zone, sinceMs } = this.attributes.get(name) ?? defaultAttributes;
-      backends.push({ name, target: leaf, weight, zone, sinceMs, available: state === connectivityState.READY });
+      const { weight, zone, version, sinceMs } = this.attributes.get(name) ?? defaultAttributes;
+      backends.push({
+        name,
+        target: leaf,
+        weight,
+        zone,
+        version,
+        sinceMs,
+        available: state === connectivityState.READY,
+      });
     }
     this.balancer.update(backends);
     if (this.balancer.size > 0) {

@@ -1,18 +1,21 @@
 /** Builds a channel's gRPC service config from the load balancing policy and the user's retry and timeout settings. */
+
 import type { ServiceConfig } from '@grpc/grpc-js';
-import type { PolicyName } from '../balancing/policy.js';
+import type { PolicyName } from '../../base/balancing-policy.js';
+import { outlierDetection } from '../../base/traffic.js';
 import { type BalancerSettings, lbName } from './balancer-config.js';
 import type { Target } from './target.js';
 
-/**
- * Settings for grpc-js's outlier detection, which ejects instances that fail nearly all calls. At most a third of the
- * instances are ejected.
- */
+/** The settings for grpc-js's outlier detection. */
 const outlierSettings = {
-  interval: { seconds: 5, nanos: 0 },
-  base_ejection_time: { seconds: 10, nanos: 0 },
-  max_ejection_percent: 33,
-  failure_percentage_ejection: { threshold: 85, minimum_hosts: 3, request_volume: 20 },
+  interval: { seconds: outlierDetection.intervalMs / 1_000, nanos: 0 },
+  base_ejection_time: { seconds: outlierDetection.baseEjectionMs / 1_000, nanos: 0 },
+  max_ejection_percent: outlierDetection.maxEjectionPercent,
+  failure_percentage_ejection: {
+    threshold: outlierDetection.failurePercent,
+    minimum_hosts: outlierDetection.minInstances,
+    request_volume: outlierDetection.minRequests,
+  },
 };
 
 /** Returns the service config from the channel options. grpc-js has already validated it. */

@@ -1,15 +1,15 @@
 /** Converts service settings between the API message and the proto3 JSON stored in the key space. */
+
 import { AssertionFailure } from '../../base/assert.js';
+import { isPolicyName, policyNames } from '../../base/balancing-policy.js';
 import { decodeJson } from '../../base/bytes.js';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import type { ServiceSettings } from '../../wire/proto/gen/quorate.js';
+import type { Routing, ServiceSettings } from '../../wire/proto/gen/quorate.js';
 import { checkHealthChecks, type HealthCheckJson, healthCheckFromJson, healthCheckJson } from './health-check.js';
 import type { KeyVersion } from './key-version.js';
+import { checkRouting, type RoutingJson, routingFromJson, routingJson } from './routing.js';
 import { checkNamespace, checkRange, checkServiceName, shown } from './validate.js';
-
-/** The supported load balancing policies. */
-const policies = ['pick_first', 'round_robin', 'weighted_round_robin', 'least_request', 'consistent_hash'];
 
 /**
  * Defaults for a service without settings. The state machine depends on them, so changing a value requires a feature
@@ -37,7 +37,11 @@ interface SettingsJson {
   };
   readonly policy?: string;
   readonly checks?: readonly HealthCheckJson[];
+  readonly routing?: RoutingJson;
 }
+
+/** A service's settings with defaults filled in. */
+export type ResolvedSettings = ServiceSettings & { readonly routing: Routing };
 
 /** @throws QuorateError INVALID_NAME or INVALID_FIELD */
 export function checkSettings(settings: ServiceSettings): void {
@@ -60,11 +64,16 @@ export function checkSettings(settings: ServiceSettings): void {
       limits.maxSelfPreservationHoldMs,
     );
   }
-  if (policy !== '' && !policies.includes(policy))
-    throw new QuorateError('INVALID_FIELD', `settings.policy ${shown(policy)} must be one of ${policies.join(', ')}`, {
-      field: 'settings.policy',
-    });
+  if (policy !== '' && !isPolicyName(policy))
+    throw new QuorateError(
+      'INVALID_FIELD',
+      `settings.policy ${shown(policy)} must be one of ${policyNames.join(', ')}`,
+      {
+        field: 'settings.policy',
+      },
+    );
   checkHealthChecks(settings.checks, 'settings.checks');
+  if (settings.routing) checkRouting(settings.routing, 'settings.routing');
 }
 
 /**
@@ -84,12 +93,17 @@ export function settingsJson(settings: ServiceSettings): Buffer {
     },
     policy: settings.policy || defaultPolicy,
     checks: settings.checks.length > 0 ? settings.checks.map(healthCheckJson) : undefined,
+    routing: settings.routing ? routingJson(settings.routing) : undefined,
   };
   return Buffer.from(JSON.stringify(json));
 }
 
 /** Returns a service's settings, or the defaults if `version` is undefined. */
-export function settingsFromVersion(namespace: string, name: string, version: KeyVersion | undefined): ServiceSettings {
+export function settingsFromVersion(
+  namespace: string,
+  name: string,
+  version: KeyVersion | undefined,
+): ResolvedSettings {
   const json = version ? parse(version) : undefined;
   const guard = json?.guard;
   return {
@@ -105,6 +119,7 @@ export function settingsFromVersion(namespace: string, name: string, version: Ke
     policy: json?.policy ?? defaultPolicy,
     checks: json?.checks?.map(healthCheckFromJson) ?? [],
     version: version?.version ?? 0,
+    routing: routingFromJson(json?.routing),
   };
 }
 

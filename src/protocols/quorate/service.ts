@@ -1,4 +1,5 @@
 /** RPCs for service settings and instance counts. */
+
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
@@ -6,7 +7,13 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import { need } from '../../core/model/grant.js';
 import { checkHealthChecksSupported, checksWithSecrets } from '../../core/model/health-check.js';
 import { servicePrefix, settingsKey } from '../../core/model/registry-keys.js';
-import { checkSettings, settingsFromVersion, settingsJson } from '../../core/model/service-settings.js';
+import { checkRoutingSupported } from '../../core/model/routing.js';
+import {
+  checkSettings,
+  type ResolvedSettings,
+  settingsFromVersion,
+  settingsJson,
+} from '../../core/model/service-settings.js';
 import { checkNamespace, checkNotNegative, checkRequestId, checkServiceName } from '../../core/model/validate.js';
 import type { Access } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
@@ -17,7 +24,6 @@ import type {
   GetServiceResponseIn,
   PutServiceRequest,
   PutServiceResponseIn,
-  ServiceSettings,
 } from '../../wire/proto/gen/quorate.js';
 import { type ServiceTallies, Tally } from './service-tally.js';
 
@@ -26,6 +32,7 @@ export function onPutService(request: PutServiceRequest, call: UnaryCall<PutServ
   if (!settings) throw new QuorateError('INVALID_FIELD', 'settings is missing', { field: 'settings' });
   checkSettings(settings);
   checkHealthChecksSupported(settings.checks, call.machine.level);
+  if (settings.routing) checkRoutingSupported(settings.routing, call.machine.level);
   if (ifVersion !== undefined) checkNotNegative(ifVersion, 'if_version');
   checkRequestId(requestId);
   const { namespace, name: service } = settings;
@@ -81,13 +88,13 @@ export function editableSettings(
   machine: StateMachine,
   namespace: string,
   name: string,
-): ServiceSettings {
+): ResolvedSettings {
   const settings = serviceSettings(machine, namespace, name);
   if (!call.rights.allows(need.service('manage', namespace, name))) return settings;
   return { ...settings, checks: checksWithSecrets(current(machine, settingsKey(namespace, name))) };
 }
 
 /** Returns a service's settings from this member's local state, with defaults applied. */
-export function serviceSettings(machine: StateMachine, namespace: string, name: string): ServiceSettings {
+export function serviceSettings(machine: StateMachine, namespace: string, name: string): ResolvedSettings {
   return settingsFromVersion(namespace, name, current(machine, settingsKey(namespace, name)));
 }

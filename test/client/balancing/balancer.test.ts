@@ -6,7 +6,16 @@ import { type Backend, Balancer, type BalancerOptions } from '../../../src/clien
 const picks = 100_000;
 
 function backend(name: string, more: Partial<Backend<string>> = {}): Backend<string> {
-  return { name, target: name, weight: 100, zone: '', available: true, sinceMs: Number.NEGATIVE_INFINITY, ...more };
+  return {
+    name,
+    target: name,
+    weight: 100,
+    zone: '',
+    version: '',
+    available: true,
+    sinceMs: Number.NEGATIVE_INFINITY,
+    ...more,
+  };
 }
 
 function balancer(options: BalancerOptions, backends: readonly Backend<string>[], seed = 1): Balancer<string> {
@@ -290,7 +299,7 @@ describe('zones', () => {
   });
 
   test('picks another zone if all local backends are avoided', () => {
-    expect(balancer({ zone: 'a' }, zones(2, 2)).pick(undefined, 1, ({ zone }) => zone === 'a')?.zone).toBe('b');
+    expect(balancer({ zone: 'a' }, zones(2, 2)).pick(undefined, 1, ({ name }) => name[0] === 'a')?.name[0]).toBe('b');
   });
 });
 

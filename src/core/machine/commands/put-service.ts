@@ -1,6 +1,8 @@
 /** The command that sets a service's settings. */
+
 import { asBuffer } from '../../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import { need } from '../../model/grant.js';
 import { SELF_PRESERVATION_ROOT, settingsKey } from '../../model/registry-keys.js';
@@ -9,6 +11,7 @@ import { growthOfPut } from '../growth.js';
 import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
 import { cancelHealthReset, startHealthReset } from '../registry/passing.js';
+import { withStoredRouting } from '../registry/service-settings.js';
 import type { ServiceState } from '../registry/services.js';
 import type { Result } from '../types.js';
 import type { CommandType } from './command-type.js';
@@ -36,14 +39,16 @@ export const putService: CommandType<'putService', PutServiceCommand> = {
 };
 
 /**
- * Stores the settings. If the default health checks are removed, instances that had no other checks return to passing
- * (see passing.ts). If self-preservation is disabled, its held instances and records are released.
+ * Stores the settings. Routing settings are preserved if the command has none, because older clients cannot send them.
+ * If the default health checks are removed, instances that had no other checks return to passing (see passing.ts). If
+ * self-preservation is disabled, its held instances and records are released.
  */
 function putSettings(parts: Parts, command: PutServiceCommand): Result {
   const { namespace, service, ifVersion } = command;
   const { keys, services } = parts;
   const key = settingsKey(namespace, service);
-  const actual = keys.index.get(key)?.version ?? 0;
+  const entry = keys.index.get(key);
+  const actual = entry?.version ?? 0;
   if (ifVersion !== undefined && ifVersion !== actual) {
     return failure(
       'VERSION_MISMATCH',
@@ -58,7 +63,8 @@ function putSettings(parts: Parts, command: PutServiceCommand): Result {
   }
   const name = `${namespace}/${service}`;
   const wasChecked = services.get(name)?.settings.checked ?? false;
-  keys.put(key, command.json, NO_LEASE);
+  const keepsRouting = entry?.live && parts.level >= since.serviceRouting;
+  keys.put(key, keepsRouting ? withStoredRouting(command.json, keys.newest(entry).value) : command.json, NO_LEASE);
   const state = services.of(name);
   if (state.settings.checked) cancelHealthReset(parts, name);
   else if (wasChecked) startHealthReset(parts, name);

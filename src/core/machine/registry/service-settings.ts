@@ -1,6 +1,6 @@
 /** Parses the service settings that the state machine needs. src/core/model/service-settings.ts defines the format. */
 import { selfPreservationDefaults } from '../../model/service-settings.js';
-import { isObject, type JsonObject, parseObject } from './json-object.js';
+import { isObject, type JsonObject, objectBytes, parseObject } from './json-object.js';
 
 export interface SelfPreservationSettings {
   readonly off: boolean;
@@ -42,6 +42,14 @@ export function parseSettings(json: Uint8Array): MachineSettings {
     },
     checked: Array.isArray(settings.checks) && settings.checks.length > 0,
   };
+}
+
+/** Returns `json` with the routing settings of `stored`, unless it has its own. */
+export function withStoredRouting(json: Uint8Array, stored: Uint8Array): Uint8Array {
+  const settings = parseObject(json);
+  const routing = parseObject(stored)?.routing;
+  if (!settings || settings.routing !== undefined || routing === undefined) return json;
+  return objectBytes(settings, { routing });
 }
 
 /** Parses a positive integer from a JSON number or string. Proto3 JSON writes 64-bit integers as strings. */

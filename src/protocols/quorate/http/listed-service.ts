@@ -1,4 +1,4 @@
-import { preferred } from '../../../base/preferred.js';
+import { preferred } from '../../../base/traffic.js';
 import { current } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { need } from '../../../core/model/grant.js';
