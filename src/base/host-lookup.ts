@@ -3,10 +3,12 @@
  *
  * `getaddrinfo` cannot be canceled, and libuv runs it on at most half of its thread pool: two lookups at a time by
  * default, with an unbounded queue behind them. Members need those threads to reconnect to each other, so all other
- * lookups share half of them and queue here instead.
+ * lookups share half of them and queue here instead. Names that are known to resolve quickly and new names take
+ * turns, and within each group the owner whose lookups have taken the least time goes first.
  */
 import dns, { type LookupAddress, type LookupOptions } from 'node:dns';
 import type { LookupFunction } from 'node:net';
+import { FairShare, type OwnerPath } from './fair-share.js';
 import { RecentMap } from './recent-map.js';
 
 /** Error code of a lookup that timed out waiting for a slot. It does not mean that the host is down. */
@@ -23,6 +25,9 @@ const waitMs = { withRecentResult: 100, without: 750 };
 /** How long a lookup result counts as recent. A queued name that nobody has requested for this long is dropped. */
 const recentMs = 60_000;
 const maxNames = 10_000;
+/** How long the time that a slow lookup took counts against its owner. */
+const chargeForMs = 300_000;
+const noOwner: OwnerPath = ['', ''];
 
 type Outcome = readonly LookupAddress[] | Error;
 type Resolve = (host: string, options: LookupOptions) => Promise<readonly LookupAddress[]>;
@@ -30,6 +35,7 @@ type Resolve = (host: string, options: LookupOptions) => Promise<readonly Lookup
 interface Lookup {
   readonly host: string;
   readonly options: LookupOptions;
+  readonly path: OwnerPath;
   /** Callers, each with the timer that ends its wait for a slot. */
   readonly waiters: Map<(outcome: Outcome) => void, NodeJS.Timeout | undefined>;
   askedAtMs: number;
@@ -37,8 +43,11 @@ interface Lookup {
 
 export class HostLookup {
   private readonly running = new Map<string, Lookup>();
-  private readonly queue = new Map<string, Lookup>();
-  private readonly slowQueue = new Map<string, Lookup>();
+  private readonly queued = new Map<string, Lookup>();
+  private readonly queue = new FairShare<Lookup>();
+  private readonly slowQueue = new FairShare<Lookup>();
+  /** Holds no lookups. Its loads are the numbers of queued names. */
+  private readonly names = new FairShare<never>();
   private slowTurnAtMs = 0;
   private readonly results = new RecentMap<string, { outcome: Outcome; atMs: number; wasSlow: boolean }>(maxNames);
   /**
@@ -52,28 +61,42 @@ export class HostLookup {
   ) {}
 
   /** For the `lookup` option of a connection that does not specify an address family. */
-  readonly lookup: LookupFunction = (host, options, callback) => {
-    this.request(host, options, (outcome) => {
-      if (outcome instanceof Error) callback(outcome, []);
-      else if (options.all) callback(null, [...outcome]);
-      else callback(null, outcome[0]?.address ?? '', outcome[0]?.family);
-    });
-  };
+  readonly lookup = this.lookupFor();
 
-  private request(host: string, options: LookupOptions, done: (outcome: Outcome) => void): void {
+  /** Like `lookup`, on behalf of a namespace and service. */
+  lookupFor(owner = noOwner): LookupFunction {
+    return (host, options, callback) =>
+      this.request(host, options, owner, (outcome) => {
+        if (outcome instanceof Error) callback(outcome, []);
+        else if (options.all) callback(null, [...outcome]);
+        else callback(null, outcome[0]?.address ?? '', outcome[0]?.family);
+      });
+  }
+
+  private request(host: string, options: LookupOptions, owner: OwnerPath, done: (outcome: Outcome) => void): void {
     const running = this.running.get(host);
     if (running) {
       running.waiters.set(done, undefined);
       return;
     }
-    let lookup = this.queue.get(host) ?? this.slowQueue.get(host);
+    let lookup = this.queued.get(host);
     if (!lookup) {
-      lookup = { host, options, waiters: new Map(), askedAtMs: 0 };
-      if (this.queue.size + this.slowQueue.size < maxNames) this.queue.set(host, lookup);
+      const path = [Number(this.results.has(host)), ...owner];
+      lookup = { host, options, path, waiters: new Map(), askedAtMs: 0 };
+      this.enqueue(lookup);
     }
     lookup.askedAtMs = performance.now();
     lookup.waiters.set(done, this.fallBackLater(lookup, done));
     this.startNext();
+  }
+
+  /** An owner may queue only as many names as there is still room for, which always leaves room for others. */
+  private enqueue(lookup: Lookup): void {
+    const { host, path } = lookup;
+    if ((this.names.loadsOf(path)[1] ?? 0) >= maxNames - this.queued.size) return;
+    this.names.charge(path, 1);
+    this.queued.set(host, lookup);
+    this.queue.push(path, lookup);
   }
 
   /**
@@ -94,12 +117,16 @@ export class HostLookup {
     while (this.running.size < this.slots) {
       const isSlowTurn = this.slowQueue.size > 0 && (this.queue.size === 0 || performance.now() >= this.slowTurnAtMs);
       const queue = isSlowTurn ? this.slowQueue : this.queue;
-      const [lookup] = queue.values();
+      const lookup = queue.shift();
       if (!lookup) return;
-      queue.delete(lookup.host);
-      if (lookup.waiters.size === 0 && performance.now() - lookup.askedAtMs > recentMs) continue;
-      if (!isSlowTurn && this.isSlow(lookup.host)) this.slowQueue.set(lookup.host, lookup);
-      else void this.run(lookup);
+      const isWanted = lookup.waiters.size > 0 || performance.now() - lookup.askedAtMs <= recentMs;
+      if (isWanted && !isSlowTurn && this.isSlow(lookup.host)) {
+        this.slowQueue.push(lookup.path, lookup);
+        continue;
+      }
+      this.queued.delete(lookup.host);
+      this.names.charge(lookup.path, -1);
+      if (isWanted) void this.run(lookup);
     }
   }
 
@@ -109,7 +136,7 @@ export class HostLookup {
 
   /** Runs a lookup. It occupies its slot until the resolver returns, even if every caller has given up. */
   private async run(lookup: Lookup): Promise<void> {
-    const { host, options, waiters } = lookup;
+    const { host, options, path, waiters } = lookup;
     this.running.set(host, lookup);
     for (const timer of waiters.values()) clearTimeout(timer);
     const startMs = performance.now();
@@ -117,6 +144,7 @@ export class HostLookup {
     const atMs = performance.now();
     const wasSlow = atMs - startMs >= slowMs;
     if (wasSlow || this.isSlow(host)) this.slowTurnAtMs = atMs + slowTurnMs;
+    if (wasSlow) for (const queue of [this.queue, this.slowQueue]) queue.chargeTime(path, atMs - startMs, chargeForMs);
     this.results.set(host, { outcome, atMs, wasSlow });
     this.slowDomains.set(domainOf(host), wasSlow);
     this.running.delete(host);
@@ -145,5 +173,7 @@ const systemResolve: Resolve = (host, options) =>
     dns.lookup(host, { ...options, all: true }, (error, addresses) => (error ? reject(error) : resolve(addresses)));
   });
 
+export const hostLookup = new HostLookup(lookupSlots(process.env.UV_THREADPOOL_SIZE), systemResolve);
+
 /** Pass this as the `lookup` option of every outgoing connection, except connections to other members. */
-export const { lookup: sharedLookup } = new HostLookup(lookupSlots(process.env.UV_THREADPOOL_SIZE), systemResolve);
+export const sharedLookup = hostLookup.lookup;

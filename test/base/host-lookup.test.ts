@@ -96,3 +96,16 @@ test('notices that a slow name has recovered, even if other names keep the slot 
 test('uses half of the threads that libuv allows for lookups', () => {
   expect([undefined, '', '1', '8', '64', '9999'].map(lookupSlots)).toEqual([1, 1, 1, 2, 16, 256]);
 });
+
+test("looks up another owner's name ahead of a backlog of hanging names in unknown domains", async () => {
+  const asked: string[] = [];
+  const names = new HostLookup(1, async (host) => {
+    asked.push(host);
+    await new Promise((resolve) => setTimeout(resolve, host === 'web.test' ? 1 : hangMs));
+    return [{ address: '10.0.0.1', family: 4 }];
+  });
+  for (let i = 0; i < 300; i++) names.lookupFor(['noisy', `s${i}`])(`a.domain${i}`, {}, () => {});
+  names.lookupFor(['quiet', 'web'])('web.test', {}, () => {});
+  await vi.advanceTimersByTimeAsync(hangMs);
+  expect(asked).toEqual(['a.domain0', 'web.test']);
+});

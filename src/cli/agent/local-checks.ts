@@ -26,7 +26,7 @@ export interface CheckResult {
 export class LocalChecks {
   private readonly running = new Map<string, { readonly signature: string; readonly handle: StoredCheck }>();
   private readonly results = new Map<string, CheckResult>();
-  private readonly runtime: CheckRuntime;
+  private readonly runtime: Omit<CheckRuntime, 'owner'>;
   private records: readonly CheckRecord[] = [];
   private scripts: ReadonlyMap<string, ScriptCheck> = new Map();
 
@@ -42,7 +42,7 @@ export class LocalChecks {
       clock: systemClock,
       // After a reboot, a stored status may be days old.
       probesAtStart: true,
-      limiter: new ProbeLimiter(limits.concurrentHealthProbes),
+      limiter: new ProbeLimiter(limits.concurrentHealthProbes, systemClock),
       boundary: new Faults({ ...systemClock, log, onFatal, onChange: () => {} }).boundary('health-checks'),
       openProbe: (check) => (check.kind === 'script' ? new ScriptProbe(check) : openProbe(check)),
       onUnable: (subject, why) => throttledLog.warn('unable', { subject, why }, 'cannot run health check probes'),
@@ -91,7 +91,10 @@ export class LocalChecks {
       else {
         this.remove(id);
         const store = this.storeOf(id, check.intervalMs);
-        const handle = new StoredCheck({ subject: `check ${id}`, check }, record, store, this.runtime);
+        const handle = new StoredCheck({ subject: `check ${id}`, check }, record, store, {
+          ...this.runtime,
+          owner: [id],
+        });
         this.running.set(id, { signature, handle });
         this.runtime.boundary.attempt(`check ${id}`, () => handle.begin());
       }

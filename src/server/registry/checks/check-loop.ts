@@ -1,10 +1,10 @@
 /** Runs one health check of one instance repeatedly. */
+import type { OwnerPath } from '../../../base/fair-share.js';
 import type { Boundary } from '../../../base/faults.js';
-import { limits } from '../../../base/limits.js';
 import type { Timing } from './check.js';
 import type { Clock } from './clock.js';
 import { failed, type Guard, type Probe, type ProbeResult } from './probe.js';
-import type { ProbeLimiter } from './probe-limiter.js';
+import { type ProbeLimiter, slowProbeMs } from './probe-limiter.js';
 
 /** Each interval is randomly shortened by up to this fraction, so that checks started together drift apart. */
 const jitter = 0.1;
@@ -20,6 +20,8 @@ export interface CheckLoopOptions {
   readonly probe: Probe;
   readonly clock: Clock;
   readonly limiter: ProbeLimiter;
+  readonly owner: OwnerPath;
+  readonly isPassing: () => boolean;
   /** Catches exceptions in a probe. An exception fails only that probe, and is reported under the name in `subject`. */
   readonly boundary: Boundary;
   readonly subject: string;
@@ -27,13 +29,12 @@ export interface CheckLoopOptions {
 }
 
 export class CheckLoop {
-  /** Cancels whatever is pending: the interval timer, the queued probe, or the running probe and its timeout. */
+  /** Cancels whatever is pending: the interval timer, or the running probe and its timeout. */
   private cancel: () => void = () => {};
-  private probing = false;
+  /** Gives up the probe's slot or its place in the queue. Set from the time a probe is due until it ends. */
+  private leave: (() => void) | undefined;
   private stopped = false;
-  private hasTimedOut = false;
-  /** Whether the current probe was admitted as a slow probe. */
-  private isSlow = false;
+  private wasSlow = false;
 
   constructor(private readonly options: CheckLoopOptions) {}
 
@@ -41,9 +42,9 @@ export class CheckLoop {
     this.cancel = this.options.clock.after(delayMs, this.wait);
   }
 
-  /** Probes immediately, unless a probe is already in flight. */
+  /** Probes immediately, unless a probe is already queued or in flight. */
   probeNow(): void {
-    if (this.probing || this.stopped) return;
+    if (this.leave || this.stopped) return;
     this.cancel();
     this.wait();
   }
@@ -54,18 +55,22 @@ export class CheckLoop {
     const { boundary, subject } = this.options;
     boundary.clear(subject);
     boundary.attempt(subject, this.cancel);
-    if (this.probing) this.options.limiter.leave(this.isSlow);
+    this.leave?.();
     this.options.probe.close();
   }
 
   private readonly wait = (): void => {
-    let entered = false;
-    this.isSlow = this.hasTimedOut || this.options.check.timeoutMs > limits.maxCheckTimeoutMs;
-    const dequeue = this.options.limiter.enter(() => {
-      entered = true;
-      this.attempt();
-    }, this.isSlow);
-    if (!entered) this.cancel = dequeue;
+    const { limiter, owner, isPassing, boundary, subject } = this.options;
+    this.leave = limiter.enter({
+      owner,
+      isPassing: isPassing(),
+      isSlow: this.wasSlow,
+      start: () => this.attempt(),
+      preempt: () => {
+        boundary.attempt(subject, this.cancel);
+        this.cancel = () => {};
+      },
+    });
   };
 
   private attempt(): void {
@@ -92,11 +97,8 @@ export class CheckLoop {
       };
     const timeOut = (): void => {
       const why = `timed out after ${check.timeoutMs} ms`;
-      this.hasTimedOut = true;
       giveUp(failed(probe.dialer?.explain(why) ?? why));
     };
-    this.hasTimedOut = false;
-    this.probing = true;
     this.cancel = () => {
       isOver = true;
       stopTimer();
@@ -116,12 +118,13 @@ export class CheckLoop {
   }
 
   private onDone(begin: number, result: ProbeResult): void {
-    const { check, clock, limiter, onResult, boundary, subject } = this.options;
-    this.probing = false;
-    this.cancel = () => {};
-    const pause = check.intervalMs * (1 - jitter * clock.random()) - (clock.now() - begin);
+    const { check, clock, onResult, boundary, subject } = this.options;
+    const tookMs = clock.now() - begin;
+    this.wasSlow = tookMs >= slowProbeMs;
+    const pause = check.intervalMs * (1 - jitter * clock.random()) - tookMs;
     this.cancel = clock.after(Math.max(0, pause), this.wait);
-    limiter.leave(this.isSlow);
+    this.leave?.();
+    this.leave = undefined;
     if (boundary.attempt(subject, () => onResult(result)) && result !== crashed) boundary.clear(subject);
   }
 }

@@ -4,7 +4,8 @@ import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { checkServerIdentity, connect as connectTls } from 'node:tls';
 import { type Address, isLoopback } from '../../../base/address.js';
-import { sharedLookup } from '../../../base/host-lookup.js';
+import type { OwnerPath } from '../../../base/fair-share.js';
+import { hostLookup } from '../../../base/host-lookup.js';
 import type { Check } from './check.js';
 import { type ProbeResult, resultOf } from './probe.js';
 import type { TargetPolicy } from './target-policy.js';
@@ -22,6 +23,7 @@ export class Dialer {
   constructor(
     private readonly check: Pick<Check, 'thisHost' | 'verifyTls' | 'serverName'>,
     private readonly policy: TargetPolicy,
+    private readonly owner?: OwnerPath,
   ) {}
 
   /** @param protocols the ALPN protocols to offer */
@@ -61,13 +63,13 @@ export class Dialer {
       done(allowed.length > 0 ? allowed : Object.assign(new Error(denials[0]), { code: denied }));
     };
     this.replaced = undefined;
-    addressesOf(host, (outcome) => {
+    addressesOf(host, this.owner, (outcome) => {
       // If the target resolves to a loopback address, connect to the instance's host instead. The exception is this
       // member's own host name, which some systems map to a loopback address.
       const isLocal = !(outcome instanceof Error) && outcome.some(isThisHost) && (isThisHost(host) || !isOwnName(host));
       if (thisHost === undefined || thisHost === host || !isLocal) return permit(outcome);
       this.replaced = host;
-      addressesOf(thisHost, permit);
+      addressesOf(thisHost, this.owner, permit);
     });
   }
 
@@ -98,12 +100,12 @@ export class Dialer {
 
 const denied = 'ECHECKDENIED';
 
-function addressesOf(host: string, done: Resolved): void {
+function addressesOf(host: string, owner: OwnerPath | undefined, done: Resolved): void {
   const literal = canonicalHost(host);
   if (isThisHost(host)) process.nextTick(done, loopbackAddresses(host));
   else if (isIP(literal) !== 0) process.nextTick(done, [literal]);
   else
-    sharedLookup(host, { all: true, hints: ADDRCONFIG }, (error, found) => {
+    hostLookup.lookupFor(owner)(host, { all: true, hints: ADDRCONFIG }, (error, found) => {
       if (error) return done(error);
       const addresses = typeof found === 'string' ? [found] : found.map(({ address }) => address);
       done(addresses.flatMap((address) => (isThisHost(address) ? loopbackAddresses(address) : address)));

@@ -3,10 +3,12 @@
  * live member, which runs it only while in contact with a leader. Only health changes are written to the Raft log.
  */
 import { parseAddress } from '../../../base/address.js';
+import type { OwnerPath } from '../../../base/fair-share.js';
 import type { Key, LeaseId, MemberId } from '../../../base/ids.js';
 import { MEMBER } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import type { Log } from '../../../base/log.js';
+import { parseInstanceKey } from '../../../core/model/registry-keys.js';
 import type { Replica } from '../../../replica/types.js';
 import { CommandQueue } from '../../../replica/writes/command-queue.js';
 import { Health } from '../../../wire/proto/gen/quorate/v1/Health.js';
@@ -69,7 +71,7 @@ interface Subject {
 export class HealthChecks implements CheckCatalogListener {
   private readonly subjects = new Map<Key, Subject>();
   readonly clock: Clock;
-  private readonly runtime: CheckRuntime;
+  private readonly runtime: Omit<CheckRuntime, 'owner'>;
   /** The group of members that share the health checks of instances registered through the native API. */
   private readonly pool: Pool;
   /** A priority queue, so that client writes cannot delay health reports. */
@@ -86,9 +88,9 @@ export class HealthChecks implements CheckCatalogListener {
     this.pool = { boundary };
     this.runtime = {
       clock: this.clock,
-      limiter: new ProbeLimiter(options.probes ?? limits.concurrentHealthProbes),
+      limiter: new ProbeLimiter(options.probes ?? limits.concurrentHealthProbes, this.clock),
       boundary,
-      openProbe: options.openProbe ?? ((check) => openProbe(check, policy)),
+      openProbe: options.openProbe ?? ((check, owner) => openProbe(check, policy, owner)),
       onUnable: (subject, why) => this.warnUnable(subject, why),
     };
     this.assignments = new WorkAssignments({ replica, isConnected, clock: this.clock, boundary });
@@ -154,7 +156,8 @@ export class HealthChecks implements CheckCatalogListener {
   add(key: Key, id: string, { plan, state, store, host }: StoredCheckOptions, pool: Pool): StoredCheck {
     const { check } = plan;
     const located = 'host' in check ? { ...plan, check: this.locate(check, host) } : plan;
-    const stored = new StoredCheck(located, state, store, { ...this.runtime, boundary: pool.boundary });
+    const runtime = { ...this.runtime, owner: ownerOf(key), boundary: pool.boundary };
+    const stored = new StoredCheck(located, state, store, runtime);
     // Only a member on the same host can reach a service that is bound to loopback.
     const preferredHost = 'host' in check && isThisHost(check.host) ? host : undefined;
     this.assignments.add(storedName(key, id), stored, pool, preferredHost);
@@ -179,6 +182,7 @@ export class HealthChecks implements CheckCatalogListener {
   private begin(subject: Subject): void {
     subject.checked = new CheckedInstance({
       ...this.runtime,
+      owner: ownerOf(subject.key),
       checks: subject.checks,
       known: verdictOf(subject.instance),
       key: subject.key,
@@ -234,6 +238,12 @@ export class HealthChecks implements CheckCatalogListener {
  */
 function storedName(key: Key, id: string): string {
   return `${key}\0${id}`;
+}
+
+/** The checks of Consul nodes belong to no namespace, so they share one, in which each node counts as a service. */
+function ownerOf(key: Key): OwnerPath {
+  const instance = parseInstanceKey(key);
+  return instance ? [instance.namespace, instance.service] : ['', key];
 }
 
 function verdictOf({ health }: Registered): Verdict {

@@ -1,4 +1,5 @@
 import { parseAddress } from '../../../base/address.js';
+import type { OwnerPath } from '../../../base/fair-share.js';
 import { AliasProbe } from './alias-probe.js';
 import { type AnyCheck, checkedAddress } from './check.js';
 import { Dialer } from './dialer.js';
@@ -11,13 +12,13 @@ import { TcpProbe } from './tcp-probe.js';
 import { UdpProbe } from './udp-probe.js';
 
 /** Creates the probe for a check. The probe always fails if the host is invalid or the port is 0. */
-export function openProbe(check: AnyCheck, policy = TargetPolicy.unrestricted): Probe {
+export function openProbe(check: AnyCheck, policy = TargetPolicy.unrestricted, owner?: OwnerPath): Probe {
   if (check.kind === 'invalid') return new FailingProbe(check.why);
   if (check.kind === 'script') return new FailingProbe('members do not run scripts');
   if (check.kind === 'alias') return new AliasProbe(check);
   const address = checkedAddress(check);
   if (!parseAddress(address.replace(/\.(?=:\d+$)/, ''))) return new FailingProbe(`${address} is not a valid address`);
-  const dialer = new Dialer(check, policy);
+  const dialer = new Dialer(check, policy, owner);
   switch (check.kind) {
     case 'grpc':
       return new GrpcProbe(check, dialer);

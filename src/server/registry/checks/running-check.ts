@@ -1,4 +1,5 @@
 /** A check that this member probes: its loop, its threshold counter and its latest results. */
+import type { OwnerPath } from '../../../base/fair-share.js';
 import type { Boundary } from '../../../base/faults.js';
 import type { AnyCheck } from './check.js';
 import { CheckLoop } from './check-loop.js';
@@ -7,14 +8,16 @@ import type { Probe, ProbeResult } from './probe.js';
 import type { ProbeLimiter } from './probe-limiter.js';
 import { ThresholdCounter, type Verdict } from './threshold-counter.js';
 
-/** Dependencies shared by all checks on a member. */
+/** Dependencies of a check. */
 export interface CheckRuntime {
+  /** The namespace and service whose share of the probe slots and host name lookups the check uses. */
+  readonly owner: OwnerPath;
   readonly clock: Clock;
   /** Skips the random delay before the first probe of a check whose health is known. */
   readonly probesAtStart?: boolean;
   readonly limiter: ProbeLimiter;
   readonly boundary: Boundary;
-  readonly openProbe: (check: AnyCheck) => Probe;
+  readonly openProbe: (check: AnyCheck, owner: OwnerPath) => Probe;
   /** Called when this member could not run a probe, which says nothing about the target's health. */
   readonly onUnable: (subject: string, why: string) => void;
 }
@@ -48,13 +51,15 @@ export class RunningCheck<Kind extends AnyCheck = AnyCheck> {
     private readonly runtime: CheckRuntime,
     onResult: (result: ProbeResult) => void,
   ) {
-    const { clock, limiter, boundary, openProbe, onUnable } = runtime;
+    const { clock, limiter, owner, boundary, openProbe, onUnable } = runtime;
     this.tally = new ThresholdCounter(check, known);
     this.loop = new CheckLoop({
       check,
-      probe: openProbe(check),
+      probe: openProbe(check, owner),
       clock,
       limiter,
+      owner,
+      isPassing: () => this.tally.verdict === 'passing' || this.tally.verdict === 'warning',
       boundary,
       subject,
       onResult: (result) => {

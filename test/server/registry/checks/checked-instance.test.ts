@@ -30,7 +30,7 @@ let unable: number;
 
 beforeEach(() => {
   clock = new FakeClock();
-  limiter = new ProbeLimiter(10);
+  limiter = new ProbeLimiter(10, clock);
   replica = new FakeReplica();
   probes = [];
   reports = [];
@@ -53,6 +53,7 @@ function begin(known: Verdict, checks: readonly Check[] = [check]): CheckedInsta
     limiter: limiter,
     boundary: replica.faults.boundary('health-checks'),
     key: 'web/a',
+    owner: ['default', 'web'],
     openProbe: () => {
       const made = new FakeProbe(clock);
       probes.push(made);
@@ -222,7 +223,7 @@ describe('a health-checked instance', () => {
   });
 
   it('waits for a slot when the probe limit is reached', () => {
-    limiter = new ProbeLimiter(1);
+    limiter = new ProbeLimiter(1, clock);
     const first = begin('unknown');
     begin('unknown');
     probe(0).latencyMs = 300;
