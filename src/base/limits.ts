@@ -46,6 +46,10 @@ export const limits = {
   contentJobMaxMs: 10_000,
   /** Heap limit of the worker thread that merges and validates documents. */
   contentHeapMiB: 256,
+  /** Heap limit, timeout and maximum job size of the second thread, which runs short jobs while the first is busy. */
+  contentExpressHeapMiB: 64,
+  contentExpressMs: 300,
+  contentExpressBytes: 256 * KiB,
   /** Maximum input size of one merge or validation job, and of all queued jobs together. */
   contentJobBytes: 16 * MiB,
   contentWaitingBytes: 64 * MiB,

@@ -1,6 +1,7 @@
 import { present } from '../../base/assert.js';
 import { asBuffer } from '../../base/bytes.js';
 import { QuorateError } from '../../base/errors.js';
+import { ANONYMOUS } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import { type DocumentName, fullName } from '../../core/model/config-keys.js';
@@ -13,7 +14,7 @@ import type { JobDocument, JobInput, JobKind, JobOutput, JobSchema } from './wor
 
 /** The part of a request that merging and validation need. Background tasks have no request and supply their own. */
 export type Preparer = Pick<Access, 'machine' | 'rights' | 'waitUntil'> & {
-  readonly caller: Pick<Access['caller'], 'denialOf'>;
+  readonly caller: Pick<Access['caller'], 'denialOf' | 'userId'>;
 };
 
 /** Collects the input for one job of the content worker, enforces its size limit, and runs the job. */
@@ -21,6 +22,8 @@ export class ContentJob {
   bytes = 0;
   /** Estimated size of the merged text, which extends the job's time limit. */
   resultBytes = 0;
+  /** The namespace of the latest document. */
+  private namespace = '';
   private readonly schemas = new Map<string, JobSchema>();
   /** Names of the documents that the caller may not read. */
   private readonly unreadable = new Set<string>();
@@ -30,6 +33,7 @@ export class ContentJob {
   document(name: DocumentName, content: RequestedContent): JobDocument {
     const { namespace, key } = name;
     const { value, contentType } = content;
+    this.namespace = namespace;
     this.count(value.length + (content.source?.own.length ?? 0));
     const isReadable = this.call.rights.allows(need.document('read', namespace, key));
     if (!isReadable) this.unreadable.add(fullName(name));
@@ -68,9 +72,14 @@ export class ContentJob {
 
   async run<Kind extends JobKind>(kind: Kind, input: JobInput<Kind>): Promise<JobOutput<Kind>> {
     const { contentWorker } = await import('./content-worker.js');
-    return contentWorker.run(kind, input, this.bytes, this.call.waitUntil, this.resultBytes).catch((error: unknown) => {
-      throw this.redacted(error);
-    });
+    const { call, namespace, bytes, resultBytes } = this;
+    const [schema = ''] = this.schemas.keys();
+    const owner = [call.caller.userId ?? ANONYMOUS, namespace, schema] as const;
+    return contentWorker
+      .run(kind, input, { owner, bytes, resultBytes, until: call.waitUntil })
+      .catch((error: unknown) => {
+        throw this.redacted(error);
+      });
   }
 
   /**

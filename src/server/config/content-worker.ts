@@ -1,72 +1,134 @@
 /**
- * Parses user documents and schemas on a worker thread, one job at a time, so that slow or huge input cannot block
- * other requests.
+ * Parses user documents and schemas on a worker thread, so that slow or huge input cannot block other requests.
+ *
+ * The next job is that of the user, then the namespace, then the schema that has used the least time recently. A
+ * running job cannot be paused, and may take seconds. Meanwhile a second, express thread tries the other owners' jobs
+ * with a short time limit. A job that exceeds that limit waits for the main thread.
  */
-import { once } from 'node:events';
-import { Worker } from 'node:worker_threads';
 import { QuorateError } from '../../base/errors.js';
+import { FairShare, type OwnerPath } from '../../base/fair-share.js';
 import { limits } from '../../base/limits.js';
-import { packageFile } from '../../base/package.js';
 import { Serial } from '../../base/serial.js';
+import { JobThread } from './job-thread.js';
 import type { JobInput, JobKind, JobOutput, JobRequest, JobResponse } from './worker/jobs.js';
 
-/** The thread is stopped when idle to free its memory: most members publish only a few times a day. */
-const idleMs = 120_000;
+/** How long the time that a job took counts against its owner. */
+const chargeForMs = 30_000;
+/** How long a job must have run on the main thread before the express thread takes other jobs. */
+const expressAfterMs = 50;
+/** A job up to this size is queued even if other owners have filled the queue. */
+const smallJobBytes = 64 * 1024;
 
-class ContentWorker {
-  private readonly queue = new Serial();
-  private queuedBytes = 0;
-  private thread: Worker | undefined;
-  private idle: NodeJS.Timeout | undefined;
+export interface JobOptions {
+  /** Jobs of the same owner run one at a time and in order. */
+  readonly owner: readonly [user: number, namespace: string, schema: string];
+  /** The memory that the job holds while it is queued. */
+  readonly bytes: number;
+  /** Estimated size of the merged text that the job will write and validate. */
+  readonly resultBytes: number;
+  /** The deadline, by performance.now(), after which nobody waits for the result. */
+  readonly until: number;
+}
 
-  /**
-   * @param bytes the memory that the job holds while it is queued
-   * @param until the deadline, by performance.now(), after which nobody waits for the result
-   * @param resultBytes estimated size of the merged text that the job will write and validate
-   */
-  async run<Kind extends JobKind>(
-    kind: Kind,
-    input: JobInput<Kind>,
-    bytes: number,
-    until: number,
-    resultBytes = 0,
-  ): Promise<JobOutput<Kind>> {
-    if (this.queuedBytes > limits.contentWaitingBytes) throw overloaded();
-    this.queuedBytes += bytes;
-    const response = await this.queue.run(() => {
-      this.queuedBytes -= bytes;
-      if (performance.now() > until) throw overloaded();
-      return this.runInWorker({ kind, input, timeoutMs: timeoutFor(bytes + resultBytes) });
-    });
-    if ('output' in response) return response.output;
-    throw new QuorateError(response.reason, response.message, response.metadata);
-  }
+interface Job {
+  readonly owner: OwnerPath;
+  /** Runs the job and settles its promise. Returns false instead if the express thread's limits were too low. */
+  attempt(thread: JobThread, isExpress: boolean): Promise<boolean>;
+}
 
-  private async runInWorker<Kind extends JobKind>(request: JobRequest<Kind>): Promise<JobResponse<Kind>> {
-    clearTimeout(this.idle);
-    this.thread ??= new Worker(packageFile('dist/bin/content-thread.js'), {
-      execArgv: [],
-      resourceLimits: { maxOldGenerationSizeMb: limits.contentHeapMiB },
-    });
+export class ContentWorker {
+  private readonly main = new JobThread(limits.contentHeapMiB);
+  private readonly express = new JobThread(limits.contentExpressHeapMiB);
+  /** The first job of each owner, and those of them that the express thread has not tried yet. */
+  private readonly waiting = new FairShare<Job>();
+  private readonly untried = new FairShare<Job>();
+  private readonly lines = new Map<string, Serial>();
+  /** Holds no jobs. Its loads are the bytes of the unfinished jobs, by user and namespace. */
+  private readonly memory = new FairShare<never>();
+  private mainState: 'idle' | 'busy' | 'slow' = 'idle';
+  private isExpressBusy = false;
+
+  async run<Kind extends JobKind>(kind: Kind, input: JobInput<Kind>, options: JobOptions): Promise<JobOutput<Kind>> {
+    const { owner, bytes, resultBytes } = options;
+    const tenant = owner.slice(0, 2);
+    if (!this.hasRoom(tenant, bytes)) throw overloaded();
+    const name = JSON.stringify(owner);
+    const line = this.lines.get(name) ?? new Serial();
+    this.lines.set(name, line);
+    this.memory.charge(tenant, bytes);
     try {
-      this.thread.postMessage(request);
-      const [response] = (await once(this.thread, 'message')) as [JobResponse<Kind>];
-      this.thread.unref();
-      this.idle = setTimeout(() => this.stopWorker(), idleMs).unref();
-      return response;
-    } catch (error) {
-      this.stopWorker();
-      if ((error as NodeJS.ErrnoException).code !== 'ERR_WORKER_OUT_OF_MEMORY') throw error;
-      throw new QuorateError(
-        'CHECK_TOO_COSTLY',
-        `validation needs more than ${limits.contentHeapMiB} MiB of memory; publish less at once`,
-      );
+      const request = { kind, input, timeoutMs: timeoutFor(bytes + resultBytes) };
+      const response = await line.run(() => this.schedule(request, options));
+      if ('output' in response) return response.output;
+      throw new QuorateError(response.reason, response.message, response.metadata);
+    } finally {
+      this.memory.charge(tenant, -bytes);
+      if (line.size === 0) this.lines.delete(name);
     }
   }
 
-  private stopWorker(): void {
-    void this.thread?.terminate();
-    this.thread = undefined;
+  /** A user may queue only as much in one namespace as is still free, which always leaves room for others. */
+  private hasRoom(tenant: OwnerPath, bytes: number): boolean {
+    const own = this.memory.loadsOf(tenant).at(-1) ?? 0;
+    const free = limits.contentWaitingBytes - this.memory.load;
+    return own < free || (own === 0 && bytes <= smallJobBytes);
+  }
+
+  private schedule<Kind extends JobKind>(request: JobRequest<Kind>, options: JobOptions): Promise<JobResponse<Kind>> {
+    const { owner, bytes, resultBytes, until } = options;
+    return new Promise((resolve, reject) => {
+      const attempt: Job['attempt'] = async (thread, isExpress) => {
+        try {
+          if (performance.now() > until) throw overloaded();
+          const response = await thread.run(isExpress ? { ...request, timeoutMs: limits.contentExpressMs } : request);
+          if (isExpress && 'reason' in response && response.reason === 'CHECK_TOO_COSTLY') return false;
+          resolve(response);
+        } catch (error) {
+          reject(error);
+        }
+        return true;
+      };
+      const job = { owner, attempt };
+      this.waiting.push(owner, job);
+      if (bytes + resultBytes <= limits.contentExpressBytes) this.untried.push(owner, job);
+      this.dispatch();
+    });
+  }
+
+  private dispatch(): void {
+    const next = this.mainState === 'idle' ? this.waiting.shift() : undefined;
+    if (next) void this.runOnMain(next);
+    const other = this.mainState === 'slow' && !this.isExpressBusy ? this.untried.shift() : undefined;
+    if (other) void this.runOnExpress(other);
+  }
+
+  private async runOnMain(job: Job): Promise<void> {
+    this.untried.delete(job);
+    this.mainState = 'busy';
+    const timer = setTimeout(() => {
+      this.mainState = 'slow';
+      this.dispatch();
+    }, expressAfterMs);
+    await this.charged(job, this.main);
+    clearTimeout(timer);
+    this.mainState = 'idle';
+    this.dispatch();
+  }
+
+  private async runOnExpress(job: Job): Promise<void> {
+    this.waiting.delete(job);
+    this.isExpressBusy = true;
+    if (!(await this.charged(job, this.express))) this.waiting.push(job.owner, job);
+    this.isExpressBusy = false;
+    this.dispatch();
+  }
+
+  private async charged(job: Job, thread: JobThread): Promise<boolean> {
+    const startedAt = performance.now();
+    const isDone = await job.attempt(thread, thread === this.express);
+    const usedMs = performance.now() - startedAt;
+    for (const queue of [this.waiting, this.untried]) queue.chargeTime(job.owner, usedMs, chargeForMs);
+    return isDone;
   }
 }
 
@@ -80,5 +142,5 @@ function overloaded(): QuorateError {
   return new QuorateError('OVERLOADED', 'too many documents are queued for validation on this member; try again');
 }
 
-/** The worker thread starts with the first job. */
+/** The worker threads start when they are first needed. */
 export const contentWorker = new ContentWorker();

@@ -1,5 +1,7 @@
 /** Merges a proposal's layers again, for the command that publishes or reverts it. */
+
 import { Code, QuorateError } from '../../base/errors.js';
+import { MEMBER } from '../../base/ids.js';
 import { mayPublish, type ProposalMove } from '../../core/machine/commands/proposal-move.js';
 import { changesToMerge, type Remerged } from '../../core/machine/config/remerging.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
@@ -28,7 +30,7 @@ export async function remerge(
   const prepared = { preconditions: [], preparedAt: machine.revision };
   // The author's permissions were checked when the proposal was created. A merge error is stored and shown to all
   // readers of the proposal, so it must not quote any content.
-  const preparer = { machine, waitUntil, rights: Rights.none, caller: { denialOf: () => undefined } };
+  const preparer = { machine, waitUntil, rights: Rights.none, caller: { denialOf: () => undefined, userId: MEMBER } };
   try {
     return { ...prepared, changes: (await merge(preparer, requested)).changes };
   } catch (error) {
