@@ -42,7 +42,13 @@ export class Credentials {
 
   /** Submits a command to the cluster as this connection's user (see Caller.submit). */
   submit(command: Command, deadlineMs: number, done: OutcomeCallback): Waiting {
-    return this.caller.submit(command, '', deadlineMs, done, this.calls.queues.ofStreams(this.socket));
+    return this.caller.submit(
+      command,
+      '',
+      deadlineMs,
+      done,
+      this.calls.queues.ofStreams(this.socket, this.caller.userId),
+    );
   }
 
   private get isAuthEnabled(): boolean {

@@ -1,4 +1,6 @@
+import { ANONYMOUS } from '../../base/ids.js';
 import type { OutcomeCallback, Waiting } from '../types.js';
+import { type Flow, RoundRobin } from './round-robin.js';
 
 /** The fixed cost of a queued command, in addition to its size, so that small commands are not free. */
 const costPerCommand = 1_024;
@@ -41,13 +43,18 @@ export class PendingWrite implements Waiting {
  * The queued commands of one connection. Queues are served in turn, so one connection cannot delay another. A queue
  * belongs to one replica's FairQueue at a time.
  */
-export class CommandQueue {
+export class CommandQueue implements Flow<CommandQueue> {
+  /** The user who last wrote on the connection. */
+  user = ANONYMOUS;
+  /**
+   * The share that the queue is served from. It follows `user` only when the queue has been idle, because a connection
+   * that carries several users' writes must keep them in order.
+   */
+  share: UserShare | undefined;
   /** The number of queued commands and their total cost. */
   size = 0;
   cost = 0;
-  /** The deficit round robin credit: the total command cost that this queue may still dequeue in its current turn. */
   credit = 0;
-  /** Whether this queue is in one of FairQueue's lists. `next` is its successor there. */
   listed = false;
   next: CommandQueue | undefined;
   /** How long the last dequeued command had waited, in milliseconds. */
@@ -131,27 +138,27 @@ export class CommandQueue {
   }
 }
 
-/** An intrusive linked list of queues. A queue can be in at most one list. */
-export class QueueList {
-  first: CommandQueue | undefined;
-  private last: CommandQueue | undefined;
+/** The connection queues of one user. All anonymous connections count as one user. */
+export class UserShare implements Flow<UserShare> {
+  readonly queues = new RoundRobin<CommandQueue>();
+  /** The total cost of the queued commands. */
+  cost = 0;
+  credit = 0;
+  listed = false;
+  next: UserShare | undefined;
+  private heaviest: CommandQueue | undefined;
 
-  push(queue: CommandQueue): void {
-    queue.next = undefined;
-    if (this.last) this.last.next = queue;
-    else this.first = queue;
-    this.last = queue;
+  onPushed(queue: CommandQueue, cost: number): void {
+    this.cost += cost;
+    const { heaviest } = this;
+    if (heaviest?.share !== this || queue.cost > heaviest.cost) this.heaviest = queue;
   }
 
-  shift(): void {
-    const { first } = this;
-    if (!first) return;
-    this.first = first.next;
-    first.next = undefined;
-    if (!this.first) this.last = undefined;
-  }
-
-  *[Symbol.iterator](): Iterator<CommandQueue> {
-    for (let queue = this.first; queue; queue = queue.next) yield queue;
+  /** Returns the queue with the highest cost as of the last push, or any non-empty queue if that one has drained. */
+  heaviestQueue(): CommandQueue | undefined {
+    const { heaviest } = this;
+    if (heaviest?.share === this && heaviest.size > 0) return heaviest;
+    for (const queue of this.queues) if (queue.size > 0) return queue;
+    return undefined;
   }
 }

@@ -1,11 +1,13 @@
 /**
  * Fair queuing and load shedding for the commands that wait to be sent to the leader, with one queue per connection.
- * Queues are served by cost, and a previously idle queue goes before those with a backlog (deficit round robin with new
- * flows first, RFC 8290). A queue whose wait time stays high rejects new commands (CoDel's criterion, RFC 8289, applied
- * on enqueue, where rejecting is cheapest). A long queue with short waits is not shed.
+ * Users take turns by cost, and so do the connections of each user, so opening more connections gains nothing. One that
+ * was idle goes before those with a backlog. A queue whose wait time stays high rejects new commands (CoDel's
+ * criterion, RFC 8289, applied on enqueue, where rejecting is cheapest). A long queue with short waits is not shed.
  */
 import { QuorateError } from '../../base/errors.js';
-import { CommandQueue, type PendingWrite, QueueList } from './command-queue.js';
+import type { Principal } from '../../base/ids.js';
+import { type CommandQueue, type PendingWrite, UserShare } from './command-queue.js';
+import { RoundRobin } from './round-robin.js';
 
 export interface QueueBounds {
   /** Maximum number and size of queued commands, in total and per connection. */
@@ -31,8 +33,8 @@ export interface QueueBounds {
 export type ShedCause = 'wait' | 'connection' | 'member' | 'displaced';
 export type ShedCalls = Readonly<Record<ShedCause, number>>;
 
-/** The cost that a queue may dequeue per turn. */
-const quantum = 4_096;
+/** At this many user shares, the idle ones are forgotten. */
+const maxIdleShares = 1_024;
 /** The granularity and the maximum of the retry delay suggested to clients, in milliseconds. */
 const retryGrainMs = 100;
 const maxRetryMs = 5_000;
@@ -48,11 +50,11 @@ export class FairQueue {
   size = 0;
   bytes = 0;
   private readonly counts = { wait: 0, connection: 0, member: 0, displaced: 0 };
-  private readonly urgent = new QueueList();
-  private readonly fresh = new QueueList();
-  private readonly old = new QueueList();
-  /** The connection queue with the highest total command cost, as of the last push. */
-  private heaviest = new CommandQueue();
+  private readonly urgent = new RoundRobin<CommandQueue>();
+  private readonly users = new RoundRobin<UserShare>();
+  private readonly shares = new Map<Principal, UserShare>();
+  /** The user with the highest total command cost, as of the last push. */
+  private heaviest = new UserShare();
   private cachedError: QuorateError | undefined;
   private cachedCause: ShedCause | undefined;
   private retryMs = 0;
@@ -71,9 +73,9 @@ export class FairQueue {
     if (queue.size >= queueCommands || (queue.size > 0 && queue.cost + bytes > queueBytes))
       return this.shed('connection', queue);
     while (this.isFull(bytes)) {
-      const { heaviest } = this;
-      if (heaviest === queue || heaviest.cost <= queue.cost) return this.shed('member', queue);
-      this.displace(heaviest);
+      const victim = this.victimFor(queue);
+      if (!victim) return this.shed('member', queue);
+      this.displace(victim);
     }
     return undefined;
   }
@@ -82,12 +84,16 @@ export class FairQueue {
     queue.push(pending);
     this.size++;
     this.bytes += pending.bytes.length;
-    if (!queue.urgent && queue.cost > this.heaviest.cost) this.heaviest = queue;
-    if (queue.listed) return;
-    queue.listed = true;
-    queue.credit = quantum;
-    if (queue.urgent) this.urgent.push(queue);
-    else this.fresh.push(queue);
+    if (queue.urgent) {
+      this.urgent.add(queue);
+      return;
+    }
+    const share = this.shareOf(queue);
+    queue.share = share;
+    share.onPushed(queue, pending.cost);
+    if (share.cost > this.heaviest.cost) this.heaviest = share;
+    share.queues.add(queue);
+    this.users.add(share);
   }
 
   /**
@@ -95,45 +101,61 @@ export class FairQueue {
    * @param since the earliest time from which waiting counts, because no leader was available before it
    */
   shift(now: number, since: number): PendingWrite | undefined {
-    for (;;) {
-      const list = this.urgent.first ? this.urgent : this.fresh.first ? this.fresh : this.old;
-      const queue = list.first;
-      if (!queue) return undefined;
-      if (queue.credit <= 0 && !queue.urgent) {
-        queue.credit += quantum;
-        list.shift();
-        this.old.push(queue);
-        continue;
-      }
-      const pending = queue.shift();
-      if (pending) {
-        this.size--;
-        this.bytes -= pending.bytes.length;
-        queue.credit -= pending.cost;
-        const { slowWaitMs, slowGraceMs } = this.bounds;
-        if (!queue.urgent) queue.onDequeued(now - Math.max(pending.at, since), now, slowWaitMs, slowGraceMs);
-        return pending;
-      }
-      queue.onEmpty();
-      list.shift();
-      // An emptied queue moves from the list of new queues to the list of old ones. Otherwise a connection that sends a
-      // trickle would always count as new and starve the others.
-      if (list === this.fresh) this.old.push(queue);
-      else queue.listed = false;
-    }
+    const queue = this.urgent.current() ?? this.users.current()?.queues.current();
+    const pending = queue?.shift();
+    if (!queue || !pending) return undefined;
+    this.onRemoved(pending, queue);
+    queue.credit -= pending.cost;
+    if (!queue.share) return pending;
+    queue.share.credit -= pending.cost;
+    queue.onDequeued(now - Math.max(pending.at, since), now, this.bounds.slowWaitMs, this.bounds.slowGraceMs);
+    return pending;
   }
 
   /** Removes a canceled command. */
   remove(pending: PendingWrite, queue: CommandQueue): void {
-    this.size--;
-    this.bytes -= pending.bytes.length;
     queue.remove(pending);
-    if (queue.size === 0) queue.onEmpty();
+    this.onRemoved(pending, queue);
   }
 
   /** Iterates over all queued commands. */
   *[Symbol.iterator](): Iterator<PendingWrite> {
-    for (const list of [this.urgent, this.fresh, this.old]) for (const queue of list) yield* queue;
+    for (const queue of this.urgent) yield* queue;
+    for (const { queues } of this.users) for (const queue of queues) yield* queue;
+  }
+
+  private shareOf(queue: CommandQueue): UserShare {
+    const known = queue.listed ? queue.share : this.shares.get(queue.user);
+    if (known) return known;
+    if (this.shares.size >= maxIdleShares)
+      for (const [user, { listed }] of this.shares) if (!listed) this.shares.delete(user);
+    const share = new UserShare();
+    this.shares.set(queue.user, share);
+    return share;
+  }
+
+  private onRemoved(pending: PendingWrite, queue: CommandQueue): void {
+    this.size--;
+    this.bytes -= pending.bytes.length;
+    if (queue.size === 0) queue.onEmpty();
+    const { share } = queue;
+    if (!share) return;
+    share.cost -= pending.cost;
+    // Unlist the user's drained queues now. The user gets no further turn that would do it.
+    if (share.cost === 0) share.queues.current();
+  }
+
+  /**
+   * Returns the queue that must make room for a command: the largest of the user who has the most queued. Returns
+   * undefined if that is the command's own queue.
+   */
+  private victimFor(queue: CommandQueue): CommandQueue | undefined {
+    const own = this.shareOf(queue);
+    if (this.heaviest.cost <= own.cost && this.heaviest !== own)
+      for (const share of this.users) if (share.cost > this.heaviest.cost) this.heaviest = share;
+    if (this.heaviest.cost > own.cost) return this.heaviest.heaviestQueue();
+    const victim = own.heaviestQueue();
+    return victim && victim.cost > queue.cost ? victim : undefined;
   }
 
   private isFull(bytes: number): boolean {
@@ -145,8 +167,7 @@ export class FairQueue {
   private displace(queue: CommandQueue): void {
     const pending = queue.shift();
     if (!pending) return;
-    this.size--;
-    this.bytes -= pending.bytes.length;
+    this.onRemoved(pending, queue);
     const { done } = pending;
     pending.done = undefined;
     done?.(this.shed('displaced', queue), undefined);

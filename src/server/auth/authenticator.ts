@@ -18,6 +18,8 @@ import { newSigningKey, readSession, type Session, signSession } from './session
 export class Authenticator {
   private readonly passwords: Passwords;
   private readonly newPasswords = new Serial();
+  /** The password changes of each user. Only the first of them is in `newPasswords`. */
+  private readonly changesByUser = new Map<Principal, Serial>();
 
   constructor(
     private readonly replica: Pick<Replica, 'machine' | 'readBarrier' | 'submit'>,
@@ -85,14 +87,18 @@ export class Authenticator {
   }
 
   /**
-   * Hashes new passwords one at a time. Any user can change their own password, and this way a login waits behind at
-   * most one such hash.
+   * Hashes new passwords one at a time, taking turns among users. Any user can change their own password, and this way
+   * a login waits behind at most one such hash.
    * @throws QuorateError OVERLOADED
    */
-  hashNewPassword(password: string): Promise<string> {
-    if (this.newPasswords.size >= limits.waitingPasswords)
+  hashNewPassword(password: string, user = ANONYMOUS): Promise<string> {
+    const own = this.changesByUser.get(user) ?? new Serial();
+    if (own.size >= limits.waitingPasswords)
       throw new QuorateError('OVERLOADED', 'too many concurrent password changes');
-    return this.newPasswords.run(() => this.hasher.hash(password));
+    this.changesByUser.set(user, own);
+    return own
+      .run(() => this.newPasswords.run(() => this.hasher.hash(password)))
+      .finally(() => own.size === 0 && this.changesByUser.delete(user));
   }
 
   /**

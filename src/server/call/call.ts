@@ -57,7 +57,7 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
   }
 
   get queue(): CommandQueue {
-    return this.calls.queues.of(this.transport.socket);
+    return this.calls.queues.of(this.transport.socket, this.caller.userId);
   }
 
   /**
@@ -180,7 +180,7 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
           else over = step(this.machine);
         });
       return over;
-    });
+    }, this.caller.userId);
   }
 
   /** Responds with the promise's result. */

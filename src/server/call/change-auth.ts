@@ -53,7 +53,8 @@ export function withPasswordHash<Res>(
   step: (hash: string | undefined) => void,
 ): void {
   if (password === undefined) step(undefined);
-  else if (password.length <= limits.passwordLength) call.after(call.authenticator.hashNewPassword(password), step);
+  else if (password.length <= limits.passwordLength)
+    call.after(call.authenticator.hashNewPassword(password, call.caller.userId), step);
   else
     throw new QuorateError('INVALID_FIELD', `password must have at most ${limits.passwordLength} characters`, {
       field: 'password',

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { ANONYMOUS } from '../../base/ids.js';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
 
 /** Per-connection queues of pending writes. */
@@ -7,12 +8,13 @@ export class CommandQueues {
   private readonly streams = new WeakMap<object, CommandQueue>();
 
   /** Returns the queue for a connection's unary requests. */
-  of(socket: Socket): CommandQueue {
+  of(socket: Socket, user = ANONYMOUS): CommandQueue {
     let queue = this.calls.get(socket);
     if (!queue) {
       queue = new CommandQueue();
       this.calls.set(socket, queue);
     }
+    queue.user = user;
     return queue;
   }
 
@@ -20,12 +22,13 @@ export class CommandQueues {
    * Returns the queue for a connection's streams. Streams are limited by backpressure, and their clients cannot retry
    * individual commands.
    */
-  ofStreams(socket: Socket): CommandQueue {
+  ofStreams(socket: Socket, user = ANONYMOUS): CommandQueue {
     let queue = this.streams.get(socket);
     if (!queue) {
       queue = new CommandQueue(false, true);
       this.streams.set(socket, queue);
     }
+    queue.user = user;
     return queue;
   }
 }

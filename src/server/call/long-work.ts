@@ -1,3 +1,6 @@
+import { FairShare } from '../../base/fair-share.js';
+import { ANONYMOUS, type Principal } from '../../base/ids.js';
+
 /** Does about a millisecond of work for one request. Returns true when the work is done. */
 export type Step = () => boolean;
 
@@ -7,28 +10,28 @@ export type Step = () => boolean;
  */
 const sliceMs = 4;
 
-/** Time-slices long-running work across event loop turns, round-robin among requests. */
+/** Time-slices long-running work across event loop turns, round-robin among users and then among their requests. */
 export class LongWork {
-  private readonly steps: Step[] = [];
+  private readonly steps = new FairShare<{ readonly step: Step; readonly user: Principal }>();
   /** True once the current event loop turn has used its time slice. */
   private hasWorked = false;
 
   /** Calls `step` until it returns true, starting immediately if possible. `step` must not throw. */
-  add(step: Step): void {
-    this.steps.push(step);
+  add(step: Step, user = ANONYMOUS): void {
+    this.steps.push([user], { step, user });
     if (!this.hasWorked) this.work();
   }
 
   private readonly work = (): void => {
     this.hasWorked = true;
     const end = performance.now() + sliceMs;
-    for (let step = this.steps.shift(); step; step = this.steps.shift()) {
-      if (!step()) this.steps.push(step);
+    for (let next = this.steps.shift(); next; next = this.steps.shift()) {
+      if (!next.step()) this.steps.push([next.user], next);
       if (performance.now() >= end) break;
     }
     setImmediate(() => {
       this.hasWorked = false;
-      if (this.steps.length > 0) this.work();
+      if (this.steps.size > 0) this.work();
     });
   };
 }

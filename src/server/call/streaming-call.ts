@@ -92,7 +92,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
         over = step();
       });
       return over;
-    });
+    }, this.caller.userId);
   }
 
   /** Ends the stream with an exception from a callback. See Calls.errorOf. */
@@ -149,7 +149,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   // ---- replicated state ----
 
   get queue(): CommandQueue {
-    return this.calls.queues.ofStreams(this.transport.socket);
+    return this.calls.queues.ofStreams(this.transport.socket, this.caller.userId);
   }
 
   /** Replicates an already encoded command in the caller's name, and audits it (see Replica.submitPacked). */

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { QuorateError } from '../../../src/base/errors.js';
+import type { Principal } from '../../../src/base/ids.js';
 import { CommandQueue, PendingWrite } from '../../../src/replica/writes/command-queue.js';
 import { FairQueue, type QueueBounds } from '../../../src/replica/writes/fair-queue.js';
 
@@ -189,6 +190,37 @@ describe('FairQueue', () => {
     expect(longest).toBeLessThan(600);
     expect(longestQuiet).toBeLessThan(20);
     expect(queue.queue.shedCalls.wait).toBe(queue.errors.length);
+  });
+
+  const connectionOf = (user: number) => Object.assign(new CommandQueue(), { user: user as Principal });
+
+  it('gives each user the same share, however many connections they open', () => {
+    const queue = new Queue();
+    for (let i = 0; i < 50; i++) queue.add(connectionOf(10), { name: 'many', count: 10 });
+    queue.add(connectionOf(11), { name: 'one', count: 100 });
+    expect(queue.take(80).match(/one/g)).toHaveLength(40);
+  });
+
+  it('when full, sheds the user with the most writes, even if each of their connections has few', () => {
+    const queue = new Queue({ pendingCommands: 100 });
+    for (let i = 0; i < 100; i++) queue.add(connectionOf(10), { name: 'many' });
+    expect(queue.add(connectionOf(11), { name: 'one', count: 40 })).toHaveLength(40);
+    for (let i = 0; i < 100; i++) queue.add(connectionOf(10), { name: 'many' });
+    expect(queue.take(999).match(/one/g)).toHaveLength(40);
+    expect(queue.queue.size).toBe(0);
+  });
+
+  it('keeps the order of a connection that carries the writes of several users', () => {
+    const queue = new Queue();
+    const shared = connectionOf(10);
+    queue.add(shared, { count: 6 });
+    shared.user = 11 as Principal;
+    queue.add(shared, { count: 3 });
+    expect(queue.take(99)).toBe('1 2 3 4 5 6 7 8 9');
+    // Once the connection has been idle, it counts toward its latest user.
+    for (let i = 0; i < 9; i++) queue.add(connectionOf(10), { name: 'other', count: 4 });
+    queue.add(shared, { name: 'shared', count: 4 });
+    expect(queue.take(8).match(/shared/g)).toHaveLength(4);
   });
 
   it('removes canceled commands immediately', () => {

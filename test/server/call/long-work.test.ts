@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import type { Principal } from '../../../src/base/ids.js';
 import { LongWork } from '../../../src/server/call/long-work.js';
 
 /** Blocks the CPU for at least one millisecond. */
@@ -42,4 +43,15 @@ test('jobs take turns, so a short one does not wait for a long one', async () =>
   add('short', 2);
   while (order.length < 42) await setImmediate();
   expect(order.lastIndexOf('short')).toBeLessThan(10);
+});
+
+test('gives each user the same number of steps, however many requests they have', async () => {
+  const longWork = new LongWork();
+  const steps = { many: 0, one: 0 };
+  const stepOf = (name: keyof typeof steps) => () => steps.one >= 100 || ++steps[name] < 0;
+  for (let i = 0; i < 50; i++) longWork.add(stepOf('many'), 10 as Principal);
+  steps.many = 0;
+  longWork.add(stepOf('one'), 11 as Principal);
+  await vi.waitUntil(() => steps.one >= 100);
+  expect(steps.many).toBeLessThanOrEqual(101);
 });
