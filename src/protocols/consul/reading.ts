@@ -11,7 +11,7 @@ import { instancePermission } from '../../core/model/instance-permission.js';
 import type { ReadFilter } from '../../core/model/read-filter.js';
 import { namespacePrefix, servicePrefix } from '../../core/model/registry-keys.js';
 import { scan } from '../../server/paging/scan.js';
-import { sanitizeName } from '../../server/registry/sanitize-name.js';
+import { isSanitized, sanitizeName } from '../../server/registry/sanitize-name.js';
 import { serveBlockingQuery } from './blocking.js';
 import { filteredQuery } from './filtered.js';
 import { allNodes } from './names.js';
@@ -27,6 +27,15 @@ export interface Located {
 /** Returns the key prefix of a service's instances. */
 function rangeOfService({ namespace }: ConsulRequest, service: string): Key {
   return servicePrefix(namespace, sanitizeName(service));
+}
+
+/**
+ * Returns the registry's name of a service. The catalog lists the services of other protocols under their sanitized
+ * names, so such a name stands for itself, unless a Consul client has registered it literally.
+ */
+function storedName({ namespace, call }: ConsulRequest, name: string): string {
+  const sanitized = sanitizeName(name);
+  return isSanitized(name) && !call.machine.service(namespace, sanitized)?.listed ? name : sanitized;
 }
 
 function membersOf({ call }: ConsulRequest): readonly Located[] {
@@ -56,12 +65,14 @@ export function serveServices(
   name: string | undefined,
   render: (services: readonly Located[]) => string,
 ): void {
-  const toRead = name === undefined ? toList(request) : serviceNamed(request, 'read', name);
-  const prefix = name === undefined ? rangeOfAll(request) : rangeOfService(request, name);
+  const { namespace } = request;
+  const service = name === undefined ? undefined : storedName(request, name);
+  const toRead = service === undefined ? toList(request) : need.service('read', namespace, service);
+  const prefix = service === undefined ? rangeOfAll(request) : servicePrefix(namespace, service);
   const query = filteredQuery(request, toRead, { body: render([]) }, (machine, found, readable) =>
     readServices(request, machine, prefix, readable, (services, index) => found({ index, body: render(services) })),
   );
-  serveBlockingQuery(request, [prefixRange(prefix), allNodes], query);
+  serveBlockingQuery(request, [prefixRange(prefix), allNodes], query, `${request.queryKey} ${prefix}`);
 }
 
 /**
