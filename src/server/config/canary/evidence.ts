@@ -211,11 +211,15 @@ export function instanceOf(machine: StateMachine, consumer: ConsumerInstance): I
   return version && instanceFromVersion(version);
 }
 
-/** Returns the instance as it was when last deregistered, if that happened during the release. */
-function lastEnded(machine: StateMachine, { id }: Start, consumer: ConsumerInstance): Instance | undefined {
-  const key = keyOf(consumer);
-  const deleted = machine.lastDeletion(key);
-  const version = deleted > id ? previous(machine, key, deleted) : undefined;
+/**
+ * Returns the consumer's instance as it was when last deregistered, if that happened during the release. For a consumer
+ * that is not itself an instance, this is the last to end of those that it registered.
+ */
+function lastEnded(machine: StateMachine, { id }: Start, consumer: ReleaseConsumer): Instance | undefined {
+  const keys = (consumer.instance === '' ? (consumer.instances ?? []) : [consumer]).map(keyOf);
+  const [key] = keys.sort((a, b) => machine.lastDeletion(b) - machine.lastDeletion(a));
+  const deleted = key === undefined ? 0 : machine.lastDeletion(key);
+  const version = key !== undefined && deleted > id ? previous(machine, key, deleted) : undefined;
   return version && instanceFromVersion(version);
 }
 
