@@ -20,6 +20,7 @@ export const taskNames = [
   'lost-hosts',
   'eureka-registry',
   'eureka-peers',
+  'nacos-naming',
   'service-catalog',
   'event-feed',
   'zookeeper-sessions',

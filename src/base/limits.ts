@@ -427,6 +427,24 @@ export const limits = {
   nacosPushRetryMs: 3_000,
   /** A member closes its Nacos connections after this long without a leader. */
   nacosLeaderlessMs: 5_000,
+  /**
+   * The TTL of a Nacos connection's lease, and the interval at which it is renewed. The difference must cover the 40 s
+   * that Python's client can take to register on another member.
+   */
+  nacosLeaseMs: 45_000,
+  nacosRenewMs: 4_000,
+  /** The lease is renewed only if the client was heard this recently. An idle one checks health every 5 to 10 s. */
+  nacosHeardMs: 12_000,
+  /** Changes of a service are gathered for this long before its list is pushed to Nacos subscribers. */
+  nacosPushDelayMs: 100,
+  /** The interval at which Nacos' HTTP clients are told to poll a list. */
+  nacosListPollMs: 10_000,
+  /** Maximum length of a Nacos service or group name, and of the list of clusters in a query. */
+  nacosServiceNameLength: 512,
+  nacosClustersLength: 1_024,
+  /** Maximum instances in one batch, and on one Nacos connection. */
+  nacosBatchInstances: 1_000,
+  nacosInstancesPerConnection: 10_000,
   /** Maximum nesting depth of a JSON request body. */
   jsonDepth: 100,
   /** File descriptors that a member reserves for itself: the database, the log, and two connections per peer. */

@@ -16,6 +16,7 @@ const background = {
   'lost-hosts': 'protocols/consul/lost-hosts#LostHosts.nodeNamed',
   'eureka-registry': 'protocols/eureka/directory#Directory.onInstance',
   'eureka-peers': 'protocols/eureka/peers/peer-link#PeerLink.replicate',
+  'nacos-naming': 'protocols/nacos/naming/directory#Directory.onInstance',
   'service-catalog': 'protocols/quorate/http/catalog#Catalog.list',
   'zookeeper-sessions': 'protocols/zookeeper/zookeeper#ZooKeeper.check',
   'canary-analysis': 'server/config/canary/analyzer#CanaryAnalyzer.analyze',
@@ -41,7 +42,7 @@ const applying = 'core/machine/state-machine#StateMachine.apply';
 const unguardedTimer = 'replica/ticker#Ticker.due';
 
 async function member(methods: string[], { settings = '', failing = [] as string[] } = {}) {
-  const cluster = await TestCluster.prepare({ members: 1, dns: true, settings, faults: methods });
+  const cluster = await TestCluster.prepare({ members: 1, dns: true, nacos: true, settings, faults: methods });
   onTestFinished(() => cluster.stop());
   onTestFailed(() => console.error(cluster.output('n1')));
   await cluster.injectFaults(failing);

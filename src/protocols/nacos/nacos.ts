@@ -22,6 +22,9 @@ import { healthRoutes } from './health.js';
 import { HttpRouter } from './http-router.js';
 import { loginRoutes } from './login.js';
 import { type NacosSettings, Namespaces } from './namespaces.js';
+import { Naming } from './naming/naming.js';
+import { namingRoutes } from './naming/routes.js';
+import { namingRpcs } from './naming/rpcs.js';
 import { streamPath, unaryPath } from './payload.js';
 import { RpcRouter } from './rpc-router.js';
 
@@ -40,10 +43,11 @@ export interface NacosOptions {
 }
 
 /** The optional features that are served. Clients do not use the others. */
-const abilities: readonly string[] = [];
+const abilities: readonly string[] = ['supportPersistentInstanceByGrpc'];
 
 export class Nacos {
   readonly connections: NacosConnections;
+  private readonly naming: Naming;
   private readonly http: HttpServer;
   private readonly grpc: GrpcServer;
   private readonly httpListener: Listener;
@@ -54,6 +58,7 @@ export class Nacos {
     const namespaces = new Namespaces(settings);
     const context: Context = { calls, instances, namespaces, isReady, log, throttledLog: new ThrottledLog(log) };
     this.connections = new NacosConnections(context, abilities);
+    this.naming = new Naming(context);
     this.http = new HttpServer(new OriginCheck(address, hosts, () => this.httpListener.onLoopback), calls);
     this.grpc = clientGrpcServer(calls, limits.httpBodyBytes);
 
@@ -61,6 +66,8 @@ export class Nacos {
     const rpcs = new RpcRouter(calls, this.connections);
     routes.add(loginRoutes, context);
     routes.add(healthRoutes, context);
+    routes.add(namingRoutes, this.naming);
+    rpcs.add(namingRpcs, this.naming);
 
     this.grpc.register(unaryPath, { kind: 'unary', onCall: (bytes, call) => rpcs.onCall(bytes, call) });
     this.grpc.register(streamPath, {
@@ -81,6 +88,7 @@ export class Nacos {
   /** @throws FatalError PORT */
   async open(): Promise<void> {
     this.connections.start();
+    this.naming.start();
     await this.httpListener.open('nacos');
     await this.grpcListener.open('nacos gRPC');
   }
@@ -91,6 +99,7 @@ export class Nacos {
     this.grpcListener.close();
     this.http.close();
     this.connections.stop();
+    this.naming.stop();
   }
 
   destroy(): void {

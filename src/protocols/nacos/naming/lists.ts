@@ -1,0 +1,44 @@
+/** The list requests, which gRPC and HTTP share. */
+import { limits } from '../../../base/limits.js';
+import { need } from '../../../core/model/grant.js';
+import { checkAtMost } from '../../../core/model/validate.js';
+import type { Call } from '../../../server/call/call.js';
+import { ErrorCode, nacosError } from '../errors.js';
+import type { ListQuery } from './directory.js';
+import { defaultGroup } from './names.js';
+import type { Naming } from './naming.js';
+
+/** Checks a query and its permission, and runs the step once the directory is up to date. */
+export function readInstances<Res>(call: Call<Res>, naming: Naming, query: ListQuery, step: () => void): void {
+  call.require(need.service('read', query.service.namespace, query.service.service));
+  checkAtMost('clusters', query.clusters.length, 'characters', limits.nacosClustersLength);
+  naming.read(call, step);
+}
+
+export interface ServicesQuery {
+  readonly namespace: string;
+  readonly groupName: string;
+  /** Starts at 1. */
+  readonly pageNo: number;
+  readonly pageSize: number;
+  readonly selector: string;
+}
+
+/** Responds with a page of the services that the caller may read, and with their total number. */
+export function listServices<Res>(
+  call: Call<Res>,
+  naming: Naming,
+  { namespace, groupName, pageNo, pageSize, selector }: ServicesQuery,
+  toResponse: (count: number, names: string[]) => Res,
+): void {
+  call.require(need.some(need.services('read', namespace)));
+  if (selector !== '' && !/"type"\s*:\s*"none"/.test(selector))
+    throw nacosError(ErrorCode.unsupported, 'selectors are not supported; list the services without one');
+  naming.read(call, () => {
+    const { rights } = call;
+    const mayRead = (service: string) => rights.allows(need.service('read', namespace, service));
+    const names = naming.directory.namesIn(namespace, groupName || defaultGroup, mayRead);
+    const start = Math.max(0, pageNo - 1) * pageSize;
+    call.reply(toResponse(names.length, names.slice(start, start + pageSize)));
+  });
+}

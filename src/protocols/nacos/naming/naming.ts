@@ -1,0 +1,101 @@
+/** The state that Nacos' naming requests share on a member. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { QuorateError } from '../../../base/errors.js';
+import type { Boundary } from '../../../base/faults.js';
+import { limits } from '../../../base/limits.js';
+import type { ConsumerInstance } from '../../../core/model/consumer.js';
+import type { Replica } from '../../../replica/types.js';
+import { type Call, staleRead } from '../../../server/call/call.js';
+import { KeepAliveBatcher } from '../../../server/grpc/keep-alive.js';
+import type { NacosConnection } from '../connection.js';
+import type { Context } from '../context.js';
+import type { Namespaces } from '../namespaces.js';
+import { ConnectionLease } from './connection-lease.js';
+import { programOf } from './consumer-links.js';
+import { Directory } from './directory.js';
+import { ConnectionSubscriptions, Pusher } from './subscriptions.js';
+
+const directoryPollMs = 5;
+
+export class Naming {
+  readonly replica: Replica;
+  readonly namespaces: Namespaces;
+  readonly directory: Directory;
+  readonly batcher: KeepAliveBatcher;
+  private readonly boundary: Boundary;
+  private readonly pusher: Pusher;
+  private readonly leases = new Map<NacosConnection, ConnectionLease>();
+  private readonly subscriptions = new WeakMap<NacosConnection, ConnectionSubscriptions>();
+  private timer: NodeJS.Timeout | undefined;
+
+  constructor({ calls: { replica }, instances, namespaces }: Context) {
+    this.replica = replica;
+    this.namespaces = namespaces;
+    this.boundary = replica.faults.boundary('nacos-naming');
+    this.directory = new Directory(replica, instances, this.boundary);
+    this.batcher = new KeepAliveBatcher(replica);
+    this.pusher = new Pusher(replica, this.directory, this.boundary);
+  }
+
+  start(): void {
+    this.directory.start();
+    let sinceRenewalMs = 0;
+    this.timer = setInterval(() => {
+      this.boundary.attempt('heartbeats', () => this.directory.tick());
+      sinceRenewalMs += limits.nacosTickMs;
+      if (sinceRenewalMs < limits.nacosRenewMs) return;
+      sinceRenewalMs = 0;
+      for (const lease of this.leases.values()) this.boundary.attempt('leases', () => lease.maintain());
+    }, limits.nacosTickMs).unref();
+  }
+
+  stop(): void {
+    clearInterval(this.timer);
+    this.pusher.stop();
+    this.directory.stop();
+    this.boundary.clearAll();
+  }
+
+  /** Returns the instances that a program has registered, through any member. */
+  instancesOf(clientIp: string, appName: string): ConsumerInstance[] {
+    return this.directory.links.instancesOf(programOf({ clientIp, appName }));
+  }
+
+  leaseOf(connection: NacosConnection): ConnectionLease {
+    const known = this.leases.get(connection);
+    if (known) return known;
+    const lease = new ConnectionLease(this, connection);
+    this.leases.set(connection, lease);
+    connection.attach(lease);
+    connection.attach({ onClose: () => void this.leases.delete(connection) });
+    return lease;
+  }
+
+  subscriptionsOf(connection: NacosConnection): ConnectionSubscriptions {
+    const known = this.subscriptions.get(connection);
+    if (known) return known;
+    const subscriptions = new ConnectionSubscriptions(this.pusher, connection);
+    this.subscriptions.set(connection, subscriptions);
+    connection.attach(subscriptions);
+    return subscriptions;
+  }
+
+  /** A renewal or revocation that the cluster cannot take is no fault: the next one follows, or the lease expires. */
+  onFailure(thrown: unknown): void {
+    if (!(thrown instanceof QuorateError)) this.boundary.report('leases', thrown);
+  }
+
+  /**
+   * Runs the step once the directory reflects every write acknowledged before this request. Clients replace their list
+   * with whatever they get, so a stale or empty one would take live instances out of service.
+   */
+  read<Res>(call: Call<Res>, step: () => void): void {
+    const end = call.waitUntil;
+    const attempt = (): void => {
+      if (this.directory.isCurrent) step();
+      else if (performance.now() < end) call.after(pause(directoryPollMs), () => call.readAt(staleRead, attempt));
+      else throw new QuorateError('MEMBER_STARTING', 'this member is still loading the registry; try another member');
+    };
+    call.readAt(undefined, attempt);
+  }
+}

@@ -1,0 +1,203 @@
+/** Nacos' naming requests over HTTP. Versions 2 and 3 wrap their responses in `{code, message, data}`. */
+import { limits } from '../../../base/limits.js';
+import { isObject } from '../../../core/machine/registry/json-object.js';
+import { need } from '../../../core/model/grant.js';
+import type { HttpCall, HttpResponse } from '../../../server/http/http-call.js';
+import { invalid } from '../errors.js';
+import type { Route } from '../http-router.js';
+import type { Parameters } from '../parameters.js';
+import { json, result, text } from '../responses.js';
+import { type Program, programOf } from './consumer-links.js';
+import type { EncodedHosts, ListQuery } from './directory.js';
+import { hostJson, hostOf } from './host.js';
+import { listServices, readInstances } from './lists.js';
+import { type Endpoint, joinName, type ServiceRef, serviceRef } from './names.js';
+import type { Naming } from './naming.js';
+import { heartbeatTimes, readEndpoint, readRegistration } from './registration.js';
+import { serviceInfo } from './service-info.js';
+import { deregister, entriesAt, heartbeat, notFound, register, requireRegister, update, write } from './writes.js';
+
+type Handler = Route<Naming>[2];
+
+const ok = { v1: text('ok'), wrapped: result('ok') };
+/** The codes in the response to a heartbeat. `unknown` makes the client register again. */
+const BeatCode = { ok: 10_200, unknown: 20_404, unknownInV3: 21_003 } as const;
+const maxJsonLength = 8 * limits.metadataBytes;
+
+export const namingRoutes: readonly Route<Naming>[] = [
+  ['POST', '/nacos/v1/ns/instance', onRegister(ok.v1)],
+  ['PUT', '/nacos/v1/ns/instance', onUpdate(ok.v1)],
+  ['DELETE', '/nacos/v1/ns/instance', onDeregister(ok.v1)],
+  ['GET', '/nacos/v1/ns/instance', onInstance(json)],
+  ['PUT', '/nacos/v1/ns/instance/beat', onBeat((intervalMs) => json(beatJson(intervalMs)))],
+  ['GET', '/nacos/v1/ns/instance/list', onList((query, hosts) => infoOf(query, hosts))],
+  ['GET', '/nacos/v1/ns/service/list', onServices((count, doms) => json({ count, doms }))],
+  ['POST', '/nacos/v2/ns/instance', onRegister(ok.wrapped)],
+  ['PUT', '/nacos/v2/ns/instance', onUpdate(ok.wrapped)],
+  ['DELETE', '/nacos/v2/ns/instance', onDeregister(ok.wrapped)],
+  ['GET', '/nacos/v2/ns/instance', onInstance(result)],
+  // Nacos does not wrap this response.
+  ['PUT', '/nacos/v2/ns/instance/beat', onBeat((intervalMs) => json(beatJson(intervalMs)))],
+  ['GET', '/nacos/v2/ns/instance/list', onList((query, hosts) => wrapped(infoOf(query, hosts)))],
+  ['GET', '/nacos/v2/ns/service/list', onServices((count, services) => result({ count, services }))],
+  ['POST', '/nacos/v3/client/ns/instance', onRegisterOrBeat],
+  ['DELETE', '/nacos/v3/client/ns/instance', onDeregister(ok.wrapped)],
+  ['GET', '/nacos/v3/client/ns/instance/list', onList((_query, hosts) => wrapped([hosts.json]))],
+];
+
+function onRegister(response: HttpResponse): Handler {
+  return (parameters, call, naming) => {
+    const service = serviceOf(parameters, naming);
+    requireRegister(call, service);
+    const registration = readRegistration(instanceIn(parameters));
+    write(call, response, () => register(call, naming, service, registration, clientOf(parameters, call)));
+  };
+}
+
+function onDeregister(response: HttpResponse): Handler {
+  return (parameters, call, naming) => {
+    const service = serviceOf(parameters, naming);
+    requireRegister(call, service);
+    const endpoint = endpointIn(parameters);
+    write(call, response, () => deregister(call, naming, service, endpoint));
+  };
+}
+
+function onUpdate(response: HttpResponse): Handler {
+  return (parameters, call, naming) => {
+    const service = serviceOf(parameters, naming);
+    call.require(need.service('manage', service.namespace, service.service));
+    const sent = instanceIn(parameters);
+    const registration = readRegistration(sent);
+    const weight = sent.weight === undefined ? undefined : registration.weight;
+    const metadata = sent.metadata === undefined ? undefined : registration.metadata;
+    update(call, naming, service, registration, { weight, metadata, enabled: sent.enabled }, response);
+  };
+}
+
+function onBeat(toResponse: (intervalMs: number | undefined) => HttpResponse): Handler {
+  return (parameters, call, naming) => {
+    const service = serviceOf(parameters, naming);
+    requireRegister(call, service);
+    const beat = parameters.get('beat');
+    const registration = beat === undefined ? undefined : registrationInBeat(beat, parameters);
+    const fallback = registration && { registration, client: clientOf(parameters, call) };
+    heartbeat(call, naming, service, registration ?? endpointIn(parameters), fallback, toResponse);
+  };
+}
+
+function registrationInBeat(text: string, parameters: Parameters) {
+  const beat = parseJson(text, 'beat');
+  if (!isObject(beat)) throw invalid('the parameter beat must be a JSON object');
+  // Node's client passes on whatever its caller gave it, such as a port from an environment variable.
+  const [port, weight] = [beat.port, beat.weight].map((each) => (typeof each === 'string' ? toNumber(each) : each));
+  const clusterName = beat.cluster || parameters.get('clusterName');
+  return readRegistration({ ip: beat.ip, port, clusterName, weight, metadata: beat.metadata });
+}
+
+function beatJson(intervalMs: number | undefined) {
+  const code = intervalMs === undefined ? BeatCode.unknown : BeatCode.ok;
+  return { code, clientBeatInterval: intervalMs ?? heartbeatTimes({}).intervalMs, lightBeatEnabled: true };
+}
+
+function onRegisterOrBeat(parameters: Parameters, call: HttpCall, naming: Naming): void {
+  const unknown = json({ code: BeatCode.unknownInV3, message: 'instance not found', data: null });
+  const onHeartbeat = onBeat((intervalMs) => (intervalMs === undefined ? unknown : ok.wrapped));
+  (parameters.flag('heartBeat') ? onHeartbeat : onRegister(ok.wrapped))(parameters, call, naming);
+}
+
+function onInstance(toResponse: (instance: object) => HttpResponse): Handler {
+  return (parameters, call, naming) => {
+    const service = serviceOf(parameters, naming);
+    call.require(need.service('read', service.namespace, service.service));
+    const endpoint = endpointIn(parameters);
+    naming.read(call, () => {
+      const [entry] = entriesAt(naming, service, endpoint);
+      if (!entry) throw notFound(service, endpoint);
+      const host = hostOf(entry, naming.directory.heartbeats.isOverdue(entry.key));
+      call.reply(toResponse({ service: joinName(service), ...hostJson(host, service) }));
+    });
+  };
+}
+
+function onList(toParts: (query: ListQuery, hosts: EncodedHosts) => Buffer[]): Handler {
+  return (parameters, call, naming) => {
+    const clusters = parameters.get('clusters') ?? parameters.get('clusterName') ?? '';
+    const healthyOnly = parameters.flag('healthyOnly') ?? false;
+    const query = { service: serviceOf(parameters, naming), clusters, healthyOnly };
+    readInstances(call, naming, query, () =>
+      call.reply({ ...json(null), body: toParts(query, naming.directory.hostsOf(query)) }),
+    );
+  };
+}
+
+function infoOf(query: ListQuery, hosts: EncodedHosts): Buffer[] {
+  return serviceInfo(joinName(query.service), query, hosts, Date.now());
+}
+
+function wrapped(data: readonly Buffer[]): Buffer[] {
+  return [Buffer.from('{"code":0,"message":"success","data":'), ...data, Buffer.from('}')];
+}
+
+function onServices(toResponse: (count: number, names: string[]) => HttpResponse): Handler {
+  return (parameters, call, naming) => {
+    const query = {
+      namespace: naming.namespaces.resolve(parameters.get('namespaceId') ?? ''),
+      groupName: parameters.get('groupName') ?? '',
+      pageNo: parameters.integer('pageNo', 0) ?? 1,
+      pageSize: parameters.integer('pageSize', 0) ?? 20,
+      selector: parameters.get('selector') ?? '',
+    };
+    listServices(call, naming, query, toResponse);
+  };
+}
+
+function serviceOf(parameters: Parameters, { namespaces }: Naming): ServiceRef {
+  const namespace = namespaces.resolve(parameters.get('namespaceId') ?? '');
+  return serviceRef(namespace, parameters.get('groupName'), parameters.required('serviceName'));
+}
+
+function endpointIn(parameters: Parameters): Endpoint {
+  const clusterName = parameters.get('clusterName') ?? parameters.get('cluster');
+  return readEndpoint({ ip: parameters.required('ip'), port: toNumber(parameters.required('port')), clusterName });
+}
+
+function instanceIn(parameters: Parameters) {
+  const [weight, metadata] = [parameters.get('weight'), parameters.get('metadata')];
+  return {
+    ...endpointIn(parameters),
+    weight: weight === undefined ? undefined : toNumber(weight),
+    healthy: parameters.flag('healthy'),
+    enabled: parameters.flag('enabled') ?? parameters.flag('enable'),
+    ephemeral: parameters.flag('ephemeral'),
+    metadata: metadata === undefined ? undefined : metadataIn(metadata),
+  };
+}
+
+/** Nacos accepts JSON, and `name=value` pairs with commas between them. */
+function metadataIn(text: string): unknown {
+  if (!/^\s*[^\s{["=,][^=,]*=/.test(text)) return parseJson(text, 'metadata');
+  const pairs = text.split(',', limits.metadataEntries + 1).map((pair) => pair.split('='));
+  if (pairs.some(({ length }) => length !== 2))
+    throw invalid('the parameter metadata must be JSON or name=value pairs');
+  return Object.fromEntries(pairs);
+}
+
+function parseJson(text: string, name: string): unknown {
+  if (text.length > maxJsonLength) throw invalid(`the parameter ${name} must have at most ${maxJsonLength} characters`);
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw invalid(`the parameter ${name} is not valid JSON`);
+  }
+}
+
+/** Unlike Number(), this takes neither blank text nor hexadecimal for a number. */
+function toNumber(text: string): number {
+  return /^[\d.eE+-]+$/.test(text.trim()) ? Number(text) : Number.NaN;
+}
+
+/** Java 1.x names its application in `app`. Its configuration requests come from the same address. */
+function clientOf(parameters: Parameters, { caller }: HttpCall): Program {
+  return programOf({ clientIp: caller.origin.address, appName: parameters.get('app') ?? 'unknown' });
+}

@@ -1,0 +1,23 @@
+/** Encodes a service's list of instances. */
+import { limits } from '../../../base/limits.js';
+import type { EncodedHosts, ListQuery } from './directory.js';
+
+/**
+ * Returns `serviceInfo` as parts of JSON, of which the large one is shared among clients.
+ * @param name bare for gRPC, and with the group for HTTP
+ */
+export function serviceInfo(name: string, query: ListQuery, hosts: EncodedHosts, lastRefTime: number): Buffer[] {
+  const fields = JSON.stringify({
+    name,
+    groupName: query.service.group,
+    // Go and Python file the list under this text, so it must be exactly what they sent.
+    clusters: query.clusters,
+    cacheMillis: limits.nacosListPollMs,
+    lastRefTime,
+    checksum: '',
+    allIps: false,
+    reachProtectionThreshold: false,
+    valid: true,
+  });
+  return [Buffer.from(`${fields.slice(0, -1)},"hosts":`), hosts.json, Buffer.from('}')];
+}
