@@ -141,6 +141,7 @@ function commonFields(poller: Poller, nowMs: number) {
     name: consumerName(consumer),
     service: consumer.service,
     instance: consumer.instance,
+    instances: poller.request.instances?.(),
     processes: poller.isListed(nowMs) ? [processOf(poller)] : [],
     calls: 0,
     errors: 0,

@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import { limits } from '../../../base/limits.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
-import { type Consumer, consumerName } from '../../../core/model/consumer.js';
+import { type Consumer, type ConsumerInstance, consumerName } from '../../../core/model/consumer.js';
 import type { Release } from '../../../core/model/release.js';
 import { concerns, type DocumentReadScope } from '../canary/served-version.js';
 
@@ -30,6 +30,8 @@ export interface PollRequest extends DocumentReadScope {
   readonly ttlMs: number;
   /** True if this is the consumer's last poll. */
   readonly isLeaving?: boolean;
+  /** Looks up the service instances whose health counts as the consumer's in canary analysis. */
+  readonly instances?: () => readonly ConsumerInstance[];
 }
 
 /** The part of a request that polls need. */
