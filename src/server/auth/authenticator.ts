@@ -154,7 +154,7 @@ export function parseBasicAuth(credential: string, address: string): Attempt | u
  * Compares two credentials in constant time. Callers behind a proxy share a connection, so timing could reveal another
  * caller's cached credential.
  */
-function isSameSecret(a: string, b: string): boolean {
+export function isSameSecret(a: string, b: string): boolean {
   const left = Buffer.from(a);
   const right = Buffer.from(b);
   return left.length === right.length && timingSafeEqual(left, right);

@@ -37,6 +37,7 @@ export class CallAudit implements WriteListener {
     private readonly principal: Principal,
     holder: Holder | undefined,
     path: string,
+    isSigned = false,
   ) {
     let known = actors.get(origin);
     if (known?.principal !== principal) {
@@ -45,7 +46,7 @@ export class CallAudit implements WriteListener {
     }
     let actor = known.byPath.get(path);
     if (!actor) {
-      const who = identityOf(holder, principal);
+      const who = identityOf(holder, principal, isSigned);
       actor = calls.audit.actor({ ...who, from: origin.address, protocol: protocolOf(path), call: path });
       known.byPath.set(path, actor);
     }
@@ -206,9 +207,10 @@ function outcomeOf(thrown: unknown): AuditOutcome {
   return thrown instanceof QuorateError && !inDoubt.includes(thrown.reason) ? thrown.reason : 'unknown';
 }
 
-function identityOf(holder: Holder | undefined, principal: Principal): Who {
+function identityOf(holder: Holder | undefined, principal: Principal, isSigned: boolean): Who {
   if (!holder) return { via: principal === ANONYMOUS ? 'anonymous' : 'invalid' };
   const { user, token } = holder;
+  if (isSigned) return { user: user.name, via: 'access-key' };
   if (token) return { user: user.name, via: 'token', token: token.name };
   return { user: user.name, via: principal === user.id ? 'certificate' : 'password' };
 }

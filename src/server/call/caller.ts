@@ -46,6 +46,13 @@ export interface Suspendable {
 export class Caller {
   principal = ANONYMOUS;
   readonly origin: Origin;
+  /**
+   * Set before admit() if the `Authorization` header holds a signature that only the protocol can verify. Returns the
+   * signer, or undefined to treat the request as having no credentials.
+   */
+  findSigner: (() => Principal | undefined) | undefined;
+  /** True if the caller was identified by its signature. */
+  isSigned = false;
   private required: readonly RequiredPermission[] | undefined;
   /**
    * The required permissions without duplicates, and without the preliminary one from requireAtLeast(). Computed
@@ -146,6 +153,11 @@ export class Caller {
   private identify(): Principal | Promise<Principal> {
     const { authenticator, tickedAtMs } = this.calls;
     const cacheKey = this.headers ?? this;
+    if (this.findSigner) {
+      const signer = this.findSigner();
+      this.isSigned = signer !== undefined;
+      return signer ?? authenticator.identify(this.origin, cacheKey, undefined);
+    }
     return (
       authenticator.cachedPrincipal(this.origin, cacheKey, tickedAtMs) ??
       authenticator.identify(this.origin, cacheKey, this.credential)
@@ -332,7 +344,7 @@ export class Caller {
   }
 
   private openAudit(): CallAudit {
-    this.audited ??= new CallAudit(this.calls, this.origin, this.principal, this.holder, this.path);
+    this.audited ??= new CallAudit(this.calls, this.origin, this.principal, this.holder, this.path, this.isSigned);
     return this.audited;
   }
 
