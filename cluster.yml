@@ -170,6 +170,14 @@ eureka:
   # Eureka servers to replicate with during a migration, such as [http://eureka.example.com:8761/eureka/]. Default: none
   peers: []
 
+# apollo:
+#   # Serve Apollo's client protocol under /apollo/ on each client address. Version 0.2.0 rejects this section.
+#   # Default: false
+#   enabled: false
+#   # The namespaces that other apps can read and override, each with the app that owns it, such as [infra/TEST1.db].
+#   # `infra/*` stands for all namespaces of that app except `application`. Default: none
+#   publicNamespaces: []
+
 # zookeeper:
 #   # Serve the ZooKeeper protocol. Version 0.2.0 rejects this section. Default: true
 #   enabled: true

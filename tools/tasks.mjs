@@ -76,6 +76,10 @@ export const tasks = {
       "Netflix's and Spring Cloud's clients, and a real Eureka (3 min; needs Java 17 and Maven)",
       vitest('test/protocols/eureka/vitest.config.ts'),
     ],
+    apollo: [
+      "Apollo's Java client after an import, through a canary release and killed members (2 min; needs Java 17 and Maven)",
+      vitest('test/protocols/apollo/vitest.config.ts'),
+    ],
     zookeeper: [
       "kazoo, zkCli, Curator, Kafka, and a real ZooKeeper (5 min; needs Maven and Debian's zookeeper and python3-{kazoo,pytest,mock,objgraph,gevent})",
       vitest('test/protocols/zookeeper/vitest.config.ts'),

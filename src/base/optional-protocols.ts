@@ -1,9 +1,10 @@
-/** The protocols that a member serves besides its native API, unless cluster.yml says `<name>: { enabled: false }`. */
+/** The protocols that a member can serve besides its native API. Each has the setting `<name>.enabled`. */
 const titles = {
   etcd: "etcd's API",
   consul: "Consul's API",
   zookeeper: "ZooKeeper's protocol",
   eureka: "Eureka's API",
+  apollo: "Apollo's API",
   prometheus: 'Prometheus service discovery',
   console: 'the console',
 } as const;

@@ -13,6 +13,8 @@ import type { EnabledProtocols } from '../base/optional-protocols.js';
 import { ThrottledLog } from '../base/throttled-log.js';
 import type { Connections } from '../net/connections/connections.js';
 import { PortSecurity, type PortTls } from '../net/tls/port-security.js';
+import type { ApolloSettings } from '../protocols/apollo/context.js';
+import { lazyApollo } from '../protocols/apollo/lazy.js';
 import { serveConsole } from '../protocols/console/console.js';
 import { type ConsulSettings, serveConsul } from '../protocols/consul/consul.js';
 import { DedicatedPort } from '../protocols/consul/dedicated-port.js';
@@ -76,7 +78,7 @@ export interface ApiOptions {
   readonly onFatal: (error: FatalError) => void;
   readonly limits?: ConfiguredLimits;
   readonly tls?: PortTls | undefined;
-  /** The protocols to serve; all by default. The caller must omit the ports and peers of a disabled protocol. */
+  /** The protocols to serve; all but Apollo by default. Omit the ports and peers of a disabled protocol. */
   readonly enabled?: Partial<EnabledProtocols>;
   readonly etcd?: EtcdSettings;
   readonly consul?: ConsulSettings & {
@@ -87,6 +89,7 @@ export interface ApiOptions {
   };
   readonly dns?: Pick<DnsResolverOptions, 'namespace' | 'ttlSeconds' | 'nameServers'>;
   readonly eureka?: EurekaSettings;
+  readonly apollo?: Pick<ApolloSettings, 'publicNamespaces'>;
   /** host:port of the dedicated ZooKeeper port. */
   readonly zookeeper?: string | undefined;
   /** host:port of Nacos' HTTP port. Its gRPC port is 1000 higher. */
@@ -155,6 +158,7 @@ export function assembleApi(options: ApiOptions): Api {
   addReflection(port.grpc);
   const consul = mountConsul(mount);
   const eureka = mountEureka(mount);
+  mountApollo(mount);
   const mounts = new MountKeeper(replica, options.consul?.mounts ?? [], options.alarms, log);
 
   const monitors = options.alarms ? [records, new MasterKeyMonitor(replica, options.alarms, log)] : [];
@@ -203,6 +207,12 @@ function mountEureka({ port, calls, instances, log, eureka, enabled }: Mount): C
   if (enabled?.eureka !== false) return lazyEureka(port.http, calls, instances, log, eureka);
   rejectPrefix(port.http, '/eureka/', 'eureka');
   return {};
+}
+
+function mountApollo({ port, calls, enabled, apollo, consul, eureka }: Mount): void {
+  const serviceNamespaces = [consul?.namespace ?? 'default', eureka?.namespace ?? 'default'];
+  if (enabled?.apollo) lazyApollo(port.http, calls, { publicNamespaces: [], ...apollo, serviceNamespaces });
+  else rejectPrefix(port.http, '/apollo/', 'apollo');
 }
 
 function mountZooKeeper(mount: Mount): ReturnType<typeof lazyZooKeeper> {

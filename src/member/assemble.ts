@@ -200,6 +200,7 @@ function apiSettings(context: MemberContext) {
     consul,
     dns: dnsSettings(context),
     eureka,
+    apollo: settings.apollo,
     keyFile,
   };
 }

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { tokenHash } from '../../src/base/token-secret.js';
 import { abridged, Failure } from './failure.js';
 import { type Corruption, corruption, fieldMutations, type Mutation, mutate, mutationsOf } from './mutations.js';
+import { apolloOperations } from './operations/apollo.js';
 import { consulOperations } from './operations/consul.js';
 import { dnsOperations } from './operations/dns.js';
 import { etcdOperations } from './operations/etcd.js';
@@ -19,6 +20,7 @@ export const operations: readonly Operation[] = [
   ...etcdOperations,
   ...consulOperations,
   ...eurekaOperations,
+  ...apolloOperations,
   ...zookeeperOperations,
   ...dnsOperations,
 ];

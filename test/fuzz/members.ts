@@ -28,7 +28,10 @@ export class Members {
       timers: 'default',
       // Whatever a member prints at this level is a failure, Node's own warnings included.
       logLevel: 'error',
-      settings: `eureka: ${JSON.stringify({ peers })}`,
+      settings: [
+        `eureka: ${JSON.stringify({ peers })}`,
+        'apollo: { enabled: true, publicNamespaces: [infra/db] }',
+      ].join('\n'),
     });
     await writeKeyFile(cluster.directory);
     return new Members(cluster, dns, mockPorts);

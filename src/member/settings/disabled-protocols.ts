@@ -14,6 +14,7 @@ export function withoutDisabledProtocols(settings: Settings): Settings {
     if (isSet) notes.push(`${name} is ignored, because ${protocol}.enabled is false`);
     return undefined;
   };
+  unlessDisabled('apollo', 'apollo.publicNamespaces', settings.apollo.publicNamespaces);
   return {
     ...settings,
     members: members.map((member) => ({

@@ -303,6 +303,17 @@ const nacos = section({
     .default({}),
 });
 
+const publicNamespaceHelp = 'must be an app ID and one of its namespaces, such as infra/TEST1.db or infra/*';
+
+const apollo = section({
+  enabled: z.boolean({ error: 'must be true or false' }).default(false),
+  publicNamespaces: z
+    .array(z.string({ error: publicNamespaceHelp }).regex(/^[\w.-]+\/(?:[\w.-]+|\*)$/, publicNamespaceHelp), {
+      error: 'must be a list such as [infra/TEST1.db]',
+    })
+    .default([]),
+});
+
 const audit = section({
   mode: choice(['auto', 'always', 'off']).default('auto'),
   reads: z.boolean({ error: 'must be true or false' }).default(false),
@@ -364,6 +375,7 @@ export const settingsSchema = section({
   etcd: etcd.prefault({}),
   consul: consul.prefault({}),
   eureka: eureka.prefault({}),
+  apollo: apollo.prefault({}),
   zookeeper: section({ enabled }).prefault({}),
   nacos: nacos.prefault({}),
   prometheus: section({ enabled }).prefault({}),

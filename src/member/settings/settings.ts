@@ -112,6 +112,7 @@ export interface Settings {
   readonly checks?: SettingsFile['checks'];
   readonly eureka: Omit<SettingsFile['eureka'], 'enabled'>;
   readonly nacos: SettingsFile['nacos'];
+  readonly apollo: Omit<SettingsFile['apollo'], 'enabled'>;
   readonly audit: Pick<SettingsFile['audit'], 'mode' | 'reads' | 'files'> & {
     /** Absolute path of the directory that has one subdirectory per member. By default the data directory is used. */
     readonly directory: string | undefined;
@@ -264,6 +265,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
   const { limits, snapshots } = settings;
   const { enabled: isConsulEnabled, ...consul } = settings.consul;
   const { enabled: isEurekaEnabled, ...eureka } = settings.eureka;
+  const { enabled: isApolloEnabled, ...apollo } = settings.apollo;
   const { size, directory, ...audit } = settings.audit;
   return {
     file,
@@ -308,6 +310,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
       consul: isConsulEnabled,
       zookeeper: settings.zookeeper.enabled,
       eureka: isEurekaEnabled,
+      apollo: isApolloEnabled,
       prometheus: settings.prometheus.enabled,
       console: settings.console.enabled,
     },
@@ -323,6 +326,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
     },
     eureka,
     nacos: settings.nacos,
+    apollo,
     audit: { ...audit, directory, fileBytes: size },
     snapshots: snapshots && { directory: snapshots.directory, everyMs: snapshots.every, keep: snapshots.keep },
     keyFile: settings.secrets.keys,

@@ -3,6 +3,7 @@ const protocols: readonly (readonly [path: RegExp, name: string])[] = [
   [/^\/(?:etcdserverpb|v3lockpb|v3electionpb)\./, 'etcd'],
   [/^\/v1\//, 'consul'],
   [/^\/eureka\//, 'eureka'],
+  [/^\/apollo\//, 'apollo'],
   [/^\/(?:metrics|sd\/prometheus)$/, 'prometheus'],
   [/^\/nacos\//, 'nacos'],
   [/^zookeeper$/, 'zookeeper'],

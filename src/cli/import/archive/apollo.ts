@@ -4,9 +4,9 @@
  */
 
 import * as z from 'zod';
+import { propertiesText } from '../../../base/formats/properties-text.js';
 import { declaringUtf8 } from '../../to-utf8.js';
 import { contentTypeOf, type Exported, textOf, unreadable } from './exported.js';
-import { propertiesText } from './properties-text.js';
 import type { Files } from './zip.js';
 
 const Items = z.array(
@@ -25,6 +25,11 @@ export function apolloDocuments(files: Files, encoding: string | undefined): Exp
   return [...files].flatMap(([path, bytes]) =>
     path.endsWith('.metadata') ? [] : documentOf(path, textOf(path, bytes, encoding), owners),
   );
+}
+
+/** Returns the entries for `apollo.publicNamespaces` in cluster.yml. */
+export function publicNamespaceSetting(files: Files, encoding: string | undefined): string[] {
+  return [...publicNamespaces(files, encoding)].map(([name, owner]) => `${owner}/${name}`).sort();
 }
 
 /** Maps each public namespace to the app that owns it. */

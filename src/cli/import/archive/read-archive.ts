@@ -5,7 +5,7 @@ import { counted, escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { fileToUtf8, isAlsoUtf8, keptAsUtf8 } from '../../to-utf8.js';
 import { Listing } from '../listing.js';
-import { apolloDocuments } from './apollo.js';
+import { apolloDocuments, publicNamespaceSetting } from './apollo.js';
 import type { Exported } from './exported.js';
 import { nacosDocuments } from './nacos.js';
 import { escapedName, matches, type Rename, renamed, validationErrors } from './names.js';
@@ -35,6 +35,13 @@ export async function readArchive(file: string, options: ArchiveOptions, termina
   for (const path of files.keys()) if (isUnusedMetadata(path, options)) metadata.add(path);
   for (const line of metadata.lines('skipped: metadata, such as the owners and names of apps'))
     terminal.writeError(line);
+  const shared = fromNacos === undefined ? publicNamespaceSetting(files, encoding) : [];
+  if (shared.length > 0)
+    terminal.writeError(
+      escapeControls(
+        `to serve the public namespaces to Apollo clients, set apollo.publicNamespaces: [${shared.join(', ')}]`,
+      ),
+    );
   const errors = validationErrors(documents);
   for (const error of errors) terminal.writeError(escapeControls(error));
   if (errors.length > 0)
@@ -98,7 +105,7 @@ function adviceOn({ associated, value }: Exported, rename: readonly Rename[]): s
   const publicName = renamed(associated.name, rename);
   if (!value) return `its applications read ${publicName}`;
   return associated.byKey
-    ? `contains only overrides: add ${publicName} as its layer`
+    ? `contains only overrides: for clients other than Apollo's, add ${publicName} as its layer`
     : `replaces ${publicName} entirely, as in Apollo`;
 }
 

@@ -10,6 +10,7 @@ import { Router } from '../../../../src/protocols/consul/router.js';
 import { eurekaEndpoints } from '../../../../src/protocols/eureka/eureka.js';
 import { HttpServer } from '../../../../src/server/http/http-server.js';
 import { until } from '../../../support/until.js';
+import { apolloRows } from './apollo-rows.js';
 import { consulRows } from './consul-rows.js';
 import { etcdRows } from './etcd-rows.js';
 import { eurekaRows } from './eureka-rows.js';
@@ -18,7 +19,7 @@ import { nativeRows } from './native-rows.js';
 import type { Exchange, Row } from './row.js';
 import { newWorld } from './world.js';
 
-const rows = [...nativeRows, ...httpRows, ...etcdRows, ...consulRows, ...eurekaRows];
+const rows = [...nativeRows, ...httpRows, ...etcdRows, ...consulRows, ...eurekaRows, ...apolloRows];
 
 let world: Awaited<ReturnType<typeof newWorld>>;
 const exchanges: Exchange[] = [];
@@ -80,6 +81,7 @@ it('has a row for every method and route, and no extra rows', async () => {
   world = await newWorld();
   // These routes are registered lazily, on the first request.
   await fetch(`http://127.0.0.1:${world.api.server.port}/api/v1/session`);
+  await fetch(`http://127.0.0.1:${world.api.server.port}/apollo/`);
   const served = [
     ...methods.mock.calls.map(([path]) => path),
     ...eurekaEndpoints.map(([method, path]) => `${method} ${path}`),

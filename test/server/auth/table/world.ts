@@ -25,6 +25,7 @@ async function record(): Promise<{ commands: readonly Command[]; session: string
     await client.call(electionService.campaign, { name: leader.name, lease: leader.lease });
     await client.call(kvService.put, { key, lease: 7 });
     await client.call(configService.put, { ...document, value: Buffer.from('1') });
+    await client.call(configService.put, { namespace: 'pro', key: 'shop/application.properties' });
     await client.call(registryService.register, registration);
     await put('agent/service/register', { Name: 'web', Check: { TTL: '60s', Status: 'passing' } });
     await put('internal/agent/join/web-1', agentJoin);
@@ -42,7 +43,7 @@ let recorded: ReturnType<typeof record> | undefined;
 export async function newWorld(): Promise<World & { users: Users }> {
   recorded ??= record();
   const { commands, session, passwordHash } = await recorded;
-  const api = await startApi(undefined, { hasher });
+  const api = await startApi(undefined, { hasher, enabled: { apollo: true } });
   const users = new Users(api.replica);
   for (const command of commands) api.replica.apply(command);
   users.enable().change({ action: 'addUser', user: 'ann', passwordHash });

@@ -1,0 +1,92 @@
+/** The routes that respond at once: the member list and a namespace's content. */
+import type { StateMachine } from '../../core/machine/state-machine.js';
+import type { ConfigVersion } from '../../core/model/config-keys.js';
+import type { Consumer } from '../../core/model/consumer.js';
+import { need } from '../../core/model/grant.js';
+import { isSecret } from '../../core/model/secret.js';
+import { checkNamespace, shown } from '../../core/model/validate.js';
+import { versionFor } from '../../server/config/canary/served-version.js';
+import type { HttpCall } from '../../server/http/http-call.js';
+import type { Context } from './context.js';
+import type { Chain } from './directory.js';
+import { type Format, mediaTypeOf, releaseKeyOf, type Sources } from './formats.js';
+import { type ApolloRequest, headersOf } from './request.js';
+
+const json = headersOf('application/json');
+
+/** Public, because clients never sign this request. It needs no quorum, because they wait only a second for it. */
+export function onServices(call: HttpCall): void {
+  call.require();
+  const { namespace = '' } = call.values;
+  checkNamespace(namespace);
+  const scheme = call.isEncrypted ? 'https' : 'http';
+  const services = call.replica.members
+    .filter(({ clientAddress }) => clientAddress !== '')
+    .map(({ name, clientAddress }) => ({
+      appName: 'apollo-configservice',
+      instanceId: name,
+      homepageUrl: `${scheme}://${clientAddress}/apollo/${namespace}`,
+    }));
+  call.reply({ status: 200, headers: json, body: JSON.stringify(services) });
+}
+
+export function onConfig(request: ApolloRequest, context: Context): void {
+  const { call, app } = request;
+  read(request, context, (sources) => {
+    const releaseKey = releaseKeyOf(sources);
+    if (releaseKey === call.query.get('releaseKey')) {
+      call.reply({ status: 304, headers: {} });
+      return;
+    }
+    const [owner, folder, file] = sources[0].key.split('/');
+    const ownCluster = file === undefined ? 'default' : folder;
+    const cluster = owner === app ? ownCluster : request.cluster;
+    const head = JSON.stringify({ appId: app, cluster, namespaceName: call.values.name, releaseKey });
+    const configurations = context.contents.body('json', sources);
+    const body = [Buffer.from(`${head.slice(0, -1)},"configurations":`), configurations, Buffer.from('}')];
+    call.reply({ status: 200, headers: json, body });
+  });
+}
+
+export function onConfigFile(format: Format, request: ApolloRequest, context: Context): void {
+  read(request, context, (sources) => {
+    const body = context.contents.body(format, sources);
+    request.call.reply({ status: 200, headers: headersOf(mediaTypeOf(format, sources)), body });
+  });
+}
+
+/** The read is linearizable, so the response is never older than a notification from another member. */
+function read(request: ApolloRequest, { directory, labels }: Context, found: (sources: Sources) => void): void {
+  const { call, namespace, app } = request;
+  const { name = '' } = call.values;
+  const label = call.query.get('label') ?? '';
+  const consumer = request.consumer(label);
+  call.readAt(undefined, (machine) => {
+    request.accessKey.check();
+    labels.onRead(request.clientId, label);
+    const [first, ...rest] = directory
+      .chains(request, name)
+      .flatMap((chain) => firstServed(machine, namespace, consumer, chain) ?? []);
+    if (!first) {
+      const body = `app ${app} has no Apollo namespace ${shown(name)} in ${namespace}, and no public one has that name\n`;
+      call.reply({ status: 404, headers: headersOf('text/plain'), body });
+      return;
+    }
+    const sources: Sources = [first, ...rest];
+    call.require(...sources.map((each) => need.document(isSecret(each) ? 'secrets' : 'read', namespace, each.key)));
+    found(sources);
+  });
+}
+
+function firstServed(
+  machine: StateMachine,
+  namespace: string,
+  consumer: Consumer,
+  chain: Chain,
+): ConfigVersion | undefined {
+  for (const key of chain) {
+    const served = versionFor(machine, { namespace, consumer }, key);
+    if (served && !served.deleted) return served;
+  }
+  return undefined;
+}

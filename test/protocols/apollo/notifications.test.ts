@@ -1,0 +1,107 @@
+import { expect, it } from 'vitest';
+import { limits } from '../../../src/base/limits.js';
+import { limit } from '../eureka/member.js';
+import { application, startMember } from './member.js';
+
+const everyone = { steps: [{ percent: 100 }], manual: true };
+
+it('notifies of every change to what a client reads, also between two polls and on another member', async () => {
+  const { config, client, held, serveApollo } = await startMember();
+  const shop = client({ cluster: 'eu' });
+  const after = async <T>(change: () => Promise<T>, values: unknown): Promise<T> => {
+    const { response } = await held(() => shop.sync('t.db'));
+    const result = await change();
+    expect(await response).toEqual(values);
+    return result;
+  };
+  const [own, inCluster] = ['prod/shop/T.db.properties', 'prod/shop/eu/T.db.properties'];
+  const created = await after(() => config.release(own, 'a=1', everyone), { a: '1' });
+  await after(() => config.releases.abort(created), 404);
+  await after(() => config.put(own, 'a=2'), { a: '2' });
+  await after(() => config.put('prod/infra/T.db.properties', 'b=1'), { a: '2', b: '1' });
+  await after(() => config.put(inCluster, 'a=3'), { a: '3', b: '1' });
+  await after(() => config.delete(inCluster), { a: '2', b: '1' });
+  const forOthers = { steps: [{ percent: 100, expressions: ['cluster=us'] }], manual: true };
+  const release = await after(() => config.release(own, 'a=4', forOthers), { a: '2', b: '1' });
+  await after(() => config.releases.promote(release), { a: '4', b: '1' });
+  await config.put(own, 'a=5');
+  shop.address = await serveApollo();
+  expect(await shop.sync('t.db')).toEqual({ a: '5', b: '1' });
+});
+
+it('wakes a poll only for its own documents, and names only the namespace that changed', async () => {
+  const { config, client, held, waits } = await startMember();
+  await config.put('prod/shop/eu/application.properties', 'a=1');
+  await config.put('prod/shop/a.yml', 'a: 1');
+  const shop = client({ cluster: 'eu' });
+  expect(await shop.poll('application', 'a.yml', 'none')).toEqual(['application', 'a.yml']);
+  const { response } = await held(() => shop.poll('application', 'a.yml', 'none'));
+  for (const name of [application, 'prod/shop/b.yml', 'prod/other/a.yml', 'test/shop/a.yml']) {
+    await config.put(name, '1');
+    await config.releases.abort(await config.release(name, '2', everyone));
+  }
+  await config.put('prod/shop/a.yml', 'a: 2');
+  expect([await response, waits.mock.calls.length]).toEqual([['a.yml'], 1]);
+});
+
+it('replaces an ID from Apollo, ends an idle poll with 304, and leaves no watch behind', async () => {
+  const { config, client, replica } = await startMember();
+  limit('apolloPollMs', 20);
+  await config.put(application, 'a=1');
+  const watches = replica.hub.size;
+  const shop = client();
+  shop.ids.set('application', 987_654_321);
+  expect([await shop.poll(), await shop.poll(), replica.hub.size]).toEqual([['application'], 304, watches]);
+});
+
+it('lists clients as consumers, and gives a percentage of them a release', async () => {
+  const { config, client } = await startMember();
+  limit('apolloPollMs', 1);
+  await config.put(application, 'a=1');
+  const clients = [1, 2, 3, 4].map((host) => client({ ip: `127.0.0.${host}` }));
+  const sync = () => Promise.all(clients.map((each) => each.sync()));
+  await sync();
+  await sync();
+  const { consumers } = await config.consumers(application);
+  expect(consumers).toMatchObject([1, 2, 3, 4].map((host) => ({ name: `shop@127.0.0.${host}`, current: true })));
+  const release = await config.release(application, 'a=2', { steps: [{ percent: 50 }], manual: true });
+  expect((await sync()).map((each) => JSON.stringify(each)).sort()).toEqual([1, 1, 2, 2].map((a) => `{"a":"${a}"}`));
+  expect(await sync()).toEqual([304, 304, 304, 304]);
+  const adoption = await config.consumers(application);
+  expect([adoption.current, adoption.consumers.filter((each) => each.release === release.id).length]).toEqual([4, 2]);
+});
+
+it('selects a client by the label that its polls lack, on whichever member it polls', async () => {
+  const { config, client, held, serveApollo, rootAt } = await startMember();
+  await config.put(application, 'a=1');
+  const [gray, plain] = [client({ ip: '127.0.0.2', label: 'gray' }), client({ ip: '127.0.0.3' })];
+  // Java polls again before it reads.
+  await Promise.all([gray.poll(), plain.sync()]);
+  const { response } = await held(() => gray.poll());
+  await gray.read();
+  expect(await response).toEqual(['application']);
+
+  limit('apolloPollMs', 1);
+  const second = await serveApollo();
+  for (const each of [gray, plain]) each.address = second;
+  expect([await gray.sync(), await gray.poll(), await plain.poll()]).toEqual([{ a: '1' }, 304, 304]);
+  const steps = [{ count: 1, expressions: ['label=gray'] }];
+  const release = await rootAt(second).config.release(application, 'a=2', { steps, manual: true });
+  expect([release.chosen, await gray.sync(), await plain.sync()]).toEqual([1, { a: '2' }, { a: '1' }]);
+});
+
+it('does not keep notifying two programs with different labels at one address', async () => {
+  const { config, client } = await startMember();
+  limit('apolloPollMs', 1);
+  await config.put(application, 'a=1');
+  const clients = [client({ label: 'a' }), client({ label: 'b' }), client()];
+  for (let round = 0; round < 3; round++) for (const each of clients) await each.sync();
+  for (const each of clients) expect(await each.sync()).toBe(304);
+});
+
+it('still notifies clients when the member has no room to list them', async () => {
+  const { config, client } = await startMember();
+  limit('pollerBytes', limits.labelLength);
+  await config.put(application, 'a=1');
+  expect([await client().sync(), (await config.consumers(application)).total]).toEqual([{ a: '1' }, 0]);
+});
