@@ -1,8 +1,9 @@
 import type { ChildProcess } from 'node:child_process';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { missingJava } from '../../support/java.js';
 import { freePorts } from '../../support/ports.js';
 import { db, type EurekaFixture, startFixture } from './fixture.js';
-import { type Java, leaseSeconds, missingJava } from './java.js';
+import { type Java, leaseSeconds } from './java.js';
 import { Rest } from './rest.js';
 
 const [port = 0] = await freePorts(1);

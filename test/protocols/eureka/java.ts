@@ -1,42 +1,15 @@
 /** Runs the Java programs. All use the data center MyOwn and know only the loopback addresses that they are given. */
 import type { ChildProcess } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { Programs } from '../../support/programs.js';
-import { missingTool, runTool } from '../../support/tool.js';
-import { until } from '../../support/until.js';
-
-type Properties = Readonly<Record<string, string | number | boolean>>;
+import { buildProject, JavaPrograms, type Properties } from '../../support/java.js';
 
 const example = path.join(import.meta.dirname, '../../../examples/eureka');
 const tools = path.join(import.meta.dirname, 'java');
-const light = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx256m'];
-const startMs = 300_000;
 export const leaseSeconds = 10;
 
-export const missingJava = missingTool('mvn', 'maven');
-if (missingJava) console.warn(missingJava);
-
-export class Java extends Programs {
-  /** @param directory holds argument files, which keep passwords off the command line */
-  constructor(private readonly directory: string) {
-    super();
-  }
-
+export class Java extends JavaPrograms {
   static async build(): Promise<void> {
-    for (const project of [example, tools]) {
-      const args = [
-        '-q',
-        '-B',
-        '-f',
-        project,
-        'compile',
-        'dependency:build-classpath',
-        '-Dmdep.outputFile=target/classpath',
-      ];
-      const { code, output } = await runTool('mvn', args, { MAVEN_OPTS: light.join(' '), ...process.env });
-      if (code !== 0) throw new Error(output);
-    }
+    for (const project of [example, tools]) await buildProject(project);
   }
 
   /** Starts the example application as GREETER/h1:greeter:PORT. */
@@ -99,32 +72,5 @@ export class Java extends Programs {
       ),
     );
     return program;
-  }
-
-  private async untilUp(program: ChildProcess, isUp: () => boolean | Promise<boolean>): Promise<void> {
-    await until('Java has started', () => program.exitCode !== null || isUp(), startMs, 200);
-    if (program.exitCode !== null) throw new Error(this.output);
-  }
-
-  private run(project: string, main: string, properties: Properties): ChildProcess {
-    const classes = [
-      path.join(project, 'target/classes'),
-      readFileSync(path.join(project, 'target/classpath'), 'utf8'),
-    ];
-    const file = path.join(this.directory, main);
-    writeFileSync(
-      file,
-      Object.entries(properties)
-        .map(([name, value]) => `-D${name}=${value}\n`)
-        .join(''),
-    );
-    return this.start('java', [
-      ...light,
-      `-Djava.io.tmpdir=${this.directory}`,
-      `@${file}`,
-      '-cp',
-      classes.join(path.delimiter),
-      main,
-    ]);
   }
 }

@@ -1,9 +1,10 @@
 import type { ChildProcess } from 'node:child_process';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { missingJava } from '../../support/java.js';
 import { freePorts } from '../../support/ports.js';
 import { db, type EurekaFixture, startFixture } from './fixture.js';
-import { leaseSeconds, missingJava } from './java.js';
+import { leaseSeconds } from './java.js';
 import { Rest } from './rest.js';
 
 const [port = 0, greeterPort = 0] = await freePorts(2);
