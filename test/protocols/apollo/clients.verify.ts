@@ -166,9 +166,7 @@ describe.skipIf(missingJava).each(['off', 'on'])("Apollo's Java client with auth
     const instance = { namespace: 'pro', service: 'shop', id: 'gray' };
     const checks = [{ kind: 'tcp' as const, intervalMs: 1_000, timeoutMs: 500, rise: 1, fall: 1 }];
     await root.registry.grant({ ...instance, address: '127.0.0.3', port, checks }, { ttlMs: 3_600_000 });
-    await expect
-      .poll(() => root.registry.listInstances('pro', 'shop'))
-      .toMatchObject({ instances: [{ health: 'PASSING' }] });
+    await expect.poll(() => root.registry.listInstances('pro', 'shop')).toMatchObject([{ health: 'PASSING' }]);
     const steps = [{ count: 1, expressions: ['label=gray'] }];
     const release = await root.config.release(application, 'limit=6', { steps });
     await expect.poll(limits).toEqual(['5', '6']);

@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
+import { InstanceFinder } from '../../../src/protocols/apollo/instances.js';
+import { until } from '../../support/until.js';
 import { limit } from '../eureka/member.js';
 import { application, startMember } from './member.js';
 
@@ -104,4 +106,37 @@ it('still notifies clients when the member has no room to list them', async () =
   limit('pollerBytes', limits.labelLength);
   await config.put(application, 'a=1');
   expect([await client().sync(), (await config.consumers(application)).total]).toEqual([{ a: '1' }, 0]);
+});
+
+it('notifies more polls than one event loop turn wakes, through one watch', async () => {
+  const { config, client, replica, waits } = await startMember();
+  await config.put(application, 'a=1');
+  const watches = replica.hub.size;
+  const clients = Array.from({ length: 300 }, () => client());
+  const first = client();
+  await first.poll();
+  for (const each of clients) each.ids.set('application', first.ids.get('application') ?? -1);
+  const responses = Promise.all(clients.map((each) => each.poll()));
+  await until('all polls wait', () => waits.mock.calls.length === clients.length);
+  expect(replica.hub.size).toBeLessThanOrEqual(watches + 1);
+  await config.put(application, 'a=2');
+  expect(await responses).toEqual(clients.map(() => ['application']));
+});
+
+it("links a client to the instances of its app's service at its address", async () => {
+  const { replica, rootAt, endpoint } = await startMember();
+  const { registry } = rootAt(endpoint).client;
+  const register = (namespace: string, service: string, id: string, address = '127.0.0.2') =>
+    registry.grant({ namespace, service, id, address, port: 1 }, { ttlMs: 60_000 });
+  const finder = new InstanceFinder(replica, ['default']);
+  expect(finder.find('prod', 'Shop', '127.0.0.2')).toEqual([]);
+  await register('prod', 'Shop', 'a');
+  await register('default', 'shop', 'b');
+  await register('prod', 'Shop', 'elsewhere', '127.0.0.3');
+  await register('prod', 'Shop2', 'other-service');
+  await register('test', 'Shop', 'other-namespace');
+  expect(finder.find('prod', 'Shop', '127.0.0.2')).toEqual([
+    { service: 'prod/Shop', instance: 'a' },
+    { service: 'default/shop', instance: 'b' },
+  ]);
 });
