@@ -15,6 +15,11 @@ export function contentTypeFor(name: string): string {
   return typesByExtension.get(/\.(\w+)$/.exec(name)?.[1]?.toLowerCase() ?? '') ?? '';
 }
 
+/** @param format a format name, or a file name with that extension */
+export function contentTypeOfFormat(format: string): string | undefined {
+  return /(?:^|\.)html$/i.test(format) ? 'text/html' : contentTypeFor(`.${format}`) || undefined;
+}
+
 const formats = [
   { format: 'JSON', type: /[/+]json$/, ending: /\.json$/i },
   { format: 'YAML', type: /[/+-]ya?ml$/, ending: /\.ya?ml$/i },

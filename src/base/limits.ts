@@ -439,6 +439,12 @@ export const limits = {
   nacosDetectionMs: 5_000,
   /** A push to a Nacos client is repeated if it has no reply after this long. */
   nacosPushRetryMs: 3_000,
+  /** A Nacos client that still lacks a changed document after this long is notified again. */
+  nacosReminderMs: 10_000,
+  /** Maximum documents in one listen request or long poll. Clients send at most 3,000. */
+  nacosListensPerRequest: 4_000,
+  /** Maximum content in one page of a Nacos document search. */
+  nacosPageBytes: 16 * MiB,
   /** A member closes its Nacos connections after this long without a leader. */
   nacosLeaderlessMs: 5_000,
   /**

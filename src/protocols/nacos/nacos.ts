@@ -16,6 +16,9 @@ import { HttpServer } from '../../server/http/http-server.js';
 import { OriginCheck } from '../../server/http/origin-check.js';
 import { Listener } from '../../server/listener.js';
 import type { InstanceMirror } from '../../server/registry/mirror.js';
+import { configContext } from './config/context.js';
+import { configRoutes } from './config/routes.js';
+import { configRpcs } from './config/rpcs.js';
 import { NacosConnections } from './connections.js';
 import type { Context } from './context.js';
 import { healthRoutes } from './health.js';
@@ -68,6 +71,9 @@ export class Nacos {
     routes.add(healthRoutes, context);
     routes.add(namingRoutes, this.naming);
     rpcs.add(namingRpcs, this.naming);
+    const config = configContext(context);
+    rpcs.add(configRpcs, config);
+    routes.add(configRoutes, config);
 
     this.grpc.register(unaryPath, { kind: 'unary', onCall: (bytes, call) => rpcs.onCall(bytes, call) });
     this.grpc.register(streamPath, {

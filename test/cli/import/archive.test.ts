@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { matches } from '../../../src/cli/import/archive/names.js';
+import { matchesGlob } from '../../../src/base/glob.js';
 import { unescapeNacosName } from '../../../src/core/model/nacos-names.js';
 import { configMember } from '../../server/config/config-member.js';
 import { save } from '../workplace.js';
@@ -212,5 +212,5 @@ it('explains errors in the archive or the options', async () => {
 
 it('matches patterns against entire names', () => {
   const patterns = ['aba', '*', 'a*a', '*b*', 'ab*ba', 'b*', 'a.a', 'ab', '*a*a*a*'];
-  expect(patterns.filter((pattern) => matches('aba', pattern))).toEqual(['aba', '*', 'a*a', '*b*']);
+  expect(patterns.filter((pattern) => matchesGlob('aba', pattern))).toEqual(['aba', '*', 'a*a', '*b*']);
 });

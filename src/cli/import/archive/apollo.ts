@@ -5,8 +5,9 @@
 
 import * as z from 'zod';
 import { propertiesText } from '../../../base/formats/properties-text.js';
+import { contentTypeOfFormat } from '../../../base/content-type.js';
 import { declaringUtf8 } from '../../to-utf8.js';
-import { contentTypeOf, type Exported, textOf, unreadable } from './exported.js';
+import { type Exported, textOf, unreadable } from './exported.js';
 import type { Files } from './zip.js';
 
 const Items = z.array(
@@ -55,7 +56,7 @@ function documentOf(path: string, entry: string, owners: ReadonlyMap<string, str
     owner === app ? undefined : { name: `${namespace}/${owner}/${file}`, byKey: file.endsWith('.properties') };
   const text = contentOf(path, entry, associated !== undefined);
   const name = `${namespace}/${app}/${cluster === 'default' ? '' : `${cluster}/`}${file}`;
-  const document = { path, name, associated, contentType: contentTypeOf(file) ?? 'text/plain' };
+  const document = { path, name, associated, contentType: contentTypeOfFormat(file) ?? 'text/plain' };
   // Apollo exports every namespace of an app for each cluster, even if it is unused.
   if (text === '') return { ...document, value: undefined, note: 'it has no items' };
   return { ...document, value: Buffer.from(declaringUtf8(text)) };

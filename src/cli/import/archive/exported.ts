@@ -1,4 +1,3 @@
-import { contentTypeFor } from '../../../base/content-type.js';
 import { decodeTextFile } from '../../../base/text-file.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { escapeControls } from '../../table.js';
@@ -20,11 +19,6 @@ export interface Exported {
   readonly description?: string | undefined;
   /** A note to show to the user who runs the import. */
   readonly note?: string | undefined;
-}
-
-/** @param format a format name, or a file name with that extension */
-export function contentTypeOf(format: string): string | undefined {
-  return /(?:^|\.)html$/i.test(format) ? 'text/html' : contentTypeFor(`.${format}`) || undefined;
 }
 
 export function textOf(path: string, bytes: Uint8Array, encoding: string | undefined): string {

@@ -2,9 +2,11 @@
  * Reads a Nacos export: `group/dataId` entries, with types and descriptions in `.metadata.yml`. The older `.meta.yml`
  * contains only app names.
  */
+
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { contentTypeOf, type Exported, textOf, unreadable } from './exported.js';
+import { contentTypeOfFormat } from '../../../base/content-type.js';
+import { type Exported, textOf, unreadable } from './exported.js';
 import type { Files } from './zip.js';
 
 /** YAML's failsafe schema reads Java's null as the string "null". */
@@ -36,7 +38,7 @@ export function nacosDocuments(files: Files, namespace: string, encoding: string
       name: nameOf(namespace, group, dataId),
       value,
       // Nacos also reports the type "text" if none was chosen.
-      contentType: contentTypeOf(type) ?? contentTypeOf(dataId) ?? 'text/plain',
+      contentType: contentTypeOfFormat(type) ?? contentTypeOfFormat(dataId) ?? 'text/plain',
       // Nacos stores `cipher-` entries encrypted, but exports them in plain text.
       secret: dataId.startsWith('cipher-'),
       description: desc,

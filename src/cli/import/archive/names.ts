@@ -18,20 +18,6 @@ export function escapedName(name: string): string {
   return name.replace(/(?<=\/)[^/]+/g, escapeNacosName);
 }
 
-/** @param pattern must match the entire name; `*` matches any text */
-export function matches(name: string, pattern: string): boolean {
-  const [first = '', ...middle] = pattern.split('*');
-  const last = middle.pop();
-  if (last === undefined) return name === first;
-  let at = first.length;
-  for (const part of middle) {
-    const found = name.indexOf(part, at);
-    if (found < 0) return false;
-    at = found + part.length;
-  }
-  return name.startsWith(first) && name.slice(at).endsWith(last);
-}
-
 /** Returns an error message for each document that cannot be published. */
 export function validationErrors(documents: readonly Exported[]): string[] {
   const paths = new Map<string, string>();

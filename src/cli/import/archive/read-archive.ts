@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { candidateEncodings, formatEncodings } from '../../../base/encodings.js';
+import { matchesGlob } from '../../../base/glob.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { counted, escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -8,7 +9,7 @@ import { Listing } from '../listing.js';
 import { apolloDocuments, publicNamespaceSetting } from './apollo.js';
 import type { Exported } from './exported.js';
 import { nacosDocuments } from './nacos.js';
-import { escapedName, matches, type Rename, renamed, validationErrors } from './names.js';
+import { escapedName, type Rename, renamed, validationErrors } from './names.js';
 import type { ArchiveOptions } from './options.js';
 import { readZip } from './zip.js';
 
@@ -81,7 +82,7 @@ function* warningsOf(
 
 /** Patterns and renames apply to the original Nacos name. Patterns also match the escaped name shown in the listing. */
 function matchesEither(name: string, pattern: string): boolean {
-  return matches(name, pattern) || matches(escapedName(name), pattern);
+  return matchesGlob(name, pattern) || matchesGlob(escapedName(name), pattern);
 }
 
 function applyOptions(document: Exported, options: ArchiveOptions): Exported {

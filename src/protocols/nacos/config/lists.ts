@@ -1,0 +1,110 @@
+/** Lists documents and namespaces. Only what the caller may read is listed. */
+import { matchesGlob } from '../../../base/glob.js';
+import type { Key } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import { CONFIG_ROOT, configPrefix, type DocumentName, parseConfigKey } from '../../../core/model/config-keys.js';
+import { need } from '../../../core/model/grant.js';
+import type { HttpCall } from '../../../server/http/http-call.js';
+import { keysBelow, readEach, walkKeys } from '../../../server/paging/walk.js';
+import { invalid } from '../errors.js';
+import type { Parameters } from '../parameters.js';
+import { json, text } from '../responses.js';
+import type { ConfigContext } from './context.js';
+import { type NacosName, nacosNameOf } from './names.js';
+import { type Queried, queried } from './reads.js';
+
+const defaultPageSize = 10;
+const maxPatternLength = 256;
+
+/** `GET v1/cs/configs?search=`. Lists the stable versions. */
+export function onSearch(parameters: Parameters, call: HttpCall, { namespaces, documents }: ConfigContext): void {
+  const tenant = parameters.get('tenant') ?? '';
+  const namespace = namespaces.resolve(tenant);
+  const matches = filterOf(parameters);
+  const pageNumber = parameters.integer('pageNo', 1) ?? 1;
+  const pageSize = Math.min(parameters.integer('pageSize', 1) ?? defaultPageSize, limits.pageItems);
+  call.require(need.some(need.documents('read', namespace, '')));
+
+  const prefix = configPrefix(namespace, '');
+  const page: (readonly [DocumentName, NacosName])[] = [];
+  let totalCount = 0;
+  const visit = (stored: Key): boolean => {
+    const key = stored.slice(prefix.length);
+    const name = nacosNameOf(key);
+    if (name && matches(name) && Math.floor(totalCount++ / pageSize) === pageNumber - 1)
+      page.push([
+        { namespace, key },
+        { ...name, tenant },
+      ]);
+    return true;
+  };
+  let bytes = 0;
+  const read = ([document, name]: (typeof page)[number]) => {
+    const served = documents.find(document, undefined, call.rights);
+    bytes += served.version?.value.length ?? 0;
+    if (bytes > limits.nacosPageBytes)
+      throw invalid(`the page is larger than ${limits.nacosPageBytes} bytes; use a smaller pageSize`);
+    call.reserveResponse(bytes);
+    const found = served.kind === 'text' ? queried(call, served.version, served.md5) : undefined;
+    return itemOf(name, found, served.version?.revision);
+  };
+  call.readAt(undefined, () =>
+    walkKeys(call, call.rights.readableKeys.intersection(keysBelow(prefix)), visit, () =>
+      readEach(call, page, read, (pageItems) =>
+        call.reply(json({ totalCount, pageNumber, pagesAvailable: Math.ceil(totalCount / pageSize), pageItems })),
+      ),
+    ),
+  );
+}
+
+/** The content is empty if a query would not deliver it. */
+export function itemOf({ dataId, group, tenant }: NacosName, found: Queried | undefined, revision = 0) {
+  const { content = '', md5 = '', contentType: type = 'text' } = found ?? {};
+  return { id: String(revision), dataId, group, tenant, content, md5, type, appName: '' };
+}
+
+function filterOf(parameters: Parameters): (name: Omit<NacosName, 'tenant'>) => boolean {
+  const search = parameters.get('search');
+  if (search !== 'blur' && search !== 'accurate') throw invalid('the parameter search must be blur or accurate');
+  for (const name of ['appName', 'config_tags', 'tag', 'types', 'config_detail'])
+    if (parameters.get(name) !== undefined)
+      throw invalid(`searching by ${name} is not supported; use dataId and group`);
+  const [dataId, group] = [parameters.get('dataId'), parameters.get('group')];
+  if (Math.max(dataId?.length ?? 0, group?.length ?? 0) > maxPatternLength)
+    throw invalid(`dataId and group must not have more than ${maxPatternLength} characters`);
+  const matches = (name: string, pattern: string | undefined): boolean =>
+    pattern === undefined || (search === 'blur' ? matchesGlob(name, pattern) : name === pattern);
+  return (name) => matches(name.dataId, dataId) && matches(name.group, group);
+}
+
+/** Lists the default namespace, the mapped ones, and those that have documents. */
+export function onListNamespaces(_parameters: Parameters, call: HttpCall, { namespaces }: ConfigContext): void {
+  call.require(need.status);
+  const counts = new Map<string, number>();
+  const visit = (key: Key): boolean => {
+    const namespace = parseConfigKey(key)?.namespace ?? '';
+    counts.set(namespace, (counts.get(namespace) ?? 0) + 1);
+    return true;
+  };
+  const respond = (): void => {
+    const isVisible = (name: string) => call.rights.allows(need.some(need.documents('read', name, '')));
+    const names = new Set([...namespaces.byId.values(), ...counts.keys()].filter(isVisible));
+    const data = [...names].flatMap((name) => {
+      const id = namespaces.idOf(name);
+      if (id === undefined) return [];
+      const shown = id === '' ? { namespaceShowName: 'public', type: 0 } : { namespaceShowName: name, type: 2 };
+      return { namespace: id, ...shown, quota: 200, configCount: counts.get(name) ?? 0 };
+    });
+    call.reply(json({ code: 200, message: null, data }));
+  };
+  call.readAt(undefined, () =>
+    walkKeys(call, call.rights.readableKeys.intersection(keysBelow(CONFIG_ROOT)), visit, respond),
+  );
+}
+
+/** Namespaces are implicit, so this only checks that the caller could use the id. */
+export function onCreateNamespace(parameters: Parameters, call: HttpCall, { namespaces }: ConfigContext): void {
+  const namespace = namespaces.resolve(parameters.required('customNamespaceId'));
+  call.require(need.some(need.documents('write', namespace, '')));
+  call.reply(text('true'));
+}
