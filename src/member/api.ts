@@ -34,7 +34,7 @@ import { addEtcdMetrics } from '../protocols/etcd/metrics.js';
 import { addPeerMetrics, type TrafficByPeer } from '../protocols/etcd/peer-metrics.js';
 import type { EurekaSettings } from '../protocols/eureka/eureka.js';
 import { lazyEureka } from '../protocols/eureka/lazy.js';
-import { lazyNacos } from '../protocols/nacos/lazy.js';
+import { type LazyNacos, lazyNacos } from '../protocols/nacos/lazy.js';
 import type { NacosSettings } from '../protocols/nacos/namespaces.js';
 import { prometheusPath, servePrometheus } from '../protocols/prometheus/prometheus.js';
 import { nativeServices, serveQuorate } from '../protocols/quorate/quorate.js';
@@ -153,8 +153,8 @@ export function assembleApi(options: ApiOptions): Api {
   mountEtcd(mount);
   mountConsole(mount);
   const zookeeper = mountZooKeeper(mount);
-  mountNacos(mount);
-  const health = mountMonitoring(mount);
+  const nacos = mountNacos(mount);
+  const health = mountMonitoring(mount, nacos);
   addReflection(port.grpc);
   const consul = mountConsul(mount);
   const eureka = mountEureka(mount);
@@ -237,13 +237,16 @@ function mountZooKeeper(mount: Mount): ReturnType<typeof lazyZooKeeper> {
   return zookeeper;
 }
 
-function mountNacos(mount: Mount): void {
+function mountNacos(mount: Mount): LazyNacos | undefined {
   const { port, readiness, nacosAddress: address, nacos: settings = { namespace: 'default', namespaces: {} } } = mount;
-  if (address !== undefined) port.add(lazyNacos({ ...mount, address, settings, isReady: readiness.isReady }));
+  if (address === undefined) return undefined;
+  const nacos = lazyNacos({ ...mount, address, settings, isReady: readiness.isReady });
+  port.add(nacos);
+  return nacos;
 }
 
 /** Health endpoints, metrics, and Prometheus' service discovery. */
-function mountMonitoring(mount: Mount): Component {
+function mountMonitoring(mount: Mount, nacos: LazyNacos | undefined): Component {
   const { port, calls, replica, connections, readiness, enabled, probes } = mount;
   const metrics = (side: HttpServer): void =>
     serveMetrics(side, calls, {
@@ -253,6 +256,7 @@ function mountMonitoring(mount: Mount): Component {
       snapshots: mount.snapshots,
       addOthers: (page) => {
         addEtcdMetrics(page, replica, port.listener.traffic());
+        nacos?.addMetrics(page);
         addPeerMetrics(page, mount.peers?.() ?? new Map());
       },
     });

@@ -1,3 +1,4 @@
+import type { MetricsPage } from '../../server/http/metrics-page.js';
 import type { Nacos, NacosOptions } from './nacos.js';
 
 /** Loads the adapter when its ports open, so that it costs nothing on a member without a `nacos` address. */
@@ -11,6 +12,8 @@ export function lazyNacos(options: NacosOptions) {
     },
     close: () => nacos?.close(),
     destroy: () => nacos?.destroy(),
-    connections: (): number => nacos?.connections.size ?? 0,
+    addMetrics: (page: MetricsPage) => nacos?.addMetrics(page),
   };
 }
+
+export type LazyNacos = ReturnType<typeof lazyNacos>;

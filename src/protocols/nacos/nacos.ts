@@ -13,6 +13,7 @@ import type { PortSecurity } from '../../net/tls/port-security.js';
 import type { Calls } from '../../server/call/calls.js';
 import { clientGrpcServer } from '../../server/grpc/client-server.js';
 import { HttpServer } from '../../server/http/http-server.js';
+import type { MetricsPage } from '../../server/http/metrics-page.js';
 import { OriginCheck } from '../../server/http/origin-check.js';
 import { Listener } from '../../server/listener.js';
 import type { InstanceMirror } from '../../server/registry/mirror.js';
@@ -49,7 +50,7 @@ export interface NacosOptions {
 const abilities: readonly string[] = ['supportPersistentInstanceByGrpc'];
 
 export class Nacos {
-  readonly connections: NacosConnections;
+  private readonly connections: NacosConnections;
   private readonly naming: Naming;
   private readonly http: HttpServer;
   private readonly grpc: GrpcServer;
@@ -112,6 +113,11 @@ export class Nacos {
     this.httpListener.destroy();
     this.grpcListener.destroy();
     this.grpc.destroy();
+  }
+
+  addMetrics(page: MetricsPage): void {
+    const help = 'Number of gRPC connections of Nacos clients that have completed their setup.';
+    page.gauge('quorate_nacos_connections', help, this.connections.size);
   }
 
   private acceptGrpc(socket: Socket, slot: Slot): void {

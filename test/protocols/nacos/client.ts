@@ -64,7 +64,10 @@ export class NacosClient {
     return client;
   }
 
-  /** Opens the stream and sends the setup. */
+  /**
+   * Opens the stream and sends the setup.
+   * @param fields additional fields, or the whole body as bytes
+   */
   setUp(fields: object = { abilityTable: {} }): void {
     this.stream = this.open(streamPath, (push) => {
       if (this.acknowledges && push.type !== 'SetupAckRequest') this.acknowledge(push);
@@ -72,7 +75,8 @@ export class NacosClient {
       else this.pushes.push(push);
     });
     const labels = { source: 'sdk', AppName: 'unknown', ...this.options.labels };
-    this.send('ConnectionSetupRequest', { clientVersion: 'Nacos-Test-Client:v1', labels, ...fields });
+    const body = Buffer.isBuffer(fields) ? fields : { clientVersion: 'Nacos-Test-Client:v1', labels, ...fields };
+    this.send('ConnectionSetupRequest', body);
   }
 
   /** Sends a message on the stream. */

@@ -11,6 +11,8 @@ import { type ClientOptions, NacosClient, nacosHttp } from './client.js';
 export async function startMember(options: Partial<ApiOptions> = {}, replica = new FakeReplica()) {
   replica.level = KNOWN_LEVEL;
   replica.advance(0);
+  // The other members of a fake replica never respond.
+  Object.assign(replica, { members: replica.members.filter(({ id }) => id === replica.memberId) });
   const address = `127.0.0.1:${await freeNacosPort()}`;
   const api = await startApi(undefined, { ...options, nacosAddress: address }, replica);
   const endpoints = [`127.0.0.1:${api.server.port}`];

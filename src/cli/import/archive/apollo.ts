@@ -4,8 +4,8 @@
  */
 
 import * as z from 'zod';
-import { propertiesText } from '../../../base/formats/properties-text.js';
 import { contentTypeOfFormat } from '../../../base/content-type.js';
+import { propertiesText } from '../../../base/formats/properties-text.js';
 import { declaringUtf8 } from '../../to-utf8.js';
 import { type Exported, textOf, unreadable } from './exported.js';
 import type { Files } from './zip.js';
