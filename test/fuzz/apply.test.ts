@@ -8,7 +8,7 @@ import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { silentLog } from '../../src/base/log.js';
 import { decodeCommand, encodeCommand } from '../../src/replica/codec/command-codec.js';
 import { startApi } from '../server/api-client.js';
-import { freePort } from '../support/ports.js';
+import { freeNacosPort, freePort } from '../support/ports.js';
 import { operations, prepare, randomCaseOf, runCase, type Scene, sharedNumbers } from './cases.js';
 import { writeKeyFile } from './key-file.js';
 import { Link } from './link.js';
@@ -18,8 +18,9 @@ async function startMember() {
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-'));
   const errors: unknown[] = [];
   const log = { ...silentLog, error: (fields: object, message: string) => void errors.push({ message, ...fields }) };
-  const api = await startApi(log, { keyFile: await writeKeyFile(directory) });
-  const link = new Link(`127.0.0.1:${api.server.port}`);
+  const nacosAddress = `127.0.0.1:${await freeNacosPort()}`;
+  const api = await startApi(log, { nacosAddress, keyFile: await writeKeyFile(directory) });
+  const link = new Link(`127.0.0.1:${api.server.port}`, undefined, new Link(nacosAddress));
   onTestFinished(async () => {
     link.disconnect();
     await api.stop();

@@ -9,6 +9,7 @@ import { dnsOperations } from './operations/dns.js';
 import { etcdOperations } from './operations/etcd.js';
 import { eurekaOperations } from './operations/eureka.js';
 import { httpApiOperations } from './operations/http-api.js';
+import { nacosOperations } from './operations/nacos.js';
 import { nativeOperations, useMasterKey } from './operations/native.js';
 import { type Delivery, grpcOperation, lease, type Operation, type Outcome } from './operations/operation.js';
 import { zookeeperOperations } from './operations/zookeeper.js';
@@ -22,6 +23,7 @@ export const operations: readonly Operation[] = [
   ...eurekaOperations,
   ...apolloOperations,
   ...zookeeperOperations,
+  ...nacosOperations,
   ...dnsOperations,
 ];
 

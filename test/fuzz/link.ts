@@ -14,6 +14,8 @@ export class Link {
     readonly address: string,
     /** Undefined if the member has no DNS port. */
     readonly dns?: { readonly address: string; readonly client: DnsClient },
+    /** The link to Nacos' HTTP port, if the member has one. */
+    readonly nacos?: Link,
   ) {}
 
   http(request: HttpRequest, token: string | undefined): Promise<HttpReply> {
@@ -30,6 +32,7 @@ export class Link {
   /** The next request connects again. */
   disconnect(): void {
     this.agent.destroy();
+    this.nacos?.disconnect();
     this.session?.destroy();
   }
 }

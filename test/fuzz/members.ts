@@ -19,12 +19,15 @@ export class Members {
     private readonly dns: DnsClient,
     private readonly mockPorts: readonly number[],
   ) {
-    this.links = cluster.members.map((member) => new Link(member.client, { address: member.dns ?? '', client: dns }));
+    this.links = cluster.members.map(
+      (member) => new Link(member.client, { address: member.dns ?? '', client: dns }, new Link(member.nacos ?? '')),
+    );
   }
 
   static async prepare(dns: DnsClient, mockPorts: readonly number[], peers: readonly string[]): Promise<Members> {
     const cluster = await TestCluster.prepare({
       dns: true,
+      nacos: true,
       timers: 'default',
       // Whatever a member prints at this level is a failure, Node's own warnings included.
       logLevel: 'error',
