@@ -105,6 +105,7 @@ export const tasks = {
     consul: ["Consul's blocking queries and TTL checks (2 min)", ts('bench/consul/main.ts')],
     agent: ['Startup time, and idle memory and CPU time of `quorate agent` (2.5 min)', ts('bench/agent.ts')],
     eureka: ['Heartbeats and polls of 5,000 Eureka clients (2.5 min)', ts('bench/eureka.ts')],
+    nacos: ['Memory, idle CPU time and pushes for 5,000 Nacos connections (2 min)', ts('bench/nacos.ts')],
     zookeeper: ['Reads, writes and creates beside ZooKeeper (4.5 min)', ts('bench/zookeeper/main.ts')],
     console: ['The console in Chromium with 10,000 instances (3 min)', ts('bench/console/main.ts')],
     cli: ['CPU time of `quorate config get` beside `node -e 0` (30 s)', ts('bench/command.ts')],
