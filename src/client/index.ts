@@ -146,6 +146,7 @@ export type {
 export type { ConfigSchema, PutSchemaOptions, SchemaClient, SchemaSummary } from './schemas.js';
 export type { MasterKeyStatus, SecretsClient, SecretsStatus } from './secrets.js';
 export type { BalancingPolicy, GuardSettings, ServiceInfo, ServiceSettings } from './service.js';
+export type { ServiceSubscriber, ServiceSubscribers } from './service-subscribers.js';
 export type { TlsOptions } from './tls.js';
 export type { ConsumerState, Uptake, WaitOptions } from './uptake.js';
 export type { LiveView, ViewChange, ViewOptions } from './view.js';

@@ -32,6 +32,7 @@ import { readMessage } from './read.js';
 import { Registration, type RegistrationOptions } from './registration.js';
 import { type RegistrySelection, registryFollower, registryViewModel } from './registry-watch.js';
 import { type ServiceInfo, type ServiceSettings, serviceInfoOf, settingsMessage } from './service.js';
+import { type ServiceSubscribers, subscribersOf } from './service-subscribers.js';
 import { subscriberPrefix } from './subscriber-prefix.js';
 import { LiveView, type ViewOptions } from './view.js';
 import { Watch } from './watch.js';
@@ -228,6 +229,11 @@ export class RegistryClient {
     return this.connection.unary(procedures.listServices, { namespace, read: readMessage(options) }, options);
   }
 
+  /** Lists the clients that watch a service, on all members, and whether each has its latest instances. */
+  async listSubscribers(namespace: string, service: string, options?: CallOptions): Promise<ServiceSubscribers> {
+    return this.connection.unary(procedures.listSubscribers, { namespace, service }, options);
+  }
+
   /** Lists a service's instances as of one revision, ordered by ID. The options can filter them. */
   async listInstances(
     namespace: string,
@@ -316,5 +322,6 @@ const procedures = {
     convert: (response: ListServicesResponse): ServiceSummary[] =>
       response.services.map(({ name, instances, up }) => ({ name, instances, up })),
   },
+  listSubscribers: { method: registryService.listSubscribers, convert: subscribersOf },
   listInstances: { method: registryService.listInstances, convert: instancePageOf },
 };

@@ -35,7 +35,8 @@ export function SubscribersTab({ name, of }: { name: ServiceName; of: Live<Subsc
   );
 }
 
-function listOf({ current, revision }: Subscriber) {
+function listOf({ current, revision, refusal }: Subscriber) {
+  if (refusal) return <State tone="bad">rejected an update: {refusal}</State>;
   if (current) return <State tone="ok">the latest list</State>;
   return (
     <State tone="warn">

@@ -13,6 +13,7 @@ import type { Replica } from '../../replica/types.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
 import { KeepAliveBatcher, KeepAliveStream } from '../../server/grpc/keep-alive.js';
+import { PeerQuerier } from '../../server/peer-query/peer-querier.js';
 import {
   type DeregisterRequest,
   type DeregisterResponseIn,
@@ -29,6 +30,7 @@ import { onListInstances, onListServices } from './registry-list.js';
 import { onGetService, onPutService } from './service.js';
 import { ServiceTallies } from './service-tally.js';
 import { checkSetter } from './status-setter.js';
+import { onListSubscribers } from './subscriber-list.js';
 import { watchRegistry } from './watch-registry.js';
 
 export function serveRegistry(table: Handlers, replica: Replica): void {
@@ -43,6 +45,8 @@ export function serveRegistry(table: Handlers, replica: Replica): void {
   table.unary(registryService.getService, (request, call) => onGetService(request, call, tallies));
   table.unary(registryService.listServices, onListServices);
   table.unary(registryService.listInstances, onListInstances);
+  const subscribers = new PeerQuerier(replica, 'subscribers');
+  table.unary(registryService.listSubscribers, (request, call) => onListSubscribers(request, call, subscribers));
   table.bidi(registryService.keepAlive, (call) => {
     call.require(need.lease);
     return new KeepAliveStream(nativeKeepAlive(call), batcher, call);

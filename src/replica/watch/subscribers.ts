@@ -52,7 +52,9 @@ class SubscribedWatch {
   ) {}
 
   hasAcknowledged(revision: Revision): boolean {
-    return hasAcknowledgedRevision(revision, this.position, this.subscriber.acknowledged);
+    const { position } = this;
+    if (!hasAcknowledgedRevision(revision, position, this.subscriber.acknowledged)) return false;
+    return position.confirm?.(Math.min(revision, position.lastChange)) ?? true;
   }
 }
 

@@ -17,6 +17,12 @@ export interface WatchPosition {
   readonly told: number;
   /** The latest revision at which a change was actually sent. */
   readonly lastChange: number;
+  /**
+   * For protocols whose acknowledgment does not prove that a change is in use. Returns true once the subscriber has
+   * confirmed the change at `revision`, and otherwise asks it to. Called from the main loop while a drain waits, so it
+   * must only schedule work.
+   */
+  confirm?(revision: number): boolean;
 }
 
 export interface Documents {
@@ -38,6 +44,8 @@ export interface Subscription<Of extends Subject = Subject> {
   readonly address: string;
   readonly sinceMs: number;
   readonly position: WatchPosition;
+  /** Why the subscriber rejected the latest instance list, if it did. */
+  readonly refusal?: string | undefined;
   /** Undefined while the watch is open. */
   readonly end?: { readonly atMs: number; readonly revision: number };
 }

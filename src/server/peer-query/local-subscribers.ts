@@ -71,7 +71,7 @@ function serviceSubscribers(
   { subscribers, memberName: member }: Host,
   query: PeerQueries['subscribers'],
 ): Subscriber[] {
-  return [...subscribers.all].flatMap(({ subject, name, address, sinceMs, position }) => {
+  return [...subscribers.all].flatMap(({ subject, name, address, sinceMs, position, refusal }) => {
     if (subject.kind !== 'services' || subject.namespace !== query.namespace) return [];
     if (subject.services.length > 0 && !subject.services.includes(query.name)) return [];
     const revision =
@@ -81,8 +81,9 @@ function serviceSubscribers(
       address,
       sinceMs,
       member,
-      current: hasAcknowledgedRevision(query.revision, position, revision),
+      current: refusal === undefined && hasAcknowledgedRevision(query.revision, position, revision),
       revision,
+      refusal,
     };
   });
 }

@@ -18,7 +18,7 @@ export const Subscriber = z
     release: revision
       .optional()
       .describe('The canary release that its version belongs to, until that version is promoted.'),
-    refusal: z.string().optional().describe('Why the subscriber rejected the latest version.'),
+    refusal: z.string().optional().describe('Why the subscriber rejected the latest version or instance list.'),
   })
   .meta({ id: 'Subscriber' });
 export type Subscriber = z.infer<typeof Subscriber>;

@@ -86,6 +86,7 @@ export const nativeOperations: readonly Operation[] = [
   ...checks.map((check) =>
     rpc('RegistryService/Register', { instance: { ...instance, checks: [check] }, lease: lease.toString(16) }),
   ),
+  rpc('RegistryService/ListSubscribers', { namespace: 'default', service: 'native-$n' }),
   rpc('RegistryService/KeepAlive', { lease: '$ownLease', instance: named }, ofInstance),
   rpc('RegistryService/SetStatus', { ...named, status: 3, reason: 'r', operatorName: 'ann' }, ofInstance),
   rpc('RegistryService/Drain', { ...named, waitMs: 10 }, { ...ofInstance, blocks: true }),

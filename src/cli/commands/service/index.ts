@@ -12,6 +12,7 @@ export function serviceCommands(): Command {
       list: async () => (await import('./list.js')).listCommand,
       instances: async () => (await import('./instances.js')).instancesCommand,
       watch: async () => (await import('./watch.js')).watchCommand,
+      subscribers: async () => (await import('./subscribers.js')).subscribersCommand,
       status: async () => (await import('./status.js')).statusCommand,
       health: async () => (await import('./health.js')).healthCommand,
       set: async () => (await import('./set.js')).setCommand,

@@ -1,15 +1,11 @@
-import { prefixRange } from '../../../base/ranges.js';
 import { need } from '../../../core/model/grant.js';
-import { servicePrefix } from '../../../core/model/registry-keys.js';
 import { staleRead } from '../../../server/call/call.js';
 import type { Calls } from '../../../server/call/calls.js';
 import { lastServedChange } from '../../../server/config/adoption.js';
-import { listedStates } from '../../../server/config/polling/latest-polls.js';
-import { laggingFirst, subscriberList } from '../../../server/peer-query/local-subscribers.js';
 import { PeerQuerier, type PeerResponses } from '../../../server/peer-query/peer-querier.js';
 import type { Output } from '../../../wire/http/routes.js';
-import type { Subscribers } from '../../../wire/http/subscribers.js';
 import { readAdoption } from '../config/consumers.js';
+import { mergeSubscribers, readSubscribers } from '../subscriber-list.js';
 import { type Catalog, type SharedCatalog, serviceNameOf } from './catalog.js';
 import { requireDocument } from './documents.js';
 import { mayReadService } from './listed-service.js';
@@ -31,11 +27,7 @@ export function subscriberRoutes({ replica }: Calls, catalogs: SharedCatalog) {
     }),
     'GET /subscribers/services/{namespace}/{service}': json((input, call) => {
       requireService(call, input);
-      const { namespace, service: name } = input;
-      call.readAt(staleRead, (machine) => {
-        const revision = machine.lastChange(prefixRange(servicePrefix(namespace, name)));
-        call.settle(lists.queryAll({ kind: 'services', namespace, name, revision }).then(mergeSubscribers));
-      });
+      readSubscribers(input, call, lists, (subscribers) => subscribers);
     }),
     'GET /subscribers/documents/{namespace}/{key...}': json((input, call) => {
       requireDocument(call, input);
@@ -57,14 +49,6 @@ export function subscriberRoutes({ replica }: Calls, catalogs: SharedCatalog) {
       })),
     ),
   } satisfies Partial<RouteHandlers>;
-}
-
-function mergeSubscribers({ answers, silent }: PeerResponses<'subscribers'>): Subscribers {
-  const responses = [...answers.values()];
-  const parts = [...responses, subscriberList(listedStates(responses.flatMap(({ pollers }) => pollers ?? [])))];
-  const sum = (field: 'total' | 'current'): number => parts.reduce((all, part) => all + part[field], 0);
-  const subscribers = parts.flatMap((part) => part.subscribers).sort(laggingFirst);
-  return { total: sum('total'), current: sum('current'), subscribers, silent };
 }
 
 function countsOf(

@@ -111,6 +111,7 @@ export const nativeRows: readonly Row[] = [
   grpc(registryService.putService, manages, { settings: { namespace: 'prod', name: 'web' } }),
   grpc(registryService.getService, finds, { namespace: 'prod', name: 'web' }),
   grpc(registryService.listServices, finds, { namespace: 'prod' }, { lists: true }),
+  grpc(registryService.listSubscribers, finds, { namespace: 'prod', service: 'web' }),
   grpc(registryService.listInstances, finds, instance),
   grpc(registryService.watch, finds, { namespace: 'prod', services: ['web'] }, { streams: true }),
   grpc(registryService.watch, ['service read prod/*'], { namespace: 'prod' }, { streams: true }),

@@ -1,0 +1,48 @@
+import { Argument, type Command } from 'commander';
+import type { ServiceSubscriber, ServiceSubscribers } from '../../../client/index.js';
+import { callCommand } from '../../call.js';
+import { type ServiceName, serviceName } from '../../parse.js';
+import { withClient } from '../../session.js';
+import { counted, table, time } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+
+export function subscribersCommand(terminal: Terminal): Command {
+  return callCommand('subscribers', 'list the clients that watch a service, and whether each is up to date')
+    .addArgument(new Argument('<service>', 'service name (namespace/service)').argParser(serviceName))
+    .addHelpText(
+      'after',
+      `
+Lists up to 1,000 subscribers per member, lagging ones first. A drain waits for every subscriber that has a name.
+Clients that poll, for example through DNS, are not listed.
+
+Examples:
+  quorate service subscribers prod/compute`,
+    )
+    .action((name: ServiceName, _options: object, command: Command) =>
+      withClient(command, terminal, async ({ client, printResult }) => {
+        const list = await client.registry.listSubscribers(name.namespace, name.service);
+        printResult({ ...name, ...list }, () => `${name.namespace}/${name.service}: ${linesOf(list).join('\n')}`);
+      }),
+    );
+}
+
+function linesOf({ total, current, subscribers, silentMembers }: ServiceSubscribers): string[] {
+  const rows = subscribers.map((each) => [
+    each.name || undefined,
+    each.address,
+    each.member,
+    time(each.sinceMs),
+    stateText(each),
+  ]);
+  return [
+    total === 0 ? 'no subscribers' : `${current} of ${counted(total, 'subscriber')} up to date`,
+    ...(total === 0 ? [] : ['', table(['SUBSCRIBER', 'ADDRESS', 'MEMBER', 'SINCE', 'STATE'], rows)]),
+    ...(total > rows.length ? [`and ${total - rows.length} more`] : []),
+    ...(silentMembers.length > 0 ? [`no response from ${silentMembers.join(', ')}: some subscribers are missing`] : []),
+  ];
+}
+
+function stateText({ current, refusal }: ServiceSubscriber): string {
+  if (refusal !== '') return `rejected: ${refusal}`;
+  return current ? 'up to date' : 'behind';
+}
