@@ -1,19 +1,11 @@
 /** The instances of one service, in the form that DNS responses need. */
 
-import { isIP } from 'node:net';
-import { domainToASCII } from 'node:url';
 import type { Key } from '../../base/ids.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { isUsable } from '../../core/model/instance.js';
+import { type Host, hostOf } from '../../server/registry/host.js';
 import type { Instance } from '../../wire/proto/gen/quorate.js';
-import { isHostName } from './host-name.js';
 import { srvWeight } from './srv.js';
-
-/** An instance's IP address or host name. */
-export interface Host {
-  readonly kind: 'ipv4' | 'ipv6' | 'name';
-  readonly text: string;
-}
 
 export interface Endpoint {
   /** Undefined if DNS cannot represent the instance's address. */
@@ -28,16 +20,6 @@ export interface Endpoint {
 export function endpointOf(instance: Instance): Endpoint {
   const { address, port, ports, weight } = instance;
   return { host: hostOf(address), port, ports, weight: srvWeight(weight), usable: isUsable(instance) };
-}
-
-/** Returns undefined if DNS cannot represent the address. An internationalized name becomes Punycode. */
-export function hostOf(address: string): Host | undefined {
-  const text = address.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '');
-  if (isIP(text) === 4) return { kind: 'ipv4', text };
-  // An IPv6 address with a zone ID, such as fe80::1%eth0, is meaningful only on one host.
-  if (isIP(text) === 6) return text.includes('%') ? undefined : { kind: 'ipv6', text };
-  const name = /^\p{ASCII}*$/u.test(text) ? text : domainToASCII(text);
-  return isHostName(name) ? { kind: 'name', text: name } : undefined;
 }
 
 /** Selects a port of an endpoint. Returns 0 if the endpoint has no such port. */

@@ -1,7 +1,7 @@
 /** Selects the members that the zone lists in its NS records. */
 import type { Address } from '../../base/address.js';
 import type { MemberInfo } from '../../replica/types.js';
-import { type Host, hostOf } from './endpoints.js';
+import { type Host, hostOf } from '../../server/registry/host.js';
 
 /** A member that answers DNS queries. */
 export interface NameServer {

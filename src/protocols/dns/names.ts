@@ -1,7 +1,8 @@
 /** Parses names in the `quorate` DNS zone. */
+
+import type { Host } from '../../server/registry/host.js';
 import { addressOf, hexOf } from './addresses.js';
 import type { ServiceName, Split } from './directory.js';
-import type { Host } from './endpoints.js';
 
 export const zone = 'quorate';
 

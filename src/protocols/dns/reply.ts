@@ -1,7 +1,8 @@
+import type { Host } from '../../server/registry/host.js';
 import { parseConsulName } from './consul/names.js';
 import { type ConsulContext, consulReply } from './consul/reply.js';
 import type { Directory } from './directory.js';
-import { type Endpoints, type Host, type PortOf, portNamed } from './endpoints.js';
+import { type Endpoints, type PortOf, portNamed } from './endpoints.js';
 import { nameOfAddress, type ParsedName, parseName, zone } from './names.js';
 import { Class, type Question, Type } from './query.js';
 import { Rcode } from './rcode.js';

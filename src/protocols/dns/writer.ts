@@ -1,7 +1,7 @@
 /** Encodes DNS responses, writing as many records as fit. */
 import { assert } from '../../base/assert.js';
+import { isHostName } from '../../server/registry/host.js';
 import { hexOf } from './addresses.js';
-import { isHostName } from './host-name.js';
 import { Class, type Edns, headerBytes, type Question, Type } from './query.js';
 
 interface Owned {

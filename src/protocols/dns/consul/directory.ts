@@ -6,7 +6,7 @@ import { need, type RequiredPermission } from '../../../core/model/grant.js';
 import { instanceFromVersion, isUsable } from '../../../core/model/instance.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import type { ReadFilter } from '../../../core/model/read-filter.js';
-import { type Host, hostOf } from '../endpoints.js';
+import { type Host, hostOf } from '../../../server/registry/host.js';
 import { TagSet } from './tag-set.js';
 
 export interface ConsulEndpoint {

@@ -1,7 +1,6 @@
 import { membersService, type NodeRecord } from '../../../core/model/agent-record.js';
+import { type Host, hostOf, isHostName } from '../../../server/registry/host.js';
 import { hexOf } from '../addresses.js';
-import { type Host, hostOf } from '../endpoints.js';
-import { isHostName } from '../host-name.js';
 import { Type } from '../query.js';
 import { sample } from '../sample.js';
 import { isSrvPort, srvWeight } from '../srv.js';

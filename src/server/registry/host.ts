@@ -1,0 +1,29 @@
+/** Classifies the address of an instance, which the registry accepts in almost any form. */
+import { isIP } from 'node:net';
+import { domainToASCII } from 'node:url';
+
+/** An instance's IP address or host name. */
+export interface Host {
+  readonly kind: 'ipv4' | 'ipv6' | 'name';
+  readonly text: string;
+}
+
+const hostName = /^(?=.{1,253}$)(?:[A-Za-z0-9_-]{1,63}\.)*[A-Za-z0-9_-]{1,63}$/;
+
+/**
+ * Whether the text, without a trailing dot, fits the limits of a domain name (RFC 1035 §2.3.4). Only letters, digits,
+ * `-` and `_` are allowed: the resolvers of glibc and Go discard names with other characters.
+ */
+export function isHostName(text: string): boolean {
+  return hostName.test(text);
+}
+
+/** Returns undefined if DNS cannot represent the address. An internationalized name becomes Punycode. */
+export function hostOf(address: string): Host | undefined {
+  const text = address.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '');
+  if (isIP(text) === 4) return { kind: 'ipv4', text };
+  // An IPv6 address with a zone ID, such as fe80::1%eth0, is meaningful only on one host.
+  if (isIP(text) === 6) return text.includes('%') ? undefined : { kind: 'ipv6', text };
+  const name = /^\p{ASCII}*$/u.test(text) ? text : domainToASCII(text);
+  return isHostName(name) ? { kind: 'name', text: name } : undefined;
+}
