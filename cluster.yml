@@ -17,6 +17,7 @@ cluster: quorate
 #   client port. Default: none
 # - `nacos`: host:port for Nacos clients, such as 127.0.0.1:8848. The member also listens on that port plus 1000, for
 #   gRPC. Default: none
+# - `xds`: host:port for xDS clients (gRPC programs and Envoy), such as 127.0.0.1:7501. Default: none
 members:
   - name: n1
     client: 127.0.0.1:7101
@@ -49,6 +50,13 @@ insecure: false
 #   # Addresses and networks from which clients may connect without TLS.
 #   # Default: loopback (none with `clients: required`, all with `insecure: true`)
 #   plain: [127.0.0.0/8, "::1"]
+#   # Overrides for the xDS port, because gRPC's Java client has no client certificates and its Node client has no TLS.
+#   # Version 0.2.0 rejects this section.
+#   xds:
+#     # Like `clients` above. Default: tls.clients
+#     clients: none
+#     # Like `plain` above. Default: tls.plain
+#     plain: [127.0.0.0/8, "::1"]
 #   # TLS between members. `accept` accepts TLS and plaintext and dials without TLS, `prefer` accepts both and dials
 #   # with TLS, and `require` uses only TLS. Default: require
 #   members: require
@@ -189,6 +197,12 @@ eureka:
 #   # Namespaces by Nacos namespace id, such as { 5f3c9a1e-77b2-4c0d-9d3e-0a1b2c3d4e5f: prod }. Any other id is the name
 #   # of its namespace. Default: none
 #   namespaces: {}
+
+# xds:
+#   # A DNS name that resolves to all members, and their common xDS port, such as quorate.example.com:7501. `quorate xds
+#   # bootstrap` puts it into bootstrap files, so that clients fail over. Version 0.2.0 rejects this section.
+#   # Default: none
+#   advertise: quorate.example.com:7501
 
 # prometheus:
 #   # Serve Prometheus HTTP service discovery; /metrics is not affected. Version 0.2.0 rejects this section.

@@ -11,6 +11,7 @@ const modules = {
   rpc: { packages: ['google.rpc'], schema: 'native' },
   etcd: { packages: ['mvccpb', 'authpb', 'etcdserverpb', 'v3lockpb', 'v3electionpb'], schema: 'etcd' },
   nacos: { packages: ['nacos'], schema: 'nacos' },
+  xds: { packages: ['envoy.service.discovery.v3'], schema: 'xds' },
 };
 
 const fullName = (object) => object.fullName.slice(1);

@@ -46,9 +46,11 @@ function generateTypes() {
   node(generator, '--longs=Number', ...common, ...protos('proto/quorate', 'proto/google'));
   node(generator, '--keepCase', '--longs=String', ...common, ...protos('proto/etcd'));
   node(generator, ...common, ...protos('proto/nacos'));
+  node(generator, '--longs=Number', ...common, ...protos('proto/xds'));
   node('tools/definitions.mjs', 'native', 'camel', ...protos('proto/quorate', 'proto/google'));
   node('tools/definitions.mjs', 'etcd', 'keep', ...protos('proto/etcd'));
   node('tools/definitions.mjs', 'nacos', 'camel', ...protos('proto/nacos'));
+  node('tools/definitions.mjs', 'xds', 'camel', ...protos('proto/xds'));
   node('tools/definitions.mjs', 'reflection', 'camel', ...protos('proto/grpc/reflection/v1'));
 }
 

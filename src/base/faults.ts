@@ -15,6 +15,7 @@ export const taskNames = [
   'authorization',
   'instance-mirror',
   'dns',
+  'xds',
   'health-checks',
   'consul-checks',
   'lost-hosts',

@@ -15,6 +15,7 @@ export interface InvitedOptions {
   readonly probes: Address | undefined;
   readonly zookeeper: Address | undefined;
   readonly nacos?: Address | undefined;
+  readonly xds?: Address | undefined;
   readonly listen?: string | undefined;
   readonly stayLearner?: boolean | undefined;
 }
@@ -22,7 +23,7 @@ export interface InvitedOptions {
 /** @throws FatalError SETTINGS if the file is not a valid join file */
 export function invited(
   file: string,
-  { data, settings, dns, probes, zookeeper, nacos, listen, stayLearner }: InvitedOptions,
+  { data, settings, dns, probes, zookeeper, nacos, xds, listen, stayLearner }: InvitedOptions,
   credentials: Credentials = {},
 ): Joining {
   const invitation = { stayLearner, ...loadJoinFile(file) };
@@ -35,6 +36,7 @@ export function invited(
       probes: probes && formatAddress(probes),
       zookeeper: zookeeper && formatAddress(zookeeper),
       nacos: nacos && formatAddress(nacos),
+      xds: xds && formatAddress(xds),
     },
     founds,
     requestJoin: (storedId) =>

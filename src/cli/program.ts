@@ -17,6 +17,7 @@ const commands: Subcommands = {
   config: async () => (await import('./commands/config/index.js')).configCommands,
   service: async () => (await import('./commands/service/index.js')).serviceCommands,
   run: async () => (await import('./commands/run.js')).runCommand,
+  xds: async () => (await import('./commands/xds/index.js')).xdsCommands,
   cluster: async () => (await import('./commands/cluster/index.js')).clusterCommands,
   auth: async () => (await import('./commands/auth/index.js')).authCommands,
   user: async () => (await import('./commands/auth/user.js')).userCommands,

@@ -241,6 +241,8 @@ const legacyStatusDefaults: Partial<StatusResponse> = {
   memoryLimitBytes: 0,
   certificateEndMs: 0,
   caEndMs: 0,
+  xdsAddress: '',
+  xdsAdvertised: '',
 };
 
 const procedures = {

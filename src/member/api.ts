@@ -38,6 +38,7 @@ import { type LazyNacos, lazyNacos } from '../protocols/nacos/lazy.js';
 import type { NacosSettings } from '../protocols/nacos/namespaces.js';
 import { prometheusPath, servePrometheus } from '../protocols/prometheus/prometheus.js';
 import { nativeServices, serveQuorate } from '../protocols/quorate/quorate.js';
+import { type LazyXds, lazyXds } from '../protocols/xds/lazy.js';
 import { lazyZooKeeper } from '../protocols/zookeeper/lazy.js';
 import type { Alarms } from '../replica/monitor/alarms.js';
 import type { Replica } from '../replica/types.js';
@@ -95,6 +96,15 @@ export interface ApiOptions {
   /** host:port of Nacos' HTTP port. Its gRPC port is 1000 higher. */
   readonly nacosAddress?: string | undefined;
   readonly nacos?: NacosSettings;
+  /** The xDS port: its host:port for clients, the one to bind, and the one that all members share. */
+  readonly xds?:
+    | {
+        readonly address: string;
+        readonly bound: string;
+        readonly advertised: string | undefined;
+        readonly tls: PortTls | undefined;
+      }
+    | undefined;
   /** host:port of a port without TLS for liveness probes and metrics. */
   readonly probes?: string | undefined;
   readonly checks?: Pick<HealthChecks, 'lastProbes'>;
@@ -154,7 +164,7 @@ export function assembleApi(options: ApiOptions): Api {
   mountConsole(mount);
   const zookeeper = mountZooKeeper(mount);
   const nacos = mountNacos(mount);
-  const health = mountMonitoring(mount, nacos);
+  const health = mountMonitoring(mount, nacos, mountXds(mount));
   addReflection(port.grpc);
   const consul = mountConsul(mount);
   const eureka = mountEureka(mount);
@@ -245,8 +255,16 @@ function mountNacos(mount: Mount): LazyNacos | undefined {
   return nacos;
 }
 
+function mountXds(mount: Mount): LazyXds | undefined {
+  const { xds, dns } = mount;
+  if (!xds) return undefined;
+  const port = lazyXds({ ...mount, address: xds.bound, tls: xds.tls, namespace: dns?.namespace ?? 'default' });
+  mount.port.add(port);
+  return port;
+}
+
 /** Health endpoints, metrics, and Prometheus' service discovery. */
-function mountMonitoring(mount: Mount, nacos: LazyNacos | undefined): Component {
+function mountMonitoring(mount: Mount, nacos: LazyNacos | undefined, xds: LazyXds | undefined): Component {
   const { port, calls, replica, connections, readiness, enabled, probes } = mount;
   const metrics = (side: HttpServer): void =>
     serveMetrics(side, calls, {
@@ -258,6 +276,7 @@ function mountMonitoring(mount: Mount, nacos: LazyNacos | undefined): Component 
         addEtcdMetrics(page, replica, port.listener.traffic());
         nacos?.addMetrics(page);
         addPeerMetrics(page, mount.peers?.() ?? new Map());
+        xds?.addMetrics(page);
       },
     });
   metrics(port.http);

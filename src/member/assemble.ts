@@ -189,6 +189,15 @@ function apiSettings(context: MemberContext) {
     zookeeper: bound(self.zookeeperAddress),
     nacosAddress: bound(self.nacosAddress),
     nacos: settings.nacos,
+    xds:
+      self.xdsAddress === undefined
+        ? undefined
+        : {
+            address: self.xdsAddress,
+            bound: boundAddress(self.xdsAddress, settings),
+            advertised: settings.xdsAdvertised,
+            tls: tls?.xdsPort,
+          },
     hosts: settings.http.hosts,
     tls: tls?.clientPort,
     version: packageVersion(),

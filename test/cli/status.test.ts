@@ -41,6 +41,8 @@ function member(name: string, leader: string, term = 3): MemberView {
     memoryLimitBytes: 0,
     certificateEndMs: 0,
     caEndMs: 0,
+    xdsAddress: '',
+    xdsAdvertised: '',
     quotaMember: '',
   };
   return { address: `127.0.0.1:${name.slice(1)}`, name, status };

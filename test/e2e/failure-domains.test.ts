@@ -2,6 +2,7 @@ import { Resolver } from 'node:dns/promises';
 import { describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { ExitCode } from '../../src/base/errors.js';
 import { taskNames } from '../../src/base/faults.js';
+import { AdsClient } from '../protocols/xds/ads-client.js';
 import { Client } from '../protocols/zookeeper/client.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate } from '../support/command.js';
@@ -11,6 +12,7 @@ import { until } from '../support/until.js';
 /** For each task, a method that it depends on. */
 const background = {
   dns: 'protocols/dns/follower#RegistryFollower.onInstance',
+  xds: 'protocols/xds/service#Service.publish',
   'health-checks': 'server/registry/checks/tcp-probe#TcpProbe.run',
   'consul-checks': 'server/registry/checks/http-probe#HttpProbe.run',
   'lost-hosts': 'protocols/consul/lost-hosts#LostHosts.nodeNamed',
@@ -42,7 +44,14 @@ const applying = 'core/machine/state-machine#StateMachine.apply';
 const unguardedTimer = 'replica/ticker#Ticker.due';
 
 async function member(methods: string[], { settings = '', failing = [] as string[] } = {}) {
-  const cluster = await TestCluster.prepare({ members: 1, dns: true, nacos: true, settings, faults: methods });
+  const cluster = await TestCluster.prepare({
+    members: 1,
+    dns: true,
+    nacos: true,
+    xds: true,
+    settings,
+    faults: methods,
+  });
   onTestFinished(() => cluster.stop());
   onTestFailed(() => console.error(cluster.output('n1')));
   await cluster.injectFaults(failing);
@@ -95,6 +104,8 @@ describe('an exception inside a fault boundary', () => {
     await client.config.proposals.propose([{ name: 'prod/b', put: '1' }], { at: '+1h' });
     const session = await Client.openWithRetry(address, { timeoutMs: 120_000 });
     await cluster.injectFaults(Object.values(background));
+    const ads = new AdsClient(cluster.member('n1').xds ?? '').request('endpoints', 'web');
+    onTestFinished(() => ads.close());
     await register('web', { checks: [{ kind: 'tcp', intervalMs: 500, timeoutMs: 500, rise: 1 }] });
     const check = { HTTP: `http://${address}/livez`, Interval: '1s' };
     await http('/v1/agent/service/register', { method: 'PUT', body: JSON.stringify({ Name: 'shop', Check: check }) });
@@ -121,6 +132,7 @@ describe('an exception inside a fault boundary', () => {
     await cluster.injectFaults([]);
     await untilFailing([]);
     await until('DNS has the instance, which passes its check', () => resolves('web'));
+    expect((await ads.next()).type).toBe('endpoints');
     expect(await (await http('/eureka/apps')).text()).toContain('WEB');
     expect(await (await http('/api/v1/services')).text()).toContain('"web"');
     await until("Consul's check passes", async () =>

@@ -30,6 +30,8 @@ export interface TestMember {
   readonly dns?: string;
   /** The member's Nacos HTTP address, if the `nacos` option is set. */
   readonly nacos?: string;
+  /** The member's xDS address, if the `xds` option is set. */
+  readonly xds?: string;
 }
 
 /**
@@ -60,6 +62,8 @@ export interface TestClusterOptions {
   readonly dns?: boolean;
   /** Opens Nacos' ports on every member. */
   readonly nacos?: boolean;
+  /** Opens the xDS port on every member. */
+  readonly xds?: boolean;
   /** Overrides for the built-in limits. */
   readonly limits?: Partial<Record<keyof typeof limits, number>>;
   /**
@@ -74,7 +78,7 @@ export interface TestClusterOptions {
   /** The open file limit of each member. */
   readonly openFiles?: number;
   /** Gives members certificates and requires mutual TLS between them. Clients use TLS too. */
-  readonly tls?: boolean | { readonly clients: 'optional' };
+  readonly tls?: boolean | { readonly clients?: 'optional' | 'required'; readonly xds?: object };
 }
 
 export class TestCluster {
@@ -118,6 +122,7 @@ export class TestCluster {
     timers = 'quick',
     dns = false,
     nacos = false,
+    xds = false,
     detours,
     limits: changedLimits,
     slowSyncs: canBeSlow = false,
@@ -127,7 +132,7 @@ export class TestCluster {
     logLevel = 'info',
   }: TestClusterOptions = {}): Promise<TestCluster> {
     const directory = await mkdtemp(path.join(tmpdir(), 'quorate-'));
-    const ports = await freePorts((dns ? 3 : 2) * count);
+    const ports = await freePorts(((dns ? 3 : 2) + Number(xds)) * count);
     const nacosPorts = nacos ? await Promise.all(Array.from({ length: count }, freeNacosPort)) : [];
     const members = Array.from({ length: count }, (_, i) => ({
       name: `n${i + 1}`,
@@ -135,6 +140,7 @@ export class TestCluster {
       peer: `${host}:${ports[count + i]}`,
       ...(dns ? { dns: `${host}:${ports[2 * count + i]}` } : {}),
       ...(nacos ? { nacos: `${host}:${nacosPorts[i]}` } : {}),
+      ...(xds ? { xds: `${host}:${ports.at(-1 - i)}` } : {}),
     }));
     const certificates = tls ? new CertificateFolder(path.join(directory, 'certs')) : undefined;
     const cluster = new TestCluster(

@@ -31,14 +31,23 @@ export function streamingCall(
     end: (error) => stream.end(error),
     close() {},
   };
-  return new TestCall(calls, { waitMs: Number.POSITIVE_INFINITY }, caller, output, input, '/test', onFailure);
+  return new TestCall(
+    calls,
+    { waitMs: Number.POSITIVE_INFINITY },
+    caller,
+    output,
+    input,
+    '/test',
+    undefined,
+    onFailure,
+  );
 }
 
 class TestCall extends StreamingCall {
   override readonly fail: (thrown: unknown) => void;
 
   constructor(
-    ...[calls, dialect, caller, output, input, path, onFailure]: [
+    ...[calls, dialect, caller, output, input, path, , onFailure]: [
       ...ConstructorParameters<typeof StreamingCall>,
       (thrown: unknown) => void,
     ]

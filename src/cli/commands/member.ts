@@ -20,6 +20,7 @@ interface Options {
   readonly probes: ReturnType<typeof address> | undefined;
   readonly zookeeper: ReturnType<typeof address> | undefined;
   readonly nacos: ReturnType<typeof address> | undefined;
+  readonly xds: ReturnType<typeof address> | undefined;
   readonly listen: string | undefined;
   readonly data: string | undefined;
   readonly insecure: boolean | undefined;
@@ -54,6 +55,7 @@ export function memberCommand(): Command {
       'with --join: host:port for Nacos clients, which also use that port plus 1000 (default: disabled)',
       address,
     )
+    .option('--xds <address>', 'with --join: host:port for xDS clients (default: disabled)', address)
     .option(
       '--listen <ip>',
       'bind all ports except DNS to this IP address instead of the advertised one, such as 0.0.0.0 or ::',
@@ -136,7 +138,7 @@ function ip(text: string): string {
 }
 
 function joining(
-  { settings, client, peer, dns, probes, zookeeper, nacos, data, insecure, stayLearner }: Options,
+  { settings, client, peer, dns, probes, zookeeper, nacos, xds, data, insecure, stayLearner }: Options,
   name: string,
   join: readonly string[],
   credentials: Credentials,
@@ -153,6 +155,7 @@ function joining(
       probes: probes && formatAddress(probes),
       zookeeper: zookeeper && formatAddress(zookeeper),
       nacos: nacos && formatAddress(nacos),
+      xds: xds && formatAddress(xds),
       data,
       insecure: insecure ?? false,
       settingsPath: settings,

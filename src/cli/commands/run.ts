@@ -26,6 +26,7 @@ import { startChecks } from '../run/start-check.js';
 import { Supervisor } from '../run/supervisor.js';
 import { announceCluster } from '../session.js';
 import type { Terminal } from '../terminal.js';
+import { XdsRelay } from '../xds/relay.js';
 
 interface Options extends InstanceOptions, ConfigurationOptions {
   readonly service: { readonly namespace?: string; readonly service: string };
@@ -35,6 +36,7 @@ interface Options extends InstanceOptions, ConfigurationOptions {
   readonly ttl: number;
   readonly startWithin?: number;
   readonly drainWait: number;
+  readonly xds?: boolean;
 }
 
 export function runCommand(terminal: Terminal): Command {
@@ -47,7 +49,8 @@ export function runCommand(terminal: Terminal): Command {
     .addOption(new Option('--namespace <name>', 'namespace of the service').env('QUORATE_NAMESPACE').default('default'))
     .requiredOption('--port <port>', 'port that the program listens on, or auto to pick a free port', portOrAuto)
     .option('--address <host>', 'host to advertise to consumers (default: the local address used to reach the cluster)')
-    .option('--id <id>', 'instance ID (default: derived from the address and port)');
+    .option('--id <id>', 'instance ID (default: derived from the address and port)')
+    .option('--xds', 'let the program dial xds:///service.namespace with gRPC');
   const command = addInstanceOptions(basics)
     .addOption(
       durationOption('--ttl <duration>', 'how long the instance stays registered without a heartbeat', 10_000, '10s'),
@@ -85,6 +88,9 @@ ended it. Quorate's own messages go to standard error.
 
 Canary releases select the program by its name, zone, version and metadata, which it receives in
 QUORATE_CONSUMER.
+
+With --xds, GRPC_XDS_BOOTSTRAP names a bootstrap file with the instance's name, zone and token. It points to a
+loopback port, which this command relays to the members with failover and TLS. See docs/guides/xds.md.
 
 With --sync or --env, the program starts once its configuration is valid, or from the last good files if the
 cluster is unreachable. A change that fails --sync-check, --reload or --restart is undone and reported as
@@ -130,6 +136,8 @@ async function run(file: string, arguments_: string[], options: Options, self: C
   // Install the signal handlers before starting the program, or a signal in between would orphan it.
   let program: Supervisor | undefined;
   const signals = new Signals((signal) => program?.signal(signal));
+  const relay = options.xds ? new XdsRelay(settings, (message) => report('trouble', message)) : undefined;
+  let xdsVariables: NodeJS.ProcessEnv | undefined;
   const start = () =>
     new Program(file, arguments_, {
       ...terminal.environment,
@@ -138,6 +146,7 @@ async function run(file: string, arguments_: string[], options: Options, self: C
       QUORATE_ENDPOINTS: endpoints.map((endpoint) => (tls ? `https://${endpoint}` : endpoint)).join(','),
       ...tlsEnvironment,
       ...inheritedCredentials(settings, terminal.environment),
+      ...xdsVariables,
       QUORATE_INSTANCE: name,
       [consumerVariable]: JSON.stringify(consumer),
     });
@@ -157,6 +166,7 @@ async function run(file: string, arguments_: string[], options: Options, self: C
   };
   signals.ended.addEventListener('abort', end);
   try {
+    xdsVariables = await relay?.start({ id: `${service}.${namespace}:${id}`, zone: instance.zone });
     await configuration.load(signals.ended, options.startWithin);
     if (signals.ended.aborted) throw new ProgramExit(shellExitCode(null, signals.terminationSignal ?? null));
     program = new Supervisor(start, signals.ended);
@@ -171,6 +181,7 @@ async function run(file: string, arguments_: string[], options: Options, self: C
     end();
     await program?.stop(killAfterMs);
     await configuration.close();
+    await relay?.close();
     signals.close();
     await client.close();
   }

@@ -58,7 +58,7 @@ export const lightTransport: OpenTransport = (address, tls, tuning) => {
 /** Node's default of 250 ms per resolved address is too short for intercontinental links. */
 const attemptTimeoutMs = 1_000;
 
-function dial(address: string, context: SecureContext | undefined): Socket {
+export function dial(address: string, context: SecureContext | undefined): Socket {
   const host = hostOf(address);
   const target = { host, port: Number(address.split(':').at(-1)), autoSelectFamilyAttemptTimeout: attemptTimeoutMs };
   if (!context) return connect(target);

@@ -122,12 +122,19 @@ async function checkPorts({
   probesAddress,
   zookeeperAddress,
   nacosAddress,
+  xdsAddress,
 }: MemberSettings): Promise<Finding> {
   const nacos = parseAddress(nacosAddress ?? '');
   const nacosAddresses = nacos ? [nacos, nacosGrpcAddress(nacos)].map(formatAddress) : [];
-  const addresses = [clientAddress, peerAddress, dnsAddress, probesAddress, zookeeperAddress, ...nacosAddresses].filter(
-    (each) => each !== undefined,
-  );
+  const addresses = [
+    clientAddress,
+    peerAddress,
+    dnsAddress,
+    probesAddress,
+    zookeeperAddress,
+    xdsAddress,
+    ...nacosAddresses,
+  ].filter((each) => each !== undefined);
   for (const address of addresses) {
     const code = await listenFailure(address);
     if (code === 'EADDRINUSE')

@@ -46,8 +46,17 @@ function nameRule(others: string, maxLength: number, elsewhere: string): string 
   return `must be 1 to ${maxLength} characters long, start with an ASCII letter or digit, and contain only ASCII letters, digits and ${others}; Unicode is allowed in ${elsewhere}`;
 }
 
+/** Whether the text is a valid name for a namespace, service or instance. */
+export function isName(value: string): boolean {
+  return value.length <= limits.nameLength && namePattern.test(value);
+}
+
+export function isPortName(value: string): boolean {
+  return value.length <= limits.portNameLength && portNamePattern.test(value);
+}
+
 function checkName(value: string, field: string): void {
-  if (value.length > limits.nameLength || !namePattern.test(value))
+  if (!isName(value))
     reject('INVALID_NAME', field, shown(value), nameRule('. _ -', limits.nameLength, 'metadata, values and comments'));
 }
 
@@ -237,7 +246,7 @@ export function checkPorts(ports: Readonly<Record<string, number>>, field = 'por
   if (entries.length > limits.portsPerInstance)
     reject('INVALID_FIELD', field, `has ${entries.length} entries,`, `but the limit is ${limits.portsPerInstance}`);
   for (const [name, port] of entries) {
-    if (name.length > limits.portNameLength || !portNamePattern.test(name))
+    if (!isPortName(name))
       reject(
         'INVALID_FIELD',
         field,

@@ -19,6 +19,8 @@ export interface JoinOptions {
   readonly zookeeper?: string | undefined;
   /** Undefined if the member does not serve Nacos clients. */
   readonly nacos?: string | undefined;
+  /** Undefined if the member does not serve xDS. */
+  readonly xds?: string | undefined;
   /** Parent of the member's data directory. */
   readonly data: string | undefined;
   readonly insecure: boolean;
@@ -30,7 +32,7 @@ export interface JoinOptions {
 
 /** @throws FatalError SETTINGS */
 export function joinSettings(newcomer: JoinOptions): Settings {
-  const { name, client, peer, dns, probes, zookeeper, nacos, settingsPath, joinFile } = newcomer;
+  const { name, client, peer, dns, probes, zookeeper, nacos, xds, settingsPath, joinFile } = newcomer;
   const invitation = joinFile === undefined ? undefined : loadJoinFile(joinFile);
   // The settings file may omit fields that the join file provides.
   const defaults = invitation && { cluster: invitation.cluster, members: [{ name, client, peer }], tls: {} };
@@ -39,7 +41,7 @@ export function joinSettings(newcomer: JoinOptions): Settings {
   const own = parseSettings(
     JSON.stringify({
       cluster: invitation?.cluster ?? base?.clusterName ?? 'joined',
-      members: [{ name, client, peer, dns, probes, zookeeper, nacos }],
+      members: [{ name, client, peer, dns, probes, zookeeper, nacos, xds }],
       data: newcomer.data ?? 'data',
       insecure,
       ...((invitation || base?.tls) && { tls: {} }),

@@ -132,6 +132,7 @@ const members = z
       probes: address.optional(),
       zookeeper: address.optional(),
       nacos: nacosAddress.optional(),
+      xds: address.optional(),
     }),
     {
       error: (issue) => (issue.input === undefined ? undefined : 'must be a list of members'),
@@ -204,6 +205,10 @@ const tls = section({
   ca: file('the CA certificate').default('certs/ca.crt'),
   clients: choice(['none', 'optional', 'required']).default('none'),
   plain: addressList.optional(),
+  xds: section({
+    clients: choice(['none', 'optional', 'required']).optional(),
+    plain: addressList.optional(),
+  }).optional(),
   members: choice(['accept', 'prefer', 'require']).default('require'),
   names: z
     .string({ error: (issue) => (issue.input === undefined ? undefined : 'must be a string') })
@@ -378,6 +383,7 @@ export const settingsSchema = section({
   apollo: apollo.prefault({}),
   zookeeper: section({ enabled }).prefault({}),
   nacos: nacos.prefault({}),
+  xds: section({ advertise: address.optional() }).prefault({}),
   prometheus: section({ enabled }).prefault({}),
   console: section({ enabled }).prefault({}),
   log: log.prefault({}),
@@ -412,7 +418,7 @@ function checkAddresses(members: SettingsFile['members'], allowsRemote: boolean,
   const seen = new Map<string, string>();
   members.forEach((member, i) => {
     const addresses = { ...member, 'nacos gRPC': member.nacos && nacosGrpcAddress(member.nacos) };
-    for (const port of ['client', 'peer', 'dns', 'probes', 'zookeeper', 'nacos', 'nacos gRPC'] as const) {
+    for (const port of ['client', 'peer', 'dns', 'probes', 'zookeeper', 'xds', 'nacos', 'nacos gRPC'] as const) {
       const isDerived = port === 'nacos gRPC';
       const path = ['members', i, isDerived ? 'nacos' : port];
       const address = addresses[port];
@@ -441,12 +447,14 @@ function checkAddresses(members: SettingsFile['members'], allowsRemote: boolean,
 }
 
 function checkTls({ tls, insecure }: Pick<SettingsFile, 'tls' | 'insecure'>, context: Issues): void {
-  if (tls?.clients !== 'required' || tls.plain !== undefined || !insecure) return;
+  if (!tls || tls.plain !== undefined || !insecure) return;
+  const isXdsStrict = tls.xds?.clients === 'required' && tls.xds.plain === undefined;
+  if (tls.clients !== 'required' && !isXdsStrict) return;
+  const setting = tls.clients === 'required' ? 'tls.clients' : 'tls.xds.clients';
   context.addIssue({
     code: 'custom',
     path: ['insecure'],
-    message:
-      'is true, which allows clients without TLS, but tls.clients requires a certificate from every client: choose one',
+    message: `is true, which allows clients without TLS, but ${setting} requires a certificate from every client: choose one`,
   });
 }
 

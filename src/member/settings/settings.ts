@@ -32,6 +32,8 @@ export interface MemberSettings {
   readonly zookeeperAddress?: string | undefined;
   /** "host:port" of Nacos' HTTP port, if any. Its gRPC port is 1000 higher. */
   readonly nacosAddress?: string | undefined;
+  /** "host:port" of the xDS port, if any. */
+  readonly xdsAddress?: string | undefined;
   /** Absolute path of this member's own data directory. */
   readonly dataDirectory: string;
 }
@@ -111,6 +113,8 @@ export interface Settings {
   /** Allowed targets of health checks. Undefined allows any target. */
   readonly checks?: SettingsFile['checks'];
   readonly eureka: Omit<SettingsFile['eureka'], 'enabled'>;
+  /** "host:port" under which xDS clients reach all members, if any. */
+  readonly xdsAdvertised?: string | undefined;
   readonly nacos: SettingsFile['nacos'];
   readonly apollo: Omit<SettingsFile['apollo'], 'enabled'>;
   readonly audit: Pick<SettingsFile['audit'], 'mode' | 'reads' | 'files'> & {
@@ -272,7 +276,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
     clusterName: settings.cluster,
     directory: data,
     clusterId: clusterIdOf(settings.cluster),
-    members: settings.members.map(({ name, client, peer, dns, probes, zookeeper, nacos }) => ({
+    members: settings.members.map(({ name, client, peer, dns, probes, zookeeper, nacos, xds }) => ({
       id: memberIdOf(settings.cluster, name),
       name,
       clientAddress: formatAddress(client),
@@ -281,6 +285,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
       probesAddress: probes && formatAddress(probes),
       zookeeperAddress: zookeeper && formatAddress(zookeeper),
       nacosAddress: nacos && formatAddress(nacos),
+      xdsAddress: xds && formatAddress(xds),
       dataDirectory: path.join(data, name),
     })),
     insecure: settings.insecure,
@@ -327,6 +332,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
     eureka,
     nacos: settings.nacos,
     apollo,
+    xdsAdvertised: settings.xds.advertise && formatAddress(settings.xds.advertise),
     audit: { ...audit, directory, fileBytes: size },
     snapshots: snapshots && { directory: snapshots.directory, everyMs: snapshots.every, keep: snapshots.keep },
     keyFile: settings.secrets.keys,

@@ -1,4 +1,4 @@
-/** Builds a member's TLS configuration from its settings. The client and peer ports share one certificate. */
+/** Builds a member's TLS configuration from its settings. All ports share one certificate. */
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { isLoopback } from '../../base/address.js';
 import type { Log } from '../../base/log.js';
@@ -12,6 +12,10 @@ export interface TlsSettings {
   readonly clients: 'none' | 'optional' | 'required';
   /** Addresses and networks that may connect without TLS. If undefined, derived from `clients` and `insecure`. */
   readonly plain?: readonly string[] | undefined;
+  /** Overrides `clients` and `plain` for the xDS port, because some xDS clients lack TLS or client certificates. */
+  readonly xds?:
+    | { readonly clients?: TlsSettings['clients'] | undefined; readonly plain?: TlsSettings['plain'] }
+    | undefined;
   readonly members: 'accept' | 'prefer' | 'require';
   /** The DNS name pattern that identifies members. If undefined, the URI that `quorate certs` issues is used. */
   readonly names?: string | undefined;
@@ -33,20 +37,30 @@ export interface PeerTls {
 
 export interface MemberTls {
   readonly clientPort: PortTls;
+  readonly xdsPort: PortTls;
   readonly peers: PeerTls;
 }
 
 /** @throws FatalError SETTINGS if the certificate is unusable */
 export function openMemberTls(settings: TlsSettings, cluster: string, member: string, log: Log): MemberTls {
   const credentials = Credentials.open(settings.credentialsOf(member), log);
-  const { clients: certificates, members: mode } = settings;
+  const { clients, plain, insecure, xds, members: mode } = settings;
+  const portOf = (own: PlainSettings): PortTls => ({
+    credentials,
+    minVersion: 'TLSv1.2',
+    certificates: own.clients,
+    allowsPlaintext: plainRule(own),
+  });
   return {
-    clientPort: { credentials, minVersion: 'TLSv1.2', certificates, allowsPlaintext: plainRule(settings) },
+    clientPort: portOf(settings),
+    xdsPort: portOf({ clients: xds?.clients ?? clients, plain: xds?.plain ?? plain, insecure }),
     peers: { credentials, names: new MemberNames(cluster, settings.names), mode },
   };
 }
 
-function plainRule({ plain, clients, insecure }: TlsSettings): (host: string) => boolean {
+type PlainSettings = Pick<TlsSettings, 'plain' | 'clients' | 'insecure'>;
+
+function plainRule({ plain, clients, insecure }: PlainSettings): (host: string) => boolean {
   if (plain === undefined) return insecure ? () => true : clients === 'required' ? () => false : isLoopback;
   const list = new BlockList();
   for (const entry of plain) {

@@ -23,8 +23,10 @@ export interface PortTls {
 }
 
 export interface PortSecurityOptions {
-  /** "client" or "peer" */
+  /** The port's name in log messages, such as "client". */
   readonly port: string;
+  /** The setting that lists the addresses that may use plaintext. Default: tls.plain */
+  readonly plainSetting?: string;
   /** Undefined if TLS is disabled on this port. */
   readonly tls: PortTls | undefined;
   readonly log: Log;
@@ -119,7 +121,8 @@ export class PortSecurity {
   }
 
   private rejectPlaintext(socket: Socket, protocol: Exclude<Protocol, 'tls'>): void {
-    const message = 'does not use TLS, and this port accepts plaintext only from addresses in tls.plain: use https://';
+    const { plainSetting = 'tls.plain' } = this.options;
+    const message = `does not use TLS, and this port accepts plaintext only from addresses in ${plainSetting}: use https://`;
     this.logRejection('plain', callerOf(socket), message);
     this.rejector.reject(socket, protocol, message);
   }

@@ -31,11 +31,17 @@ import {
 import { memberView, serveMembers } from './members.js';
 import { streamSnapshot } from './snapshot.js';
 
+export interface XdsAddresses {
+  readonly address: string;
+  readonly advertised: string | undefined;
+}
+
 export function serveCluster(
   table: Handlers,
   replica: Replica,
   clusterName: string,
   credentials: Credentials | undefined,
+  xds: XdsAddresses | undefined,
 ): void {
   const hashed = new SharedWork(() => stateHash(replica));
   table.unary(clusterService.status, ({ withStateHash }, call) => {
@@ -44,6 +50,8 @@ export function serveCluster(
       statusOf(call, withStateHash ? hashed : undefined).then((status) => ({
         ...status,
         ...hostStatus(replica, credentials),
+        xdsAddress: xds?.address,
+        xdsAdvertised: xds?.advertised,
       })),
     );
   });

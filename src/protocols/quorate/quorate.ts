@@ -9,7 +9,7 @@ import type { InstanceMirror } from '../../server/registry/mirror.js';
 import { serveAudit } from './audit.js';
 import { serveUsers } from './auth.js';
 import { serveBulk } from './bulk.js';
-import { serveCluster } from './cluster.js';
+import { serveCluster, type XdsAddresses } from './cluster.js';
 import { serveConfig } from './config/config.js';
 import { serveProposals } from './config/proposals/proposals.js';
 import { serveReleases } from './config/releases/releases.js';
@@ -35,6 +35,7 @@ interface NativeOptions {
   readonly tls: PortTls | undefined;
   readonly instances: InstanceMirror;
   readonly records: RecordScan;
+  readonly xds?: XdsAddresses | undefined;
 }
 
 export function serveQuorate(grpc: GrpcServer, http: HttpServer, calls: Calls, options: NativeOptions): void {
@@ -45,7 +46,7 @@ export function serveQuorate(grpc: GrpcServer, http: HttpServer, calls: Calls, o
   serveReleases(table);
   serveProposals(table);
   serveRegistry(table, calls.replica);
-  serveCluster(table, calls.replica, clusterName, tls?.credentials);
+  serveCluster(table, calls.replica, clusterName, tls?.credentials, options.xds);
   serveInvalidRecords(table, records);
   serveBulk(table);
   serveSecrets(table);

@@ -152,7 +152,8 @@ export class Caller {
 
   private identify(): Principal | Promise<Principal> {
     const { authenticator, tickedAtMs } = this.calls;
-    const cacheKey = this.headers ?? this;
+    // RPCs with identical headers share one headers object, which says nothing about a token from a message.
+    const cacheKey = this.token === undefined ? (this.headers ?? this) : this;
     if (this.findSigner) {
       const signer = this.findSigner();
       this.isSigned = signer !== undefined;

@@ -6,6 +6,7 @@ const protocols: readonly (readonly [path: RegExp, name: string])[] = [
   [/^\/apollo\//, 'apollo'],
   [/^\/(?:metrics|sd\/prometheus)$/, 'prometheus'],
   [/^\/nacos\//, 'nacos'],
+  [/^\/envoy\./, 'xds'],
   [/^zookeeper$/, 'zookeeper'],
   [/^dns$/, 'dns'],
 ];

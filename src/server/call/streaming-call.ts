@@ -35,8 +35,10 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     private readonly output: ClosableStream,
     private readonly input: Input,
     path: string,
+    /** Takes precedence over the credentials in the headers. */
+    token?: string,
   ) {
-    super(calls, transport, path, dialect.waitMs);
+    super(calls, transport, path, dialect.waitMs, token);
   }
 
   /** Starts the stream's handler. An exception becomes the RPC's error status. */

@@ -9,12 +9,16 @@ const keepaliveTimeoutMs = 10_000;
 const slowPeerMs = 300_000;
 
 /** Creates a gRPC server with the limits and memory budgets that apply to clients. */
-export function clientGrpcServer(calls: Calls, messageBytes: number = limits.clientMessageBytes): GrpcServer {
+export function clientGrpcServer(
+  calls: Calls,
+  messageBytes: number = limits.clientMessageBytes,
+  streams: number = limits.streamsPerConnection,
+): GrpcServer {
   return new GrpcServer({
     messageBytes,
     memoryOf: (socket) => grpcMemory(calls.budgets, socket),
     windowBytes: limits.clientWindowBytes,
-    streams: limits.streamsPerConnection,
+    streams,
     keepaliveTimeMs,
     keepaliveTimeoutMs,
     slowPeerMs,

@@ -1,0 +1,10 @@
+import type { Command } from 'commander';
+import { callCommand } from '../../call.js';
+import { withSubcommands } from '../../subcommands.js';
+
+/** `quorate xds …` */
+export function xdsCommands(): Command {
+  return withSubcommands(callCommand('xds', 'load balancing for gRPC clients in any language, through xDS'), {
+    bootstrap: async () => (await import('./bootstrap.js')).bootstrapCommand,
+  });
+}

@@ -1,0 +1,35 @@
+/** Finds the members' xDS addresses. They are local settings, so each member reports its own. */
+import type { Servers } from '../call.js';
+import { CommandError } from '../exit-codes.js';
+import { memberViews, probeMs } from '../member-views.js';
+import { causeIn, unreachable } from '../session.js';
+
+export interface XdsServers {
+  /** In random order, which spreads clients over the members. */
+  readonly addresses: readonly string[];
+  /** The DNS name and port of all members (`xds.advertise`), if there is one. */
+  readonly advertised: string | undefined;
+  /** The members that did not respond. */
+  readonly silent: readonly string[];
+}
+
+/** @throws QuorateError UNREACHABLE or a denial; CommandError if no member serves xDS */
+export async function findXdsServers(servers: Servers): Promise<XdsServers> {
+  const views = await memberViews(servers, probeMs, false);
+  const statuses = views.flatMap(({ status }) => status ?? []);
+  if (statuses.length === 0) throw unreachable(causeIn(views[0]?.failure ?? 'no response'), servers.endpoints);
+  const serving = statuses.filter(({ xdsAddress }) => xdsAddress);
+  const silent = views.filter(({ status, address }) => !status && address).map(({ name, address }) => name ?? address);
+  if (serving.length === 0)
+    throw new CommandError(
+      'no member serves xDS: add an address such as "xds: 127.0.0.1:7501" to each member in cluster.yml and restart them',
+    );
+  const shuffled = serving
+    .map(({ xdsAddress }) => ({ xdsAddress, rank: Math.random() }))
+    .sort((a, b) => a.rank - b.rank);
+  return {
+    addresses: shuffled.map(({ xdsAddress }) => xdsAddress),
+    advertised: serving.find(({ xdsAdvertised }) => xdsAdvertised)?.xdsAdvertised,
+    silent,
+  };
+}

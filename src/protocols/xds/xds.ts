@@ -1,0 +1,148 @@
+/**
+ * The xDS port. A gRPC client whose stream fails retries on the same connection forever, and moves to another member
+ * only if it cannot connect. So xDS has its own port, which is closed while this member is cut off from the cluster.
+ */
+import { sharedLookup } from '../../base/host-lookup.js';
+import { limits } from '../../base/limits.js';
+import type { Log } from '../../base/log.js';
+import { ThrottledLog } from '../../base/throttled-log.js';
+import type { Connections } from '../../net/connections/connections.js';
+import type { GrpcServer } from '../../net/grpc/server.js';
+import { PortSecurity, type PortTls } from '../../net/tls/port-security.js';
+import type { Waiting } from '../../replica/types.js';
+import type { Calls } from '../../server/call/calls.js';
+import { clientGrpcServer } from '../../server/grpc/client-server.js';
+import type { MetricsPage } from '../../server/http/metrics-page.js';
+import { Listener } from '../../server/listener.js';
+import type { InstanceMirror } from '../../server/registry/mirror.js';
+import { serveAds } from './ads.js';
+import { Directory } from './directory.js';
+import { addXdsMetrics, XdsCounts } from './metrics.js';
+import { Scheduler } from './scheduler.js';
+
+export interface XdsOptions {
+  /** The host:port to bind. */
+  readonly address: string;
+  /** The namespace of targets that do not name one. */
+  readonly namespace: string;
+  readonly tls: PortTls | undefined;
+  readonly calls: Calls;
+  readonly instances: InstanceMirror;
+  readonly connections: Connections;
+  readonly log: Log;
+}
+
+/** The pause between the read barriers that test whether this member can reach a quorum. */
+const checkEveryMs = 1_000;
+
+export class XdsPort {
+  private readonly grpc: GrpcServer;
+  private readonly security: PortSecurity;
+  private readonly directory: Directory;
+  private readonly scheduler: Scheduler;
+  private readonly counts = new XdsCounts();
+  private readonly throttledLog: ThrottledLog;
+  /** Undefined while the member is cut off. */
+  private listener: Listener | undefined;
+  private nextCheck: Waiting | undefined;
+  private isClosed = false;
+
+  constructor(private readonly options: XdsOptions) {
+    const { calls, instances, namespace, tls } = options;
+    const { replica } = calls;
+    const log = new ThrottledLog(options.log);
+    const boundary = replica.faults.boundary('xds');
+    const shared = { log, counts: this.counts };
+    this.throttledLog = log;
+    this.scheduler = new Scheduler(boundary.wrap('publishing', () => this.directory.publish()));
+    this.directory = new Directory({
+      ...shared,
+      replica,
+      instances,
+      boundary,
+      lookup: (host, wanted, done) => sharedLookup(host, wanted, boundary.wrap('a lookup', done)),
+      requestRound: () => this.scheduler.requestRound(),
+    });
+    this.security = new PortSecurity({ port: 'xds', tls, log: options.log, plainSetting: 'tls.xds.plain' });
+    this.grpc = clientGrpcServer(calls, limits.xdsRequestBytes, limits.xdsStreamsPerConnection);
+    serveAds(this.grpc, calls, { ...shared, directory: this.directory, scheduler: this.scheduler, namespace });
+  }
+
+  /** @throws FatalError PORT */
+  async open(): Promise<void> {
+    await this.listen();
+    this.check();
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.nextCheck?.cancel();
+    this.listener?.close();
+    this.grpc.drain();
+  }
+
+  destroy(): void {
+    this.listener?.destroy();
+    this.grpc.destroy();
+    this.scheduler.stop();
+    this.directory.stop();
+  }
+
+  addMetrics(page: MetricsPage): void {
+    addXdsMetrics(page, this.counts, this.listener !== undefined, this.directory.omittedInstances);
+  }
+
+  private async listen(): Promise<void> {
+    const { address, connections } = this.options;
+    const listener = new Listener(address, connections, (accepted, slot) =>
+      this.security.accept(accepted, (socket, protocol) => {
+        if (protocol !== 'http2') socket.destroy();
+        else
+          this.grpc.accept(
+            socket,
+            (connection) => slot.activate(connection),
+            () => slot.rejection(),
+          );
+      }),
+    );
+    await listener.open('xds');
+    if (this.isClosed) listener.destroy();
+    else this.listener = listener;
+  }
+
+  /** A read barrier proves both that a quorum is reachable and that this member has applied everything. */
+  private check(): void {
+    const { replica } = this.options.calls;
+    this.nextCheck = replica.readBarrier(performance.now() + limits.xdsCutOffMs, (error) => {
+      // An overloaded member sheds reads, which says nothing about its connection to the others.
+      if (error?.reason === 'OVERLOADED') this.checkLater();
+      else if (error) this.cutOff(error.message);
+      else if (replica.differsFromMajority) this.cutOff("this member's data has diverged from the majority");
+      else void this.resume();
+    });
+  }
+
+  private checkLater(): void {
+    if (this.isClosed) return;
+    const timer = setTimeout(() => this.check(), checkEveryMs);
+    this.nextCheck = { cancel: () => clearTimeout(timer) };
+  }
+
+  private cutOff(cause: string): void {
+    if (this.listener && !this.isClosed) {
+      this.options.log.warn({ cause }, 'closing the xDS port, so that its clients move to another member');
+      this.listener.destroy();
+      this.listener = undefined;
+    }
+    this.checkLater();
+  }
+
+  private async resume(): Promise<void> {
+    if (!this.listener && !this.isClosed)
+      await this.listen().then(
+        () => this.options.log.info({}, 'reopened the xDS port'),
+        (error: unknown) => this.throttledLog.warn('listen', { cause: String(error) }, 'cannot reopen the xDS port'),
+      );
+    this.checkLater();
+  }
+}
