@@ -5,6 +5,7 @@ export type { PolicyName } from '../base/balancing-policy.js';
 export { Code, QuorateError, type Reason } from '../base/errors.js';
 export type { Log } from '../base/log.js';
 export type { MergeRules } from '../base/merge-rules.js';
+export type { RetryCode, VersionShare } from '../base/traffic.js';
 export type {
   ConsumerCounts,
   Judgement,
@@ -37,7 +38,7 @@ export type {
   UserOptions,
 } from './auth.js';
 export type { BalancerOptions } from './balancing/balancer.js';
-export type { Picked, PickOptions, ServicePickerOptions } from './balancing/service-picker.js';
+export type { Picked, PickOptions, RequestHeaders, ServicePickerOptions } from './balancing/service-picker.js';
 export { ServicePicker } from './balancing/service-picker.js';
 export type { BindingChange, BindingProblem, BindOptions, ConfigBinding } from './binding/binding.js';
 export type { Difference } from './binding/difference.js';
@@ -143,6 +144,7 @@ export type {
   ReleaseMove,
   ReleaseRef,
 } from './releases.js';
+export type { ResolvedRouting, RetryPolicy, Routing } from './routing.js';
 export type { ConfigSchema, PutSchemaOptions, SchemaClient, SchemaSummary } from './schemas.js';
 export type { MasterKeyStatus, SecretsClient, SecretsStatus } from './secrets.js';
 export type { BalancingPolicy, GuardSettings, ServiceInfo, ServiceSettings } from './service.js';

@@ -14,6 +14,7 @@ import type { RegistryChangesEvent } from './events.js';
 import { type Instance, type InstanceSelector, instanceOf, selectorMessage } from './instance.js';
 import { InstanceChecksum } from './instance-checksum.js';
 import { ResumableWatch, type WatchProtocol } from './resumable-watch.js';
+import { type BalancingSettings, balancingSettingsOf } from './service.js';
 import type { ViewModel } from './view.js';
 
 /** Selects the instances to watch. */
@@ -37,13 +38,24 @@ export function registryFollower(
   connection: Connection,
   selection: RegistrySelection,
   subscriber: string | undefined,
+  onSettings?: (settings: BalancingSettings) => void,
 ): RegistryFollower {
   const { namespace } = selection;
   const services = list(selection.services ?? [], 'services');
   const selector = selectorMessage(selection.selector);
   const protocol: WatchProtocol<WatchRegistryRequestIn, WatchRegistryResponse, Instance, RegistryChangesEvent> = {
     method: registryService.watch,
-    request: (afterRevision) => ({ namespace, services, selector, afterRevision, subscriber }),
+    request: (afterRevision) => ({
+      namespace,
+      services,
+      selector,
+      afterRevision,
+      subscriber,
+      withSettings: onSettings && true,
+    }),
+    onResponse: ({ settings }) => {
+      if (settings) onSettings?.(balancingSettingsOf(settings));
+    },
     items: (snapshot: RegistrySnapshot) => snapshot.instances.map(instanceOf),
     changes: (revision, changes: RegistryChanges) => ({
       kind: 'changes',

@@ -31,7 +31,13 @@ import type { CallOptions, ReadOptions } from './options.js';
 import { readMessage } from './read.js';
 import { Registration, type RegistrationOptions } from './registration.js';
 import { type RegistrySelection, registryFollower, registryViewModel } from './registry-watch.js';
-import { type ServiceInfo, type ServiceSettings, serviceInfoOf, settingsMessage } from './service.js';
+import {
+  type BalancingSettings,
+  type ServiceInfo,
+  type ServiceSettings,
+  serviceInfoOf,
+  settingsMessage,
+} from './service.js';
 import { type ServiceSubscribers, subscribersOf } from './service-subscribers.js';
 import { subscriberPrefix } from './subscriber-prefix.js';
 import { LiveView, type ViewOptions } from './view.js';
@@ -112,6 +118,8 @@ export interface RegistryViewOptions extends ViewOptions {
    * the host and process ID. With `false`, drains do not wait for this view.
    */
   readonly subscriber?: string | false;
+  /** Receives the service's settings when the view connects and when they change. @internal */
+  readonly onSettings?: (settings: BalancingSettings) => void;
 }
 
 /** A live map of one service's instances by ID. */
@@ -202,7 +210,7 @@ export class RegistryClient {
   }
 
   /**
-   * Replaces a service's settings. Omitted settings are reset to their defaults.
+   * Replaces a service's settings. Omitted settings are reset to their defaults, except `routing`.
    * @throws QuorateError VERSION_MISMATCH
    */
   async putService(
@@ -269,7 +277,8 @@ export class RegistryClient {
   view(namespace: string, service: string, options?: RegistryViewOptions): RegistryView {
     const selection = { namespace, services: [service], selector: options?.selector };
     const subscriber = options?.subscriber ?? this.nextSubscriber();
-    const follower = registryFollower(this.connection, selection, subscriber === false ? undefined : subscriber);
+    const name = subscriber === false ? undefined : subscriber;
+    const follower = registryFollower(this.connection, selection, name, options?.onSettings);
     return new LiveView(follower, registryViewModel, this.connection.ring.log, options?.signal);
   }
 

@@ -86,6 +86,11 @@ function scalarCheck(type: string, isTime: boolean): Check {
     case 'bytes':
       // Bytes fields are always produced by the client, so they need no check.
       return (value) => value;
+    case 'double':
+      return (value, path, name) => {
+        if (typeof value === 'number') return value;
+        throw invalidArgument(path + name, 'a number', value);
+      };
     case 'int64':
     case 'uint64':
       return (value, path, name) => {

@@ -1,4 +1,5 @@
 /** Service settings, and their conversion to and from protobuf. */
+
 import type {
   GetServiceResponse,
   ServiceSettings as ServiceSettingsMessage,
@@ -7,6 +8,7 @@ import type {
 import { list } from './checks.js';
 import { type HealthCheck, healthCheckMessage, healthChecksOf, type ResolvedHealthCheck } from './health-check.js';
 import type { Health, InstanceStatus } from './instance.js';
+import { type ResolvedRouting, type Routing, routingMessage, routingOf } from './routing.js';
 
 /** The load balancing policy that consumers use to choose among a service's instances. */
 export type BalancingPolicy =
@@ -35,7 +37,7 @@ export interface GuardSettings {
   readonly holdMs?: number;
 }
 
-/** Settings for all instances and consumers of a service. Omitted settings use their defaults. */
+/** Settings for all instances and consumers of a service. Omitted settings use their defaults, except `routing`. */
 export interface ServiceSettings {
   /** The self-preservation settings. */
   readonly guard?: GuardSettings;
@@ -43,6 +45,8 @@ export interface ServiceSettings {
   readonly policy?: BalancingPolicy;
   /** Up to 4 default health checks for instances that define none. */
   readonly checks?: readonly HealthCheck[];
+  /** The traffic split, retry policy and hash header. If omitted, they are unchanged. `{}` clears them. */
+  readonly routing?: Routing;
 }
 
 /** A service's settings and instance counts. */
@@ -55,6 +59,8 @@ export interface ServiceInfo {
   readonly policy: string;
   /** The default health checks for instances that define none. */
   readonly checks: readonly ResolvedHealthCheck[];
+  /** The traffic split, retry policy and hash header. Absent if the member is too old to support them. */
+  readonly routing?: ResolvedRouting;
   /** The version of the settings, starting at 1. 0 if they were never set. */
   readonly version: number;
   /** The number of instances by status. */
@@ -69,8 +75,22 @@ export interface ServiceInfo {
 
 /** Converts service settings to their protobuf message. */
 export function settingsMessage(namespace: string, name: string, settings: ServiceSettings): ServiceSettingsMessageIn {
-  const { guard, policy, checks } = settings;
-  return { namespace, name, guard, policy, checks: checks && list(checks, 'checks').map(healthCheckMessage) };
+  const { guard, policy, checks, routing } = settings;
+  return {
+    namespace,
+    name,
+    guard,
+    policy,
+    checks: checks && list(checks, 'checks').map(healthCheckMessage),
+    routing: routing && routingMessage(routing),
+  };
+}
+
+/** The settings that load balancing uses. */
+export type BalancingSettings = Pick<ServiceInfo, 'policy'> & Partial<Pick<ServiceInfo, 'routing' | 'version'>>;
+
+export function balancingSettingsOf({ policy, routing, version }: ServiceSettingsMessage): BalancingSettings {
+  return { policy, routing: routing ? routingOf(routing) : undefined, version };
 }
 
 export function serviceInfoOf(response: GetServiceResponse): ServiceInfo {
@@ -81,6 +101,7 @@ export function serviceInfoOf(response: GetServiceResponse): ServiceInfo {
     guard: selfPreservationOf(settings),
     policy: settings?.policy ?? '',
     checks: healthChecksOf(settings?.checks ?? []),
+    ...(settings?.routing && { routing: routingOf(settings.routing) }),
     version: settings?.version ?? 0,
     statuses: { ...response.statuses },
     healths: { ...response.healths },

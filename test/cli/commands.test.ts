@@ -319,6 +319,34 @@ describe('service', () => {
     expect((await json('service status t9s/shop')).version).toBe(1);
   });
 
+  it('sets, shows and removes routing settings', async () => {
+    await quorate('service register t9r/web 10.0.0.5:80 --version v1 --ttl 1m --detach');
+    const set = await quorate('service set t9r/web --split v2=5%,a=b=0.5% --retry-on unavailable,resource-exhausted');
+    expect(set.output).toContain('split              v2 5%, a=b 0.5%, other versions 94.5%\n');
+    expect(set.output).toContain('retry              up to 3 attempts on UNAVAILABLE, RESOURCE_EXHAUSTED\n');
+    expect(set.errors).toContain('warning: no usable instance has version "v2", so its 5% goes to other versions');
+    const alone = await quorate('service set t9r/web --split v1=5% --hash-header X-User');
+    expect(alone.errors).toContain('version "v1" gets 100% of the traffic despite its share of 5%');
+    expect(alone.errors).toContain('the hash header only applies to consistent_hash');
+    expect(
+      (await json('service set t9r/web --remove-split --retry-attempts 2 --policy consistent_hash')).routing,
+    ).toEqual({
+      hashHeader: 'x-user',
+      retry: { maxAttempts: 2, codes: ['UNAVAILABLE', 'RESOURCE_EXHAUSTED'] },
+      split: [],
+    });
+    for (const option of [
+      '--split v2=5',
+      '--split v1=90,v2=10%',
+      '--split =5%',
+      '--retry-attempts 1',
+      '--retry-on 503',
+    ])
+      expect(await quorate(`service set t9r/web ${option}`), option).toMatchObject({ code: 2 });
+    expect((await quorate('service set t9r/web --split v1=60% --split v2=50%')).errors).toContain('adds up to 110%');
+    expect((await json('service set t9r/web --remove-retry --remove-hash-header')).routing).toEqual({ split: [] });
+  });
+
   it('changes check options and keeps the unspecified ones', async () => {
     expect(await quorate('service set t9c/shop --check-interval 5s')).toMatchObject({ code: 2 });
     await quorate('service set t9c/shop --check http/ready --check-fall 5 --policy round_robin');

@@ -160,6 +160,36 @@ describeInBrowser('services in the console', (visit) => {
     });
   });
 
+  it('edits the traffic split, retry policy and hash header', async () => {
+    await register('split', 's-1', { version: 'v1' });
+    const page = await open('/services/prod/split?view=settings');
+    await page.getByLabel('Load balancing policy').selectOption('consistent_hash');
+    await page.getByLabel('Hash header').fill('X-User');
+    await press(page, 'Add version');
+    await page.getByRole('combobox', { name: 'Version' }).fill('v2');
+    await page.getByLabel('Traffic (%)').fill('2.5');
+    await sees(page, 'No usable instance has this version');
+    await sees(page, 'Other versions get the remaining 97.5%.');
+    await register('split', 's-2', { version: 'v2' });
+    await sees(page, 'Usable instances: 1.');
+    await page.getByLabel('Retry failed calls').check();
+    await page.getByLabel('INTERNAL').check();
+    await expectAccessible(page);
+    await press(page, 'Publish version 1');
+    await sees(page, 'This is version 1.');
+    const routing = async () => (await client.registry.getService('prod', 'split')).routing;
+    expect(await routing()).toEqual({
+      hashHeader: 'x-user',
+      retry: { maxAttempts: 3, codes: ['UNAVAILABLE', 'INTERNAL'] },
+      split: [{ version: 'v2', percent: 2.5 }],
+    });
+    await press(page, 'Remove');
+    await page.getByLabel('Retry failed calls').uncheck();
+    await press(page, 'Publish version 2');
+    await sees(page, 'This is version 2.');
+    expect(await routing()).toEqual({ hashHeader: 'x-user', split: [] });
+  });
+
   it('shows markup as text', async () => {
     const markup = '<img src=x onerror=alert(1)>';
     await register('odd', 'o-1', { zone: markup, version: markup, metadata: { [markup]: markup } });

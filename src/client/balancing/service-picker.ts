@@ -5,6 +5,7 @@ import { QuorateError } from '../../base/errors.js';
 import { setLongTimeout, type Timer } from '../../base/timers.js';
 import { invalidArgument, milliseconds, numberAtLeast, text } from '../checks.js';
 import type { Instance } from '../instance.js';
+import type { RetryPolicy } from '../routing.js';
 import { Balancer, type BalancerOptions } from './balancer.js';
 import { Roster, type RosterEntry } from './roster.js';
 import { type ServiceSource, type WatchedService, watchService } from './service.js';
@@ -24,15 +25,24 @@ export interface ServicePickerOptions extends Omit<BalancerOptions, 'policy'> {
 export interface PickOptions {
   /** Earlier picks for this request. A different instance is returned if one is available. */
   readonly tried?: readonly Picked[];
+  /** The request's headers. If `key` is omitted, consistent_hash hashes the one that the service's settings name. */
+  readonly headers?: RequestHeaders;
   /** How long the first pick of a service waits for its instance list, in milliseconds. Default: 10,000. */
   readonly timeoutMs?: number;
 }
+
+/** A fetch() `Headers` object, or headers by name as in `node:http`. */
+export type RequestHeaders =
+  | { get(name: string): string | null }
+  | Readonly<Record<string, string | readonly string[] | undefined>>;
 
 /** The instance chosen for one request. */
 export interface Picked {
   readonly instance: Instance;
   /** The `host:port` to connect to. */
   readonly authority: string;
+  /** The service's retry policy, if it has one. The picker sends no requests, so the caller must apply it. */
+  readonly retry?: Required<RetryPolicy>;
   /**
    * Call this once when the request ends, because least_request and consistent_hash count in-flight requests.
    *
@@ -80,7 +90,7 @@ export class ServicePicker {
       this.services.set(service, targets);
     }
     if (!targets.known) await targets.ready(milliseconds(options.timeoutMs ?? 10_000, 'timeoutMs'));
-    return targets.pick(key, options.tried ?? []);
+    return targets.pick(key ?? targets.keyIn(options.headers), options.tried ?? []);
   }
 
   /** Stops watching all services. */
@@ -157,6 +167,16 @@ class ServiceTargets {
     if (!this.known) this.onChange();
   }
 
+  /** Returns the value of the service's hash header. */
+  keyIn(headers: RequestHeaders | undefined): string | undefined {
+    const { hashHeader } = this.followed.routing;
+    if (!headers || hashHeader === undefined) return undefined;
+    if (typeof headers.get === 'function') return headers.get(hashHeader) ?? undefined;
+    return Object.entries(headers)
+      .find(([name]) => name.toLowerCase() === hashHeader)?.[1]
+      ?.toString();
+  }
+
   pick(key: string | undefined, tried: readonly Picked[]): Picked {
     if (this.now() >= this.tryAgainMs) this.updateBalancer();
     const names = new Set(tried.map(({ authority }) => authority));
@@ -169,6 +189,7 @@ class ServiceTargets {
     return {
       instance: slot.target.instance,
       authority: slot.name,
+      retry: this.followed.routing.retry,
       done: (outcome = 'ok') => {
         if (ended) return;
         ended = true;
@@ -190,7 +211,7 @@ class ServiceTargets {
     const policy = this.options.policy ?? this.followed.policy;
     if (policy !== this.policy) this.balancer = new Balancer({ ...this.options, policy });
     this.policy = policy;
-    this.roster.update(this.followed.instances);
+    this.roster.update(this.followed.instances, this.followed.routing.split);
     this.updateBalancer();
   }
 
@@ -216,6 +237,7 @@ class ServiceTargets {
     for (const name of this.failures.keys()) if (!present.has(name)) this.failures.delete(name);
     // If every instance is ejected, use all of them instead of failing the request.
     const none = !backends.some(({ available }) => available);
-    this.balancer.update(none ? backends.map((backend) => ({ ...backend, available: true })) : backends);
+    const offered = none ? backends.map((backend) => ({ ...backend, available: true })) : backends;
+    this.balancer.update(offered, this.followed.routing.split);
   }
 }

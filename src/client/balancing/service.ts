@@ -1,26 +1,32 @@
-/** Watches one service's instances and load balancing policy. Consumers in the same process share the watch. */
+/** Watches one service's instances and load balancing settings. Consumers in the same process share the watch. */
 
+import { isDeepStrictEqual } from 'node:util';
 import { defaultPolicy, isPolicyName, type PolicyName } from '../../base/balancing-policy.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Instance } from '../instance.js';
 import type { ReadOptions } from '../options.js';
-import type { RegistryView } from '../registry.js';
+import type { RegistryView, RegistryViewOptions } from '../registry.js';
+import type { ResolvedRouting } from '../routing.js';
+import type { BalancingSettings } from '../service.js';
 
 /** The part of the registry client that load balancing needs. `quorate.registry` implements it. */
 export interface ServiceSource {
-  view(namespace: string, service: string): RegistryView;
-  getService(namespace: string, service: string, options?: ReadOptions): Promise<{ readonly policy: string }>;
-  /** The interval for polling service settings, in milliseconds. Settings cannot be watched. */
+  view(namespace: string, service: string, options?: RegistryViewOptions): RegistryView;
+  getService(namespace: string, service: string, options?: ReadOptions): Promise<BalancingSettings>;
+  /** The interval for polling service settings, in milliseconds. Older members do not push them. */
   readonly settingsMs: number;
 }
 
 /** How long to wait for the service settings before starting with the default policy, in milliseconds. */
 const settingsWaitMs = 1_000;
 
+const noRouting: ResolvedRouting = { split: [] };
+
 export class WatchedService {
   private readonly view: RegistryView;
   private readonly listeners = new Set<() => void>();
-  private settingsPolicy: PolicyName = defaultPolicy;
+  private settings: BalancingSettings = { policy: defaultPolicy };
+  private onFirstSettings: () => void = () => {};
   private isReady = false;
   private timer: NodeJS.Timeout | undefined;
   private readonly becameReady: Promise<void>;
@@ -30,7 +36,7 @@ export class WatchedService {
     readonly namespace: string,
     readonly name: string,
   ) {
-    this.view = source.view(namespace, name);
+    this.view = source.view(namespace, name, { onSettings: (settings) => this.onPushed(settings) });
     this.view.onChange(() => this.notify());
     this.becameReady = this.start();
     // Avoid an unhandled rejection if nobody calls ready().
@@ -44,7 +50,13 @@ export class WatchedService {
 
   /** The load balancing policy from the service's settings. */
   get policy(): PolicyName {
-    return this.settingsPolicy;
+    // Fall back to the default if a newer server returns an unknown policy.
+    return isPolicyName(this.settings.policy) ? this.settings.policy : defaultPolicy;
+  }
+
+  /** The traffic split, retry policy and hash header from the service's settings. */
+  get routing(): ResolvedRouting {
+    return this.settings.routing ?? noRouting;
   }
 
   /** True once the initial instance list has arrived. */
@@ -61,7 +73,7 @@ export class WatchedService {
   }
 
   /**
-   * Calls the listener after each change of instances or policy, before the change is acknowledged. Returns a function
+   * Calls the listener after each change of instances or settings, before the change is acknowledged. Returns a function
    * that removes the listener.
    */
   onChange(listener: () => void): () => void {
@@ -81,7 +93,10 @@ export class WatchedService {
   }
 
   private async start(): Promise<void> {
-    const settings = this.readSettings();
+    const settings = new Promise<void>((resolve, reject) => {
+      this.onFirstSettings = resolve;
+      this.readSettings().then(resolve, reject);
+    });
     await this.view.ready();
     await Promise.race([settings, pause(settingsWaitMs)]);
     this.isReady = true;
@@ -89,11 +104,15 @@ export class WatchedService {
   }
 
   private async readSettings(): Promise<void> {
-    const before = this.settingsPolicy;
     try {
-      const { policy } = await this.source.getService(this.namespace, this.name, { consistency: 'serializable' });
-      // Fall back to the default if a newer server returns an unknown policy.
-      this.settingsPolicy = isPolicyName(policy) ? policy : defaultPolicy;
+      const read = await this.source.getService(this.namespace, this.name, { consistency: 'serializable' });
+      if (!this.isOlder(read)) this.apply(read);
+      else {
+        // Either the member is lagging, or the cluster was restored from a backup. A linearizable read settles it.
+        const known = this.settings;
+        const confirmed = await this.source.getService(this.namespace, this.name);
+        if (this.settings === known) this.apply(confirmed);
+      }
     } catch (error) {
       // Keep the previous settings. A permanent error also ends the view, which reports it.
       if (!(error instanceof QuorateError)) throw error;
@@ -101,7 +120,21 @@ export class WatchedService {
     if (this.ended) return;
     this.timer = setTimeout(() => void this.readSettings(), this.source.settingsMs * (0.75 + Math.random() / 2));
     this.timer.unref();
-    if (this.settingsPolicy !== before) this.notify();
+  }
+
+  private onPushed(settings: BalancingSettings): void {
+    if (!this.isOlder(settings)) this.apply(settings);
+    this.onFirstSettings();
+  }
+
+  private isOlder({ version = 0 }: BalancingSettings): boolean {
+    return version < (this.settings.version ?? 0);
+  }
+
+  private apply({ policy, routing, version }: BalancingSettings): void {
+    const changed = policy !== this.settings.policy || !isDeepStrictEqual(routing, this.settings.routing);
+    this.settings = { policy, routing, version };
+    if (changed) this.notify();
   }
 
   private notify(): void {

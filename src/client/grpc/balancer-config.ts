@@ -1,15 +1,10 @@
 /** The configuration of Quorate's load balancing policies in a gRPC service config. */
 import type { experimental } from '@grpc/grpc-js';
-import { type PolicyName, policyNames } from '../../base/balancing-policy.js';
+import type { PolicyName } from '../../base/balancing-policy.js';
 import type { BalancerOptions } from '../balancing/balancer.js';
 
-/** The policies that this package implements. pick_first is built into grpc-js. */
-export type OwnPolicyName = Exclude<PolicyName, 'pick_first'>;
-
-export const ownPolicies: readonly OwnPolicyName[] = policyNames.filter((name) => name !== 'pick_first');
-
 /** Returns a policy's name in a service config, as in `{"quorate_least_request": {"zone": "a"}}`. */
-export function lbName(policy: OwnPolicyName): string {
+export function lbName(policy: PolicyName): string {
   return `quorate_${policy}`;
 }
 
@@ -23,7 +18,7 @@ export class BalancerConfig implements experimental.TypedLoadBalancingConfig {
   readonly text: string;
 
   constructor(
-    readonly policy: OwnPolicyName,
+    readonly policy: PolicyName,
     readonly settings: BalancerSettings,
   ) {
     this.text = JSON.stringify(this.toJsonObject());
@@ -39,7 +34,7 @@ export class BalancerConfig implements experimental.TypedLoadBalancingConfig {
   }
 
   /** @throws Error if the config is invalid. grpc-js then tries the next config in the list. */
-  static parse(policy: OwnPolicyName, json: unknown): BalancerConfig {
+  static parse(policy: PolicyName, json: unknown): BalancerConfig {
     if (typeof json !== 'object' || json === null) throw new Error('the config must be an object');
     const fields = new Map(Object.entries(json));
     const take = <T>(name: string, isValid: (value: unknown) => value is T): T | undefined => {

@@ -4,7 +4,8 @@
  */
 import '../bundler-support.js';
 import { experimental } from '@grpc/grpc-js';
-import { BalancerConfig, lbName, ownPolicies } from './balancer-config.js';
+import { policyNames } from '../../base/balancing-policy.js';
+import { BalancerConfig, lbName } from './balancer-config.js';
 import { ServiceLoadBalancer } from './load-balancer.js';
 import { QuorateResolver } from './resolver.js';
 import { scheme } from './target.js';
@@ -22,7 +23,7 @@ export interface GrpcModule {
  */
 export function register(grpc: GrpcModule): void {
   grpc.experimental.registerResolver(scheme, QuorateResolver);
-  for (const policy of ownPolicies) {
+  for (const policy of policyNames) {
     class PolicyLoadBalancer extends ServiceLoadBalancer {
       constructor(channel: experimental.ChannelControlHelper) {
         super(policy, channel);

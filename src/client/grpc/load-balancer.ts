@@ -2,20 +2,28 @@
  * Adapts Quorate's policies to grpc-js. grpc-js connects one leaf balancer per instance, and a Balancer picks among
  * them.
  */
+
 import { connectivityState, experimental } from '@grpc/grpc-js';
+import type { PolicyName } from '../../base/balancing-policy.js';
 import { type Backend, Balancer } from '../balancing/balancer.js';
 import type { RosterEntry } from '../balancing/roster.js';
-import { BalancerConfig, lbName, type OwnPolicyName } from './balancer-config.js';
+import type { ResolvedRouting } from '../routing.js';
+import { BalancerConfig, lbName } from './balancer-config.js';
 import { CallCounts, ChannelPicker } from './picker.js';
 
 /**
- * The channel option in which the resolver passes endpoint attributes. grpc-js hides options with this prefix from
+ * The channel option in which the resolver passes its attributes. grpc-js hides options with this prefix from
  * subchannels.
  */
 export const attributesKey = `${experimental.SUBCHANNEL_ARGS_EXCLUDE_KEY_PREFIX}.quorate`;
 
-/** The resolver's attributes for each endpoint. */
-export type EndpointAttributes = ReadonlyMap<string, Pick<RosterEntry, 'weight' | 'zone' | 'version' | 'sinceMs'>>;
+/** The resolver's attributes for each endpoint and for the whole service. */
+export class Attributes {
+  constructor(
+    readonly endpoints: ReadonlyMap<string, Pick<RosterEntry, 'weight' | 'zone' | 'version' | 'sinceMs'>>,
+    readonly routing: ResolvedRouting,
+  ) {}
+}
 
 type Endpoints = Parameters<experimental.LoadBalancer['updateAddressList']>[0];
 type Options = Parameters<experimental.LoadBalancer['updateAddressList']>[2];
@@ -26,7 +34,7 @@ const defaultAttributes = { weight: 100, zone: '', version: '', sinceMs: Number.
 export class ServiceLoadBalancer implements experimental.LoadBalancer {
   private readonly leaves = new Map<string, experimental.LeafLoadBalancer>();
   private readonly counts: CallCounts | undefined;
-  private attributes: EndpointAttributes = new Map();
+  private attributes = new Attributes(new Map(), { split: [] });
   private balancer: Balancer<experimental.LeafLoadBalancer> = new Balancer();
   private config: BalancerConfig | undefined;
   /** True while the endpoint list is being updated. Leaf state changes are handled afterward. */
@@ -35,7 +43,7 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
   private lastError = '';
 
   constructor(
-    private readonly policy: OwnPolicyName,
+    private readonly policy: PolicyName,
     private readonly channel: experimental.ChannelControlHelper,
   ) {
     this.counts = policy === 'least_request' || policy === 'consistent_hash' ? new CallCounts() : undefined;
@@ -100,7 +108,7 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
     for (const [name, leaf] of this.leaves) {
       const state = leaf.getConnectivityState();
       if (state === connectivityState.CONNECTING || state === connectivityState.IDLE) connecting = true;
-      const { weight, zone, version, sinceMs } = this.attributes.get(name) ?? defaultAttributes;
+      const { weight, zone, version, sinceMs } = this.attributes.endpoints.get(name) ?? defaultAttributes;
       backends.push({
         name,
         target: leaf,
@@ -111,9 +119,10 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
         available: state === connectivityState.READY,
       });
     }
-    this.balancer.update(backends);
+    const { split, hashHeader } = this.attributes.routing;
+    this.balancer.update(backends, split);
     if (this.balancer.size > 0) {
-      const picker = new ChannelPicker(this.balancer, this.config?.settings.hashKey, this.counts);
+      const picker = new ChannelPicker(this.balancer, this.config?.settings.hashKey ?? hashHeader, this.counts);
       this.setState(connectivityState.READY, picker, null);
     } else if (connecting) this.setState(connectivityState.CONNECTING, new experimental.QueuePicker(this), null);
     else if (this.leaves.size > 0) this.fail(`cannot connect to any instance. Last error: ${this.lastError}`);
@@ -150,7 +159,7 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
   }
 }
 
-function attributesOf(options: Options): EndpointAttributes | undefined {
+function attributesOf(options: Options): Attributes | undefined {
   const attributes: unknown = options[attributesKey];
-  return attributes instanceof Map ? attributes : undefined;
+  return attributes instanceof Attributes ? attributes : undefined;
 }

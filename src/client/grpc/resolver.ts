@@ -5,7 +5,7 @@ import { hashText, mix } from '../../base/hash.js';
 import { Roster, type RosterEntry } from '../balancing/roster.js';
 import { type WatchedService, watchService } from '../balancing/service.js';
 import { messageOf } from '../errors.js';
-import { attributesKey, type EndpointAttributes } from './load-balancer.js';
+import { Attributes, attributesKey } from './load-balancer.js';
 import { channelServiceConfig, serviceConfig } from './service-config.js';
 import { endpointsOf, openStore, type Store } from './stores.js';
 import { parseTarget, type Target } from './target.js';
@@ -25,7 +25,7 @@ export class QuorateResolver implements experimental.Resolver {
   private roster: Roster;
   private following: Following | undefined;
   private timer: NodeJS.Timeout | undefined;
-  /** The last service config passed to the listener, as JSON. */
+  /** The last service config and routing settings passed to the listener, as JSON. */
   private lastConfig: string | undefined;
 
   /**
@@ -103,12 +103,13 @@ export class QuorateResolver implements experimental.Resolver {
     if (!this.following) return;
     clearTimeout(this.timer);
     const { service } = this.following;
-    const config = serviceConfig(this.target, service.policy, this.ownConfig);
-    const configText = JSON.stringify(config);
-    if (!this.roster.update(service.instances) && configText === this.lastConfig) return;
+    const { policy, routing } = service;
+    const config = serviceConfig(this.target, policy, routing, this.ownConfig);
+    const configText = JSON.stringify([config, routing]);
+    if (!this.roster.update(service.instances, routing.split) && configText === this.lastConfig) return;
     this.lastConfig = configText;
     const list = this.ordered(this.roster.list);
-    const attributes = new Map<string, EndpointAttributes extends ReadonlyMap<string, infer F> ? F : never>();
+    const attributes = new Map<string, RosterEntry>();
     const endpoints = list.map((item) => {
       const endpoint = { addresses: [{ host: item.host, port: item.port }] };
       attributes.set(experimental.endpointToString(endpoint), item);
@@ -116,7 +117,7 @@ export class QuorateResolver implements experimental.Resolver {
     });
     this.listener(
       experimental.statusOrFromValue(endpoints),
-      { [attributesKey]: attributes },
+      { [attributesKey]: new Attributes(attributes, routing) },
       experimental.statusOrFromValue(config),
       this.note(),
     );
@@ -130,7 +131,7 @@ export class QuorateResolver implements experimental.Resolver {
     this.listener(
       experimental.statusOrFromError({ code: status.UNAVAILABLE, details: `${this.name()}: ${what}` }),
       {},
-      experimental.statusOrFromValue(serviceConfig(this.target, 'weighted_round_robin', this.ownConfig)),
+      experimental.statusOrFromValue(serviceConfig(this.target, 'weighted_round_robin', { split: [] }, this.ownConfig)),
       '',
     );
   }

@@ -22,6 +22,8 @@ export interface Target {
   readonly loadFactor: number | undefined;
   /** Enables outlier detection, which temporarily ejects instances that fail nearly all calls. */
   readonly outliers: boolean;
+  /** False to ignore the service's retry policy. */
+  readonly retry: boolean;
 }
 
 const parameters: ReadonlySet<string> = new Set([
@@ -33,6 +35,7 @@ const parameters: ReadonlySet<string> = new Set([
   'slow_start_ms',
   'load_factor',
   'outliers',
+  'retry',
   'tls',
 ]);
 
@@ -77,6 +80,7 @@ export function parseTarget(uri: experimental.GrpcUri): Target {
     slowStartMs: number('slow_start_ms', 0, 3_600_000),
     loadFactor: number('load_factor', 1, 100),
     outliers: isOn('outliers', 'on'),
+    retry: isOn('retry', 'on'),
   };
 }
 

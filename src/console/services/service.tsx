@@ -62,7 +62,7 @@ export function ServiceView({ name }: { name: ServiceName }) {
       {view === 'subscribers' ? (
         <SubscribersTab name={name} of={subscribers} />
       ) : view === 'settings' ? (
-        <SettingsTab name={name} />
+        <SettingsTab name={name} instances={data?.instances} />
       ) : (
         <InstancesTab name={name} service={service} instances={data?.instances} />
       )}

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import type { Check, Settings } from '../../wire/http/services.js';
 import { Button } from '../ui/button.js';
 
-interface Field<T> {
+export interface Field<T> {
   readonly value: T;
   readonly onChange: (value: T) => void;
 }
@@ -39,7 +39,7 @@ export function PolicyField({ value, onChange }: Field<string>) {
           ))}
         </select>
       </label>
-      <p class="hint">Applies to clients that do not set their own policy. They poll this setting about every 30 s.</p>
+      <p class="hint">Applies to clients that do not set their own policy.</p>
     </>
   );
 }

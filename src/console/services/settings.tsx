@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { ServiceName, Settings } from '../../wire/http/services.js';
+import type { Instance, Routing, ServiceName, Settings } from '../../wire/http/services.js';
 import { api } from '../data/api.js';
 import { changesService, nameOf } from '../data/services.js';
 import { covers, useSession } from '../data/session.js';
@@ -9,28 +9,47 @@ import { list } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Loading } from '../ui/loading.js';
 import { Notice, ReadFailure, WriteFailure } from '../ui/notice.js';
+import { HashHeaderField, RetryField, SplitField } from './routing-fields.js';
 import { ChecksField, PolicyField, SelfPreservationField } from './settings-fields.js';
 
-const parts = ['policy', 'checks', 'guard'] as const;
-const partNames = { policy: 'policy', checks: 'health checks', guard: 'self-preservation settings' };
+/** The settings with routing flattened, so that edits of its parts are tracked separately. */
+type Parts = Omit<Settings, 'routing'> & Routing;
 
-export function SettingsTab({ name }: { name: ServiceName }) {
+interface Props {
+  readonly name: ServiceName;
+  readonly instances: readonly Instance[] | undefined;
+}
+
+const parts = ['policy', 'hashHeader', 'split', 'retry', 'checks', 'guard'] as const;
+const partNames = {
+  policy: 'policy',
+  hashHeader: 'hash header',
+  split: 'traffic split',
+  retry: 'retry policy',
+  checks: 'health checks',
+  guard: 'self-preservation settings',
+};
+
+export function SettingsTab({ name, instances }: Props) {
   const live = useLive(
     () => api('GET /services/{namespace}/{service}/settings', { ...name, stale: true }),
     [nameOf(name)],
     (event) => changesService(event, name),
   );
-  if (live.data) return <Form name={name} published={live.data} />;
+  if (live.data) {
+    const { routing, ...others } = live.data;
+    return <Form name={name} instances={instances} published={{ ...others, ...routing }} />;
+  }
   return live.error ? <ReadFailure what="the settings" of={live} /> : <Loading what="the settings" />;
 }
 
-function Form({ name, published }: { name: ServiceName; published: Settings }) {
+function Form({ name, instances, published }: Props & { published: Parts }) {
   const manages = covers(useSession().may.manageServices, name.namespace, name.service);
   // The edited settings only, plus the version that they are based on.
-  const [draft, setDraft] = useState<Partial<Settings>>();
+  const [draft, setDraft] = useState<Partial<Parts>>();
   const write = useWrite();
   const { version, ...shown } = { ...published, ...draft };
-  const edit = (change: Partial<Settings>) => setDraft({ ...draft, ...change, version });
+  const edit = (change: Partial<Parts>) => setDraft({ ...draft, ...change, version });
   const changed = list(
     parts
       .filter((part) => JSON.stringify(shown[part]) !== JSON.stringify(published[part]))
@@ -43,8 +62,10 @@ function Form({ name, published }: { name: ServiceName; published: Settings }) {
   };
   const publish = (event: Event) => {
     event.preventDefault();
+    const { hashHeader, split, retry, ...others } = shown;
+    const settings = { ...others, routing: { hashHeader, split, retry } };
     write.run((requestId) =>
-      api('PUT /services/{namespace}/{service}/settings', { ...name, ...shown, ifVersion: version, requestId }).then(
+      api('PUT /services/{namespace}/{service}/settings', { ...name, ...settings, ifVersion: version, requestId }).then(
         undo,
       ),
     );
@@ -65,6 +86,11 @@ function Form({ name, published }: { name: ServiceName; published: Settings }) {
       <WriteFailure of={write} whether={`version ${version + 1} was published`} />
       <fieldset disabled={!manages}>
         <PolicyField value={shown.policy} onChange={(policy) => edit({ policy })} />
+        {(shown.policy === 'consistent_hash' || published.hashHeader !== '' || shown.hashHeader !== '') && (
+          <HashHeaderField value={shown.hashHeader} onChange={(hashHeader) => edit({ hashHeader })} />
+        )}
+        <SplitField value={shown.split} instances={instances} onChange={(split) => edit({ split })} />
+        <RetryField value={shown.retry} onChange={(retry) => edit({ retry })} />
         <ChecksField value={shown.checks} onChange={(checks) => edit({ checks })} />
         <SelfPreservationField value={shown.guard} onChange={(guard) => edit({ guard })} />
       </fieldset>

@@ -5,13 +5,14 @@ import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
 import { need } from '../../core/model/grant.js';
 import { namespacePrefix, servicePrefix } from '../../core/model/registry-keys.js';
-import { checkNamespace, checkRevision, checkServiceName } from '../../core/model/validate.js';
+import { checkNamespace, checkRevision, checkServiceName, invalidField } from '../../core/model/validate.js';
 import type { Running } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
 import type { WatchRegistryRequest } from '../../wire/proto/gen/quorate.js';
 import { RegistryView } from './registry-view.js';
 import { instanceFilter, selectorText } from './selector.js';
 import { subscribe } from './subscribe.js';
+import { SettingsWatch } from './watch-settings.js';
 import { WatchStream } from './watch-stream.js';
 
 /**
@@ -31,11 +32,24 @@ export function watchRegistry(request: WatchRegistryRequest, call: StreamingCall
   const filter = instanceFilter(selector);
   const after = afterRevision === undefined ? undefined : checkRevision(afterRevision, 'after_revision');
   const services = [...new Set(request.services)].sort();
+  if (request.withSettings && services.length !== 1)
+    throw invalidField('with_settings', 'requires exactly one service');
   const needs = services.map((service) => need.service('read', namespace, service));
   call.require(...(needs.length > 0 ? needs : [need.services('read', namespace)]));
   const prefixes = services.map((service) => servicePrefix(namespace, service));
   const spans = (services.length > 0 ? prefixes : [namespacePrefix(namespace)]).map(prefixRange);
   const view = new RegistryView(spans, selectorText(selector), filter);
   const subject = { kind: 'services', namespace, services } as const;
-  return subscribe(call, request.subscriber, subject, new WatchStream(call, view), after);
+  const instances = subscribe(call, request.subscriber, subject, new WatchStream(call, view), after);
+  const [service] = services;
+  if (!request.withSettings || service === undefined) return instances;
+  const settings = new SettingsWatch(call, namespace, service);
+  call.attempt(() => settings.start());
+  return {
+    ...instances,
+    cancel: () => {
+      settings.cancel();
+      instances.cancel();
+    },
+  };
 }

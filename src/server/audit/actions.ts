@@ -11,6 +11,7 @@ import type { SingleCommand } from '../../core/machine/commands/all.js';
 import type { AuthChange } from '../../core/machine/commands/change-auth.js';
 import type { ReleaseMoveCommand } from '../../core/machine/commands/release-move.js';
 import type { SecretKeysCommand } from '../../core/machine/commands/secret-keys.js';
+import { parseObject } from '../../core/machine/registry/json-object.js';
 import type { Operation, Result, TxnCommand } from '../../core/machine/types.js';
 import { type Grant, type Names, type RequiredPermission, truncateNames } from '../../core/model/grant.js';
 import { grantText, namesText } from '../../core/model/grant-text.js';
@@ -78,7 +79,7 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
     case 'setHealth':
       return [onService('health', command, `${command.instance} ${command.health}`)];
     case 'putService':
-      return [onService('settings', command)];
+      return [onService('settings', command, routingDetail(command.json))];
     case 'changeAuth':
       return authActions(command.change);
     case 'configForget':
@@ -160,6 +161,11 @@ function on(action: string, name: string, detail?: string): Action {
 
 function onService(verb: string, { namespace, service }: { namespace: string; service: string }, detail?: string) {
   return on(`service ${verb}`, `${namespace}/${service}`, detail);
+}
+
+/** Returns the routing settings as JSON. The other settings are left out, because checks can contain secrets. */
+function routingDetail(settings: Uint8Array): string | undefined {
+  return JSON.stringify(parseObject(settings)?.routing);
 }
 
 function txnActions({ success, failure }: TxnCommand, result: Result | undefined): readonly Action[] {

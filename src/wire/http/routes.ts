@@ -36,6 +36,8 @@ import {
   Guard,
   Instance,
   InstanceDetails,
+  RetryPolicy,
+  Routing,
   ServiceName,
   ServiceSummary,
   Settings,
@@ -112,11 +114,12 @@ export const routes = {
   ),
   'GET /services/{namespace}/{service}/settings': route('Get the settings of a service', readParams, Settings),
   'PUT /services/{namespace}/{service}/settings': route(
-    'Replace the settings of a service; omitted fields get their defaults',
+    'Replace the settings of a service; omitted fields get their defaults, except `routing`, which is kept',
     {
       policy: text,
       guard: Guard.partial().optional(),
       checks: z.array(Check.partial().required({ kind: true })).optional(),
+      routing: Routing.extend({ retry: RetryPolicy.partial() }).partial().optional(),
       ifVersion,
       ...writeParams,
     },

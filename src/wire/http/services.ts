@@ -64,12 +64,27 @@ export const Guard = z.strictObject({
   holdMs: count,
 });
 
+export const RetryPolicy = z.strictObject({
+  maxAttempts: uint32.describe('Including the first attempt: 2 to 5. Default: 3.'),
+  codes: z.array(z.string()).describe('The gRPC status codes to retry. Default: UNAVAILABLE.'),
+});
+
+export const Routing = z.strictObject({
+  hashHeader: z.string().describe('The request header that consistent_hash hashes; may be empty.'),
+  retry: RetryPolicy.optional(),
+  split: z
+    .array(z.strictObject({ version: z.string(), percent: z.number() }))
+    .describe('A traffic split by version. Versions that are not listed share the rest.'),
+});
+export type Routing = z.infer<typeof Routing>;
+
 export const Settings = z
   .object({
     version: count.describe('0 if the settings were never set.'),
     policy: z.string(),
     guard: Guard,
     checks: z.array(Check),
+    routing: Routing,
   })
   .meta({ id: 'Settings' });
 export type Settings = z.infer<typeof Settings>;
@@ -90,7 +105,11 @@ export const Endpoint = z.object({
 export const Instance = Endpoint.extend({
   revision,
   state: InstanceState,
-  called: z.boolean().describe('Whether the instance receives traffic; see `failOpen` of its service.'),
+  called: z
+    .boolean()
+    .describe(
+      'Whether the instance receives traffic, unless a split excludes its version; see `failOpen` of its service.',
+    ),
   reason: z.string().describe('The reason for the current state; may be empty.'),
   sinceMs: time.describe('When the instance entered its current state.'),
   replacedBy: z.string().optional(),

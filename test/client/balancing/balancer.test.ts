@@ -328,3 +328,36 @@ test('picks undefined if no backend is available', () => {
     expect(balancer({ policy }, five).pick('key', 0, () => true)).toBeUndefined();
   }
 });
+
+describe('a traffic split', () => {
+  const fleet = [backend('a'), backend('b', { weight: 300 }), backend('canary', { version: 'v2' })];
+  const withSplit = (options: BalancerOptions, backends = fleet, seed = 1) => {
+    const made = balancer(options, [], seed);
+    made.update(backends, [{ version: 'v2', percent: 20 }]);
+    return made;
+  };
+
+  test.each(['weighted_round_robin', 'least_request', 'consistent_hash'] as const)('holds with %s', (policy) => {
+    expectShares(shares(withSplit({ policy }), String), { a: 0.2, b: 0.6, canary: 0.2 }, 0.03);
+  });
+
+  test('divides the clients with pick_first', () => {
+    const clients = Array.from({ length: 1_000 }, (_, seed) => withSplit({ policy: 'pick_first' }, fleet, seed));
+    const chosen = clients.map((client) => client.pick()?.name);
+    expect(chosen.filter((name) => name === 'canary').length / 1_000).toBeCloseTo(0.2, 1);
+    expect(clients.map((client) => client.pick()?.name)).toEqual(chosen);
+  });
+
+  test("gives an unreachable version's share to the others", () => {
+    const backends = fleet.map((each) => ({ ...each, available: each.version === '' }));
+    expectShares(shares(withSplit({}, backends)), { a: 0.25, b: 0.75 }, 0.01);
+  });
+
+  test('keeps a key on its version, and moves a retry to another one when that version is exhausted', () => {
+    const hashing = withSplit({ policy: 'consistent_hash' });
+    const key = Array.from({ length: 100 }, (_, i) => `u${i}`).find((each) => hashing.pick(each)?.name === 'canary');
+    expect(hashing.pick(key)?.name).toBe('canary');
+    expect(hashing.pick(key, 1)?.name).toMatch(/^[ab]$/);
+    expect(hashing.pick(key, 0, ({ name }) => name === 'canary')?.name).toMatch(/^[ab]$/);
+  });
+});

@@ -1,7 +1,7 @@
 /** Tests a grpc-js channel to `quorate:///service` with real providers and a fake registry. */
 import { createRequire } from 'node:module';
 import { status } from '@grpc/grpc-js';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { register, useClient } from '../../../src/client/grpc/index.js';
 import { QuorateResolver } from '../../../src/client/grpc/resolver.js';
 import { registryService } from '../../../src/wire/proto/gen/quorate.js';
@@ -432,4 +432,79 @@ test('an instance address may be a host name', async () => {
   service.providers.push(provider);
   service.list(provider, { address: 'localhost' });
   expect(await call(service.channel())).toBe('a');
+});
+
+describe("the service's routing settings", () => {
+  test('split calls by version, and exclude a version at 0% from the first call', async () => {
+    await service.provide(['a', 'b']);
+    await service.provide(['canary'], { version: 'v2' });
+    service.configure({ routing: { split: [{ version: 'v2', percent: 0 }] } });
+    const client = service.channel();
+    expect((await callMany(client, 20)).canary).toBeUndefined();
+    service.configure({ routing: { split: [{ version: 'v2', percent: 10 }] } });
+    await reaches(client, ['canary']);
+    expect(Math.abs(((await callMany(client, 100)).canary ?? 0) - 10)).toBeLessThanOrEqual(2);
+  });
+
+  test('move a pick_first channel to its version, and away from it if that is unreachable', async () => {
+    const random = vi.spyOn(Math, 'random').mockReturnValue(0.25);
+    onTestFinished(() => random.mockRestore());
+    await service.provide(['a']);
+    const [canary] = await service.provide(['canary'], { version: 'v2' });
+    service.configure({ policy: 'pick_first', routing: { split: [{ version: 'v2', percent: 0 }] } });
+    const client = service.channel();
+    expect(await call(client)).toBe('a');
+    service.configure({ policy: 'pick_first', routing: { split: [{ version: 'v2', percent: 50 }] } });
+    await reaches(client, ['canary']);
+    expect(await callMany(client, 10)).toEqual({ canary: 10 });
+    canary?.kill();
+    await until('the channel fails over', async () => (await call(client).catch(String)) === 'a');
+  });
+
+  test('name the hash header, unless the target does', async () => {
+    await service.provide(['a', 'b', 'c']);
+    service.configure({ policy: 'consistent_hash', routing: { hashHeader: 'user' } });
+    const channels = { user: service.channel(), tenant: service.channel('&hash_key=tenant') };
+    for (const [header, client] of Object.entries(channels)) {
+      await reaches(client, ['a', 'b', 'c']);
+      const answers = new Set<string>();
+      for (let i = 0; i < 20; i++)
+        answers.add(await call(client, { user: `u${i}`, tenant: `t${i}`, [header]: 'fixed' }));
+      expect(answers.size, header).toBe(1);
+    }
+  });
+
+  test('retry calls, unless the program has its own policy or opts out', async () => {
+    const [a] = await service.provide(['a']);
+    if (!a) throw new Error('not started');
+    a.instead = (done) => done({ code: status.UNAVAILABLE });
+    const attempts = async (client: Parameters<typeof call>[0]) => {
+      const before = a.calls;
+      await expect(call(client)).rejects.toMatchObject({ code: status.UNAVAILABLE });
+      return a.calls - before;
+    };
+    const plain = service.channel();
+    service.configure({});
+    expect(await attempts(plain)).toBe(1);
+    service.configure({ routing: { retry: { maxAttempts: 2, codes: ['UNAVAILABLE'] } } });
+    await until('the policy applies', async () => (await attempts(plain)) === 2);
+    const withConfig = (config: string) => service.channel('', { 'grpc.service_config': config });
+    expect(
+      await attempts(withConfig('{"methodConfig": [{"name": [{"service": "test.Echo"}], "timeout": "60s"}]}')),
+    ).toBe(2);
+    expect(await attempts(withConfig(retries))).toBe(4);
+    expect(await attempts(withConfig(retries.replace('[{}]', '[{"service": "other"}]')))).toBe(1);
+    expect(await attempts(service.channel('&retry=off'))).toBe(1);
+  });
+});
+
+test("applies a timeout from the channel's service config", async () => {
+  const [a] = await service.provide(['a']);
+  const withTimeout = (timeout: string) =>
+    service.channel('', { 'grpc.service_config': JSON.stringify({ methodConfig: [{ name: [{}], timeout }] }) });
+  service.configure({});
+  expect(await call(withTimeout('60s'))).toBe('a');
+  if (a) a.instead = () => {};
+  const late = call(withTimeout('0.05s'), {}, 3_600_000);
+  await expect(late).rejects.toMatchObject({ code: status.DEADLINE_EXCEEDED });
 });

@@ -15,6 +15,7 @@ import {
   type GetServiceResponseIn,
   type InstanceIn,
   registryService,
+  type ServiceSettingsIn,
   type WatchRegistryResponseIn,
 } from '../../../src/wire/proto/gen/quorate.js';
 import { FakeCluster, type FakeStream } from '../fake-server.js';
@@ -88,6 +89,7 @@ export class FakeService {
   readonly instances = new Map<string, InstanceIn>();
   /** The load balancing policy in the service settings. If undefined, reading the settings fails. */
   policy: string | undefined;
+  private settings: ServiceSettingsIn | undefined;
   private revision = 10;
   private readonly channels: Client[] = [];
 
@@ -102,12 +104,19 @@ export class FakeService {
   serve(): void {
     this.cluster.member(0).onStream(registryService.watch, (_request, stream: FakeStream<WatchRegistryResponseIn>) => {
       this.streams.push(stream);
+      if (this.settings) stream.send({ settings: this.settings });
       stream.send({ header: { revision: this.revision }, snapshot: { instances: [...this.instances.values()] } });
     });
     this.cluster.member(0).onUnary<GetServiceRequest, GetServiceResponseIn>(registryService.getService, (_, call) => {
       if (this.policy === undefined) call.reject('NO_QUORUM');
       else call.respond({ settings: { policy: this.policy } });
     });
+  }
+
+  /** Pushes service settings to all current and future watches. */
+  configure(settings: ServiceSettingsIn): void {
+    this.settings = settings;
+    for (const stream of this.streams) stream.send({ settings });
   }
 
   /** Starts providers and adds them to the registry. */

@@ -24,6 +24,16 @@ const ofUser = { needs: [native.addUser] };
 export const httpApiOperations: readonly Operation[] = [
   call('PUT /services/{namespace}/{service}/settings', {
     ...service,
+    body: {
+      routing: {
+        hashHeader: 'x-user',
+        retry: { maxAttempts: 2, codes: ['INTERNAL'] },
+        split: [{ version: 'v2', percent: 5 }],
+      },
+    },
+  }),
+  call('PUT /services/{namespace}/{service}/settings', {
+    ...service,
     body: { policy: 'round_robin', guard: { off: false, percent: 30, atLeast: 2, windowMs: 60_000, holdMs: 60_000 } },
   }),
   call('PUT /services/{namespace}/{service}/settings', {

@@ -102,6 +102,18 @@ export const nativeOperations: readonly Operation[] = [
     { settings: { namespace: probedNamespace, name: 'native-$n', checks }, ifVersion: 0 },
     { needs: [registerProbed] },
   ),
+  rpc('RegistryService/PutService', {
+    settings: {
+      namespace: 'default',
+      name: 'native-$n',
+      routing: {
+        hashHeader: 'x-user',
+        retry: { maxAttempts: 2, codes: ['INTERNAL'] },
+        split: [{ version: 'v2', percent: 5 }],
+      },
+    },
+  }),
+  rpc('RegistryService/Watch', { namespace: 'default', services: ['native-$n'], withSettings: true }),
   rpc('RegistryService/GetService', { namespace: 'default', name: 'native-$n' }, ofInstance),
   rpc('RegistryService/ListInstances', { namespace: 'default', service: 'native-$n', selector, read }, ofInstance),
   rpc('RegistryService/Watch', { namespace: 'default', services: ['native-$n'], selector, afterRevision: 1 }),

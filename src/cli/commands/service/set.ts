@@ -1,4 +1,5 @@
 import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
+import { policyNames } from '../../../base/balancing-policy.js';
 import type {
   BalancingPolicy,
   GuardSettings,
@@ -13,9 +14,10 @@ import { duration, positive, type ServiceName, serviceName } from '../../parse.j
 import { RenamedOption } from '../../renamed-option.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
+import { addRoutingOptions, changedRouting, type RoutingOptions, warnAboutRouting } from './routing.js';
 import { serviceText } from './status.js';
 
-interface Options extends CheckOptions {
+interface Options extends CheckOptions, RoutingOptions {
   readonly policy?: BalancingPolicy;
   readonly guard?: 'on' | 'off';
   readonly guardPercent?: number;
@@ -25,14 +27,15 @@ interface Options extends CheckOptions {
   readonly removeChecks?: boolean;
 }
 
-const policies = ['pick_first', 'round_robin', 'weighted_round_robin', 'least_request', 'consistent_hash'] as const;
-
 export function setCommand(terminal: Terminal): Command {
   const preservation = (flags: string, oldFlag: string, description: string) =>
     new RenamedOption(flags, oldFlag, description).helpGroup('Self-preservation:');
-  const command = callCommand('set', "configure a service's load balancing, health checks and self-preservation")
+  const command = callCommand(
+    'set',
+    "configure a service's load balancing, routing, health checks and self-preservation",
+  )
     .addArgument(new Argument('<service>', 'service name (namespace/service)').argParser(serviceName))
-    .option('--policy <policy>', `default load-balancing policy for consumers: ${policies.join(', ')}`, policy)
+    .option('--policy <policy>', `default load-balancing policy for consumers: ${policyNames.join(', ')}`, policy)
     .addOption(
       preservation(
         '--self-preservation <on|off>',
@@ -68,7 +71,7 @@ export function setCommand(terminal: Terminal): Command {
         'maximum time that lost instances stay listed',
       ).argParser(duration),
     );
-  return addCheckOptions(command, 'default health check for instances that define none')
+  return addCheckOptions(addRoutingOptions(command), 'default health check for instances that define none')
     .addOption(
       new Option('--remove-checks', "remove the service's default health checks")
         .conflicts(['check', 'checkInterval', 'checkTimeout', 'checkRise', 'checkFall'])
@@ -86,11 +89,13 @@ export function setCommand(terminal: Terminal): Command {
       'after',
       `
 Settings that you do not specify are unchanged. For example, --check-interval without --check updates the
-existing health checks.
+existing health checks. Versions that --split does not list share the remaining traffic.
 
 Examples:
   quorate service set prod/compute --policy least_request --check http/ready --check-interval 5s
-  quorate service set prod/compute --self-preservation off`,
+  quorate service set prod/compute --split v2=5%
+  quorate service set prod/compute --policy consistent_hash --hash-header x-user-id --retry-attempts 3
+  quorate service set prod/compute --remove-split --self-preservation off`,
     )
     .action((name: ServiceName, options: Options, self: Command) =>
       withClient(self, terminal, async ({ client, printResult }) => {
@@ -101,6 +106,7 @@ Examples:
         await client.registry.putService(name.namespace, name.service, settings, { ifVersion: before.version });
         const after = await client.registry.getService(name.namespace, name.service);
         printResult(after, () => serviceText(after));
+        await warnAboutRouting(terminal, client, after);
       }),
     );
 }
@@ -121,7 +127,12 @@ function changed(before: ServiceInfo, options: Options): ServiceSettings {
     ...(guardWindow === undefined ? {} : { windowMs: guardWindow }),
     ...(guardHold === undefined ? {} : { holdMs: guardHold }),
   };
-  return { guard, policy: chosen, checks: changedChecks(before.checks, options) };
+  return {
+    guard,
+    policy: chosen,
+    checks: changedChecks(before.checks, options),
+    routing: changedRouting(before.routing, options),
+  };
 }
 
 function changedChecks(before: readonly HealthCheck[], options: Options): readonly HealthCheck[] {
@@ -132,7 +143,7 @@ function changedChecks(before: readonly HealthCheck[], options: Options): readon
 }
 
 function policy(text: string): BalancingPolicy {
-  const found = policies.find((each) => each === text);
-  if (!found) throw new InvalidArgumentError(`Expected one of ${policies.join(', ')}.`);
+  const found = policyNames.find((each) => each === text);
+  if (!found) throw new InvalidArgumentError(`Expected one of ${policyNames.join(', ')}.`);
   return found;
 }

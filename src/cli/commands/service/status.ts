@@ -10,6 +10,7 @@ import { time } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { asOperator } from './as-operator.js';
 import { hintNoInstances } from './no-instances.js';
+import { routingRows, warnAboutRouting } from './routing.js';
 import { status } from './selector-options.js';
 
 interface Options {
@@ -64,6 +65,7 @@ Examples:
         const info = await client.registry.getService(name.namespace, name.service);
         printResult(info, () => serviceText(info));
         if (info.version === 0 && !Object.values(info.statuses).some(Boolean)) hintNoInstances(terminal, name);
+        await warnAboutRouting(terminal, client, info);
       }),
     );
 }
@@ -77,6 +79,7 @@ export function serviceText(info: ServiceInfo): string {
     ['service', `${info.namespace}/${info.name}`],
     ['instances', count === 0 ? 'none' : `${count}: ${counts(info.statuses)}; ${counts(info.healths)}`],
     ['policy', info.policy],
+    ...routingRows(info),
     ['checks', info.checks.length === 0 ? 'defined per instance' : info.checks.map(checkText).join('\n')],
     [
       'self-preservation',

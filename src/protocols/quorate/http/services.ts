@@ -40,15 +40,26 @@ export function serviceRoutes(catalogs: SharedCatalog) {
     'GET /services/{namespace}/{service}/settings': json((input, call) => {
       requireService(call, input);
       call.read(readOf(input), (machine) => {
-        const { version, policy, guard, checks } = editableSettings(call, machine, input.namespace, input.service);
-        call.reply({ version, policy, guard: guard ?? selfPreservationDefaults, checks: checks.map(checkJson) });
+        const { version, policy, guard, checks, routing } = editableSettings(
+          call,
+          machine,
+          input.namespace,
+          input.service,
+        );
+        call.reply({
+          version,
+          policy,
+          guard: guard ?? selfPreservationDefaults,
+          checks: checks.map(checkJson),
+          routing: { ...routing, retry: routing.retry ?? undefined },
+        });
       });
     }),
     'PUT /services/{namespace}/{service}/settings': native(
       registryService.putService,
       onPutService,
-      ({ namespace, service: name, policy, guard, checks, ifVersion, requestId }) => ({
-        settings: { namespace, name, policy, guard, checks: checks?.map(checkMessage) },
+      ({ namespace, service: name, policy, guard, checks, routing, ifVersion, requestId }) => ({
+        settings: { namespace, name, policy, guard, checks: checks?.map(checkMessage), routing },
         ifVersion,
         requestId,
       }),

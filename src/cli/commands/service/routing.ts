@@ -1,0 +1,127 @@
+/** The options, display and warnings for a service's routing settings. */
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { limits } from '../../../base/limits.js';
+import { preferred, remainingPercent, retryCodes, splitByVersion } from '../../../base/traffic.js';
+import type { QuorateClient, RetryCode, Routing, ServiceInfo, VersionShare } from '../../../client/index.js';
+import { CommandError, CommandExit } from '../../exit-codes.js';
+import type { Terminal } from '../../terminal.js';
+
+export interface RoutingOptions {
+  readonly split?: readonly VersionShare[];
+  readonly removeSplit?: boolean;
+  readonly hashHeader?: string;
+  readonly removeHashHeader?: boolean;
+  readonly retryAttempts?: number;
+  readonly retryOn?: readonly RetryCode[];
+  readonly removeRetry?: boolean;
+}
+
+export function addRoutingOptions(command: Command): Command {
+  const options = [
+    new Option(
+      '--split <version=percent>',
+      'send a share of the traffic to a version, such as v2=5% (repeatable; replaces the current split)',
+    ).argParser(shares),
+    new Option('--remove-split', 'stop splitting traffic by version').conflicts('split'),
+    new Option('--hash-header <name>', 'request header that consistent_hash hashes'),
+    new Option('--remove-hash-header', 'remove the hash header').conflicts('hashHeader'),
+    new Option(
+      '--retry-attempts <n>',
+      `retry failed calls, up to this many attempts in total: 2 to ${limits.maxRetryAttempts} (default: 3)`,
+    ).argParser(attempts),
+    new Option(
+      '--retry-on <codes>',
+      `gRPC status codes to retry: ${retryCodes.join(', ')} (default: UNAVAILABLE)`,
+    ).argParser(codes),
+    new Option('--remove-retry', 'remove the retry policy').conflicts(['retryAttempts', 'retryOn']),
+  ];
+  for (const option of options) command.addOption(option.helpGroup('Routing:'));
+  return command;
+}
+
+/** Returns the changed routing settings, or undefined if the options do not mention them. */
+export function changedRouting(before: Routing | undefined, options: RoutingOptions): Routing | undefined {
+  const { split, removeSplit, hashHeader, removeHashHeader, retryAttempts, retryOn, removeRetry } = options;
+  const given = [split, removeSplit, hashHeader, removeHashHeader, retryAttempts, retryOn, removeRetry];
+  if (given.every((option) => option === undefined)) return undefined;
+  if (!before)
+    throw new CommandError(
+      'the member is too old for a traffic split, retry policy or hash header: upgrade the cluster first',
+      CommandExit.FAILED,
+    );
+  const retry =
+    retryAttempts || retryOn
+      ? { maxAttempts: retryAttempts ?? before.retry?.maxAttempts, codes: retryOn ?? before.retry?.codes }
+      : before.retry;
+  return {
+    split: removeSplit ? [] : (split ?? before.split),
+    hashHeader: removeHashHeader ? undefined : (hashHeader ?? before.hashHeader),
+    retry: removeRetry ? undefined : retry,
+  };
+}
+
+/** Returns a title and a text for each routing setting that is set. */
+export function routingRows({ routing }: ServiceInfo): [string, string][] {
+  const rows: [string, string][] = [];
+  if (routing?.hashHeader) rows.push(['hash header', routing.hashHeader]);
+  if (routing?.retry)
+    rows.push(['retry', `up to ${routing.retry.maxAttempts} attempts on ${routing.retry.codes.join(', ')}`]);
+  if (routing && routing.split.length > 0) {
+    const listed = routing.split.map(({ version, percent }) => `${version} ${percent}%`);
+    rows.push(['split', `${listed.join(', ')}, other versions ${remainingPercent(routing.split)}%`]);
+  }
+  return rows;
+}
+
+/** Warns about settings that do not have the effect that they suggest, for example because of a misspelled version. */
+export async function warnAboutRouting(terminal: Terminal, client: QuorateClient, info: ServiceInfo): Promise<void> {
+  const { hashHeader, split = [] } = info.routing ?? {};
+  const warn = (text: string) => terminal.writeError(`warning: ${text}`);
+  if (hashHeader && info.policy !== 'consistent_hash')
+    warn(`the hash header only applies to consistent_hash, and the service's policy is ${info.policy}`);
+  if (split.length === 0) return;
+  const { chosen } = preferred(await client.registry.listInstances(info.namespace, info.name));
+  const running = new Set(chosen.map(({ version }) => version));
+  for (const { version, percent } of split)
+    if (!running.has(version))
+      warn(
+        `no usable instance has version "${version}"${percent > 0 ? `, so its ${percent}% goes to other versions` : ''}; "quorate service instances ${info.namespace}/${info.name}" lists the versions`,
+      );
+  const groups = splitByVersion(chosen, split);
+  for (const { version, percent } of split) {
+    const group = groups.find(({ instances }) => instances.some((instance) => instance.version === version));
+    const actual = Number(((group?.share ?? 0) * 100).toFixed(2));
+    if (actual <= percent) continue;
+    const gets = group?.version === version ? `${actual}% of the traffic` : 'traffic';
+    warn(
+      `version "${version}" gets ${gets} despite its share of ${percent}%, because other versions have no usable instance`,
+    );
+  }
+}
+
+function shares(text: string, previous: readonly VersionShare[] = []): VersionShare[] {
+  // A version may itself contain "," or "=".
+  const parsed = text.split(/(?<=%)\s*,\s*/).map((part) => {
+    const [, version, percent] = /^(.+)=(\d+(?:\.\d+)?)%$/.exec(part) ?? [];
+    if (version === undefined || /=[\d.]+,/.test(version))
+      throw new InvalidArgumentError('Expected a version and a percentage, such as v2=5% or v1=90%,v2=10%.');
+    return { version, percent: Number(percent) };
+  });
+  return [...previous, ...parsed];
+}
+
+function attempts(text: string): number {
+  if (/^\d+$/.test(text) && Number(text) >= 2 && Number(text) <= limits.maxRetryAttempts) return Number(text);
+  throw new InvalidArgumentError(
+    `Expected 2 to ${limits.maxRetryAttempts}, including the first attempt. To disable retries, use --remove-retry.`,
+  );
+}
+
+function codes(text: string, previous: readonly RetryCode[] = []): RetryCode[] {
+  const parsed = text.split(',').map((name) => {
+    const code = retryCodes.find((known) => known === name.trim().toUpperCase().replaceAll('-', '_'));
+    if (!code) throw new InvalidArgumentError(`Expected one or more of ${retryCodes.join(', ')}.`);
+    return code;
+  });
+  return [...previous, ...parsed];
+}
