@@ -27,10 +27,15 @@ export const outlierDetection = {
   minRequests: 20,
 } as const;
 
-/** The status codes that a retry policy may list. gRPC's xDS clients support no others (gRFC A44). */
-export const retryCodes = ['UNAVAILABLE', 'RESOURCE_EXHAUSTED', 'INTERNAL', 'DEADLINE_EXCEEDED', 'CANCELLED'] as const;
-/** A gRPC status code that a service's retry policy may list. */
-export type RetryCode = (typeof retryCodes)[number];
+/** A gRPC status code that a service's retry policy may list. gRPC's xDS clients support no others (gRFC A44). */
+export type RetryCode = 'UNAVAILABLE' | 'RESOURCE_EXHAUSTED' | 'INTERNAL' | 'DEADLINE_EXCEEDED' | 'CANCELLED';
+export const retryCodes: readonly RetryCode[] = [
+  'UNAVAILABLE',
+  'RESOURCE_EXHAUSTED',
+  'INTERNAL',
+  'DEADLINE_EXCEEDED',
+  'CANCELLED',
+];
 
 /** The backoff between attempts. These are the defaults of xDS, which has no setting for the multiplier. */
 export const retryBackoff = { initialMs: 25, maxMs: 250, multiplier: 2 } as const;
