@@ -10,6 +10,7 @@ import { hash } from 'node:crypto';
 import { limits } from '../../base/limits.js';
 import { RecentMap } from '../../base/recent-map.js';
 import type { DocumentWaiter, DocumentWaiters } from '../../server/config/polling/document-waiters.js';
+import { copyOf } from './request.js';
 
 /** Tags are below this number. 0 means no label. */
 export const tagRange = 1_024;
@@ -28,8 +29,7 @@ export class ClientLabels {
   onRead(client: string, label: string): void {
     if (label === '') return;
     const isNew = this.known.get(entryOf(client, 0)) !== label;
-    // Copy the label, because a slice would keep the whole request alive.
-    const copy = Buffer.from(label).toString();
+    const copy = copyOf(label);
     this.known.set(entryOf(client, 0), copy).set(entryOf(client, tagOf(label)), copy);
     if (isNew) for (const poll of this.polls.get(client) ?? []) this.waiters.wake(poll);
   }

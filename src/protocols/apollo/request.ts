@@ -20,6 +20,11 @@ export function headersOf(mediaType: string): Record<string, string> {
   };
 }
 
+/** Copies text that outlives the request, because a slice would keep the whole URL alive. */
+export function copyOf(text: string): string {
+  return Buffer.from(text).toString();
+}
+
 /** The attributes that decide which documents a client reads. */
 export interface Reader {
   readonly namespace: string;
@@ -39,11 +44,11 @@ export class ApolloRequest implements Reader {
 
   constructor(readonly call: HttpCall) {
     const { values, query } = call;
-    this.namespace = values.namespace ?? '';
-    this.app = values.app ?? query.get('appId') ?? '';
-    this.cluster = values.cluster ?? (query.get('cluster') || 'default');
-    this.dataCenter = query.get('dataCenter') ?? '';
-    this.ip = query.get('ip') || call.caller.origin.address;
+    this.namespace = copyOf(values.namespace ?? '');
+    this.app = copyOf(values.app ?? query.get('appId') ?? '');
+    this.cluster = copyOf(values.cluster ?? (query.get('cluster') || 'default'));
+    this.dataCenter = copyOf(query.get('dataCenter') ?? '');
+    this.ip = copyOf(query.get('ip') || call.caller.origin.address);
     this.accessKey = new AccessKeyCheck(call, this.namespace, this.app);
   }
 
