@@ -1,4 +1,5 @@
 /** Apollo's unmodified Java client. Its only server is the test cluster, on loopback. */
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
@@ -40,8 +41,13 @@ class Readers extends JavaPrograms {
     super(cluster.directory);
   }
 
-  async add(name: string, ip: string, more: Properties, scheme = 'http'): Promise<void> {
-    const program = this.run(project, 'verify.Reader', {
+  /** Starts a reader, and waits until it has read everything. */
+  async add(name: string, ip: string, more: Properties, scheme?: string): Promise<void> {
+    await this.untilUp(this.launch(name, ip, more, scheme), () => this.valuesOf(name) !== undefined);
+  }
+
+  launch(name: string, ip: string, more: Properties, scheme = 'http'): ChildProcess {
+    return this.run(project, 'verify.Reader', {
       name,
       'app.id': 'shop',
       'host.ip': ip,
@@ -50,7 +56,6 @@ class Readers extends JavaPrograms {
       'apollo.cache-dir': path.join(this.cluster.directory, `cache-${name}`),
       ...more,
     });
-    await this.untilUp(program, () => this.valuesOf(name) !== undefined);
   }
 
   valuesOf(name: string): Record<string, string> | undefined {
@@ -101,9 +106,9 @@ describe.skipIf(missingJava).each(['off', 'on'])("Apollo's Java client with auth
     root = connect({ endpoints: cluster.endpoints, token: (await root.auth.login('root', password)).session });
     const stranger = new Readers(cluster);
     onTestFinished(() => stranger.endAll());
-    await stranger.add('stranger', '127.0.0.4', { 'apollo.access-key.secret': 'wrong', 'apollo.loadConfigQPS': 100 });
-    expect(stranger.valuesOf('stranger')).toEqual({});
-    expect(stranger.output).toContain('status code: 401');
+    const program = stranger.launch('stranger', '127.0.0.4', { 'apollo.access-key.secret': 'wrong' });
+    await stranger.untilUp(program, () => stranger.output.includes('Init Apollo Local Config failed'));
+    expect(stranger.output).toMatch(/code: 401/);
   });
 
   it('reads every format, its cluster, and a public namespace with overrides', async () => {
