@@ -19,6 +19,8 @@ export interface World {
   readonly api: Api;
   /** A Consul session ID. */
   readonly session: string;
+  /** The address of Nacos' HTTP port. */
+  readonly nacos: string;
 }
 
 export interface Row {
@@ -75,18 +77,21 @@ export interface HttpOptions extends Options {
   readonly url?: string;
   readonly body?: string;
   readonly header?: string;
+  /** Defaults to the client port. */
+  readonly portOf?: (world: World) => number;
 }
 
 /** @param route `METHOD path`; `SESSION` in the URL is replaced with the fixture's Consul session ID */
-export function http(route: string, needs: Needs, { url, body, header, ...options }: HttpOptions = {}): Row {
+export function http(route: string, needs: Needs, { url, body, header, portOf, ...options }: HttpOptions = {}): Row {
   const [method, path = ''] = route.split(' ');
   return {
     route,
     needs,
     ...options,
-    send({ api, session }, secret) {
+    send(world, secret) {
+      const { api, session } = world;
       const headers = secret ? (header ? { [header]: secret } : { authorization: `Bearer ${secret}` }) : {};
-      const target = `http://127.0.0.1:${api.server.port}${(url ?? path).replace('SESSION', session)}`;
+      const target = `http://127.0.0.1:${portOf?.(world) ?? api.server.port}${(url ?? path).replace('SESSION', session)}`;
       const request = httpRequest(target, { method, headers, agent: false }, (response) => {
         const { statusCode: status = 0 } = response;
         let text = '';

@@ -8,6 +8,9 @@ import { plainKinds } from '../../../../src/core/model/grant.js';
 import { GrpcServer } from '../../../../src/net/grpc/server.js';
 import { Router } from '../../../../src/protocols/consul/router.js';
 import { eurekaEndpoints } from '../../../../src/protocols/eureka/eureka.js';
+import { HttpRouter } from '../../../../src/protocols/nacos/http-router.js';
+import { streamPath, unaryPath } from '../../../../src/protocols/nacos/payload.js';
+import { RpcRouter } from '../../../../src/protocols/nacos/rpc-router.js';
 import { HttpServer } from '../../../../src/server/http/http-server.js';
 import { until } from '../../../support/until.js';
 import { apolloRows } from './apollo-rows.js';
@@ -15,11 +18,12 @@ import { consulRows } from './consul-rows.js';
 import { etcdRows } from './etcd-rows.js';
 import { eurekaRows } from './eureka-rows.js';
 import { httpRows } from './http-rows.js';
+import { nacosRows } from './nacos-rows.js';
 import { nativeRows } from './native-rows.js';
 import type { Exchange, Row } from './row.js';
 import { newWorld } from './world.js';
 
-const rows = [...nativeRows, ...httpRows, ...etcdRows, ...consulRows, ...eurekaRows, ...apolloRows];
+const rows = [...nativeRows, ...httpRows, ...etcdRows, ...consulRows, ...eurekaRows, ...nacosRows, ...apolloRows];
 
 let world: Awaited<ReturnType<typeof newWorld>>;
 const exchanges: Exchange[] = [];
@@ -78,15 +82,19 @@ it('has a row for every method and route, and no extra rows', async () => {
   const methods = vi.spyOn(GrpcServer.prototype, 'register');
   const routes = vi.spyOn(HttpServer.prototype, 'route');
   const endpoints = vi.spyOn(Router.prototype, 'add');
+  const nacosRpcs = vi.spyOn(RpcRouter.prototype, 'add');
+  const nacosRoutes = vi.spyOn(HttpRouter.prototype, 'add');
   world = await newWorld();
   // These routes are registered lazily, on the first request.
   await fetch(`http://127.0.0.1:${world.api.server.port}/api/v1/session`);
   await fetch(`http://127.0.0.1:${world.api.server.port}/apollo/`);
   const served = [
-    ...methods.mock.calls.map(([path]) => path),
+    ...methods.mock.calls.map(([path]) => path).filter((path) => path !== unaryPath && path !== streamPath),
+    ...nacosRpcs.mock.calls.flatMap(([some]) => some.map(({ request }) => `/nacos/${request}`)),
+    ...nacosRoutes.mock.calls.flatMap(([some]) => some.map(([method, path]) => `${method} ${path}`)),
     ...eurekaEndpoints.map(([method, path]) => `${method} ${path}`),
     ...routes.mock.calls.flatMap(([method, path]) =>
-      ['/v1/{path...}', '/eureka/{path...}'].includes(path) ? [] : `${method} ${path}`,
+      ['/{path...}', '/v1/{path...}', '/eureka/{path...}'].includes(path) ? [] : `${method} ${path}`,
     ),
     ...endpoints.mock.calls.flatMap(([some]) =>
       Object.entries(some).flatMap(([path, handlers]) =>

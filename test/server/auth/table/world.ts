@@ -5,6 +5,7 @@ import { PasswordHasher } from '../../../../src/server/auth/password-hasher.js';
 import { electionService, kvService, leaseService } from '../../../../src/wire/proto/gen/etcd.js';
 import { configService, registryService } from '../../../../src/wire/proto/gen/quorate.js';
 import { Rest } from '../../../protocols/eureka/rest.js';
+import { freeNacosPort } from '../../../support/ports.js';
 import { Users } from '../../../support/users.js';
 import { startApi } from '../../api-client.js';
 import { agentJoin } from './consul-rows.js';
@@ -13,6 +14,7 @@ import { document, registration } from './native-rows.js';
 import type { World } from './row.js';
 
 const hasher = new PasswordHasher(4);
+const nacos = `127.0.0.1:${await freeNacosPort()}`;
 
 /** Creates the objects once through the API and records the commands, which each fixture then replays. */
 async function record(): Promise<{ commands: readonly Command[]; session: string; passwordHash: string }> {
@@ -43,10 +45,10 @@ let recorded: ReturnType<typeof record> | undefined;
 export async function newWorld(): Promise<World & { users: Users }> {
   recorded ??= record();
   const { commands, session, passwordHash } = await recorded;
-  const api = await startApi(undefined, { hasher, enabled: { apollo: true } });
+  const api = await startApi(undefined, { nacosAddress: nacos, hasher, enabled: { apollo: true } });
   const users = new Users(api.replica);
   for (const command of commands) api.replica.apply(command);
   users.enable().change({ action: 'addUser', user: 'ann', passwordHash });
   users.token(users.with('key read k').name, 'ci');
-  return { api, session, users };
+  return { api, session, nacos, users };
 }
