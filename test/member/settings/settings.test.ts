@@ -432,3 +432,27 @@ describe('the settings file', () => {
     expect(settingsError(() => loadSettings(directory))).toContain('cannot be read (EISDIR)');
   });
 });
+
+describe('the settings for Nacos', () => {
+  const withNacos = (address: string, more = '') =>
+    parseSettings(
+      `cluster: a\nmembers: [{ name: n1, client: "127.0.0.1:7101", peer: "127.0.0.1:7201", nacos: "${address}" }]\n${more}`,
+      'cluster.yml',
+    );
+
+  it('name an address and map namespace ids', () => {
+    expect(withNacos('127.0.0.1:8848', 'nacos: { namespaces: { 5f3c-9a: prod } }')).toMatchObject({
+      members: [{ nacosAddress: '127.0.0.1:8848' }],
+      nacos: { namespace: 'default', namespaces: { '5f3c-9a': 'prod' } },
+    });
+  });
+
+  it.each([
+    ['127.0.0.1:6101', '', 'members[0].nacos serves gRPC on 127.0.0.1:7101, which is already the client address of n1'],
+    ['127.0.0.1:65000', '', 'must have a port of at most 64535'],
+    ['192.0.2.1:8848', '', 'TLS is not configured'],
+    ['127.0.0.1:8848', 'nacos: { namespaces: { public: prod } }', 'for public, set nacos.namespace'],
+  ])('reject %s %s', (address, more, message) => {
+    expect(() => withNacos(address, more)).toThrow(message);
+  });
+});
