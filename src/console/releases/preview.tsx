@@ -29,6 +29,12 @@ export function ReleasePreview({ request }: { request: Request }) {
           instance its own client.
         </Notice>
       )}
+      {data.unmonitored > 0 && (
+        <Notice tone="warn">
+          No health check covers {count(data.unmonitored, 'Nacos or Apollo consumer')}, so canary analysis detects only
+          crashes there. Add a health check to the service.
+        </Notice>
+      )}
       <ol class="steps rollout">
         {data.steps.map(({ chosen, of, consumers, unlisted }, at) => {
           const names = consumers.slice(0, maxNames).map(nameOf);

@@ -1,6 +1,6 @@
 /** The registry of service and document watches, which subscriber listings and canary releases query. */
 import { limits } from '../../base/limits.js';
-import type { Consumer } from '../../core/model/consumer.js';
+import type { Consumer, ConsumerInstance } from '../../core/model/consumer.js';
 import type { ReportRequest } from '../../wire/proto/gen/quorate.js';
 import type { Reports } from './reports.js';
 
@@ -32,6 +32,8 @@ export interface Documents {
   readonly consumer: Consumer | undefined;
   /** Undefined if the consumer does not send reports. */
   readonly reports: Reports | undefined;
+  /** Looks up the instances of a consumer that cannot report them. Their health counts as its own. */
+  readonly instances?: () => readonly ConsumerInstance[];
 }
 
 export type Subject = ({ readonly kind: 'services' } & Followed) | Documents;

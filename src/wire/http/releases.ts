@@ -127,6 +127,7 @@ export const ReleasePreview = z
       .readonly()
       .describe('Names that several processes share, and clients with several instances of one service.'),
     silent: z.array(z.string()).readonly().describe('Members whose consumers are not counted.'),
+    unmonitored: count.describe('Number of Nacos and Apollo consumers that have no instance with a health check.'),
   })
   .meta({ id: 'ReleasePreview' });
 export type ReleasePreview = z.infer<typeof ReleasePreview>;

@@ -112,9 +112,14 @@ export interface ReleasePreview {
   readonly shared: readonly PreviewedConsumer[];
   /** Members whose consumers are not counted. */
   readonly silent: readonly string[];
+  /**
+   * The number of Nacos and Apollo consumers that have no instance with a health check. Canary analysis detects only
+   * their crashes.
+   */
+  readonly unmonitored: number;
 }
 
-export function plainPreview({ rollout, steps, shared, silent }: PreviewReleaseResponse): ReleasePreview {
+export function plainPreview({ rollout, steps, shared, silent, unmonitored }: PreviewReleaseResponse): ReleasePreview {
   const plain = ({ name, processes, instances }: PreviewedConsumer) => ({ name, processes, instances });
   const asked = plainRollout(rollout).steps;
   return {
@@ -127,6 +132,7 @@ export function plainPreview({ rollout, steps, shared, silent }: PreviewReleaseR
     })),
     shared: shared.map(plain),
     silent,
+    unmonitored,
   };
 }
 

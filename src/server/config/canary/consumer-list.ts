@@ -84,6 +84,8 @@ export interface ReleaseConsumer extends Pick<Consumer, 'name' | 'service' | 'in
   readonly refusal?: string;
   /** True if the consumer polls, and has not been heard from since it was sent the release or since it hung up. */
   readonly isUnconfirmed?: boolean;
+  /** True if the consumer's protocol can neither reject a version nor report errors. */
+  readonly isPassive?: boolean;
 }
 
 /** Consumer details that are collected only for releases that record their canaries individually (`Release.pinned`). */
@@ -205,7 +207,8 @@ function identityOf({ name: watch }: Subscription, consumer: Consumer) {
 function clientOf({ name, address, end, subject }: Subscription<Documents>, consumer: Consumer) {
   // Older clients name their watches `{host}:{pid}:{random}:config`.
   const id = consumer.clientId || (/^[^:]*:\d+(?=:)/.exec(name)?.[0] ?? (name || address));
-  return { processes: end ? [] : [id], instances: subject.reports?.instances ?? [] };
+  const linked = subject.instances?.();
+  return { processes: end ? [] : [id], instances: linked ?? subject.reports?.instances ?? [], isPassive: linked && true };
 }
 
 function rowOf(
@@ -264,6 +267,7 @@ function mergeConsumer(rows: readonly [WatchRow, ...WatchRow[]]): ReleaseConsume
     brokenMs: rows.findLast(({ leaving, endedMs }) => !leaving && endedMs !== undefined)?.endedMs,
     refusal: rows.find(({ refusal }) => refusal !== undefined)?.refusal,
     isUnconfirmed: rows.some(({ isUnconfirmed }) => isUnconfirmed) || undefined,
+    isPassive: rows.every(({ isPassive }) => isPassive) || undefined,
     ...sumOfCounts(rows),
     place,
     enteredAt,

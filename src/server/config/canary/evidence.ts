@@ -6,6 +6,7 @@ import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { current, previous } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
+import { agentOfVersion } from '../../../core/model/agent-record.js';
 import type { Counts, Evidence } from '../../../core/model/canary-analysis.js';
 import type { ConsumerInstance } from '../../../core/model/consumer.js';
 import { instanceFromVersion } from '../../../core/model/instance.js';
@@ -204,6 +205,17 @@ export function minStepMs(machine: StateMachine, { namespace, service, checks }:
     settingsFromVersion(namespace, service, current(machine, settingsKey(namespace, service)));
   const all = checks.length > 0 ? checks : serviceSettings().checks;
   return limits.minStepMs + Math.max(0, ...all.map(({ fall, intervalMs, timeoutMs }) => fall * intervalMs + timeoutMs));
+}
+
+/** Whether a crash is all that canary analysis could learn about the consumer. */
+export function isUnmonitored(machine: StateMachine, { isPassive, instances = [] }: ReleaseConsumer): boolean {
+  const hasChecks = (each: ConsumerInstance): boolean => {
+    const version = current(machine, keyOf(each));
+    if (!version) return false;
+    if (serviceOf(machine, each)?.settings.checked || instanceFromVersion(version).checks.length > 0) return true;
+    return (agentOfVersion(version)?.checks?.length ?? 0) > 0;
+  };
+  return isPassive === true && !instances.some(hasChecks);
 }
 
 export function instanceOf(machine: StateMachine, consumer: ConsumerInstance): Instance | undefined {

@@ -142,6 +142,7 @@ function commonFields(poller: Poller, nowMs: number) {
     service: consumer.service,
     instance: consumer.instance,
     instances: poller.request.instances?.(),
+    isPassive: poller.request.instances && true,
     processes: poller.isListed(nowMs) ? [processOf(poller)] : [],
     calls: 0,
     errors: 0,

@@ -13,6 +13,7 @@ import { headerOf } from '../../../../server/call/header.js';
 import { featureLevelError } from '../../../../server/call/level.js';
 import type { UnaryCall } from '../../../../server/call/unary-call.js';
 import type { ReleaseConsumer } from '../../../../server/config/canary/consumer-list.js';
+import { forEachConsumer, isUnmonitored } from '../../../../server/config/canary/evidence.js';
 import { type Planned, planRelease } from '../../../../server/config/canary/plan.js';
 import { needsPreparing, prepare } from '../../../../server/config/prepare.js';
 import type { PublishRequest } from '../../../../server/config/publish-request.js';
@@ -41,8 +42,9 @@ export function onPreviewRelease(
     if (!skipChecks) await checkRelease(call, requested);
     const planned = await planRelease(call, clusterConsumers(call.replica), changes, rollout);
     const mayRead = planned.keys.every((key) => call.rights.allows(need.document('read', namespace, key)));
+    const unmonitored = rollout.guard ? await countUnmonitored(call, planned) : 0;
     const header = headerOf(call.replica, call.revision);
-    call.reply({ header, rollout: rolloutMessage(rollout), ...previewOf(planned, mayRead) });
+    call.reply({ header, rollout: rolloutMessage(rollout), ...previewOf(planned, mayRead), unmonitored });
   });
 }
 
@@ -52,6 +54,15 @@ async function checkRelease(call: Access, requested: PublishRequest): Promise<vo
     : withKeptTypes(requested, call.machine);
   const rejection = call.machine.checkRelease(publication);
   if (rejection && !isProvisional(rejection.reason)) throw asError(rejection);
+}
+
+async function countUnmonitored(call: Access, { steps }: Planned): Promise<number> {
+  const names = new Set<string>();
+  for (const { audience } of steps)
+    await forEachConsumer(audience, (consumer) => {
+      if (isUnmonitored(call.machine, consumer)) names.add(consumer.name);
+    });
+  return names.size;
 }
 
 function previewOf({ steps, silent }: Planned, mayRead: boolean): PreviewReleaseResponseIn {
