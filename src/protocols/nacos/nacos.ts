@@ -72,7 +72,7 @@ export class Nacos {
     routes.add(healthRoutes, context);
     routes.add(namingRoutes, this.naming);
     rpcs.add(namingRpcs, this.naming);
-    const config = configContext(context);
+    const config = configContext(context, this.naming.directory.links);
     rpcs.add(configRpcs, config);
     routes.add(configRoutes, config);
 

@@ -1,5 +1,5 @@
 import type { DocumentName } from '../../../core/model/config-keys.js';
-import type { Consumer } from '../../../core/model/consumer.js';
+import type { Consumer, ConsumerInstance } from '../../../core/model/consumer.js';
 import { need } from '../../../core/model/grant.js';
 import type { Rights } from '../../../core/model/rights.js';
 import { Reports } from '../../../replica/watch/reports.js';
@@ -16,6 +16,8 @@ export interface ListenerHost {
   readonly context: ConfigContext;
   readonly connection: NacosConnection;
   readonly consumer: Consumer;
+  /** Looks up the instances that the same program has registered. */
+  readonly instances: () => readonly ConsumerInstance[];
   /** The listeners whose client does not have the version that it is served. */
   readonly lagging: Set<Listener>;
   remove(listener: Listener): void;
@@ -135,11 +137,11 @@ export class Listener implements DocumentWaiter, WatchPosition {
   }
 
   private enterList(): (keepAt?: number) => void {
-    const { context, connection, consumer } = this.host;
+    const { context, connection } = this.host;
     const { tenant, group, dataId } = this.name;
     this.reports = new Reports();
     return context.calls.replica.subscribers.all.add({
-      subject: subjectOf(this.document, consumer, this.reports),
+      subject: subjectOf(this.document, this.host, this.reports),
       name: `nacos:${connection.id}:${tenant}/${group}/${dataId}`,
       user: this.caller.userName,
       address: this.caller.origin.address,
@@ -159,6 +161,7 @@ export class Listener implements DocumentWaiter, WatchPosition {
 }
 
 /** The subject may be retained after the connection has ended, so it must not refer to the listener. */
-function subjectOf({ namespace, key }: DocumentName, consumer: Consumer, reports: Reports): Documents {
-  return { kind: 'documents', namespace, selects: (each) => each === key, consumer, reports };
+function subjectOf({ namespace, key }: DocumentName, host: ListenerHost, reports: Reports): Documents {
+  const { consumer, instances } = host;
+  return { kind: 'documents', namespace, selects: (each) => each === key, consumer, reports, instances };
 }

@@ -3,6 +3,7 @@ import type { DocumentName } from '../../../core/model/config-keys.js';
 import type { Consumer } from '../../../core/model/consumer.js';
 import type { Caller } from '../../../server/call/caller.js';
 import type { Attachment, Ending, NacosConnection } from '../connection.js';
+import { programOf } from '../naming/consumer-links.js';
 import { consumerOf } from './consumers.js';
 import type { ConfigContext } from './context.js';
 import type { Listened } from './listened.js';
@@ -15,8 +16,10 @@ const byConnection = new WeakMap<NacosConnection, Listeners>();
 /** The listeners of one connection, which together are one consumer. */
 export class Listeners implements Attachment, ListenerHost {
   readonly consumer: Consumer;
+  readonly instances: ListenerHost['instances'];
   readonly lagging = new Set<Listener>();
   private readonly byKey = new Map<string, Listener>();
+  private readonly sinceMs = performance.now();
   private laggingMs = 0;
 
   private constructor(
@@ -24,6 +27,7 @@ export class Listeners implements Attachment, ListenerHost {
     readonly context: ConfigContext,
   ) {
     this.consumer = consumerOf(connection.setup, connection.id);
+    this.instances = context.links.lookupFor(programOf(connection.setup), this.sinceMs);
     connection.attach(this);
   }
 
@@ -72,7 +76,10 @@ export class Listeners implements Attachment, ListenerHost {
   }
 
   onClose(ending: Ending): void {
-    for (const listener of this.byKey.values()) listener.end(ending !== 'broken');
+    // A program that has deregistered often exits without closing its configuration connection.
+    const isLeaving =
+      ending !== 'broken' || this.context.links.isShuttingDown(programOf(this.connection.setup), this.sinceMs);
+    for (const listener of this.byKey.values()) listener.end(isLeaving);
     this.byKey.clear();
   }
 

@@ -6,6 +6,7 @@ import type { DocumentWaiter } from '../../../server/config/polling/document-wai
 import { type Poller, rejectionOf } from '../../../server/config/polling/pollers.js';
 import type { HttpCall } from '../../../server/http/http-call.js';
 import { invalid } from '../errors.js';
+import { programOf } from '../naming/consumer-links.js';
 import type { Parameters } from '../parameters.js';
 import { text } from '../responses.js';
 import { consumerOf, httpClientOf } from './consumers.js';
@@ -127,6 +128,7 @@ class LongPoll implements DocumentWaiter {
       selection: `key ${key}`,
       selects: equalTo(key),
       consumer: this.consumer,
+      instances: this.context.links.lookupFor(programOf(httpClientOf(this.call))),
       cursor: undefined,
       rejection: kind === 'binary' ? rejectionOf(notText, 0) : undefined,
       ttlMs: limits.pollerTtlMs,

@@ -6,8 +6,11 @@ import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { wellFormed } from '../../../base/well-formed.js';
 import type { ConsumerInstance } from '../../../core/model/consumer.js';
+import { instanceFromVersion } from '../../../core/model/instance.js';
+import type { KeyVersion } from '../../../core/model/key-version.js';
 import { REGISTRY_ROOT, serviceOf } from '../../../core/model/registry-keys.js';
 import type { Replica } from '../../../replica/types.js';
+import { InstanceStatus } from '../../../wire/proto/gen/quorate/v1/InstanceStatus.js';
 
 /** Identifies a program, as far as Nacos' protocol allows. */
 export interface Program {
@@ -21,52 +24,86 @@ export function programOf({ clientIp, appName }: { readonly clientIp: string; re
   return { ip: cut(clientIp), app: cut(appName) };
 }
 
+interface Link {
+  readonly key: Key;
+  readonly program: string;
+  readonly isDraining: boolean;
+  /** From performance.now(). Infinite while the instance is listed. */
+  endedAtMs: number;
+}
+
 export class ConsumerLinks {
-  private readonly byProgram = new Map<string, Set<Key>>();
-  private readonly programs = new Map<Key, string>();
+  private readonly byKey = new Map<Key, Link>();
+  private readonly byProgram = new Map<string, Set<Link>>();
   /** The instances that were removed during a release, oldest first. How they ended tells a crash from an exit. */
-  private readonly endedAtMs = new Map<Key, number>();
+  private readonly ended = new Set<Link>();
 
   constructor(private readonly replica: Pick<Replica, 'machine'>) {}
 
-  /** Returns the program's instances, the listed ones first. */
-  instancesOf(program: Program): ConsumerInstance[] {
-    const keys = [...(this.byProgram.get(idOf(program)) ?? [])];
-    return keys
-      .sort((a, b) => Number(this.endedAtMs.has(a)) - Number(this.endedAtMs.has(b)))
-      .slice(0, limits.consumerInstances)
-      .map((key) => ({ service: serviceOf(key, REGISTRY_ROOT.length), instance: key.slice(key.lastIndexOf('/') + 1) }));
+  /**
+   * Returns a function that looks up the program's instances, the listed ones first. It refers to no connection or
+   * request, because canary analysis keeps it after they have ended.
+   * @param sinceMs when the consumer connected. An instance that ended before then belonged to an earlier process.
+   */
+  lookupFor(program: Program, sinceMs = 0): () => ConsumerInstance[] {
+    return () => this.instancesOf(program, sinceMs);
   }
 
-  set(key: Key, program: Program | undefined): void {
-    this.forget(key);
+  private instancesOf(program: Program, sinceMs: number): ConsumerInstance[] {
+    return this.linksOf(program, sinceMs)
+      .sort((a, b) => Number(this.ended.has(a)) - Number(this.ended.has(b)))
+      .slice(0, limits.consumerInstances)
+      .map(({ key }) => ({
+        service: serviceOf(key, REGISTRY_ROOT.length),
+        instance: key.slice(key.lastIndexOf('/') + 1),
+      }));
+  }
+
+  /** Whether the program has deregistered or drained all its instances, so that a broken connection is no crash. */
+  isShuttingDown(program: Program, sinceMs: number): boolean {
+    const links = this.linksOf(program, sinceMs);
+    return links.length > 0 && links.every(({ isDraining }) => isDraining);
+  }
+
+  /** @param program undefined if another protocol registered the instance */
+  set(version: KeyVersion, program: Program | undefined): void {
+    const { key } = version;
+    this.forget(this.byKey.get(key));
     if (!program) return;
-    const id = idOf(program);
-    this.programs.set(key, id);
-    this.byProgram.set(id, (this.byProgram.get(id) ?? new Set<Key>()).add(key));
+    const isDraining = instanceFromVersion(version).status === InstanceStatus.DRAINING;
+    const link = { key, program: idOf(program), isDraining, endedAtMs: Number.POSITIVE_INFINITY };
+    this.byKey.set(key, link);
+    this.byProgram.set(link.program, (this.byProgram.get(link.program) ?? new Set<Link>()).add(link));
   }
 
   end(key: Key): void {
-    if (this.replica.machine.releases.openCount === 0) this.forget(key);
-    else if (this.programs.has(key)) this.endedAtMs.set(key, performance.now());
+    const link = this.byKey.get(key);
+    if (!link || this.replica.machine.releases.openCount === 0) this.forget(link);
+    else {
+      link.endedAtMs = performance.now();
+      this.ended.add(link);
+    }
   }
 
   forgetOld(): void {
     const oldestMs = performance.now() - limits.endedWatchMs;
-    for (const [key, atMs] of this.endedAtMs) {
-      if (atMs > oldestMs && this.endedAtMs.size <= limits.consumersPerRelease) return;
-      this.forget(key);
+    for (const link of this.ended) {
+      if (link.endedAtMs > oldestMs && this.ended.size <= limits.consumersPerRelease) return;
+      this.forget(link);
     }
   }
 
-  private forget(key: Key): void {
-    const id = this.programs.get(key);
-    if (id === undefined) return;
-    this.programs.delete(key);
-    this.endedAtMs.delete(key);
-    const keys = this.byProgram.get(id);
-    keys?.delete(key);
-    if (keys?.size === 0) this.byProgram.delete(id);
+  private linksOf(program: Program, sinceMs: number): Link[] {
+    return [...(this.byProgram.get(idOf(program)) ?? [])].filter(({ endedAtMs }) => endedAtMs > sinceMs);
+  }
+
+  private forget(link: Link | undefined): void {
+    if (!link) return;
+    this.byKey.delete(link.key);
+    this.ended.delete(link);
+    const links = this.byProgram.get(link.program);
+    links?.delete(link);
+    if (links?.size === 0) this.byProgram.delete(link.program);
   }
 }
 

@@ -102,7 +102,7 @@ export class Directory implements InstanceSubscriber {
     const record = recordOf(version);
     if (isSanitized(name.service)) service.originalName ??= originalNameIn(version, record, name.service);
     service.elements.set(key, undefined);
-    this.links.set(key, record?.client);
+    this.links.set(version, record?.client);
     this.heartbeats.set(key, record?.kind === 'heartbeats' ? version : undefined);
     this.invalidate(key);
   }

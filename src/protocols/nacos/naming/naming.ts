@@ -3,7 +3,6 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { QuorateError } from '../../../base/errors.js';
 import type { Boundary } from '../../../base/faults.js';
 import { limits } from '../../../base/limits.js';
-import type { ConsumerInstance } from '../../../core/model/consumer.js';
 import type { Replica } from '../../../replica/types.js';
 import { type Call, staleRead } from '../../../server/call/call.js';
 import { KeepAliveBatcher } from '../../../server/grpc/keep-alive.js';
@@ -11,7 +10,6 @@ import type { NacosConnection } from '../connection.js';
 import type { Context } from '../context.js';
 import type { Namespaces } from '../namespaces.js';
 import { ConnectionLease } from './connection-lease.js';
-import { programOf } from './consumer-links.js';
 import { Directory } from './directory.js';
 import { ConnectionSubscriptions, Pusher } from './subscriptions.js';
 
@@ -54,11 +52,6 @@ export class Naming {
     this.pusher.stop();
     this.directory.stop();
     this.boundary.clearAll();
-  }
-
-  /** Returns the instances that a program has registered, through any member. */
-  instancesOf(clientIp: string, appName: string): ConsumerInstance[] {
-    return this.directory.links.instancesOf(programOf({ clientIp, appName }));
   }
 
   leaseOf(connection: NacosConnection): ConnectionLease {

@@ -208,7 +208,11 @@ function clientOf({ name, address, end, subject }: Subscription<Documents>, cons
   // Older clients name their watches `{host}:{pid}:{random}:config`.
   const id = consumer.clientId || (/^[^:]*:\d+(?=:)/.exec(name)?.[0] ?? (name || address));
   const linked = subject.instances?.();
-  return { processes: end ? [] : [id], instances: linked ?? subject.reports?.instances ?? [], isPassive: linked && true };
+  return {
+    processes: end ? [] : [id],
+    instances: linked ?? subject.reports?.instances ?? [],
+    isPassive: linked && true,
+  };
 }
 
 function rowOf(
