@@ -10,6 +10,7 @@ import { etcdOperations } from './operations/etcd.js';
 import { eurekaOperations } from './operations/eureka.js';
 import { httpApiOperations } from './operations/http-api.js';
 import { nacosOperations } from './operations/nacos.js';
+import { nacosNamingOperations } from './operations/nacos-naming.js';
 import { nativeOperations, useMasterKey } from './operations/native.js';
 import { type Delivery, grpcOperation, lease, type Operation, type Outcome } from './operations/operation.js';
 import { zookeeperOperations } from './operations/zookeeper.js';
@@ -24,6 +25,7 @@ export const operations: readonly Operation[] = [
   ...apolloOperations,
   ...zookeeperOperations,
   ...nacosOperations,
+  ...nacosNamingOperations,
   ...dnsOperations,
 ];
 

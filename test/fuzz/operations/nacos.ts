@@ -41,7 +41,7 @@ const setup = {
   abilityTable: { fuzzyWatch: true },
 };
 
-function rpc(type: string, sample: Fields, traits: Traits = {}): Operation {
+export function rpc(type: string, sample: Fields, traits: Traits = {}): Operation {
   return {
     ...traits,
     name: `nacos ${type}`,
@@ -61,7 +61,7 @@ const form: BodyFormat = {
 };
 
 /** @param route `METHOD path`, with the path below /nacos/ */
-function rest(route: string, sample: Fields = {}, traits: Traits = {}): Operation {
+export function rest(route: string, sample: Fields = {}, traits: Traits = {}): Operation {
   const operation = httpOperation('nacos', route.replace(' ', ' /nacos/'), sample, { format: form, ...traits });
   return { ...operation, send: (input, delivery) => operation.send(input, { ...delivery, link: nacosOf(delivery) }) };
 }

@@ -34,7 +34,7 @@ export interface Operation extends Traits {
   send(input: Fields, delivery: Delivery): Promise<Outcome>;
 }
 
-const withheld: Outcome = { kind: 'withheld', text: '' };
+export const withheld: Outcome = { kind: 'withheld', text: '' };
 
 /** The ID of the lease that every round creates first. The native API uses its hex form. */
 export const lease = 0x7000_0001;
@@ -94,7 +94,7 @@ export function grpcOperation(protocol: string, method: string, sample: Fields =
   };
 }
 
-function parsed(body: Buffer | undefined): unknown {
+export function parsed(body: Buffer | undefined): unknown {
   try {
     return JSON.parse(String(body));
   } catch {

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { present } from '../../../src/base/assert.js';
 import { abridged, Failure } from '../failure.js';
 import { readConsul } from './consul.js';
+import { readNacos } from './nacos.js';
 import { readQuorate } from './quorate.js';
 import { parseReply, type Reader } from './reader.js';
 import { readZooKeeper } from './zookeeper.js';
@@ -47,7 +48,7 @@ async function checkAlarms(reader: Reader): Promise<void> {
 
 /** Reads each protocol from one member. `turn` rotates the assignment. */
 export async function readEverything(readers: readonly Reader[], turn: number): Promise<void> {
-  const protocols = [readQuorate, readConsul, readZooKeeper, readEureka, readEtcd, readPrometheus];
+  const protocols = [readQuorate, readConsul, readZooKeeper, readEureka, readNacos, readEtcd, readPrometheus];
   await Promise.all(
     protocols.map((read, at) => read(present(readers[(turn + at) % readers.length], 'it is a member'))),
   );
