@@ -350,6 +350,24 @@ export const reasons = {
    */
   NO_SPACE: Code.RESOURCE_EXHAUSTED,
   /**
+   * The request exceeds the quota of a namespace, key prefix or user (docs/operations/quotas.md). Other tenants are not
+   * affected. Deletes, keep-alives and deregistrations are still accepted.
+   * @action Do not retry at once. Free the resource that the message names, or ask an administrator to raise the quota.
+   * @metadata `scope`, `name`, `resource`, `max`, `used`
+   */
+  QUOTA_EXCEEDED: Code.RESOURCE_EXHAUSTED,
+  /**
+   * The namespace, key prefix or user has no quota.
+   * @action List the quotas.
+   * @metadata `scope`, `name`
+   */
+  QUOTA_NOT_FOUND: Code.NOT_FOUND,
+  /**
+   * The cluster has 10,000 quotas.
+   * @action Remove some, or use a default quota.
+   */
+  TOO_MANY_QUOTAS: Code.FAILED_PRECONDITION,
+  /**
    * A majority of the members did not respond in time. A write may still be applied.
    * @action Try another member. Retry a write with the same `request_id`, which makes it idempotent.
    */

@@ -87,6 +87,8 @@ export const since = {
    * hosts.
    */
   agents: 12,
+  /** Tenant quotas on namespaces, key prefixes and users. A lease records the user who created it. */
+  quotas: 13,
   /** Services have routing settings, which a put without them preserves. */
   serviceRouting: 13,
 } as const;

@@ -133,6 +133,10 @@ export const limits = {
   entryWrites: 1_024,
   /** Interval between compactions while the data size is under memory quota pressure. */
   quotaCompactionMs: 5_000,
+  /** The history that an early compaction for a tenant's byte quota keeps. */
+  tenantHistoryMs: 60_000,
+  /** Maximum tenant quotas. The state machine enforces it. */
+  quotas: 10_000,
   /** Maximum members in a cluster, and maximum voting members. */
   members: 32,
   voters: 7,

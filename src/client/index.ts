@@ -5,6 +5,7 @@ export type { PolicyName } from '../base/balancing-policy.js';
 export { Code, QuorateError, type Reason } from '../base/errors.js';
 export type { Log } from '../base/log.js';
 export type { MergeRules } from '../base/merge-rules.js';
+export type { QuotaLimits, QuotaResource, QuotaScope } from '../base/quotas.js';
 export type { RetryCode, VersionShare } from '../base/traffic.js';
 export type {
   ConsumerCounts,
@@ -119,6 +120,7 @@ export type { CallOptions, ConnectOptions, ConsumerOptions, ReadOptions } from '
 export type { ListProposalsOptions, Proposal, ProposalClient, ProposeOptions } from './proposals.js';
 export type { Purged, PurgeOptions } from './purge.js';
 export { QuorateClient } from './quorate-client.js';
+export type { Quota, QuotaChange, QuotaOwner, QuotasClient } from './quotas.js';
 export type { Registration, RegistrationOptions, RegistrationState } from './registration.js';
 export type {
   DeregisterOptions,

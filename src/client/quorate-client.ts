@@ -7,6 +7,7 @@ import type { BulkOptions } from './bulk/options.js';
 import { ClusterClient } from './cluster.js';
 import { ConfigClient } from './config.js';
 import type { Connection } from './connection.js';
+import { QuotasClient } from './quotas.js';
 import { RegistryClient } from './registry.js';
 import { SecretsClient } from './secrets.js';
 
@@ -20,6 +21,8 @@ export class QuorateClient {
   readonly cluster: ClusterClient;
   /** Manages the keys that encrypt secrets. */
   readonly secrets: SecretsClient;
+  /** Manages the quotas of namespaces, key prefixes and users. */
+  readonly quotas: QuotasClient;
   /** Manages users, roles and tokens. */
   readonly auth: AuthClient;
   /** Reads and verifies the members' audit logs. */
@@ -32,6 +35,7 @@ export class QuorateClient {
     this.registry = new RegistryClient(connection);
     this.cluster = new ClusterClient(connection);
     this.secrets = new SecretsClient(connection);
+    this.quotas = new QuotasClient(connection);
     this.audit = new AuditClient(connection);
     this.auth = new AuthClient(connection);
   }

@@ -2,7 +2,7 @@
  * A member's main loop: it takes Raft's output, persists, sends and applies it, and responds to waiting requests. Each
  * iteration (a turn) handles everything that arrived since the previous one, so batches grow with load.
  */
-import type { Index, MemberId } from '../base/ids.js';
+import type { Index, MemberId, Revision } from '../base/ids.js';
 import { MEMBER } from '../base/ids.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import type { EntriesWanted, RaftMessage, Ready, SnapshotMeta } from '../core/raft/types.js';
@@ -116,8 +116,9 @@ export class MemberReplica extends ServingReplica {
     const { clock, revision, compactedRevision } = this.machine;
     // Followers track revision ages too, so that a leader change does not restart the retention period.
     const old = this.retention?.sample(clock, revision, compactedRevision);
+    const early = this.quotaCompaction.sample(this.machine, now);
     if (!this.retention || this.raftStatus.role !== 'leader') return;
-    const upTo = this.quota.needsCompaction(this.machine, now) ? revision : old;
+    const upTo = this.quota.needsCompaction(this.machine, now) ? revision : newest(old, early);
     if (upTo === undefined) return;
     this.submit({ kind: 'compact', revision: upTo }, '', now + this.electionMs, () => {}, this.ownQueue, MEMBER);
   }
@@ -307,4 +308,8 @@ export class MemberReplica extends ServingReplica {
     if (this.applier.installing) return;
     this.trimmer.run(this.raft, this.machine.appliedIndex)?.catch((error: unknown) => this.options.onFatal(error));
   }
+}
+
+function newest(a: Revision | undefined, b: Revision | undefined): Revision | undefined {
+  return a === undefined || (b !== undefined && b > a) ? b : a;
 }

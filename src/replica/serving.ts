@@ -30,6 +30,7 @@ import { Stages } from './monitor/stages.js';
 import type { ReplicaOptions } from './options.js';
 import { PeerQueries } from './peer-queries.js';
 import { Persister } from './persister.js';
+import { QuotaCompaction } from './quota-compaction.js';
 import { createRaft } from './raft-setup.js';
 import { type ReadCallback, Reads } from './reads.js';
 import { loadOf, statusOf } from './report.js';
@@ -88,6 +89,7 @@ export abstract class ServingReplica implements Replica {
   protected readonly quota: Quota;
   protected readonly consistencyCheck: ConsistencyCheck;
   protected readonly retention: Retention | undefined;
+  protected readonly quotaCompaction = new QuotaCompaction();
   protected readonly sender: SnapshotSender;
   protected readonly trimmer: Trimmer;
   protected hardState: HardState;

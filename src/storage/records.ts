@@ -140,6 +140,7 @@ export function writeLease(out: RecordBuffer, lease: LeaseState): void {
     out.latin1Field(6, lease.session.passwordHash);
   }
   if (lease.owner !== undefined) out.numberField(7, lease.owner);
+  if (lease.creator !== undefined) out.numberField(8, lease.creator);
 }
 export function writeOrigin(out: RecordBuffer, origin: OriginState): void {
   out.numberField(1, origin.incarnation);
@@ -168,6 +169,7 @@ export function decodeSnapshotRecord(key: Buffer, value: Buffer): SnapshotRecord
           session: { epoch: record.sessionEpoch, passwordHash: record.sessionPasswordHash },
         }),
         ...(record.owner > 0 && { owner: record.owner as Principal }),
+        ...(record.creator > 0 && { creator: record.creator as Principal }),
       };
       return { kind: 'lease', id: key.toString('latin1', GENERATION_BYTES + 1) as LeaseId, lease };
     }
@@ -225,6 +227,7 @@ const commandNumbers: Readonly<Record<Command['kind'], number>> = {
   configPurge: 36,
   znodeSession: 40,
   znodeWrite: 41,
+  putQuota: 47,
 };
 const commandKinds = new Map(
   (Object.keys(commandNumbers) as Command['kind'][]).map((kind) => [commandNumbers[kind], kind]),

@@ -92,6 +92,7 @@ const firstCommands: Record<string, Runner> = {
   'service watch': untilCtrlC,
   export: async (words) => save('everything.jsonl', await runToCompletion(words)),
   ...inOrder('snapshot save', 'certs ca', 'role add', 'grant', 'user add'),
+  'quota remove': after('quota set prefix /jobs/ --bytes 1MiB'),
   ...inOrder('secrets keygen', 'secrets use'),
   'secrets rotate': after('config put prod/db/password --secret x'),
   'token create': after('user add ci --role web --no-password'),

@@ -11,6 +11,7 @@ import type { SecretView } from './config/secret-view.js';
 import type { Compaction } from './kv/compaction.js';
 import type { KeySpace } from './kv/key-space.js';
 import type { LeaseTable } from './leases/leases.js';
+import type { QuotaTable } from './quotas/table.js';
 import type { ServiceTable } from './registry/services.js';
 import type { ZnodeTree } from './znodes/tree.js';
 
@@ -26,6 +27,7 @@ export interface Parts {
   readonly secrets: SecretView;
   readonly compaction: Compaction;
   readonly auth: AuthTable;
+  readonly quotas: QuotaTable;
   /** The cluster's feature level as of the current batch (base/levels.ts), and the limits for that level. */
   level: number;
   readonly bounds: Bounds;

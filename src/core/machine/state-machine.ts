@@ -51,6 +51,8 @@ import { expire } from './leases/expiry.js';
 import { LeaseTable } from './leases/leases.js';
 import { OriginTable } from './origins.js';
 import type { Parts } from './parts.js';
+import { QuotaTable } from './quotas/table.js';
+import type { UsageTable } from './quotas/usage-table.js';
 import { continueHealthResets } from './registry/passing.js';
 import { type ServiceState, ServiceTable } from './registry/services.js';
 import type {
@@ -110,6 +112,7 @@ export class StateMachine {
     this.bulk = new BulkStreams(this.keys, this.journal, bounds);
     this.compaction = new Compaction(this.keys, this.journal, bounds);
     const documents = new DocumentVersions(this.keys);
+    const proposals = new ProposalTable(this.keys, documents, () => this.parts.level);
     this.parts = {
       keys: this.keys,
       znodes: new ZnodeTree(this.keys, this.journal, () => this.parts),
@@ -119,8 +122,9 @@ export class StateMachine {
       compaction: this.compaction,
       documents,
       releases: new ReleaseTable(this.keys, documents),
-      proposals: new ProposalTable(this.keys, documents, () => this.parts.level),
+      proposals,
       auth: this.auth,
+      quotas: new QuotaTable(this.journal, this.auth, this.keys.usage, leases, proposals),
       rules: new ConfigRules(this.keys),
       principal: ANONYMOUS,
       level: since.first,
@@ -172,6 +176,14 @@ export class StateMachine {
   get rules(): Omit<ConfigRules, 'write' | 'load'> {
     return this.parts.rules;
   }
+  /** The tenant quotas, and the usage of each owner. */
+  get quotas(): Omit<QuotaTable, 'set' | 'delete' | 'load'> {
+    return this.parts.quotas;
+  }
+  /** Storage usage by namespace and by first path segment. Read-only outside the state machine. */
+  get usage(): Pick<UsageTable, 'namespaces' | 'segments'> {
+    return this.keys.usage;
+  }
   /** The ZooKeeper tree. Read-only outside the state machine. */
   get znodes(): ZnodeTree {
     return this.parts.znodes;
@@ -209,7 +221,9 @@ export class StateMachine {
         this.origins.load(record.member, record.state);
         return;
       case 'auth':
-        if (record.json !== undefined) this.auth.load(record.name, record.json);
+        if (record.json === undefined) return;
+        this.auth.load(record.name, record.json);
+        this.parts.quotas.load(record.name, record.json);
         return;
       case 'bulk':
         if (record.state !== undefined) this.bulk.load(record.stream, record.state);

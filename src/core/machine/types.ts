@@ -185,6 +185,8 @@ export interface BulkFailure {
 /** The result of a ZooKeeper write or multi. */
 export interface ZnodeOutcome {
   readonly code: ZnodeCode;
+  /** Names the exceeded quota. The protocol has no room for a message. */
+  readonly message?: string;
   /** The position of the operation that failed. */
   readonly position: number;
   /** One result per operation. Empty if an operation failed. */
@@ -251,6 +253,8 @@ export interface LeaseState {
   readonly session?: SessionState;
   /** The id of the user who owns the ZooKeeper session or registration. */
   readonly owner?: Principal;
+  /** The id of the user who created a client lease, or MEMBER. It affects quotas, but not permissions. */
+  readonly creator?: Principal;
 }
 /** The extra state of a lease that backs a ZooKeeper session. */
 export interface SessionState {

@@ -8,6 +8,8 @@
 import type { Key } from '../../base/ids.js';
 import { type AnalysisSettings, type Release, releasePath } from './release.js';
 
+export const ANALYSIS_ROOT = '/quorate/judgement/';
+
 export interface Counts {
   readonly consumers: number;
   /** The number of consumers that are FAILING or have exited unexpectedly. */
@@ -82,7 +84,7 @@ export interface AnalysisResult extends Finding, Pick<Evidence, 'chosen' | 'rest
 }
 
 export function analysisResultKey({ namespace, id }: Release): Key {
-  return `/quorate/judgement/${releasePath(namespace, id)}` as Key;
+  return `${ANALYSIS_ROOT}${releasePath(namespace, id)}` as Key;
 }
 
 const minCalls = 20;

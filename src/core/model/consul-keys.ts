@@ -1,8 +1,12 @@
 /**
- * Key prefixes of the Consul records that determine who may renew a lease. The rest are in protocols/consul/names.ts.
+ * Key prefixes of the Consul records that the state machine needs for lease permissions and quotas. The rest are in
+ * protocols/consul/names.ts.
  */
 export const consulRoot = '/quorate/consul/';
 
+/** Holds a KV entry's flags and lock index, when either is nonzero. */
+export const itemRoot = `${consulRoot}item/`;
+export const eventRoot = `${consulRoot}event/`;
 /** Records which session holds the lock on a key. Attached to the session's lease. */
 export const lockRoot = `${consulRoot}lock/`;
 /** Blocks other sessions from locking a key. Attached to a lease that outlives the session by its lock delay. */

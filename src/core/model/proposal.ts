@@ -5,7 +5,7 @@
  * schedule and rollout.
  */
 import { asBuffer, decodeJson } from '../../base/bytes.js';
-import type { Key, Principal, Revision } from '../../base/ids.js';
+import { ANONYMOUS, type Key, type Principal, type Revision } from '../../base/ids.js';
 import type { DocumentName } from './config-keys.js';
 import { allNames, need, type RequiredPermission, type VerbOf } from './grant.js';
 import type { ConfigContent } from './publication.js';
@@ -95,6 +95,11 @@ export function parseContent(record: Uint8Array): ConfigContent {
   const end = bytes.indexOf('\n');
   const head = JSON.parse(bytes.toString('utf8', 0, end)) as Omit<ConfigContent, 'value'>;
   return { ...head, value: bytes.subarray(end + 1) };
+}
+
+/** Returns the id of the user whose quota the proposal counts toward. */
+export function authorOf({ authors }: Proposal): Principal {
+  return authors.at(-1)?.id ?? ANONYMOUS;
 }
 
 /** Returns true if the proposal is still unpublished, so its content is stored and it can be renewed. */

@@ -1,6 +1,7 @@
 import { isDenial, QuorateError } from '../../base/errors.js';
 import type { Failure } from '../../server/call/status.js';
 import type { HttpResponse } from '../../server/http/http-call.js';
+import { quotaExceededStatus } from '../../server/http/http-status.js';
 import { agentHeaders } from '../../wire/agent.js';
 
 /** Creates an error with the HTTP status and message that Consul would return. */
@@ -24,6 +25,8 @@ export function errorResponse({ reason, message, metadata }: Failure): HttpRespo
   if (reason === 'INVALID_TOKEN') return { status: 403, headers, body: 'ACL not found' };
   if (isDenial(reason)) return { status: 403, headers, body: 'Permission denied' };
   if (reason === 'OVERLOADED' && metadata.limit !== undefined) return { status: 429, headers, body: text };
+  if (reason === 'QUOTA_EXCEEDED')
+    return { status: quotaExceededStatus, headers: { ...headers, [agentHeaders.reason]: reason }, body: text };
   // Consul has no status code for a full store, so a header tells our importer not to retry.
   // Agents likewise need to know when to use another member, or to join again.
   const cause = metadata.agentReason ?? (reportedReasons.has(reason) ? reason : undefined);

@@ -1,9 +1,9 @@
 /** Stored Consul user events and their filters. */
 import type { RE2JS } from 're2js';
+import { eventRoot } from '../../core/model/consul-keys.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { StoredFields } from '../../core/model/stored-fields.js';
 import { consulError } from './errors.js';
-import { eventRoot } from './names.js';
 import { compilePattern, expandedLength } from './pattern.js';
 
 type Filters = Readonly<Record<'NodeFilter' | 'ServiceFilter' | 'TagFilter', string>>;

@@ -3,6 +3,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
+import { eventRoot } from '../../core/model/consul-keys.js';
 import { instancePermission } from '../../core/model/instance-permission.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { transact } from '../../server/call/record-txn.js';
@@ -12,7 +13,6 @@ import { consulError } from './errors.js';
 import { compileFilters, type EventPatterns, eventNumber, parseEvent } from './event-record.js';
 import { filteredQuery } from './filtered.js';
 import { recordsIn } from './index-records.js';
-import { eventRoot } from './names.js';
 import { checkRecordSize } from './record-limits.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';

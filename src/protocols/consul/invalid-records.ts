@@ -2,7 +2,7 @@
 import type { Key } from '../../base/ids.js';
 import { agentOfVersion, nodeRecordOf, nodeRoot } from '../../core/model/agent-record.js';
 import { readAgentInstance } from '../../core/model/agent-record-reader.js';
-import { checkRoot, consulRoot, sessionRoot } from '../../core/model/consul-keys.js';
+import { checkRoot, consulRoot, eventRoot, itemRoot, sessionRoot } from '../../core/model/consul-keys.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { parseInstanceKey, REGISTRY_ROOT } from '../../core/model/registry-keys.js';
 import { StoredFields } from '../../core/model/stored-fields.js';
@@ -11,7 +11,7 @@ import type { RecordTxn } from '../../server/call/record-txn.js';
 import { parseEvent } from './event-record.js';
 import { deleteIndex, indexTarget } from './index-records.js';
 import { parseItemRecord } from './items.js';
-import { eventRoot, itemRoot, serviceRoot } from './names.js';
+import { serviceRoot } from './names.js';
 import { registrationAt } from './registrations.js';
 import { deregisterService, removeNodeRecord } from './service-writes.js';
 import { endSession, parseSession } from './sessions.js';

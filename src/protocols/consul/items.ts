@@ -9,12 +9,12 @@ import { type Key, keyBytes, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import { current, rangeQuery } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import { delayRoot, lockRoot } from '../../core/model/consul-keys.js';
+import { delayRoot, itemRoot, lockRoot } from '../../core/model/consul-keys.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { StoredFields } from '../../core/model/stored-fields.js';
 import type { KeyRange } from '../../replica/watch/types.js';
 import type { RecordTxn } from '../../server/call/record-txn.js';
-import { companionKey, itemRoot, keyNamed, keysBelow, lastLockKey } from './names.js';
+import { companionKey, keyNamed, keysBelow, lastLockKey } from './names.js';
 import type { SessionRecord } from './sessions.js';
 
 export interface Item {

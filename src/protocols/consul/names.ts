@@ -10,11 +10,8 @@ import type { KeyRange } from '../../replica/watch/types.js';
 import { sanitizeName } from '../../server/registry/sanitize-name.js';
 import { consulError } from './errors.js';
 
-/** Prefix of the records that hold a KV entry's flags and lock index, when either is nonzero. */
-export const itemRoot = `${consulRoot}item/`;
 /** Prefix of the index from a node and service ID to the key of the instance. */
 export const serviceRoot = `${consulRoot}service/`;
-export const eventRoot = `${consulRoot}event/`;
 
 export const sessionKey = (id: string): Key => `${sessionRoot}${id}` as Key;
 export const claimKey = (id: string): Key => `${claimRoot}${id}` as Key;

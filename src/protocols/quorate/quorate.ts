@@ -1,4 +1,5 @@
 /** Quorate's native API (proto/quorate/v1), served over gRPC and as JSON under /api/v1. */
+
 import type { GrpcServer } from '../../net/grpc/server.js';
 import type { PortTls } from '../../net/tls/port-security.js';
 import type { Calls } from '../../server/call/calls.js';
@@ -16,6 +17,7 @@ import { serveReleases } from './config/releases/releases.js';
 import { serveConfigRules } from './config/rules.js';
 import { serveSecrets } from './config/secrets.js';
 import { serveInvalidRecords } from './invalid-records.js';
+import { serveQuotas } from './quotas.js';
 import { serveRegistry } from './registry.js';
 
 export const nativeServices = [
@@ -28,6 +30,7 @@ export const nativeServices = [
   'quorate.v1.SecretService',
   'quorate.v1.AuthService',
   'quorate.v1.AuditService',
+  'quorate.v1.QuotaService',
 ];
 
 interface NativeOptions {
@@ -50,6 +53,7 @@ export function serveQuorate(grpc: GrpcServer, http: HttpServer, calls: Calls, o
   serveInvalidRecords(table, records);
   serveBulk(table);
   serveSecrets(table);
+  serveQuotas(table);
   serveAudit(table, calls.audit);
   serveUsers(table, calls.anonymous);
   http.routeLazily('/api/v1/', async () => {

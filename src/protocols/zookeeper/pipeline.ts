@@ -208,6 +208,10 @@ export class Pipeline {
   }
 
   private replyToWrite(write: Request<Write>, outcome: ZnodeOutcome): void {
+    if (outcome.message !== undefined) {
+      const message = `rejected a ZooKeeper write: ${outcome.message}`;
+      this.shared.throttledLog.warn('quota', { caller: this.caller.origin.address }, message);
+    }
     const out = this.beginReply(write, outcome.revision);
     this.endReply(write, encodeWriteReply(out, write.body, outcome), outcome.revision);
   }

@@ -9,6 +9,7 @@ import { limits } from '../../base/limits.js';
 import { RESERVED_ROOT } from '../../base/ranges.js';
 import type { SingleCommand } from '../../core/machine/commands/all.js';
 import type { AuthChange } from '../../core/machine/commands/change-auth.js';
+import type { PutQuotaCommand } from '../../core/machine/commands/put-quota.js';
 import type { ReleaseMoveCommand } from '../../core/machine/commands/release-move.js';
 import type { SecretKeysCommand } from '../../core/machine/commands/secret-keys.js';
 import { parseObject } from '../../core/machine/registry/json-object.js';
@@ -90,6 +91,8 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
       );
     case 'secretKeys':
       return secretKeyActions(command);
+    case 'putQuota':
+      return [onQuota(command)];
     case 'releaseJudge':
     case 'auditHeads':
       return [];
@@ -202,6 +205,13 @@ function recordTxnActions(
 
 export function onRelease({ namespace, id, move }: Pick<ReleaseMoveCommand, 'namespace' | 'id' | 'move'>): Action {
   return on(`config ${move.toLowerCase()}`, `${namespace}/`, `release ${id}`);
+}
+
+function onQuota({ scope, name, limits, unset }: PutQuotaCommand): Action {
+  const owner = `${scope} ${name}`.trimEnd();
+  if (!limits) return on('quota remove', owner);
+  const changes = [...Object.entries(limits), ...unset.map((resource) => [resource, 'none'])];
+  return on('quota set', owner, changes.map((change) => change.join('=')).join(' '));
 }
 
 function secretKeyActions(command: SecretKeysCommand): readonly Action[] {

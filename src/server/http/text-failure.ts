@@ -1,7 +1,7 @@
 import { isDenial, type Reason, reasons } from '../../base/errors.js';
 import type { Failure } from '../call/status.js';
 import type { HttpResponse } from './http-call.js';
-import { httpStatusOf } from './http-status.js';
+import { httpStatusOf, quotaExceededStatus } from './http-status.js';
 
 /** Formats a failure as one line of plain text, for Prometheus. */
 export function textFailure({ reason, message }: Failure): HttpResponse {
@@ -9,6 +9,7 @@ export function textFailure({ reason, message }: Failure): HttpResponse {
 }
 
 function statusOf(reason: Reason): number {
+  if (reason === 'QUOTA_EXCEEDED') return quotaExceededStatus;
   const isOwn = isDenial(reason) || ['INVALID_NAME', 'INVALID_FIELD', 'BUG'].includes(reason);
   return isOwn ? httpStatusOf(reasons[reason]) : 503;
 }

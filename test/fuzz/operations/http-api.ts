@@ -69,6 +69,12 @@ export const httpApiOperations: readonly Operation[] = [
   call('DELETE /documents/{namespace}/{key}', { ...name, body: { ifVersion: 1, replace: false } }, ofDocument),
   call('POST /rollback/{namespace}/{key}', { ...name, body: { toVersion: 1 } }, { needs: [native.putAgain] }),
   call('POST /forget/{namespace}/{key}', { ...name, body: { version: 1 } }, { needs: [native.putAgain] }),
+  call('GET /quotas', { query: { stale: true } }),
+  call('PUT /quotas/{scope}', {
+    scope: 'namespace',
+    body: { name: namespace, limits: { documents: 5 }, unset: ['bytes'] },
+  }),
+  call('DELETE /quotas/{scope}', { scope: 'namespace', body: { name: namespace } }, { needs: [native.setQuota] }),
   call('POST /purge/{namespace}', { namespace, body: { prefix: 'a', olderThanMs: 1, dryRun: false } }, ofDocument),
   call('GET /documents/{namespace}/{key}', { ...name, query: { version: 1, reveal: true } }, ofDocument),
   call('GET /config/{namespace}/{key}', name, ofDocument),

@@ -55,6 +55,12 @@ export const putLayered = rpc(
   ofDocument,
 );
 export const useMasterKey = rpc('SecretService/UseMasterKey', { name: 'fuzz' });
+export const setQuota = rpc('QuotaService/Set', {
+  scope: 'namespace',
+  name: namespace,
+  limits: { bytes: 1_000_000, documents: 5 },
+  unset: ['instances'],
+});
 const putSecret = rpc('ConfigService/Put', { namespace, key: 'db.toml', value: 'a = 1', secret: true });
 export const putSchema = rpc('SchemaService/Put', { namespace, pattern: 'app*', text: schemaText }, ofDocument);
 export const begin = rpc(
@@ -161,6 +167,9 @@ export const nativeOperations: readonly Operation[] = [
   rpc('ProposalService/Propose', { changes: [change], at: '+1s', rollout: { steps: [{ count: 1 }] } }, ofDocument),
   rpc('ProposalService/Withdraw', { id: '$proposal', reason: 'r' }, { needs: [propose] }),
   rpc('ProposalService/List', { namespace }),
+  setQuota,
+  rpc('QuotaService/Remove', { scope: 'namespace', name: namespace }, { needs: [setQuota] }),
+  rpc('QuotaService/List', { read }),
   rpc('SecretService/RotateDataKey', { namespace }, { needs: [putSecret] }),
   useMasterKey,
   rpc('BulkService/Write', {

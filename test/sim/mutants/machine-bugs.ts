@@ -150,9 +150,8 @@ export const machineBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/leases/leases.ts',
-        find: 'const lease = this.load(id, { ttlMs, deadline: clusterTime(now + ttlMs), ofRegistration, ofMachine });',
-        replace:
-          'const lease = this.load(id, { ttlMs, deadline: clusterTime(now + ttlMs + (Math.floor(performance.now() * 1000) % 5)), ofRegistration, ofMachine });',
+        find: 'const deadline = clusterTime(now + ttlMs);',
+        replace: 'const deadline = clusterTime(now + ttlMs + (Math.floor(performance.now() * 1000) % 5));',
       },
     ],
     seeds: 20,

@@ -28,6 +28,7 @@ import { type ProposalMoveCommand, proposalMove } from './proposal-move.js';
 import { type ProposeCommand, propose } from './propose.js';
 import { put } from './put.js';
 import { type PutNamespaceCommand, putNamespace } from './put-namespace.js';
+import { type PutQuotaCommand, putQuota } from './put-quota.js';
 import { type PutSchemaCommand, putSchema } from './put-schema.js';
 import { type PutServiceCommand, putService } from './put-service.js';
 import { type RegisterCommand, register } from './register.js';
@@ -70,6 +71,7 @@ interface Commands {
   readonly znodeWrite: ZnodeWriteCommand;
   readonly changeAuth: ChangeAuthCommand;
   readonly auditHeads: AuditHeadsCommand;
+  readonly putQuota: PutQuotaCommand;
 }
 
 /** Any command except a bulk packet. */
@@ -107,6 +109,7 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   znodeWrite,
   changeAuth,
   auditHeads,
+  putQuota,
 };
 
 type Of<K extends SingleKind> = Commands[K] & { readonly kind: K };

@@ -86,7 +86,7 @@ function ownerOf(change: AuthChange): string | undefined {
   return change.action === 'addToken' || change.action === 'revokeToken' ? change.user : undefined;
 }
 
-function applyChange({ auth, wallMs }: Parts, change: AuthChange): ErrorResult | undefined {
+function applyChange({ auth, quotas, wallMs }: Parts, change: AuthChange): ErrorResult | undefined {
   switch (change.action) {
     case 'enable': {
       const error = ensureAdmin(auth, change.admin);
@@ -105,8 +105,11 @@ function applyChange({ auth, wallMs }: Parts, change: AuthChange): ErrorResult |
       return setPassword(auth, change);
     case 'setPerson':
       return setPerson(auth, change.user, change.person);
-    case 'deleteUser':
-      return deleteUser(auth, change.user);
+    case 'deleteUser': {
+      const error = deleteUser(auth, change.user);
+      if (!error) quotas.delete({ scope: 'user', name: change.user });
+      return error;
+    }
     case 'grantRole':
       return grantRole(auth, change);
     case 'revokeRole':

@@ -2,6 +2,7 @@ import { type Publication, requiredPermissions, type VersionLabel } from '../../
 import { withCurrentTypes } from '../config/kept-types.js';
 import { checkPublication, growthOfPublication, writePublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
+import { checkPublicationQuota } from '../quotas/publication-quota.js';
 import type { CommandType } from './command-type.js';
 
 export interface ConfigPublishCommand extends Publication, VersionLabel {
@@ -14,7 +15,7 @@ export const configPublish: CommandType<'configPublish', ConfigPublishCommand> =
   /** Applies all changes atomically. */
   apply(parts, given) {
     const command = withCurrentTypes(parts, given);
-    const error = checkPublication(parts, command);
+    const error = checkPublication(parts, command) ?? checkPublicationQuota(parts, command);
     if (error !== undefined) return error;
     const versions = writePublication(parts, command, command);
     parts.keys.commit();

@@ -7,6 +7,8 @@ import { checkVersion } from '../config/publishing.js';
 import { canRollBackUnreviewed, checkTimeLimit } from '../config/review.js';
 import { stale } from '../config/staleness.js';
 import { failure } from '../failure.js';
+import { OVERDRAFT_FACTOR } from '../quotas/demand.js';
+import { demandOfPublication } from '../quotas/publication-quota.js';
 import { type CommandType, isLive } from './command-type.js';
 
 export interface ConfigRollbackCommand extends VersionLabel, ForceFlags {
@@ -59,7 +61,9 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
     };
     const error =
       checkTimeLimit(parts, target) ??
-      checkPublication(parts, publication, { needsNoReview: canRollBackUnreviewed(parts, target) });
+      checkPublication(parts, publication, { needsNoReview: canRollBackUnreviewed(parts, target) }) ??
+      // A rollback ends an incident, so it may exceed a byte quota.
+      demandOfPublication(parts, publication)?.check(OVERDRAFT_FACTOR);
     if (error !== undefined) return error;
     const versions = writePublication(parts, publication, command);
     parts.keys.commit();

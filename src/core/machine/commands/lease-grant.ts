@@ -1,6 +1,7 @@
 import type { LeaseId } from '../../../base/ids.js';
 import { need } from '../../model/grant.js';
 import { grant } from '../leases/grant.js';
+import { checkUserQuota } from '../quotas/demand.js';
 import type { CommandType } from './command-type.js';
 
 export interface LeaseGrantCommand {
@@ -14,7 +15,7 @@ export const leaseGrant: CommandType<'leaseGrant', LeaseGrantCommand> = {
   toMessage: ({ id, ttlMs }) => ({ id, ttlMs }),
   fromMessage: ({ id, ttlMs }) => ({ kind: 'leaseGrant', id: id as LeaseId, ttlMs }),
   apply(parts, { id, ttlMs }) {
-    const granted = grant(parts, id, ttlMs, 'client');
+    const granted = checkUserQuota(parts, 'leases') ?? grant(parts, id, ttlMs, 'client');
     return granted.kind === 'error'
       ? granted
       : { kind: 'leaseGrant', id: granted.lease.id, ttlMs: granted.lease.ttlMs };

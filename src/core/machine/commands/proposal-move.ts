@@ -3,8 +3,9 @@
  *
  * The reasons and messages in this file are stored in replicated state and must stay byte for byte.
  */
+
 import { need } from '../../model/grant.js';
-import { isUnpublished, nextTimeOf, type Proposal, permissionsFor } from '../../model/proposal.js';
+import { authorOf, isUnpublished, nextTimeOf, type Proposal, permissionsFor } from '../../model/proposal.js';
 import { isAmong, isReady, signatureOf } from '../config/approvals.js';
 import {
   pendingPublication,
@@ -18,6 +19,7 @@ import { checkRemerged, type Remerged } from '../config/remerging.js';
 import { reviewNeedsUsers } from '../config/review.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
+import { checkPublicationQuota, demandOfPublication } from '../quotas/publication-quota.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType } from './command-type.js';
 
@@ -71,7 +73,7 @@ export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
     parts.keys.commit();
     return { kind: 'configPublish', versions: moved };
   },
-  // The quota was checked when the proposal was created.
+  // The memory quota was checked when the proposal was created.
   growth: () => 'none',
 };
 
@@ -112,7 +114,8 @@ function approve(parts: Parts, proposal: Proposal, remerged?: Remerged): Moved {
   const publication = proposal.state === 'OUTDATED' ? proposal.why : pendingPublication(parts, proposal, remerged);
   if (typeof publication === 'string') return outdated(id, publication);
   const approved = isAmong(auth, approver, approvers) ? proposal : { ...proposal, approvers: [...approvers, approver] };
-  if (isReady(parts, approved)) return publishProposal(parts, approved, publication);
+  if (isReady(parts, approved))
+    return checkPublicationQuota(parts, publication) ?? publishProposal(parts, approved, publication);
   if (approved !== proposal) return saveProposal(parts, approved);
   return cannotApprove(`${approver.person} has approved proposal ${id} already`);
 }
@@ -131,7 +134,11 @@ function applyDue(parts: Parts, proposal: Proposal, nowMs: number, remerged?: Re
     : pendingPublication(parts, proposal, remerged);
   if (typeof publication === 'string') return saveProposal(parts, { ...proposal, state: 'OUTDATED', why: publication });
   const due = { ...proposal, isDue: true };
-  return isReady(parts, due) ? publishProposal(parts, due, publication) : saveProposal(parts, due);
+  if (!isReady(parts, due)) return saveProposal(parts, due);
+  const error = demandOfPublication(parts, publication, authorOf(proposal))?.check();
+  return error
+    ? saveProposal(parts, { ...proposal, state: 'OUTDATED', why: error.message })
+    : publishProposal(parts, due, publication);
 }
 
 /** Undoes a temporary proposal. If the undo is blocked, it stays due and the leader retries. */

@@ -1,9 +1,16 @@
 import { present } from '../../../base/assert.js';
-import { revision } from '../../../base/ids.js';
+import { ANONYMOUS, revision } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { fullName } from '../../model/config-keys.js';
-import { isUnpublished, type Proposal, permissionsFor, type Terms } from '../../model/proposal.js';
+import {
+  authorOf,
+  contentKey,
+  isUnpublished,
+  type Proposal,
+  permissionsFor,
+  type Terms,
+} from '../../model/proposal.js';
 import type { Publication, VersionLabel } from '../../model/publication.js';
 import { isSecret } from '../../model/secret.js';
 import { approvalsNeeded, isReady, signatureOf } from '../config/approvals.js';
@@ -14,6 +21,8 @@ import { checkRelease } from '../config/releasing.js';
 import { reviewNeedsUsers } from '../config/review.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
+import { checkUserQuota, demandOf, OVERDRAFT_FACTOR } from '../quotas/demand.js';
+import { bytesOfContent, checkPublicationQuota } from '../quotas/publication-quota.js';
 import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 
@@ -48,7 +57,10 @@ export const propose: CommandType<'propose', ProposeCommand> = {
     const invalid = checkChanges(parts, command) ?? checkSuperseded(command.replaces, superseded);
     if (invalid) return invalid;
     const proposal = proposalOf(parts, command, superseded);
-    const error = checkAuthors(parts, proposal) ?? checkOpenLimit(parts, proposal, superseded);
+    const error =
+      checkAuthors(parts, proposal) ??
+      checkOpenLimit(parts, proposal, superseded) ??
+      checkProposalQuota(parts, proposal, command, superseded);
     if (error) return error;
     // The reason is stored in replicated state and must stay byte for byte.
     if (superseded)
@@ -120,6 +132,28 @@ function checkOpenLimit(parts: Parts, proposal: Proposal, superseded: Proposal |
   if (open.length < limits.openProposals) return undefined;
   const message = `${namespace} has ${open.length} open proposals, which is the most: approve or withdraw some`;
   return failure('TOO_MANY_PROPOSALS', message, { namespace });
+}
+
+function checkProposalQuota(
+  parts: Parts,
+  proposal: Proposal,
+  command: ProposeCommand,
+  superseded: Proposal | undefined,
+): ErrorResult | undefined {
+  const author = authorOf(proposal);
+  const staysOpen = !isReady(parts, proposal) || proposal.terms.untilMs > 0;
+  const replacesOwn = superseded !== undefined && authorOf(superseded) === author;
+  const caller = author === ANONYMOUS ? ANONYMOUS : parts.principal;
+  const error = staysOpen && !replacesOwn ? checkUserQuota(parts, 'proposals', 1, caller) : undefined;
+  return error ?? checkPublicationQuota(parts, command) ?? checkStoredContent(parts, proposal, command);
+}
+
+/** A publication that prunes history is accepted at a full quota. Its proposals prune nothing, so they need a limit. */
+function checkStoredContent(parts: Parts, proposal: Proposal, { changes }: Publication): ErrorResult | undefined {
+  const demand = demandOf(parts);
+  for (const [position, { content }] of changes.entries())
+    if (content !== 'delete') demand?.put(contentKey(proposal, position), bytesOfContent(content));
+  return demand?.check(OVERDRAFT_FACTOR);
 }
 
 function proposalOf(parts: Parts, command: ProposeCommand, superseded: Proposal | undefined): Proposal {

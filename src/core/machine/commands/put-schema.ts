@@ -9,6 +9,7 @@ import { stale } from '../config/staleness.js';
 import { failure } from '../failure.js';
 import { lastChangeIn } from '../kv/range.js';
 import type { Parts } from '../parts.js';
+import { checkPutQuota } from '../quotas/demand.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType, isLive } from './command-type.js';
 
@@ -26,9 +27,11 @@ export const putSchema: CommandType<'putSchema', PutSchemaCommand> = {
   missingPermission: (rights, command) => rights.missing(coveredBy('write', command)),
   apply(parts, command) {
     const { namespace, pattern, text } = command;
-    const error = check(parts, command);
+    const key = schemaKey(namespace, pattern);
+    const value = text === undefined ? undefined : Buffer.from(text);
+    const error = check(parts, command) ?? (value && checkPutQuota(parts, key, value.length));
     if (error !== undefined) return error;
-    parts.rules.write(schemaKey(namespace, pattern), text === undefined ? undefined : Buffer.from(text));
+    parts.rules.write(key, value);
     parts.keys.commit();
     return { kind: 'configPublish', versions: [] };
   },

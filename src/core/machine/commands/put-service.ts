@@ -10,6 +10,7 @@ import { failure } from '../failure.js';
 import { growthOfPut } from '../growth.js';
 import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
+import { checkPutQuota } from '../quotas/demand.js';
 import { cancelHealthReset, startHealthReset } from '../registry/passing.js';
 import { withStoredRouting } from '../registry/service-settings.js';
 import type { ServiceState } from '../registry/services.js';
@@ -61,6 +62,8 @@ function putSettings(parts: Parts, command: PutServiceCommand): Result {
       },
     );
   }
+  const error = checkPutQuota(parts, key, command.json.length);
+  if (error) return error;
   const name = `${namespace}/${service}`;
   const wasChecked = services.get(name)?.settings.checked ?? false;
   const keepsRouting = entry?.live && parts.level >= since.serviceRouting;

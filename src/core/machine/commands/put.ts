@@ -1,4 +1,5 @@
 /** The put command, alone or inside a txn. src/replica/codec/put-codec.ts is a faster encoder for the same message. */
+
 import { asBuffer } from '../../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import type { Put, PutIn } from '../../../wire/proto/gen/internal.js';
@@ -8,6 +9,8 @@ import { growthOfPut } from '../growth.js';
 import { isReserved, reservedKey } from '../kv/reserved.js';
 import { leaseNotFound } from '../leases/grant.js';
 import type { Parts } from '../parts.js';
+import { checkPutQuota } from '../quotas/demand.js';
+import { valueBytesOf } from '../quotas/txn-quota.js';
 import type { ErrorResult, PutCommand, PutResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 
@@ -44,7 +47,9 @@ const DONE: PutResult = { kind: 'put', previous: undefined };
 
 /** Validates a standalone put. The lease is checked first, as in etcd. */
 function checkPut(parts: Parts, command: PutCommand): ErrorResult | undefined {
-  return checkPutLease(parts, command) ?? checkPutIgnoreFlags(parts, command);
+  const error = checkPutLease(parts, command) ?? checkPutIgnoreFlags(parts, command);
+  if (error !== undefined || !parts.quotas.limitsStorage) return error;
+  return checkPutQuota(parts, command.key, valueBytesOf(parts, command));
 }
 
 /** Checks that the put's lease exists. */

@@ -9,6 +9,7 @@ import { LEASE_BYTES } from '../footprint.js';
 import { growthOfPut } from '../growth.js';
 import { grant, leaseNotFound } from '../leases/grant.js';
 import type { Parts } from '../parts.js';
+import { checkPutQuota, checkUserQuota } from '../quotas/demand.js';
 import { formerLeases, registered } from '../registry/instance-json.js';
 import { type JsonObject, parseObject } from '../registry/json-object.js';
 import { leaseMismatch, removeIfIdle } from '../registry/ownership.js';
@@ -46,6 +47,11 @@ export const register: CommandType<'register', RegisterCommand> = {
     const key = instanceKey(command.namespace, command.service, command.instance);
     const replaced = replacedAt(parts, key);
     const { before, older } = replaced;
+    const leaseError = command.lease === NO_LEASE ? checkUserQuota(parts, 'leases') : undefined;
+    const error = keys.index.get(key)?.live
+      ? undefined
+      : (checkPutQuota(parts, key, command.json.length) ?? leaseError);
+    if (error) return error;
     let lease = leases.getClientLease(command.lease);
     if (lease === undefined) {
       if (command.lease !== NO_LEASE) return leaseNotFound(command.lease);
@@ -55,6 +61,9 @@ export const register: CommandType<'register', RegisterCommand> = {
     } else if (lease.id !== before && older.includes(lease.id) && leases.getClientLease(before))
       return leaseMismatch(lease.id, before);
     storeRegistration(parts, key, command.json, lease.id, replaced);
+    // Registering again is never rejected. A user who has no leases left loses those of the earlier registrations
+    // instead, except the last one's, so that a restart loop cannot pile them up.
+    if (leaseError) for (const id of older) if (id !== before) removeIfIdle(parts, id, true);
     keys.commit();
     return { kind: 'register', lease: lease.id, ttlMs: lease.ttlMs };
   },

@@ -6,6 +6,7 @@ import type { ReleasePlan } from '../../model/rollout.js';
 import { checkPublication, growthOfPublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
 import { beginRelease, checkRelease } from '../config/releasing.js';
+import { checkPublicationQuota } from '../quotas/publication-quota.js';
 import { surchargeOf } from '../surcharge.js';
 import type { CommandType } from './command-type.js';
 
@@ -24,7 +25,8 @@ export const releaseBegin: CommandType<'releaseBegin', ReleaseBeginCommand> = {
   }),
   /** Starts a canary release. The release's id is the revision that this command creates. */
   apply(parts, command) {
-    const error = checkPublication(parts, command) ?? checkRelease(parts, command);
+    const error =
+      checkPublication(parts, command) ?? checkRelease(parts, command) ?? checkPublicationQuota(parts, command);
     if (error !== undefined) return error;
     const versions = beginRelease(parts, command, command, command.plan);
     parts.keys.commit();

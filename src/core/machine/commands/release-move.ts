@@ -3,6 +3,7 @@ import { currentStep, isOpen, type Pins, type Release } from '../../model/releas
 import type { Rights } from '../../model/rights.js';
 import { abort, advance, pause, promote } from '../config/release-moves.js';
 import { failure } from '../failure.js';
+import { checkPromotionQuota } from '../quotas/publication-quota.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType } from './command-type.js';
 
@@ -26,7 +27,7 @@ export const releaseMove: CommandType<'releaseMove', ReleaseMoveCommand> = {
   apply(parts, { namespace, id, move, ifStep, limit, pins, author, comment }) {
     const release = parts.releases.get(namespace, id);
     if (!release) return releaseNotFound(namespace, id);
-    const error = checkMove(release, ifStep);
+    const error = checkMove(release, ifStep) ?? (move === 'FINISH' ? checkPromotionQuota(parts, release) : undefined);
     if (error) return error;
     const mover = { movedBy: author, byGuard: false, why: comment };
     if (move === 'NEXT') advance(parts, release, { limit, pins }, mover);

@@ -12,6 +12,7 @@ import type { KeySpace } from '../kv/key-space.js';
 import { checkRevisionInTxn, eachKey, rangeOf } from '../kv/range.js';
 import { reservedKey, touchesReserved } from '../kv/reserved.js';
 import type { Parts } from '../parts.js';
+import { checkTxnQuota } from '../quotas/txn-quota.js';
 import type { DeleteRangeCommand, ErrorResult, Operation, OperationResult, TxnCommand, TxnResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 import { runDeleteRange } from './delete-range.js';
@@ -51,6 +52,8 @@ function runTxn(parts: Parts, txn: TxnCommand, detail: boolean): TxnResult | Err
   const path = new Path();
   decide(parts.keys, txn, path);
   const registry = txn.ownsRecords && parts.level >= since.registryTxn && path.next() ? txn.registry : undefined;
+  const quotaError = parts.quotas.size > 0 && checkTxnQuota(parts, operationsOn(parts, txn, path), registry);
+  if (quotaError) return quotaError;
   const leaseError = registry && grantLeases(parts, registry);
   if (leaseError) return leaseError;
   const error = checkPath(parts, txn, path, checkWrite) ?? checkPath(parts, txn, path, checkRead);
@@ -121,6 +124,12 @@ function checkBranch(parts: Parts, txn: TxnCommand, path: Path, check: Check): E
     if (error !== undefined) return error;
   }
   return undefined;
+}
+
+function operationsOn(parts: Parts, txn: TxnCommand, path: Path): Operation[] {
+  const operations: Operation[] = [];
+  checkPath(parts, txn, path, (_parts, operation) => void operations.push(operation));
+  return operations;
 }
 
 /** Writes are validated before reads. As in etcd, a txn with an invalid put and an invalid range reports the put. */

@@ -2,12 +2,14 @@
  * Creates, reconnects or closes a ZooKeeper session, which is stored as a lease. The member that proposes the command
  * has already verified the session password.
  */
-import type { LeaseId, Principal } from '../../../base/ids.js';
+
+import { ANONYMOUS, type LeaseId, type Principal } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { failure } from '../failure.js';
 import { LEASE_BYTES } from '../footprint.js';
 import { leaseNotFound } from '../leases/grant.js';
+import { checkUserQuota } from '../quotas/demand.js';
 import type { CommandType } from './command-type.js';
 import { leaseRevoke } from './lease-revoke.js';
 
@@ -39,11 +41,16 @@ export const znodeSession: CommandType<'znodeSession', ZnodeSessionCommand> = {
     const known = leases.get(id);
     if (epoch !== (known ? known.session?.epoch : 0)) return leaseNotFound(id);
     if (ttlMs === 0) return leaseRevoke.apply(parts, { kind: 'leaseRevoke', id }, false);
+    const isNewToUser = !known || (owner !== undefined && owner !== known.owner);
+    const user = owner ?? ANONYMOUS;
+    const error =
+      isNewToUser && (checkUserQuota(parts, 'sessions', 1, user) ?? checkUserQuota(parts, 'leases', 1, user));
+    if (error) return error;
     parts.znodes.activate();
     const lease = known ?? leases.grant(id, ttlMs, clock, 'client');
     const isLogin = owner !== undefined && parts.level >= since.leaseOwners;
-    if (isLogin) lease.owner = owner;
-    if (!known || !isLogin) lease.session = { epoch: epoch + 1, passwordHash };
+    if (isLogin) leases.update(lease, { owner });
+    if (!known || !isLogin) leases.update(lease, { session: { epoch: epoch + 1, passwordHash } });
     lease.ttlMs = ttlMs;
     leases.renew(lease, clock);
     return { kind: 'leaseGrant', id, ttlMs };

@@ -2,13 +2,14 @@
  * Stores proposals. Memory holds only a small summary (head) of each one, enough to look it up, count it and schedule
  * it.
  */
-import { type Key, NO_LEASE } from '../../../base/ids.js';
+import { type Key, NO_LEASE, type Principal } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { type ConfigVersion, type DocumentName, fullName, historyKey } from '../../model/config-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { Source } from '../../model/layers.js';
 import {
+  authorOf,
   contentKey,
   contentRecord,
   isUnpublished,
@@ -28,6 +29,7 @@ import type { DocumentVersions } from './document-versions.js';
 export interface ProposalHead extends Pick<Proposal, 'namespace' | 'id'> {
   /** True while the proposal can still be approved, withdrawn, published or undone. */
   readonly isOpen: boolean;
+  readonly author: Principal;
   readonly nextTimeMs: number;
   readonly changedAt: number;
   /** The revision at which the proposal was published as a temporary change, or 0 if it was not. */
@@ -38,6 +40,7 @@ export class ProposalTable {
   private readonly byId = new Map<number, ProposalHead>();
   private readonly byNamespace = new Map<string, Set<ProposalHead>>();
   private readonly timed = new Set<ProposalHead>();
+  private readonly openByAuthor = new Map<Principal, number>();
 
   constructor(
     private readonly keys: KeySpace,
@@ -58,6 +61,10 @@ export class ProposalTable {
 
   isOpen(id: number): boolean {
     return this.byId.get(id)?.isOpen ?? false;
+  }
+
+  openCountOf(author: Principal): number {
+    return this.openByAuthor.get(author) ?? 0;
   }
 
   /** Returns the revision of the proposal's last change. */
@@ -202,9 +209,18 @@ export class ProposalTable {
     const { namespace, id, state } = proposal;
     const isOpen = isUnpublished(proposal) || state === 'TEMPORARY';
     const temporaryAt = proposal.terms.untilMs ? proposal.publishedAt : 0;
-    const head = { namespace, id, isOpen, nextTimeMs: nextTimeOf(proposal), changedAt, temporaryAt };
+    const head = {
+      namespace,
+      id,
+      isOpen,
+      author: authorOf(proposal),
+      nextTimeMs: nextTimeOf(proposal),
+      changedAt,
+      temporaryAt,
+    };
     this.forget(id);
     this.byId.set(id, head);
+    this.count(head, 1);
     this.byNamespace.set(namespace, (this.byNamespace.get(namespace) ?? new Set<ProposalHead>()).add(head));
     if (Number.isFinite(head.nextTimeMs)) this.timed.add(head);
   }
@@ -215,6 +231,13 @@ export class ProposalTable {
     this.byId.delete(id);
     this.byNamespace.get(head.namespace)?.delete(head);
     this.timed.delete(head);
+    this.count(head, -1);
+  }
+
+  private count({ author, isOpen }: ProposalHead, sign: 1 | -1): void {
+    const count = this.openCountOf(author) + (isOpen ? sign : 0);
+    if (count === 0) this.openByAuthor.delete(author);
+    else this.openByAuthor.set(author, count);
   }
 
   private kept({ namespace, key }: ProposedChange, version: number): ConfigChange['content'] | undefined {

@@ -1,4 +1,5 @@
 /** Writes new document versions and their history records. */
+
 import { NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import {
@@ -12,6 +13,7 @@ import type { ConfigChange, ConfigContent, VersionLabel } from '../../model/publ
 import { failure } from '../failure.js';
 import { EMPTY_VALUE } from '../kv/values.js';
 import type { Parts } from '../parts.js';
+import { versionsToKeep } from '../quotas/publication-quota.js';
 import type { ErrorResult } from '../types.js';
 import { writeLayers } from './layering.js';
 
@@ -91,12 +93,13 @@ function writeDocument(parts: Parts, { namespace, key, content }: Omit<ConfigCha
  * @param promoted a version whose release is being promoted
  */
 function pruneHistory(parts: Parts, name: DocumentName, promoted?: number): void {
-  const { documents, bounds } = parts;
+  const { documents } = parts;
   const kept = documents.keptVersions(name.namespace, name.key);
-  if (kept.length <= bounds.keptVersions) return;
+  const max = versionsToKeep(parts, name);
+  if (kept.length <= max) return;
   const unstable = documents.unstableVersions(name.namespace, name.key).filter((version) => version !== promoted);
-  const oldestStable = kept.filter((version) => !unstable.includes(version)).at(-bounds.keptVersions) ?? 0;
-  const surplus = unstable.slice(0, -bounds.keptVersions);
+  const oldestStable = kept.filter((version) => !unstable.includes(version)).at(-max) ?? 0;
+  const surplus = unstable.slice(0, -max);
   for (const version of kept) if (version < oldestStable || surplus.includes(version)) prune(parts, name, version);
 }
 

@@ -53,7 +53,7 @@ export class Compaction {
    */
   scrub(): void {
     if (this.cursor === undefined) return;
-    const { compactedRevision, index } = this.keys;
+    const { compactedRevision, index, usage } = this.keys;
     // This maximum applies both to the keys visited and to the versions dropped per log entry.
     const max = this.bounds.scrubsPerEntry;
     let visited = 0;
@@ -66,9 +66,10 @@ export class Compaction {
         return false;
       }
       visited++;
-      const done = entry.compact(compactedRevision, max - dropped, (revision, sub) => {
+      const done = entry.compact(compactedRevision, max - dropped, (revision, sub, valueBytes) => {
         dropped++;
         index.older--;
+        usage.dropped(key, valueBytes);
         this.journal.write({ kind: 'dropVersion', ref: { revision, sub } });
       });
       if (!done) {
@@ -78,6 +79,7 @@ export class Compaction {
       if (entry.isDead(compactedRevision)) {
         dropped++;
         this.journal.write({ kind: 'dropVersion', ref: { revision: entry.modRevision, sub: entry.sub } });
+        usage.dropped(key, entry.valueBytes);
         deadKeys.push(key);
       }
       return true;

@@ -12,6 +12,12 @@ import { SortedMap } from './sorted-map.js';
 
 /** Up to this length, the array of older versions has no spare capacity. Both push() and spread would over-allocate. */
 const EXACT_LENGTH = 16;
+/** Larger than any value. See KeyEntry.older. */
+const SIZE_RANGE = 2 ** 24;
+
+const subOf = (code: number): number => Math.floor(code / (2 * SIZE_RANGE));
+const isTombstone = (code: number): boolean => Math.floor(code / SIZE_RANGE) % 2 === 1;
+const sizeOf = (code: number): number => code % SIZE_RANGE;
 
 /** A key's index entry. There can be millions, so the newest version is stored inline and the fields are kept few. */
 export class KeyEntry {
@@ -21,10 +27,11 @@ export class KeyEntry {
   /** The key's etcd version, or 0 if the newest version is a tombstone. */
   version: number;
   lease: LeaseId;
+  /** The size of the newest version's value. */
+  valueBytes: number;
   /**
-   * Older versions, oldest first, as pairs of numbers: the revision, then sub * 2 (plus 1 for a tombstone). For
-   * example, a key put at revision 5, deleted by the third change of revision 7 and put again at revision 9 has [5, 0,
-   * 7, 5].
+   * Older versions, oldest first, as pairs of numbers: the revision, then a code. The code is sub * 2 (plus 1 for a
+   * tombstone), times SIZE_RANGE, plus the size of the value. Packing them keeps a version at 16 bytes.
    */
   older: number[] | undefined = undefined;
   /** The newest version including its value, if it is in the value cache. */
@@ -38,6 +45,7 @@ export class KeyEntry {
     this.createRevision = first.createRevision;
     this.version = first.version;
     this.lease = first.lease;
+    this.valueBytes = first.value.length;
   }
 
   get live(): boolean {
@@ -46,7 +54,7 @@ export class KeyEntry {
 
   /** Makes `next` the newest version. */
   push(next: KeyVersion): void {
-    const code = this.sub * 2 + (this.version === 0 ? 1 : 0);
+    const code = (this.sub * 2 + (this.version === 0 ? 1 : 0)) * SIZE_RANGE + this.valueBytes;
     if (this.older === undefined) this.older = [this.modRevision, code];
     else if (this.older.length < EXACT_LENGTH)
       this.older = this.older.toSpliced(this.older.length, 0, this.modRevision, code);
@@ -56,6 +64,13 @@ export class KeyEntry {
     this.createRevision = next.createRevision;
     this.version = next.version;
     this.lease = next.lease;
+    this.valueBytes = next.value.length;
+  }
+
+  /** Visits the value size of each older version. */
+  eachOlderSize(visit: (valueBytes: number) => void): void {
+    const older = this.older ?? [];
+    for (let i = 1; i < older.length; i += 2) visit(sizeOf(older[i] ?? 0));
   }
 
   /** Returns the version that was live at `revision`, or undefined if the key did not exist then. */
@@ -67,8 +82,8 @@ export class KeyEntry {
     if (older === undefined) return undefined;
     const at = lastAtOrBefore(older, revision);
     const code = older[at + 1];
-    if (code === undefined || code % 2 === 1) return undefined;
-    return { revision: older[at] as Revision, sub: code / 2 };
+    if (code === undefined || isTombstone(code)) return undefined;
+    return { revision: older[at] as Revision, sub: subOf(code) };
   }
 
   /** Returns true if the key existed at `revision` (0 for the latest). */
@@ -95,18 +110,25 @@ export class KeyEntry {
    * `revision` itself stay, even tombstones, because a watch may start there.
    * @returns true if no such versions remain. The caller should then check `isDead` to drop a lone tombstone.
    */
-  compact(revision: Revision, max: number, drop: (revision: Revision, sub: number) => void): boolean {
+  compact(
+    revision: Revision,
+    max: number,
+    drop: (revision: Revision, sub: number, valueBytes: number) => void,
+  ): boolean {
     const older = this.older;
     if (older === undefined) return true;
     let cut = older.length;
     if (this.modRevision > revision) {
       cut = lastAtOrBefore(older, revision);
       if (cut < 0) return true;
-      const tombstone = (older[cut + 1] ?? 0) % 2 === 1;
+      const tombstone = isTombstone(older[cut + 1] ?? 0);
       if (tombstone && older[cut] !== revision) cut += 2;
     }
     const now = Math.min(cut, max * 2);
-    for (let i = 0; i < now; i += 2) drop(older[i] as Revision, ((older[i + 1] ?? 0) >> 1) as number);
+    for (let i = 0; i < now; i += 2) {
+      const code = older[i + 1] ?? 0;
+      drop(older[i] as Revision, subOf(code), sizeOf(code));
+    }
     if (now === older.length) this.older = undefined;
     else if (now > 0) this.older = older.slice(now);
     return now === cut;

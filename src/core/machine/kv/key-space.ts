@@ -1,8 +1,10 @@
 /** The MVCC key space: the index, the values, and the open revision, which collects changes until commit(). */
+
 import { assert } from '../../../base/assert.js';
 import { type Key, type LeaseId, NO_LEASE, type Revision, revision as revisionOf } from '../../../base/ids.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { LeaseTable } from '../leases/leases.js';
+import { UsageTable } from '../quotas/usage-table.js';
 import type { ServiceTable } from '../registry/services.js';
 import { Surcharges } from '../surcharge.js';
 import type { Change, VersionReader, VersionRef } from '../types.js';
@@ -16,6 +18,7 @@ const FIRST_REVISION = revisionOf(1);
 
 export class KeySpace {
   readonly index = new KeyIndex();
+  readonly usage = new UsageTable(this.index);
   readonly pending = new PendingVersions();
   readonly surcharges = new Surcharges();
   revision = FIRST_REVISION;
@@ -83,7 +86,9 @@ export class KeySpace {
     this.services.moved(entry?.live ? entry : undefined, current);
     this.leases.move(current.key, entry?.lease ?? NO_LEASE, current.lease);
     this.surcharges.update(current);
+    const replacedBytes = entry?.live ? entry.valueBytes : undefined;
     const changed = this.index.add(current, entry);
+    this.usage.added(current, replacedBytes);
     if (current.deleted) this.values.drop(changed);
     else this.values.replace(changed, current);
     this.pending.add(current);
@@ -152,6 +157,8 @@ export class KeySpace {
     this.services.moved(known?.live ? known : undefined, version);
     this.leases.move(version.key, known?.lease ?? NO_LEASE, version.lease);
     this.surcharges.update(version);
+    const replacedBytes = known?.live ? known.valueBytes : undefined;
     this.index.load(version, known);
+    this.usage.added(version, replacedBytes);
   }
 }

@@ -1,6 +1,6 @@
 /** Creates leases: for clients, for registrations, and for the state machine's internal use. */
 import { mix } from '../../../base/hash.js';
-import { type Index, type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import { ANONYMOUS, type Index, type LeaseId, NO_LEASE, type Principal } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
@@ -21,10 +21,21 @@ export function grant(
     return failure('LEASE_EXISTS', `lease ${id} exists already`, { lease: id });
   }
   const chosen = id === NO_LEASE ? freeId(parts) : id;
-  const lease = parts.leases.grant(chosen, ttlMs, parts.clock, origin);
+  const lease = parts.leases.grant(
+    chosen,
+    ttlMs,
+    parts.clock,
+    origin,
+    origin === 'client' ? creatorOf(parts) : undefined,
+  );
   const user = origin === 'registration' ? parts.auth.holderOf(parts.principal)?.user : undefined;
   if (user && parts.level >= since.leaseOwners) parts.leases.setOwner(lease, user.id);
   return { kind: 'granted', lease };
+}
+
+function creatorOf({ quotas, principal, level }: Parts): Principal | undefined {
+  const user = level >= since.quotas ? quotas.userOf(principal) : ANONYMOUS;
+  return user === ANONYMOUS ? undefined : user;
 }
 
 function freeId(parts: Parts): LeaseId {

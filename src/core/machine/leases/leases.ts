@@ -1,6 +1,7 @@
 /** The table of leases and the keys attached to them. */
 import { assert } from '../../../base/assert.js';
-import { type ClusterTime, clusterTime, type Key, type LeaseId, type Principal } from '../../../base/ids.js';
+import { ANONYMOUS, type ClusterTime, clusterTime, type Key, type LeaseId, type Principal } from '../../../base/ids.js';
+import { sessionRoot } from '../../model/consul-keys.js';
 import { type LeasedKeys, onKeyLeased } from '../auth/leased-keys.js';
 import type { Journal } from '../kv/journal.js';
 import type { LeaseState, SessionState } from '../types.js';
@@ -12,6 +13,10 @@ export interface Lease extends Timed, LeasedKeys {
   session?: SessionState;
   /** The id of the user who owns the ZooKeeper session or registration. */
   owner?: Principal;
+  /** See LeaseState. */
+  creator?: Principal;
+  /** The number of attached Consul session records. */
+  consulSessions?: number;
   readonly ofRegistration: boolean;
   readonly ofMachine: boolean;
   /** The keys that are currently attached to the lease. */
@@ -21,9 +26,18 @@ export interface Lease extends Timed, LeasedKeys {
 /** What created a lease. 'machine' marks an internal lease, used for self-preservation and status overrides. */
 export type LeaseOrigin = 'client' | 'registration' | 'machine';
 
+/** The leases that count toward one user's quota. Every session is also a lease. */
+export interface LeaseCount {
+  readonly leases: number;
+  readonly sessions: number;
+}
+
+const none: LeaseCount = { leases: 0, sessions: 0 };
+
 export class LeaseTable {
   private readonly leases = new Map<LeaseId, Lease>();
   private readonly deadlines = new DeadlineHeap<Lease>();
+  private readonly counts = new Map<Principal, LeaseCount>();
   /** The number of keys attached to any lease. */
   keys = 0;
 
@@ -61,15 +75,27 @@ export class LeaseTable {
     return { sessions: sessions.length, ephemerals: sessions.reduce((sum, { keys }) => sum + keys.size, 0) };
   }
 
+  /** @param user a user's id, or ANONYMOUS for the leases whose user is unknown */
+  countOf(user: Principal): LeaseCount {
+    return this.counts.get(user) ?? none;
+  }
+
   /** The lease with the earliest deadline. */
   get next(): Lease | undefined {
     return this.deadlines.first;
   }
 
-  grant(id: LeaseId, ttlMs: number, now: ClusterTime, origin: LeaseOrigin): Lease {
+  grant(id: LeaseId, ttlMs: number, now: ClusterTime, origin: LeaseOrigin, creator?: Principal): Lease {
     const ofRegistration = origin === 'registration';
     const ofMachine = origin === 'machine';
-    const lease = this.load(id, { ttlMs, deadline: clusterTime(now + ttlMs), ofRegistration, ofMachine });
+    const deadline = clusterTime(now + ttlMs);
+    const lease = this.load(id, {
+      ttlMs,
+      deadline,
+      ofRegistration,
+      ofMachine,
+      ...(creator !== undefined && { creator }),
+    });
     this.record(lease);
     return lease;
   }
@@ -81,8 +107,15 @@ export class LeaseTable {
   }
 
   setOwner(lease: Lease, owner: Principal): void {
-    lease.owner = owner;
+    this.update(lease, { owner });
     this.record(lease);
+  }
+
+  /** Changes fields that affect the counts, in memory only. */
+  update(lease: Lease, change: Pick<Lease, 'owner' | 'session' | 'consulSessions'>): void {
+    this.count(lease, -1);
+    Object.assign(lease, change);
+    this.count(lease, 1);
   }
 
   /** Moves a lease's deadline to `deadline`, unless it is already earlier. */
@@ -97,6 +130,7 @@ export class LeaseTable {
   remove(lease: Lease): void {
     assert(lease.keys.size === 0, 'a lease must have no keys when it is removed');
     this.leases.delete(lease.id);
+    this.count(lease, -1);
     this.deadlines.remove(lease);
     this.journal.write({ kind: 'lease', id: lease.id, lease: undefined });
   }
@@ -107,6 +141,7 @@ export class LeaseTable {
    */
   move(key: Key, from: LeaseId, to: LeaseId): void {
     if (from === to) return;
+    if (key.startsWith(sessionRoot)) this.moveSession(from, to);
     if (from !== '' && this.leases.get(from)?.keys.delete(key)) this.keys--;
     const lease = to === '' ? undefined : this.leases.get(to);
     if (lease === undefined) return;
@@ -121,14 +156,38 @@ export class LeaseTable {
     const lease: Lease = { id, ttlMs, deadline, ofRegistration, ofMachine, slot: 0, keys: new Set() };
     if (state.session) lease.session = state.session;
     if (state.owner !== undefined) lease.owner = state.owner;
+    if (state.creator !== undefined) lease.creator = state.creator;
     this.leases.set(id, lease);
+    this.count(lease, 1);
     this.deadlines.add(lease);
     return lease;
   }
 
+  private moveSession(from: LeaseId, to: LeaseId): void {
+    const [before, after] = [this.leases.get(from), this.leases.get(to)];
+    if (before) this.update(before, { consulSessions: (before.consulSessions ?? 0) - 1 });
+    if (after) this.update(after, { consulSessions: (after.consulSessions ?? 0) + 1 });
+  }
+
+  private count(lease: Lease, sign: 1 | -1): void {
+    if (lease.ofMachine) return;
+    const user = lease.owner ?? lease.creator ?? ANONYMOUS;
+    const { leases, sessions } = this.countOf(user);
+    const own = (lease.session ? 1 : 0) + (lease.consulSessions ?? 0);
+    if (leases + sign === 0) this.counts.delete(user);
+    else this.counts.set(user, { leases: leases + sign, sessions: sessions + sign * own });
+  }
+
   private record(lease: Lease): void {
-    const { ttlMs, deadline, ofRegistration, ofMachine, session, owner } = lease;
-    const state = { ttlMs, deadline, ofRegistration, ofMachine, ...(owner !== undefined && { owner }) };
+    const { ttlMs, deadline, ofRegistration, ofMachine, session, owner, creator } = lease;
+    const state = {
+      ttlMs,
+      deadline,
+      ofRegistration,
+      ofMachine,
+      ...(owner !== undefined && { owner }),
+      ...(creator !== undefined && { creator }),
+    };
     this.journal.write({ kind: 'lease', id: lease.id, lease: session ? { ...state, session } : state });
   }
 }

@@ -3,6 +3,8 @@ import { copyOfRecord, EventType, newRecord, type ZnodeEvent, type ZnodeRecord }
 import { parentOf } from '../../model/znode-path.js';
 import { EMPTY_VALUE } from '../kv/values.js';
 import type { Parts } from '../parts.js';
+import { demandOf } from '../quotas/demand.js';
+import type { ErrorResult } from '../types.js';
 import { stampChildCreated, stampChildDeleted, stampData } from './stamps.js';
 
 export interface DraftNode {
@@ -81,6 +83,15 @@ export class Draft {
     parent.children--;
     stampChildDeleted(this.edit(parent), this.zxid, this.parts);
     this.addEvent(EventType.deleted, node, parent);
+  }
+
+  /** Returns the error if the values that commit() would write exceed a quota. */
+  checkQuota(): ErrorResult | undefined {
+    const demand = demandOf(this.parts);
+    if (!demand) return undefined;
+    for (const { path, state, value } of this.nodes.values())
+      if (value && state !== 'deleted') demand.put(path, value.length);
+    return demand.check();
   }
 
   commit(): void {

@@ -41,6 +41,11 @@ export class Transaction {
       const hasStat = operation.kind !== 'delete' && operation.kind !== 'check';
       written.push({ path: node.path, stat: hasStat ? statOf(node, draft.valueOf(node).length) : undefined });
     }
+    const message = draft.checkQuota()?.message;
+    if (message !== undefined) {
+      const first = operations.findIndex((operation) => 'data' in operation);
+      return { code: ZnodeCode.quotaExceeded, message, position: first, written: [], revision: parts.keys.revision };
+    }
     draft.commit();
     return { code: ZnodeCode.ok, position, written, revision: parts.keys.revision };
   }

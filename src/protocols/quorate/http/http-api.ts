@@ -18,6 +18,7 @@ import { overviewRoutes } from './overview.js';
 import { onDocument } from './plain-document.js';
 import { onService } from './plain-service.js';
 import { proposalRoutes } from './proposals.js';
+import { quotaRoutes } from './quotas.js';
 import { releaseRoutes } from './releases.js';
 import { bindRoutes, json } from './router.js';
 import { searchRoutes } from './search.js';
@@ -49,6 +50,7 @@ export function serveHttpApi(side: HttpServer, calls: Calls, instances: Instance
     ...sessionRoutes(clusterName),
     ...userRoutes,
     ...secretRoutes,
+    ...quotaRoutes,
     ...auditRoutes(calls),
     'GET /openapi.json': json((_input, call) => {
       call.require();

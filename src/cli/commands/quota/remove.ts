@@ -1,0 +1,25 @@
+import type { Command } from 'commander';
+import type { QuotaScope } from '../../../base/quotas.js';
+import { callCommand } from '../../call.js';
+import { withClient } from '../../session.js';
+import type { Terminal } from '../../terminal.js';
+import { ownerOf, withOwnerArguments } from './owner.js';
+
+export function removeCommand(terminal: Terminal): Command {
+  return withOwnerArguments(callCommand('remove', 'remove a quota with all its limits'))
+    .addHelpText(
+      'after',
+      `
+A default quota, if there is one, then applies to the namespace or user.
+
+Examples:
+  quorate quota remove prefix /jobs/`,
+    )
+    .action((scope: QuotaScope, name: string | undefined, _options: object, self: Command) => {
+      const owner = ownerOf(scope, name);
+      return withClient(self, terminal, async ({ client, printResult }) => {
+        await client.quotas.remove(owner);
+        printResult(owner, () => `removed the quota of ${scope} ${owner.name}`.trimEnd());
+      });
+    });
+}

@@ -1,0 +1,93 @@
+/** Checks a publication against the tenant quotas, and shortens document histories before they fill a quota. */
+
+import { configKey, type DocumentName, historyKey } from '../../model/config-keys.js';
+import type { ConfigContent, Publication } from '../../model/publication.js';
+import type { Release } from '../../model/release.js';
+import { configVersion } from '../config/config-view.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import { type Demand, demandOf, OVERDRAFT_FACTOR } from './demand.js';
+import type { StorageAccount } from './table.js';
+
+/** A byte quota is under pressure from this fraction of its limit on. */
+const PRESSURE_SHARE = 0.8;
+/** The versions that a document keeps while one of its byte quotas is under pressure. */
+const KEPT_UNDER_PRESSURE = 10;
+/** An estimate for the metadata line of a history record. */
+const VERSION_HEAD_BYTES = 256;
+
+/** Returns how many stable versions, and how many aborted ones, a document keeps when it gets a new version. */
+export function versionsToKeep({ quotas, proposals, bounds }: Parts, name: DocumentName): number {
+  const isTight = quotas.limitsStorage && quotas.accountsOf(name.namespace, name.key).some(isUnderPressure);
+  // A temporary change needs the version before it, for its undo.
+  return isTight && !proposals.activeTemporary(name)
+    ? Math.min(KEPT_UNDER_PRESSURE, bounds.keptVersions)
+    : bounds.keptVersions;
+}
+
+function isUnderPressure({ limits, usage }: StorageAccount): boolean {
+  return limits.bytes !== undefined && usage.bytes >= PRESSURE_SHARE * limits.bytes;
+}
+
+export function checkPublicationQuota(parts: Parts, publication: Publication): ErrorResult | undefined {
+  return demandOfPublication(parts, publication)?.check();
+}
+
+/**
+ * Also used for a release. A document that changes only because of its layers is charged only to accounts that the
+ * layers share, so that a full namespace cannot block another one.
+ */
+export function demandOfPublication(
+  parts: Parts,
+  { changes }: Publication,
+  principal = parts.principal,
+): Demand | undefined {
+  const demand = demandOf(parts, principal);
+  if (!demand) return undefined;
+  for (const change of changes) {
+    const { namespace, key, content, derived } = change;
+    if (content === 'delete') continue;
+    const versionBytes = bytesOfContent(content);
+    if (surplusBytes(parts, change) >= content.value.length + versionBytes) continue;
+    demand.put(configKey(namespace, key), content.value.length, derived);
+    demand.put(historyKey(namespace, key, 1), versionBytes, derived);
+  }
+  for (const { namespace, key, content } of changes) if (content === 'delete') demand.delete(configKey(namespace, key));
+  return demand;
+}
+
+/**
+ * A release was checked when it began, so promoting existing documents always succeeds. New ones are checked again,
+ * because many open releases could each have counted on the same free slot.
+ */
+export function checkPromotionQuota(parts: Parts, { namespace, versions }: Release): ErrorResult | undefined {
+  const demand = demandOf(parts);
+  if (!demand) return undefined;
+  const released = versions.flatMap(({ key, version }) => configVersion(parts.keys, namespace, key, version) ?? []);
+  for (const { key, value, deleted } of released)
+    if (!deleted && parts.documents.currentVersion(namespace, key) === 0)
+      demand.put(configKey(namespace, key), value.length);
+  for (const { key, deleted } of released) if (deleted) demand.delete(configKey(namespace, key));
+  return demand.check(OVERDRAFT_FACTOR);
+}
+
+/** Estimates the size of the record that stores this content in a history or a proposal. */
+export function bytesOfContent({ value, source }: ConfigContent): number {
+  return VERSION_HEAD_BYTES + value.length + (source ? JSON.stringify(source).length : 0);
+}
+
+/**
+ * Returns the size of the stable versions that an existing document has beyond its limit. Its next version prunes
+ * them, so that version is accepted if it is smaller. Otherwise a quota that is full of history would stay full.
+ */
+function surplusBytes(parts: Parts, name: DocumentName): number {
+  const { documents, keys } = parts;
+  const { namespace, key } = name;
+  if (documents.currentVersion(namespace, key) === 0) return 0;
+  const unstable = documents.unstableVersions(namespace, key);
+  return documents
+    .keptVersions(namespace, key)
+    .filter((version) => !unstable.includes(version))
+    .slice(0, -versionsToKeep(parts, name))
+    .reduce((sum, version) => sum + (keys.index.get(historyKey(namespace, key, version))?.valueBytes ?? 0), 0);
+}

@@ -1,0 +1,68 @@
+/** The storage counters of a namespace or key prefix. */
+import type { Key } from '../../../base/ids.js';
+import { prefixEnd, upperBound } from '../../../base/ranges.js';
+import type { KeyIndex } from '../kv/key-index.js';
+import { type KeyKind, placeOf, rangesOf } from './places.js';
+
+/** Charged for each stored version in addition to its key and value, so that empty keys are not free. */
+const VERSION_OVERHEAD = 128;
+
+export function bytesOfVersion(key: string, valueBytes: number): number {
+  return VERSION_OVERHEAD + key.length + valueBytes;
+}
+
+export class StorageUsage {
+  liveBytes = 0;
+  /** Document histories, plus `compactableBytes`. */
+  historyBytes = 0;
+  /** Overwritten and deleted versions, which a compaction removes. */
+  compactableBytes = 0;
+  /** Raw keys, including Consul KV entries and znodes. */
+  keys = 0;
+  documents = 0;
+  instances = 0;
+
+  /** The amount that a byte quota limits. */
+  get bytes(): number {
+    return this.liveBytes + this.historyBytes;
+  }
+
+  /** Adds a change in the number of live keys, in the size of their newest versions, and in the size of all others. */
+  count(kind: KeyKind, live: number, newestBytes: number, olderBytes: number): void {
+    if (kind === 'key') this.keys += live;
+    else if (kind === 'document') this.documents += live;
+    else if (kind === 'instance') this.instances += live;
+    if (kind === 'version') this.historyBytes += newestBytes;
+    else this.liveBytes += newestBytes;
+    this.historyBytes += olderBytes;
+    this.compactableBytes += olderBytes;
+  }
+
+  add(other: StorageUsage, sign: 1 | -1): void {
+    this.liveBytes += sign * other.liveBytes;
+    this.historyBytes += sign * other.historyBytes;
+    this.compactableBytes += sign * other.compactableBytes;
+    this.keys += sign * other.keys;
+    this.documents += sign * other.documents;
+    this.instances += sign * other.instances;
+  }
+}
+
+/** Counts the keys of a namespace whose name starts with `prefix`. It scans the index and reads no values. */
+export function scanUsage(index: KeyIndex, namespace: string, prefix: string): StorageUsage {
+  const usage = new StorageUsage();
+  for (const [root, start] of rangesOf(namespace, prefix)) {
+    index.scan(start, upperBound(start, prefixEnd(start)), (key: Key, entry) => {
+      const place = placeOf(key);
+      if (place.root !== root || place.namespace !== namespace || !place.name.startsWith(prefix)) return true;
+      const newest = bytesOfVersion(key, entry.valueBytes);
+      let older = entry.live ? 0 : newest;
+      entry.eachOlderSize((valueBytes) => {
+        older += bytesOfVersion(key, valueBytes);
+      });
+      usage.count(place.kind, entry.live ? 1 : 0, entry.live ? newest : 0, older);
+      return true;
+    });
+  }
+  return usage;
+}

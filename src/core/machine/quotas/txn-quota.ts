@@ -1,0 +1,54 @@
+/** Checks a txn against the tenant quotas. */
+import type { Key } from '../../../base/ids.js';
+import { nodeRoot } from '../../model/agent-record.js';
+import { eventRoot, lockRoot, sessionRoot } from '../../model/consul-keys.js';
+import { isReserved } from '../kv/reserved.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult, Operation, PutCommand, RegistryChanges } from '../types.js';
+import { checkUserQuota, demandOf } from './demand.js';
+
+/**
+ * The records of a protocol adapter that a client can create at will. All others are counted but never rejected,
+ * because they accompany one of these, an instance or a raw key, and also change when something is renewed or removed.
+ */
+const chargedRoots = [nodeRoot, sessionRoot, eventRoot];
+
+/** @param operations the operations on the txn's execution path */
+export function checkTxnQuota(
+  parts: Parts,
+  operations: readonly Operation[],
+  registry: RegistryChanges | undefined,
+): ErrorResult | undefined {
+  const { index } = parts.keys;
+  const isNew = (key: Key): boolean => !index.get(key)?.live;
+  const deleted = new Set(operations.flatMap((each) => (each.kind === 'deleteRange' ? each.key : [])));
+  const demand = demandOf(parts);
+  let sessions = 0;
+  for (const put of operations) {
+    if (put.kind !== 'put') continue;
+    const { key } = put;
+    const isCharged = isReserved(key)
+      ? isNew(key) && chargedRoots.some((root) => key.startsWith(root))
+      : !releasesLock(parts, put, deleted);
+    if (isCharged) demand?.put(key, valueBytesOf(parts, put));
+    if (isCharged && key.startsWith(sessionRoot)) sessions++;
+  }
+  const instances = registry?.instances ?? [];
+  const created = instances.filter(({ action, key }) => action === 'register' && isNew(key));
+  for (const { key, json } of created) demand?.put(key, json.length);
+  for (const { action, key } of instances) if (action === 'deregister') demand?.delete(key);
+  // Other txns create leases only for something that exists, such as a TTL check that passes again.
+  const leases = sessions + created.length > 0 ? (registry?.grants.length ?? 0) : 0;
+  return demand?.check() ?? checkUserQuota(parts, 'sessions', sessions) ?? checkUserQuota(parts, 'leases', leases);
+}
+
+/** Releasing a Consul lock rewrites its key. That must succeed, unless it also makes the value larger. */
+function releasesLock({ keys }: Parts, { key, value }: PutCommand, deleted: ReadonlySet<Key>): boolean {
+  const lock = (lockRoot + key) as Key;
+  if (!deleted.has(lock) || !keys.index.get(lock)?.live) return false;
+  return value.length <= (keys.index.get(key)?.valueBytes ?? 0);
+}
+
+export function valueBytesOf({ keys }: Parts, { key, value, ignoreValue }: PutCommand): number {
+  return ignoreValue ? (keys.index.get(key)?.valueBytes ?? 0) : value.length;
+}

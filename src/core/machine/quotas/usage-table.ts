@@ -1,0 +1,102 @@
+/**
+ * Storage usage by namespace and by key prefix. The counters are not stored. They are a function of the retained key
+ * versions, so all members have the same values at the same log index, however they got there.
+ */
+import type { Key } from '../../../base/ids.js';
+import type { KeyVersion } from '../../model/key-version.js';
+import type { KeyIndex } from '../kv/key-index.js';
+import { isReserved } from '../kv/reserved.js';
+import { type KeyKind, placeOf, RAW_KEYS } from './places.js';
+import { SegmentUsage } from './segment-usage.js';
+import { bytesOfVersion, StorageUsage, scanUsage } from './storage-usage.js';
+
+/** The prefixes of one namespace that have a quota. A lookup costs one probe per distinct prefix length. */
+interface Tracked {
+  readonly byPrefix: Map<string, StorageUsage>;
+  /** In ascending order. */
+  lengths: readonly number[];
+}
+
+const unused: Readonly<StorageUsage> = new StorageUsage();
+
+export class UsageTable {
+  /** Every namespace that has a retained record. */
+  readonly namespaces = new Map<string, StorageUsage>();
+  readonly segments: SegmentUsage;
+  private readonly tracked = new Map<string, Tracked>();
+
+  constructor(private readonly index: KeyIndex) {
+    this.segments = new SegmentUsage(index);
+  }
+
+  /**
+   * Counts a version that was just added to the index.
+   * @param replacedBytes the value size of the live version that it replaces, if any
+   */
+  added({ key, value, deleted }: KeyVersion, replacedBytes: number | undefined): void {
+    const bytes = bytesOfVersion(key, value.length);
+    const replaced = replacedBytes === undefined ? 0 : bytesOfVersion(key, replacedBytes);
+    const wasLive = replacedBytes === undefined ? 0 : 1;
+    if (deleted) this.count(key, -wasLive, -replaced, replaced + bytes);
+    else this.count(key, 1 - wasLive, bytes - replaced, replaced);
+  }
+
+  /** Counts a version that a compaction removed. */
+  dropped(key: Key, valueBytes: number): void {
+    this.count(key, 0, 0, -bytesOfVersion(key, valueBytes));
+  }
+
+  /** Returns the usage of a whole namespace, or of a tracked prefix. */
+  of(namespace: string, prefix: string): Readonly<StorageUsage> {
+    const isWhole = namespace !== RAW_KEYS && prefix === '';
+    return (isWhole ? this.namespaces.get(namespace) : this.tracked.get(namespace)?.byPrefix.get(prefix)) ?? unused;
+  }
+
+  /** Starts or stops counting a prefix. Existing keys and their history are included. */
+  track(namespace: string, prefix: string, isTracked: boolean): void {
+    const byPrefix = this.tracked.get(namespace)?.byPrefix ?? new Map<string, StorageUsage>();
+    if (byPrefix.has(prefix) === isTracked) return;
+    if (isTracked) byPrefix.set(prefix, scanUsage(this.index, namespace, prefix));
+    else byPrefix.delete(prefix);
+    const lengths = [...new Set([...byPrefix.keys()].map(({ length }) => length))].sort((a, b) => a - b);
+    if (byPrefix.size > 0) this.tracked.set(namespace, { byPrefix, lengths });
+    else this.tracked.delete(namespace);
+  }
+
+  /** Visits the tracked prefixes of a name, shortest first. */
+  eachTracked(namespace: string, name: string, visit: (prefix: string, usage: StorageUsage) => void): void {
+    const tracked = this.tracked.get(namespace);
+    if (tracked === undefined) return;
+    for (const length of tracked.lengths) {
+      if (length > name.length) return;
+      const prefix = name.slice(0, length);
+      const usage = tracked.byPrefix.get(prefix);
+      if (usage !== undefined) visit(prefix, usage);
+    }
+  }
+
+  private count(key: Key, live: number, newest: number, older: number): void {
+    if (this.tracked.size === 0 && !isReserved(key)) {
+      this.segments.count(key, 'key', live, newest, older);
+      return;
+    }
+    this.countPlaced(key, live, newest, older);
+  }
+
+  private countPlaced(key: Key, live: number, newest: number, older: number): void {
+    const { namespace, name, kind } = placeOf(key);
+    if (namespace === RAW_KEYS) this.segments.count(name, kind, live, newest, older);
+    else this.countInNamespace(namespace, kind, live, newest, older);
+    this.eachTracked(namespace, name, (_prefix, usage) => usage.count(kind, live, newest, older));
+  }
+
+  private countInNamespace(namespace: string, kind: KeyKind, live: number, newest: number, older: number): void {
+    let usage = this.namespaces.get(namespace);
+    if (usage === undefined) {
+      usage = new StorageUsage();
+      this.namespaces.set(namespace, usage);
+    }
+    usage.count(kind, live, newest, older);
+    if (usage.bytes === 0) this.namespaces.delete(namespace);
+  }
+}

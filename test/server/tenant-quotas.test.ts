@@ -1,0 +1,136 @@
+/** Each protocol's response to a tenant quota. The rules are tested in test/core/machine/quotas. */
+import { expect, onTestFinished, test } from 'vitest';
+import { Code } from '../../src/base/errors.js';
+import { connect } from '../../src/client/index.js';
+import { kvService, leaseService } from '../../src/wire/proto/gen/etcd.js';
+import { instance } from '../protocols/eureka/rest.js';
+import { startMember } from '../protocols/zookeeper/fixture.js';
+
+async function start() {
+  const member = await startMember();
+  const client = connect({ endpoints: [member.address] });
+  onTestFinished(() => client.close());
+  const http = async (method: string, path: string, body?: object | string, token?: string) => {
+    const response = await fetch(`http://${member.address}${path}`, {
+      method,
+      headers: { 'content-type': 'application/json', ...(token && { authorization: `Bearer ${token}` }) },
+      body: typeof body === 'object' ? JSON.stringify(body) : body,
+    });
+    return { status: response.status, text: await response.text() };
+  };
+  return { ...member, client, http };
+}
+
+const forbidden = (text: string) => ({ status: 403, text: expect.stringContaining(text) });
+
+test('the client and the HTTP API set, change, list and remove quotas', async () => {
+  const { client, http } = await start();
+  const prod = { scope: 'namespace', name: 'prod' } as const;
+  await client.config.put({ namespace: 'prod', key: 'a' }, '1');
+  await client.quotas.set(prod, { bytes: 2 ** 40, instances: 0 });
+  await http('PUT', '/api/v1/quotas/namespace', { name: 'prod/', limits: { documents: 1 } });
+  expect((await client.quotas.set(prod, { bytes: null })).limits).toEqual({ documents: 1, instances: 0 });
+  expect(await client.quotas.list()).toMatchObject([{ ...prod, used: { documents: 1, instances: 0 } }]);
+  await expect(client.config.put({ namespace: 'prod', key: 'b' }, '1')).rejects.toMatchObject({
+    reason: 'QUOTA_EXCEEDED',
+    message: expect.stringContaining('the documents quota of namespace "prod" is 1'),
+  });
+
+  for (const [scope, body] of [
+    ['team', { name: 'a', limits: { bytes: 1 } }],
+    ['prefix', { name: 'a', limits: { leases: 1 } }],
+    ['prefix', { name: 'a/*', limits: { bytes: 1 } }],
+    ['namespace', { name: '', limits: { bytes: 1 } }],
+    ['anonymous', { name: 'a', limits: { leases: 1 } }],
+    ['anonymous', { limits: { leases: -1 } }],
+    ['anonymous', { unset: ['memory'] }],
+    ['anonymous', {}],
+  ] as const)
+    expect((await http('PUT', `/api/v1/quotas/${scope}`, body)).status, JSON.stringify(body)).toBe(400);
+  await client.quotas.remove(prod);
+  await expect(client.quotas.remove(prod)).rejects.toMatchObject({ reason: 'QUOTA_NOT_FOUND' });
+  expect(JSON.parse((await http('GET', '/api/v1/quotas')).text)).toEqual({ quotas: [] });
+});
+
+test('etcd clients get an error that is not NOSPACE', async () => {
+  const { client, api, replica } = await start();
+  await client.quotas.set({ scope: 'prefix', name: '/a/' }, { bytes: 1_200_000 });
+  await client.quotas.set({ scope: 'anonymous' }, { leases: 0 });
+  const put = { key: Buffer.from('/a/k'), value: Buffer.alloc(500_000) };
+  for (let i = 0; i < 2; i++) await api.client.call(kvService.put, put);
+  expect(await api.client.failure(kvService.put, put)).toMatchObject({
+    code: Code.RESOURCE_EXHAUSTED,
+    text: expect.stringMatching(/^etcdserver: quota exceeded: the bytes quota of key prefix "\/a\/" is 1.1 MiB/),
+  });
+  expect((await api.client.failure(leaseService.leaseGrant, { TTL: 5 })).text).toContain('leases quota of anonymous');
+  expect(replica.alarms).toEqual([]);
+});
+
+test('Consul clients cannot add, but can maintain and remove', async () => {
+  const { client, http, replica } = await start();
+  const put = (path: string, body?: object | string) => http('PUT', `/v1/${path}`, body);
+  const service = (Name: string) => ({ Name, Check: { CheckID: Name, TTL: '10s', Status: 'passing' } });
+  await put('agent/service/register', service('web'));
+  const { ID } = JSON.parse((await put('session/create', {})).text);
+  await put(`kv/lock?acquire=${ID}`, 'me');
+  await client.quotas.set({ scope: 'anonymous' }, { sessions: 1, leases: 0 });
+  expect(await put('session/create', {})).toEqual(forbidden('sessions quota of anonymous callers is 1'));
+  expect(await put('agent/service/register', service('db'))).toEqual(forbidden('leases quota'));
+  await client.quotas.set({ scope: 'prefix', name: '' }, { bytes: 0 });
+  await client.quotas.set({ scope: 'default-namespace' }, { bytes: 0, instances: 1 });
+  const { revision } = replica.machine;
+  expect(await put('kv/a', 'x')).toEqual(forbidden('bytes quota of key prefix ""'));
+  expect(await put('txn', [{ KV: { Verb: 'set', Key: 'a', Value: 'eA==' } }])).toEqual(forbidden('bytes quota'));
+  expect(await put('agent/service/register', { Name: 'db' })).toEqual(forbidden('instances quota'));
+  expect(await put('catalog/register', { Node: 'n', Address: '10.0.0.1' })).toEqual(forbidden('bytes quota'));
+  expect(await put('event/fire/e', 'x')).toEqual(forbidden('bytes quota'));
+  expect(replica.machine.revision).toBe(revision);
+
+  replica.advance(20_000);
+  for (const [path, body] of [
+    ['agent/check/pass/web?note=fine'],
+    ['agent/service/register', service('web')],
+    ['agent/service/maintenance/web?enable=true'],
+    [`session/renew/${ID}`],
+    [`kv/lock?release=${ID}`, 'me'],
+    [`session/destroy/${ID}`],
+    ['agent/service/deregister/web'],
+  ] as const)
+    expect(await put(path, body), path).toMatchObject({ status: 200 });
+  expect((await http('DELETE', '/v1/kv/lock')).status).toBe(200);
+});
+
+test('Eureka clients cannot add an instance, but can renew, register again and cancel', async () => {
+  const { client, http } = await start();
+  const register = (id: string) => http('POST', '/eureka/apps/WEB', { instance: instance('WEB', id) });
+  await client.quotas.set({ scope: 'namespace', name: 'default' }, { instances: 1 });
+  await client.quotas.set({ scope: 'anonymous' }, { leases: 1 });
+  expect((await register('a')).status).toBe(204);
+  expect(await register('b')).toEqual(forbidden('instances quota of namespace "default"'));
+  expect((await register('a')).status).toBe(204);
+  for (const method of ['PUT', 'DELETE']) expect((await http(method, '/eureka/apps/WEB/a')).status).toBe(200);
+});
+
+test('ZooKeeper clients get QuotaExceeded, and the log names the quota', async () => {
+  const { client, open, warnings } = await start();
+  const session = await open();
+  await session.must('create', '/a');
+  await client.quotas.set({ scope: 'prefix', name: '/a' }, { bytes: 0 });
+  await client.quotas.set({ scope: 'anonymous' }, { sessions: 1 });
+  const codes = [session.code('create', '/a/b'), session.code('create', '/b'), session.code('delete', '/a')];
+  expect(await Promise.all(codes)).toEqual(['quotaExceeded', 'ok', 'ok']);
+  await expect(open()).rejects.toThrow();
+  expect(warnings).toEqual([expect.stringContaining('key prefix "/a"'), expect.stringContaining('sessions quota')]);
+});
+
+test('a reader that grants leases in a loop leaves room for the instances of others', async () => {
+  const { client, http, users, replica } = await start();
+  await client.quotas.set({ scope: 'default-user' }, { leases: 10 });
+  const [reader, team] = [users.enable().with('key read *'), users.with('service register default/*')];
+  replica.quotaBytes = 20_000;
+  const statuses: number[] = [];
+  for (let i = 0; i < 60; i++)
+    statuses.push((await http('POST', '/v3/lease/grant', { TTL: 60 }, reader.secret)).status);
+  expect(statuses.filter((status) => status === 200)).toHaveLength(10);
+  expect((await http('POST', '/eureka/apps/WEB', { instance: instance('WEB', 'a') }, team.secret)).status).toBe(204);
+});
