@@ -1,5 +1,6 @@
-/** Encodes listeners, routes and clusters. Each function returns an encoded Any. */
+/** Encodes listeners, routes and clusters, each as an Any. */
 import type { PolicyName } from '../../base/balancing-policy.js';
+import { RecentMap } from '../../base/recent-map.js';
 import { outlierDetection } from '../../base/traffic.js';
 import type { Routing } from '../../wire/proto/gen/quorate.js';
 import {
@@ -47,6 +48,17 @@ const unlimited = { value: 2 ** 31 - 1 };
 /** The largest ring that gRPC clients build. The default of 1,024 entries is too coarse for a share of a few percent. */
 const minimumRingSize = { value: 4_096 };
 
+const encodings = new WeakMap<Balancing, RecentMap<string, Buffer>>();
+const encodingsPerService = 32;
+
+/** Shares an encoding between streams until the service's settings change. */
+export function cached(balancing: Balancing, key: string, encode: () => Buffer): Buffer {
+  const known = encodings.get(balancing) ?? new RecentMap<string, Buffer>(encodingsPerService);
+  const encoded = known.get(key) ?? encode();
+  encodings.set(balancing, known.set(key, encoded));
+  return encoded;
+}
+
 export function resourceOf(type: ResourceType, value: Buffer): Buffer {
   return Any.encode({ typeUrl: typeUrls[type], value });
 }
@@ -72,12 +84,14 @@ export function routesOfAll(services: ReadonlyMap<string, Balancing>, kind: Clie
   // Envoy ignores the case of domains, and rejects all routes if a domain appears twice. The lowercase name wins.
   const sorted = [...services].sort(([a], [b]) => (a < b ? -1 : 1));
   const byDomain = new Map(sorted.map((entry) => [entry[0].toLowerCase(), entry]));
-  const virtualHosts = [...byDomain].map(([domain, [name, balancing]]) => ({
-    name,
-    domains: [domain, `${domain}:*`],
-    routes: [routeTo(name, balancing, kind)],
-  }));
-  return resourceOf('routes', RouteConfiguration.encode({ name: allServices, virtualHosts }));
+  const parts = [...byDomain].map(([domain, [name, balancing]]) =>
+    cached(balancing, `host ${kind} ${name}`, () => {
+      const host = { name, domains: [domain, `${domain}:*`], routes: [routeTo(name, balancing, kind)] };
+      return RouteConfiguration.encode({ virtualHosts: [host] });
+    }),
+  );
+  // Concatenating protobuf messages merges them.
+  return resourceOf('routes', Buffer.concat([RouteConfiguration.encode({ name: allServices }), ...parts]));
 }
 
 function routeTo(cluster: string, { policy, routing: { hashHeader, retry } }: Balancing, kind: ClientKind): RouteIn {

@@ -18,6 +18,8 @@ export class Scheduler {
   private timer: NodeJS.Timeout | undefined;
   private roundAtMs = Number.NEGATIVE_INFINITY;
   private busyMs = 0;
+  /** When the last slice ended, if it left work behind. The time until the next one goes into socket writes and ACKs. */
+  private yieldedAtMs: number | undefined;
   private stopped = false;
 
   /** @param publish starts a round. It must not throw. */
@@ -73,6 +75,8 @@ export class Scheduler {
       this.due.delete(stream);
       stream.flush();
     }
-    this.busyMs += performance.now() - startMs;
+    const endMs = performance.now();
+    this.busyMs += endMs - (this.yieldedAtMs ?? startMs);
+    this.yieldedAtMs = this.due.size > 0 ? endMs : undefined;
   }
 }

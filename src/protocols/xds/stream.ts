@@ -14,6 +14,7 @@ import type { XdsCounts } from './metrics.js';
 import { allServices, nameOf, parseTarget } from './names.js';
 import {
   type Balancing,
+  cached,
   clusterOf,
   listenerOf,
   type ResourceType,
@@ -23,7 +24,7 @@ import {
   typeUrls,
 } from './resources.js';
 import type { Flushable, Scheduler } from './scheduler.js';
-import { Subscription } from './subscription.js';
+import { digestOf, Subscription } from './subscription.js';
 import { permissionFor, TargetWatch, type WatchHost } from './watch.js';
 
 /** The state that all streams of a member share. */
@@ -36,8 +37,9 @@ export interface StreamContext {
   readonly namespace: string;
 }
 
-/** The estimated heap usage of a name with its watch and resources, besides the shared endpoints. */
+/** The estimated heap usage of a requested name with its watch, and of a service that a wildcard covers. */
 const bytesPerName = 3_072;
+const bytesPerService = 256;
 /** Endpoints are spread over several responses beyond this size, because clients accept at most 4 MiB. */
 const responseBytes = 3 * 1024 * 1024;
 
@@ -56,7 +58,7 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
   private unfollowNamespace: (() => void) | undefined;
   /** The clusters that changed in the unanswered response. Envoy waits for their endpoints before it uses them. */
   private warming: readonly string[] = [];
-  private retainedBytes = 0;
+  private readonly retainedBytes = { names: 0, wildcard: 0 };
   /** A pending read barrier, and the revision that the last one reached. Older state is never sent. */
   private barrier: Waiting | undefined;
   private minRevision = 0;
@@ -169,7 +171,7 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
     const { call, watches, subscriptions } = this;
     const names = new Set(resourceTypes.flatMap((type) => [...subscriptions[type].names]));
     const wantsAll = names.delete(allServices) || subscriptions.cluster.isWildcard;
-    this.retain(names.size * bytesPerName);
+    this.retain('names', names.size * bytesPerName);
     for (const [name, watch] of watches) {
       if (names.has(name) && call.rights.allows(permissionFor(watch.target))) continue;
       watch.setAwaited(false);
@@ -208,10 +210,11 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
   }
 
   /** @throws QuorateError OVERLOADED */
-  private retain(bytes: number): void {
-    if (bytes > this.retainedBytes) this.call.retain(bytes - this.retainedBytes);
-    else this.call.release(this.retainedBytes - bytes);
-    this.retainedBytes = bytes;
+  private retain(purpose: 'names' | 'wildcard', bytes: number): void {
+    const growth = bytes - this.retainedBytes[purpose];
+    if (growth > 0) this.call.retain(growth);
+    else this.call.release(-growth);
+    this.retainedBytes[purpose] = bytes;
   }
 
   /** Holds back responses until this member is up to date, or a new subscriber could receive a drained instance. */
@@ -258,12 +261,12 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
       // The stream is woken again when the service is published.
       if (!watch || !endpoints || this.directory.publishedRevision(watch.service) < this.minRevision) continue;
       const resource = endpoints.resourceFor(name, watch.target.port, this.client);
-      const isChanged = !subscription.sent.get(name)?.equals(resource);
+      const isChanged = subscription.sent.get(name) !== digestOf(resource);
       if (isChanged && bytes > 0 && bytes + resource.length > responseBytes) {
         subscription.isStale = true;
         break;
       }
-      subscription.sent.set(name, resource);
+      subscription.sent.set(name, digestOf(resource));
       watch.onChecked(endpoints, isChanged);
       if (!isChanged) continue;
       resources.push(resource);
@@ -272,14 +275,14 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
     return resources.length > 0 || subscription.mustRespond ? resources : undefined;
   }
 
-  /** Like changedEndpoints. These resources are small and rarely change, so each stream encodes its own. */
+  /** Like changedEndpoints, for the other types. */
   private changedResources(type: Exclude<ResourceType, 'endpoints'>): Buffer[] | undefined {
     const { sent, isComplete, mustRespond } = this.subscriptions[type];
     const current = this.resourcesOf(type);
-    const changed = [...current].filter(([name, resource]) => !sent.get(name)?.equals(resource));
+    const changed = [...current].filter(([name, resource]) => sent.get(name) !== digestOf(resource));
     const isDue = mustRespond || changed.length > 0 || (isComplete && sent.size !== current.size);
     sent.clear();
-    for (const [name, resource] of current) sent.set(name, resource);
+    for (const [name, resource] of current) sent.set(name, digestOf(resource));
     if (!isDue) return undefined;
     if (type === 'cluster' && this.client.kind === 'envoy') this.warming = changed.map(([name]) => name);
     return isComplete ? [...current.values()] : changed.map(([, resource]) => resource);
@@ -295,7 +298,12 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
       if (watch) services.set(name, watch.service.balancing);
     }
     const encode = { cluster: clusterOf, listener: listenerOf, routes: routesOf }[type];
-    const resources = new Map([...services].map(([name, balancing]) => [name, encode(name, balancing, kind)]));
+    const resources = new Map(
+      [...services].map(([name, balancing]) => [
+        name,
+        cached(balancing, `${type} ${kind} ${name}`, () => encode(name, balancing, kind)),
+      ]),
+    );
     if (type === 'routes' && names.has(allServices))
       resources.set(allServices, routesOfAll(this.readableServices(), kind));
     return resources;
@@ -309,6 +317,7 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
       .servicesOf(namespace)
       .filter(({ name }) => rights.allows(permissionFor({ namespace, service: name })));
     checkAtMost(`the namespace ${namespace}`, services.length, 'services', limits.xdsNames);
+    this.retain('wildcard', services.length * bytesPerService);
     return new Map(services.map(({ name, balancing }) => [nameOf(namespace, name), balancing]));
   }
 }

@@ -1,11 +1,24 @@
 /** The state of one resource type on one stream, in the state-of-the-world variant of xDS. */
+import { hash } from 'node:crypto';
+
+const digests = new WeakMap<Buffer, string>();
+
+/** Streams remember digests, so that a stalled client does not keep an outdated resource in memory. */
+export function digestOf(resource: Buffer): string {
+  let digest = digests.get(resource);
+  if (digest === undefined) {
+    digest = hash('sha256', resource, 'base64');
+    digests.set(resource, digest);
+  }
+  return digest;
+}
 
 export class Subscription {
   names: ReadonlySet<string> = new Set();
   /** True if the client wants all resources of the type. */
   isWildcard = false;
-  /** The resources that were last sent, whether or not the client accepted them. */
-  readonly sent = new Map<string, Buffer>();
+  /** The digests of the resources that were last sent, whether or not the client accepted them. */
+  readonly sent = new Map<string, string>();
   /** True if a resource may differ from the one that was sent. */
   isStale = false;
   /** True if the client expects a response even though no resource has changed. */

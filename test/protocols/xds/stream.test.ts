@@ -1,8 +1,10 @@
 /** The ADS protocol, subscribers and drains, permissions and limits, with a raw client. */
+import { connect as connectHttp2 } from 'node:http2';
 import { status } from '@grpc/grpc-js';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { typeUrls } from '../../../src/protocols/xds/resources.js';
 import { Listener } from '../../../src/wire/proto/gen/xds.js';
+import { frame } from '../../fuzz/wire/grpc.js';
 import { deregister } from '../../support/registered.js';
 import { until } from '../../support/until.js';
 import { Users } from '../../support/users.js';
@@ -204,6 +206,25 @@ describe('limits', () => {
     client.request('endpoints', ...Array.from({ length: 5_001 }, (_, n) => `s${n}`));
     expect(await client.ended).toMatchObject({ details: 'resource_names has 5001 entries, but the limit is 5000' });
     expect([await metric('quorate_xds_streams'), replica.subscribers.all.size]).toEqual([0, 0]);
+  });
+
+  it('stop responses to a client that does not read, until it reads again', async () => {
+    overrideLimit('watchQueueBytes', 16_384);
+    const { address, metric, replica } = await startMember();
+    const session = connectHttp2(`http://${address}`, { settings: { initialWindowSize: 0 } });
+    onTestFinished(() => session.destroy());
+    const stream = session.request({ ':method': 'POST', ':path': adsMethod.path, 'content-type': 'application/grpc' });
+    stream.on('error', () => {});
+    const responses = () => metric('quorate_xds_responses_total{type="listener"}');
+    for (let count = 100; count < 105; count++) {
+      const resourceNames = Array.from({ length: count }, (_, n) => `s${n}`);
+      stream.write(frame(adsMethod.request.encode({ typeUrl: typeUrls.listener, resourceNames })));
+      await until('it is processed', async () => replica.subscribers.all.size === count && (await responses()) > 0);
+    }
+    expect(await responses()).toBe(1);
+    session.settings({ initialWindowSize: 1 << 20 });
+    stream.resume();
+    await until('the latest state is sent', async () => (await responses()) === 2);
   });
 
   it('end a stream whose request is too large, malformed or missing', async () => {
