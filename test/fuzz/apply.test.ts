@@ -19,8 +19,10 @@ async function startMember() {
   const errors: unknown[] = [];
   const log = { ...silentLog, error: (fields: object, message: string) => void errors.push({ message, ...fields }) };
   const nacosAddress = `127.0.0.1:${await freeNacosPort()}`;
-  const api = await startApi(log, { nacosAddress, keyFile: await writeKeyFile(directory) });
-  const link = new Link(`127.0.0.1:${api.server.port}`, undefined, new Link(nacosAddress));
+  const address = `127.0.0.1:${await freePort()}`;
+  const xds = { address, bound: address, advertised: undefined, tls: undefined };
+  const api = await startApi(log, { nacosAddress, xds, keyFile: await writeKeyFile(directory) });
+  const link = new Link(`127.0.0.1:${api.server.port}`, undefined, new Link(nacosAddress), new Link(address));
   onTestFinished(async () => {
     link.disconnect();
     await api.stop();
@@ -49,7 +51,7 @@ it('every unmutated sample request is accepted', async () => {
 it('applying an accepted command never throws', async () => {
   const { replica, scene, errors } = await startMember();
   const apply = vi.spyOn(replica.machine, 'apply');
-  const writes = operations.filter(({ name }) => !/^dns | GET |Watch|watch|bserve/.test(name));
+  const writes = operations.filter(({ name }) => !/^(?:dns|xds) | GET |Watch|watch|bserve/.test(name));
   const seed = Number(process.env.FUZZ_SEED ?? 1);
   // Cases build on each other's records, so a failing case is reported without shrinking.
   const steps = fc.sample(fc.tuple(randomCaseOf(writes), fc.nat(500)), { seed, numRuns: 1_500, unbiased: true });

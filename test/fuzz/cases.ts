@@ -13,6 +13,7 @@ import { nacosOperations } from './operations/nacos.js';
 import { nacosNamingOperations } from './operations/nacos-naming.js';
 import { nativeOperations, useMasterKey } from './operations/native.js';
 import { type Delivery, grpcOperation, lease, type Operation, type Outcome } from './operations/operation.js';
+import { xdsOperations } from './operations/xds.js';
 import { zookeeperOperations } from './operations/zookeeper.js';
 import { type Fields, fieldsOf, fill, toJson, type Value } from './value.js';
 
@@ -27,6 +28,7 @@ export const operations: readonly Operation[] = [
   ...nacosOperations,
   ...nacosNamingOperations,
   ...dnsOperations,
+  ...xdsOperations,
 ];
 
 const grantLease = grpcOperation('etcd', 'etcdserverpb.Lease/LeaseGrant', { ID: lease, TTL: 3_600 });

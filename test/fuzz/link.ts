@@ -16,6 +16,8 @@ export class Link {
     readonly dns?: { readonly address: string; readonly client: DnsClient },
     /** The link to Nacos' HTTP port, if the member has one. */
     readonly nacos?: Link,
+    /** The link to the xDS port, if the member has one. */
+    readonly xds?: Link,
   ) {}
 
   http(request: HttpRequest, token: string | undefined): Promise<HttpReply> {
@@ -33,6 +35,7 @@ export class Link {
   disconnect(): void {
     this.agent.destroy();
     this.nacos?.disconnect();
+    this.xds?.disconnect();
     this.session?.destroy();
   }
 }

@@ -20,7 +20,13 @@ export class Members {
     private readonly mockPorts: readonly number[],
   ) {
     this.links = cluster.members.map(
-      (member) => new Link(member.client, { address: member.dns ?? '', client: dns }, new Link(member.nacos ?? '')),
+      (member) =>
+        new Link(
+          member.client,
+          { address: member.dns ?? '', client: dns },
+          new Link(member.nacos ?? ''),
+          new Link(member.xds ?? ''),
+        ),
     );
   }
 
@@ -28,6 +34,7 @@ export class Members {
     const cluster = await TestCluster.prepare({
       dns: true,
       nacos: true,
+      xds: true,
       timers: 'default',
       // Whatever a member prints at this level is a failure, Node's own warnings included.
       logLevel: 'error',

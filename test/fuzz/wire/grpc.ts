@@ -11,6 +11,8 @@ export interface GrpcRequest {
   readonly headers: Readonly<Record<string, string>>;
   /** Marks a streaming or blocking call, which is canceled after `lingerMs`. */
   readonly blocks?: boolean;
+  /** Keeps the stream open, and sends the message again after the first response. */
+  readonly repeats?: boolean;
 }
 
 export interface GrpcReply {
@@ -65,6 +67,7 @@ export function sendGrpc(session: ClientHttp2Session, sent: GrpcRequest): Promis
       if (code === undefined) fail('the call ended without a status');
       else resolve({ code: Number(code), details: percentDecoded(String(details)), messages });
     });
-    stream.end(frame(message));
+    if (sent.repeats) stream.once('data', () => stream.end(frame(message))).write(frame(message));
+    else stream.end(frame(message));
   });
 }

@@ -9,7 +9,7 @@ import { type Fields, fieldsOf, isFields, isList, toBytes, toInteger, type Value
 const protoDirectory = packageFile('proto');
 const root = new protobuf.Root();
 root.resolvePath = (_origin, file) => path.resolve(protoDirectory, file);
-for (const folder of ['quorate/v1', 'etcd'])
+for (const folder of ['quorate/v1', 'etcd', 'xds'])
   root.loadSync(readdirSync(path.join(protoDirectory, folder)).map((file) => `${folder}/${file}`));
 root.resolveAll();
 

@@ -1,6 +1,6 @@
 /**
- * An unmodified gRPC client of xds:///web.prod. It calls without pause, and serves its counts over HTTP on PORT. Each
- * request resets them.
+ * An unmodified gRPC client of xds:///web.prod that calls without pause. An HTTP request to PORT returns the outcomes of
+ * the calls that started since the previous request, once they have all finished.
  */
 import { createServer } from 'node:http';
 import { Client, credentials } from '@grpc/grpc-js';
@@ -9,20 +9,24 @@ import xds from '@grpc/grpc-js-xds';
 xds.register();
 const client = new Client('xds:///web.prod', credentials.createInsecure(), { 'grpc.enable_retries': 0 });
 const same = (bytes) => bytes;
-let counts = {};
+const outcomes = [];
 
 function call() {
-  const options = { deadline: Date.now() + 20_000 };
-  client.makeUnaryRequest('/test.Web/Name', same, same, Buffer.alloc(0), options, (error, response) => {
-    const key = error ? `failed: ${error.message}` : String(response);
-    counts[key] = (counts[key] ?? 0) + 1;
-    if (error) setTimeout(call, 10);
-    else call();
+  return new Promise((resolve) => {
+    const options = { deadline: Date.now() + 20_000 };
+    client.makeUnaryRequest('/test.Web/Name', same, same, Buffer.alloc(0), options, (error, response) =>
+      resolve(error ? `failed: ${error.message}` : String(response)),
+    );
   });
 }
 
-for (let caller = 0; caller < 8; caller++) call();
-createServer((_request, response) => {
-  response.end(JSON.stringify(counts));
-  counts = {};
+function keepCalling() {
+  const outcome = call();
+  outcomes.push(outcome);
+  void outcome.then(keepCalling);
+}
+
+for (let caller = 0; caller < 16; caller++) keepCalling();
+createServer(async (_request, response) => {
+  response.end(JSON.stringify(await Promise.all(outcomes.splice(0))));
 }).listen(Number(process.env.PORT), '127.0.0.1');

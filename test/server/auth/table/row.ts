@@ -16,6 +16,8 @@ export interface Exchange {
 }
 
 export interface World {
+  /** The address of the xDS port, if the row uses it. */
+  readonly xds: string | undefined;
   readonly api: Api;
   /** A Consul session ID. */
   readonly session: string;
@@ -32,6 +34,8 @@ export interface Row {
   readonly fails?: RegExp;
   /** The stream stays open after its first response. */
   readonly streams?: true;
+  /** Opens the xDS port. Its periodic read barrier would look like another row's waiting request. */
+  readonly usesXds?: true;
   /** The response is filtered by permission, so a grant for any name of that kind is enough. */
   readonly lists?: true;
   /** The status and body of the empty list that an unauthorized caller gets instead of an error. */

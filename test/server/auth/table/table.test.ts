@@ -22,8 +22,18 @@ import { nacosRows } from './nacos-rows.js';
 import { nativeRows } from './native-rows.js';
 import type { Exchange, Row } from './row.js';
 import { newWorld } from './world.js';
+import { xdsRows } from './xds-rows.js';
 
-const rows = [...nativeRows, ...httpRows, ...etcdRows, ...consulRows, ...eurekaRows, ...nacosRows, ...apolloRows];
+const rows = [
+  ...nativeRows,
+  ...httpRows,
+  ...etcdRows,
+  ...consulRows,
+  ...eurekaRows,
+  ...nacosRows,
+  ...apolloRows,
+  ...xdsRows,
+];
 
 let world: Awaited<ReturnType<typeof newWorld>>;
 const exchanges: Exchange[] = [];
@@ -84,7 +94,7 @@ it('has a row for every method and route, and no extra rows', async () => {
   const endpoints = vi.spyOn(Router.prototype, 'add');
   const nacosRpcs = vi.spyOn(RpcRouter.prototype, 'add');
   const nacosRoutes = vi.spyOn(HttpRouter.prototype, 'add');
-  world = await newWorld();
+  world = await newWorld(true);
   // These routes are registered lazily, on the first request.
   await fetch(`http://127.0.0.1:${world.api.server.port}/api/v1/session`);
   await fetch(`http://127.0.0.1:${world.api.server.port}/apollo/`);
@@ -108,7 +118,7 @@ it('has a row for every method and route, and no extra rows', async () => {
 it.each(rows.map((row) => [[row.route, row.variant].join(' ').trim(), String(row.needs), row] as const))(
   '%s needs %s',
   async (_route, _needs, row) => {
-    world = await newWorld();
+    world = await newWorld(row.usesXds);
     const { api, users } = world;
     const allowed = row.fails ?? /^ok$/;
     if (row.needs === 'nothing') {

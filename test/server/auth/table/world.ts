@@ -5,7 +5,7 @@ import { PasswordHasher } from '../../../../src/server/auth/password-hasher.js';
 import { electionService, kvService, leaseService } from '../../../../src/wire/proto/gen/etcd.js';
 import { configService, registryService } from '../../../../src/wire/proto/gen/quorate.js';
 import { Rest } from '../../../protocols/eureka/rest.js';
-import { freeNacosPort } from '../../../support/ports.js';
+import { freeNacosPort, freePort } from '../../../support/ports.js';
 import { Users } from '../../../support/users.js';
 import { startApi } from '../../api-client.js';
 import { agentJoin } from './consul-rows.js';
@@ -42,13 +42,15 @@ async function record(): Promise<{ commands: readonly Command[]; session: string
 
 let recorded: ReturnType<typeof record> | undefined;
 
-export async function newWorld(): Promise<World & { users: Users }> {
+export async function newWorld(usesXds = false): Promise<World & { users: Users }> {
   recorded ??= record();
   const { commands, session, passwordHash } = await recorded;
-  const api = await startApi(undefined, { nacosAddress: nacos, hasher, enabled: { apollo: true } });
+  const address = usesXds ? `127.0.0.1:${await freePort()}` : undefined;
+  const xds = address === undefined ? undefined : { address, bound: address, advertised: undefined, tls: undefined };
+  const api = await startApi(undefined, { nacosAddress: nacos, hasher, xds, enabled: { apollo: true } });
   const users = new Users(api.replica);
   for (const command of commands) api.replica.apply(command);
   users.enable().change({ action: 'addUser', user: 'ann', passwordHash });
   users.token(users.with('key read k').name, 'ci');
-  return { api, session, nacos, users };
+  return { api, session, nacos, xds: address, users };
 }

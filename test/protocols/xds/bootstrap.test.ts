@@ -1,0 +1,97 @@
+/** `quorate xds bootstrap`, and the TLS settings of the xDS port. */
+import { readFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { credentials, status } from '@grpc/grpc-js';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { run } from '../../../src/cli/program.js';
+import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { TestCluster } from '../../support/cluster.js';
+import { AdsClient, channelTo } from './ads-client.js';
+
+let cluster: TestCluster;
+const file = (name: string) => path.join(cluster.directory, name);
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 2, xds: true, tls: { xds: { clients: 'optional', plain: [] } } });
+});
+afterAll(() => cluster.stop());
+
+async function quorate(on: TestCluster, ...line: string[]) {
+  const terminal = new FakeTerminal();
+  const code = await run(['--settings', on.settingsPath, ...line], terminal);
+  return { code, output: terminal.output, errors: terminal.errors.join('\n') };
+}
+
+async function bootstrap(...options: string[]) {
+  const { code, output, errors } = await quorate(cluster, 'xds', 'bootstrap', ...options);
+  expect(code, errors).toBe(0);
+  const { xds_servers: servers, node } = JSON.parse(output);
+  const uris: string[] = servers.map((server: { server_uri: string }) => server.server_uri);
+  return { uris, credentials: servers[0].channel_creds, node, errors };
+}
+
+it('lists all members, and warns that clients do not fail over', async () => {
+  const { uris, credentials, node, errors } = await bootstrap('--id', 'shop', '--zone', 'a');
+  expect(uris.sort()).toEqual(cluster.members.map(({ xds }) => `dns:///${xds}`).sort());
+  expect(credentials).toEqual([{ type: 'tls', config: { ca_certificate_file: file('certs/ca.crt') } }]);
+  expect(node).toEqual({ id: 'shop', locality: { zone: 'a' } });
+  expect(errors).toContain('does not fail over');
+});
+
+it('gives one target to clients that can fail over within it', async () => {
+  expect(await bootstrap('--server', 'q.example:7501')).toMatchObject({ uris: ['dns:///q.example:7501'], errors: '' });
+  const both = [expect.stringMatching(/^ipv4:127\.0\.0\.1:\d+,127\.0\.0\.1:\d+$/)];
+  expect(await bootstrap('--client', 'python')).toMatchObject({ uris: both, errors: '' });
+  expect(await bootstrap('--client', 'node')).toMatchObject({
+    uris: both,
+    credentials: [{ type: 'insecure' }],
+    errors: expect.stringContaining('tls.xds.plain'),
+  });
+});
+
+it('includes the token only on request', async () => {
+  await writeFile(file('token'), 'qt_secret\n', { mode: 0o600 });
+  const options = ['--server', 'q.example:7501', '--token-file', file('token')];
+  const without = await bootstrap(...options);
+  expect([without.node.metadata, without.errors]).toEqual([undefined, expect.stringContaining('--with-token')]);
+  expect((await bootstrap(...options, '--with-token')).node.metadata).toEqual({ token: 'qt_secret' });
+  expect((await quorate(cluster, 'xds', 'bootstrap', '--with-token')).code).toBe(2);
+});
+
+it('uses xds.advertise, and explains a cluster without xDS', async () => {
+  const settings = 'xds: { advertise: "q.example:7501" }';
+  const outcomes = await Promise.all(
+    [true, false].map(async (xds) => {
+      const other = await TestCluster.start({ members: 1, xds, settings });
+      onTestFinished(() => other.stop());
+      return quorate(other, 'xds', 'bootstrap');
+    }),
+  );
+  expect(outcomes).toMatchObject([
+    { code: 0, output: expect.stringContaining('dns:///q.example:7501') },
+    { code: 1, errors: expect.stringContaining('no member serves xDS') },
+  ]);
+});
+
+it('the port applies tls.xds, and takes the user from a client certificate', async () => {
+  const { xds = '' } = cluster.member('n1');
+  const pem = (name: string) => readFileSync(file(`certs/${name}`));
+  const request = (security = credentials.createInsecure()) => {
+    const channel = channelTo(xds, security);
+    onTestFinished(() => channel.close());
+    return new AdsClient(xds, { channel }).request('listener', 'web.prod');
+  };
+  expect((await request().ended).details).toContain('tls.xds.plain');
+  const issued = await quorate(cluster, 'certs', 'client', 'shop', '--dir', file('certs'));
+  expect(issued.code, issued.errors).toBe(0);
+  const { auth } = cluster.client();
+  await auth.addRole('reader', ['service read prod/web']);
+  await auth.addUser('shop', { roles: ['reader'] });
+  await auth.enable('root', 'the password of root');
+  expect(
+    (await request(credentials.createSsl(pem('ca.crt'), pem('client-shop.key'), pem('client-shop.crt'))).next())
+      .resources,
+  ).toHaveLength(1);
+  expect((await request(credentials.createSsl(pem('ca.crt'))).ended).code).toBe(status.UNAUTHENTICATED);
+});
