@@ -36,6 +36,10 @@ export const tasks = {
       'HAProxy, nginx and BIND find instances by DNS (1 min)',
       vitest('test/protocols/dns/programs/vitest.config.ts'),
     ],
+    envoy: [
+      "Every xDS resource against Envoy's API definitions, with go-control-plane (1 min; needs Go)",
+      ts('test/protocols/xds/envoy/main.ts'),
+    ],
     languages: [
       'The Python, Go and Java examples, without and with TLS and authentication; parts: python, go, java (4 min; needs Python 3.10, Go 1.22, Java 17 and Maven)',
       [...ts('examples/languages/main.ts'), '--both'],
@@ -106,6 +110,7 @@ export const tasks = {
     agent: ['Startup time, and idle memory and CPU time of `quorate agent` (2.5 min)', ts('bench/agent.ts')],
     eureka: ['Heartbeats and polls of 5,000 Eureka clients (2.5 min)', ts('bench/eureka.ts')],
     nacos: ['Memory, idle CPU time and pushes for 5,000 Nacos connections (2 min)', ts('bench/nacos.ts')],
+    xds: ['Time and CPU time for one change to reach 2,000 xDS streams (40 s)', ts('bench/xds.ts')],
     zookeeper: ['Reads, writes and creates beside ZooKeeper (4.5 min)', ts('bench/zookeeper/main.ts')],
     console: ['The console in Chromium with 10,000 instances (3 min)', ts('bench/console/main.ts')],
     cli: ['CPU time of `quorate config get` beside `node -e 0` (30 s)', ts('bench/command.ts')],
