@@ -35,6 +35,9 @@ clusterDomain: cluster.local
 # The address that members bind to. Use "::" for IPv6.
 listen: 0.0.0.0
 
+# Serve xDS on port 7501, for gRPC clients and Envoy (docs/guides/xds.md).
+xds: false
+
 # Names of Secrets that you create in the release's namespace.
 secrets:
   # ca.crt, and quorate-N.crt and quorate-N.key for each pod. Required.

@@ -40,6 +40,14 @@ test('cluster.yml matches the chart', async () => {
   await expect(header + (await settingsOf())).toMatchFileSnapshot(plain('cluster.yml'));
 });
 
+test('xds opens the port on every member and advertises the Service', async () => {
+  const settings = parseSettings(await settingsOf({ xds: true }, 'shop'), 'cluster.yml');
+  expect(settings.xdsAdvertised).toBe('quorate.shop.svc:7501');
+  expect(settings.members[2]?.xdsAddress).toBe('quorate-2.members.shop.svc.cluster.local:7501');
+  expect((await render('services.yaml', { xds: true })).match(/port: 7501/g)).toHaveLength(2);
+  expect(await render('statefulset.yaml', { xds: true })).toContain('--xds=$(HOST):7501');
+});
+
 test('custom settings, namespace and domain produce a valid cluster.yml', async () => {
   const settings = { raft: { election: '3s' }, tls: { clients: 'optional' } };
   const text = await settingsOf({ settings, clusterDomain: 'corp.example' }, 'shop');

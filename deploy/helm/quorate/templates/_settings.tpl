@@ -16,6 +16,13 @@ members:
     client: {{ $host }}:7101
     peer: {{ $host }}:7201
     probes: {{ $host }}:7401
+{{- if $.Values.xds }}
+    xds: {{ $host }}:7501
+{{- end }}
+{{- end }}
+{{- if and .Values.xds (not (hasKey .Values.settings "xds")) }}
+xds:
+  advertise: quorate.{{ .Release.Namespace }}.svc:7501
 {{- end }}
 data: /var/lib/quorate
 secrets:

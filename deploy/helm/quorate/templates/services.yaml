@@ -14,6 +14,9 @@ spec:
     - { name: client, port: 7101 }
     - { name: peer, port: 7201 }
     - { name: probes, port: 7401 }
+{{- if .Values.xds }}
+    - { name: xds, port: 7501 }
+{{- end }}
 ---
 # The Service for clients. It routes only to ready members.
 apiVersion: v1
@@ -26,3 +29,6 @@ spec:
     app.kubernetes.io/name: quorate
   ports:
     - { name: client, port: 7101 }
+{{- if .Values.xds }}
+    - { name: xds, port: 7501 }
+{{- end }}

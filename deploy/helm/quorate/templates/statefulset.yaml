@@ -83,6 +83,9 @@ spec:
             - --client=$(HOST):7101
             - --peer=$(HOST):7201
             - --probes=$(HOST):7401
+            {{- if .Values.xds }}
+            - --xds=$(HOST):7501
+            {{- end }}
           env:
             - name: POD
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -105,6 +108,9 @@ spec:
             - { name: client, containerPort: 7101 }
             - { name: peer, containerPort: 7201 }
             - { name: probes, containerPort: 7401 }
+            {{- if .Values.xds }}
+            - { name: xds, containerPort: 7501 }
+            {{- end }}
           # /livez does not depend on other members or the disk. The thresholds allow 15 minutes to load the data, and
           # one minute for a busy member to respond.
           startupProbe:
