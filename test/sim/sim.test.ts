@@ -3,6 +3,7 @@ import { drawCanaryReleases } from './canary-releases.js';
 import { drawConsulHosts } from './consul-hosts.js';
 import { drawProposers } from './proposers.js';
 import { Simulation } from './simulation.js';
+import { drawTenants } from './tenants.js';
 import { World } from './world.js';
 
 /** Use `npm run sim` to run more seeds. */
@@ -43,6 +44,17 @@ test("Consul instances keep the registry's invariants, deterministically", async
   expect(report.violation).toBeUndefined();
   expect(simulation.consulRegistry.instanceWrites).toBeGreaterThan(0);
   expect((await new Simulation(seed, { users: false }).run()).stateHash).toBe(report.stateHash);
+});
+
+test('a tenant runs into its quotas, and its usage matches a recount', async () => {
+  let rejections = 0;
+  for (let seed = 1; seed < 500 && rejections === 0; seed++) {
+    if (!drawTenants(new World(seed).random('tenants'))) continue;
+    const simulation = new Simulation(seed);
+    expect((await simulation.run()).violation, `seed ${seed}`).toBeUndefined();
+    rejections = simulation.usage.rejections;
+  }
+  expect(rejections).toBeGreaterThan(0);
 });
 
 test('the same seed gives the same run', async () => {

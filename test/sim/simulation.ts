@@ -35,6 +35,7 @@ import { SnapshotChecker } from './checkers/snapshots.js';
 import { States } from './checkers/states.js';
 import { StatusOverrideChecker } from './checkers/status-overrides.js';
 import { Stickiness } from './checkers/stickiness.js';
+import { UsageChecker } from './checkers/usage.js';
 import { ConsulHost, drawConsulHosts } from './consul-hosts.js';
 import { Consumer } from './consumers.js';
 import { Contest, contested } from './contest.js';
@@ -57,6 +58,7 @@ import { Session } from './sessions.js';
 import { SlowDisks } from './slow-disks.js';
 import { drawSwarm, type Swarm } from './swarm.js';
 import { TargetedFaults } from './targeted-faults.js';
+import { drawTenants, Tenants } from './tenants.js';
 import { Client } from './traffic.js';
 import { type Judged, Population } from './users/population.js';
 import { inSimulatedProcess } from './users/process.js';
@@ -110,6 +112,7 @@ export class Simulation {
   readonly locks: Locks;
   readonly judgements: CanaryAnalysisChecker;
   readonly proposals: Proposals;
+  readonly usage: UsageChecker;
   readonly consulRegistry: ConsulRegistry;
   readonly consulHosts: readonly ConsulHost[];
   readonly lockers: readonly Locker[];
@@ -203,6 +206,7 @@ export class Simulation {
     this.consulRegistry = new ConsulRegistry(world);
     this.judgements = new CanaryAnalysisChecker(world);
     this.proposals = new Proposals(world);
+    this.usage = new UsageChecker(world);
     this.calls = new Calls(world, linearizable, this.exactlyOnce, users ? MEMBER : ANONYMOUS);
     const reshaping = drawMembershipPlan(world.random('reshaping'));
     const ids = Array.from({ length: reshaping?.founders ?? swarm.members }, (_, i) => (i + 1) as MemberId);
@@ -256,6 +260,7 @@ export class Simulation {
     if (discovery) new Maintenance(around, sessions);
     if (!users && drawCanaryReleases(world.random('guarded'))) new CanaryReleases(around);
     if (!users && drawProposers(world.random('proposers'))) new Proposers(around, this.proposals);
+    if (!users && drawTenants(world.random('tenants'))) new Tenants(around);
     this.population = users ? new Population(world, members, swarm.electionTicks * tickMs) : undefined;
     this.faults = new Faults(world, swarm, network, fleet, calls, reshaping !== undefined);
     this.slowDisks = new SlowDisks(world, swarm, fleet, this.faults);
@@ -306,6 +311,7 @@ export class Simulation {
     } else if (!world.violation) await new Liveness(this).run();
     if (!most && !world.violation)
       await world.during(new SnapshotChecker(world).check(this.members.filter(({ up }) => up)));
+    for (const { replica } of this.members) if (replica && !most) this.usage.recount(replica.machine);
     for (const consumer of [...this.consumers, ...this.readers]) consumer.close();
     return {
       violation: world.violation,
@@ -361,6 +367,7 @@ export class Simulation {
     if (this.machines.has(machine)) return;
     this.machines.add(machine);
     this.states.onLoaded(member);
+    this.usage.recount(machine);
     this.population?.permissions.observe(machine);
     const apply = machine.apply.bind(machine);
     machine.apply = (batch, own) => {
@@ -380,7 +387,9 @@ export class Simulation {
         this.consulRegistry.onApplied(batch, applied);
         this.judgements.onApplied(applied);
         this.proposals.onApplied(applied);
+        this.usage.onCommitted(machine, batch, applied);
       }
+      this.usage.onApplied(machine, applied, batch.level !== undefined);
       return applied;
     };
   }

@@ -15,6 +15,7 @@ import { membershipBugs } from './membership-bugs.js';
 import type { Mutant } from './mutant.js';
 import { permissionBugs } from './permission-bugs.js';
 import { proposalBugs } from './proposal-bugs.js';
+import { quotaBugs } from './quota-bugs.js';
 import { readBugs } from './read-bugs.js';
 import { readerBugs } from './reader-bugs.js';
 import { watchBugs } from './watch-bugs.js';
@@ -37,4 +38,5 @@ export const mutants: readonly Mutant[] = [
   ...lockBugs,
   ...consulBugs,
   ...permissionBugs,
+  ...quotaBugs,
 ];

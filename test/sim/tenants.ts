@@ -1,0 +1,75 @@
+/**
+ * A tenant that keeps running into its quotas, while an administrator sets, changes and removes them over its existing
+ * data. Quotas that are never reached also cover the other workloads, so that their writes are counted by prefix too.
+ */
+
+import { since } from '../../src/base/levels.js';
+import type { QuotaTarget } from '../../src/base/quotas.js';
+import type { Random } from '../../src/base/random.js';
+import type { Command } from '../../src/core/machine/commands/all.js';
+import { del, document, publish, put, txn } from '../core/machine/builders.js';
+import type { SimMember } from './members.js';
+import type { WorkloadContext } from './traffic.js';
+
+export function drawTenants(random: Random): boolean {
+  return random() < 0.3;
+}
+
+const tight: readonly QuotaTarget[] = [
+  { scope: 'prefix', name: 'tenant/' },
+  { scope: 'prefix', name: 'tenant/a/' },
+  { scope: 'namespace', name: 'tenant' },
+  { scope: 'namespace', name: 'tenant/a/' },
+];
+const roomy: readonly QuotaTarget[] = [
+  { scope: 'prefix', name: '' },
+  { scope: 'prefix', name: '/quorate/consul/' },
+  { scope: 'default-namespace', name: '' },
+];
+
+export class Tenants {
+  private readonly random: Random;
+  private writes = 0;
+
+  constructor(private readonly around: WorkloadContext) {
+    this.random = around.world.random('tenant');
+    this.later();
+  }
+
+  private later(): void {
+    const { world, members, swarm } = this.around;
+    world.after(100, world.always, () => {
+      if (world.now >= swarm.faultyMs) return;
+      for (const member of members) world.after(0, member.scope, () => this.act(member));
+      this.later();
+    });
+  }
+
+  private act({ replica, clock }: SimMember): void {
+    if (!replica || this.random() > 0.5) return;
+    const isAdmin = replica.machine.level >= since.quotas && this.random() < 0.15;
+    replica.submit(isAdmin ? this.changeQuota() : this.write(), '', clock.now() + 2_000, () => {});
+  }
+
+  private below(count: number): number {
+    return Math.floor(this.random() * count);
+  }
+
+  private changeQuota(): Command {
+    const at = this.below(tight.length + roomy.length);
+    const target = tight[at] ?? roomy[at - tight.length] ?? { scope: 'anonymous', name: '' };
+    const counts = target.scope === 'namespace' && { documents: this.below(5) };
+    const limits = at < tight.length ? { bytes: this.below(20_000), ...counts } : { bytes: 2 ** 40 };
+    return { kind: 'putQuota', ...target, limits: this.random() < 0.2 ? undefined : limits, unset: [] };
+  }
+
+  private write(): Command {
+    const name = (side = this.random() < 0.5 ? 'a' : 'b') => `tenant/${side}/${this.below(4)}`;
+    const value = `tenant ${++this.writes}`.padEnd(this.below(600), '.');
+    const dice = this.random();
+    if (dice < 0.3) return put(name(), value);
+    if (dice < 0.45) return txn([], [put(name('a'), value), put(name('b'), value)]);
+    if (dice < 0.6) return del(name());
+    return publish([document(name(), dice < 0.75 ? 'delete' : value)]);
+  }
+}
