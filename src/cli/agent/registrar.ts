@@ -66,6 +66,6 @@ export class Registrar {
     if (reply.status === 200) return undefined;
     if (reply.status === 403 && !token && this.credentials.reload()) return this.send(definition);
     const advice = `: ${token ? 'the token in the file' : 'the agent'} needs the grant "service register" for the service`;
-    return `${reply.body.toString().slice(0, 500)}${reply.status === 403 ? advice : ''}`;
+    return `${reply.body.toString().slice(0, 500)}${reply.status === 403 && reply.reason !== 'QUOTA_EXCEEDED' ? advice : ''}`;
   }
 }

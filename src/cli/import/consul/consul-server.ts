@@ -187,6 +187,8 @@ export class ConsulServer {
     });
     const text = await this.bodyOf(response, path);
     if (response.headers['x-quorate-reason'] === 'NO_SPACE') throw quotaError(path, text);
+    if (response.headers['x-quorate-reason'] === 'QUOTA_EXCEEDED')
+      throw new CommandError(`the import stopped at ${path}: ${text}`);
     return {
       status: response.statusCode ?? 0,
       index: Number(response.headers['x-consul-index']) || 0,
