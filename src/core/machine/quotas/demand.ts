@@ -45,6 +45,11 @@ export class Demand {
     return this;
   }
 
+  /** Charges bytes that belong to a key but are stored elsewhere. */
+  attach(key: Key, bytes: number): void {
+    for (const added of this.addedTo(key, false)) added.bytes += bytes;
+  }
+
   /** Offsets a new document or instance against a live one that the same command deletes. */
   delete(key: Key): void {
     if (!this.parts.keys.index.get(key)?.live) return;

@@ -6,9 +6,8 @@
  * members, so applying an entry must never depend on them.
  */
 import type { Key } from '../../../base/ids.js';
-import type { KeyIndex } from '../kv/key-index.js';
-import { type KeyKind, RAW_KEYS } from './places.js';
-import { StorageUsage, scanUsage } from './storage-usage.js';
+import type { KeyKind } from './places.js';
+import { StorageUsage } from './storage-usage.js';
 
 const MAX_SEGMENTS = 1_000;
 const MAX_SEGMENT_LENGTH = 128;
@@ -26,9 +25,10 @@ export class SegmentUsage {
   private last: { readonly segment: Key; readonly usage: StorageUsage } | undefined;
   private unsampledBytes = 0;
 
-  constructor(private readonly index: KeyIndex) {}
+  /** @param scan counts the existing keys of a segment */
+  constructor(private readonly scan: (segment: Key) => StorageUsage) {}
 
-  /** See StorageUsage.count. If the change adds bytes, the index must already include it. */
+  /** See StorageUsage.count. If the change adds bytes, a scan must already find it. */
   count(name: string, kind: KeyKind, live: number, newestBytes: number, olderBytes: number): void {
     const usage = this.find(name);
     (usage ?? this.other).count(kind, live, newestBytes, olderBytes);
@@ -56,7 +56,7 @@ export class SegmentUsage {
         ...[...this.listed].reduce((smallest, each) => (each[1].bytes < smallest[1].bytes ? each : smallest)),
       );
     }
-    const usage = scanUsage(this.index, RAW_KEYS, segment);
+    const usage = this.scan(segment);
     this.other.add(usage, -1);
     // Copy the segment, because V8 keeps the whole key alive for a substring.
     this.listed.set([...segment].join('') as Key, usage);

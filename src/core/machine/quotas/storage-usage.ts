@@ -1,6 +1,8 @@
 /** The storage counters of a namespace or key prefix. */
+
 import type { Key } from '../../../base/ids.js';
 import { prefixEnd, upperBound } from '../../../base/ranges.js';
+import type { Acl } from '../../model/znode-acl.js';
 import type { KeyIndex } from '../kv/key-index.js';
 import { type KeyKind, placeOf, rangesOf } from './places.js';
 
@@ -9,6 +11,12 @@ const VERSION_OVERHEAD = 128;
 
 export function bytesOfVersion(key: string, valueBytes: number): number {
   return VERSION_OVERHEAD + key.length + valueBytes;
+}
+
+/** A znode's ACL is stored outside the key space, and can be much larger than its key. The usual one is free. */
+export function bytesOfAcl(acl: Acl | undefined): number {
+  if (acl === undefined || (acl.length === 1 && acl[0]?.scheme === 'world')) return 0;
+  return acl.reduce((sum, { scheme, id }) => sum + VERSION_OVERHEAD + scheme.length + id.length, 0);
 }
 
 export class StorageUsage {

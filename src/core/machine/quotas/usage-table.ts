@@ -1,14 +1,18 @@
 /**
  * Storage usage by namespace and by key prefix. The counters are not stored. They are a function of the retained key
- * versions, so all members have the same values at the same log index, however they got there.
+ * versions and znode ACLs, so all members have the same values at the same log index, however they got there.
  */
+
 import type { Key } from '../../../base/ids.js';
+import { prefixRange, upperBound } from '../../../base/ranges.js';
 import type { KeyVersion } from '../../model/key-version.js';
+import type { Acl } from '../../model/znode-acl.js';
 import type { KeyIndex } from '../kv/key-index.js';
 import { isReserved } from '../kv/reserved.js';
+import { SortedMap } from '../kv/sorted-map.js';
 import { type KeyKind, placeOf, RAW_KEYS } from './places.js';
 import { SegmentUsage } from './segment-usage.js';
-import { bytesOfVersion, StorageUsage, scanUsage } from './storage-usage.js';
+import { bytesOfAcl, bytesOfVersion, StorageUsage, scanUsage } from './storage-usage.js';
 
 /** The prefixes of one namespace that have a quota. A lookup costs one probe per distinct prefix length. */
 interface Tracked {
@@ -22,12 +26,12 @@ const unused: Readonly<StorageUsage> = new StorageUsage();
 export class UsageTable {
   /** Every namespace that has a retained record. */
   readonly namespaces = new Map<string, StorageUsage>();
-  readonly segments: SegmentUsage;
+  readonly segments = new SegmentUsage((segment) => this.scan(RAW_KEYS, segment));
   private readonly tracked = new Map<string, Tracked>();
+  /** The size of each znode's ACL, unless it is 0. */
+  private readonly aclBytes = new SortedMap<Key, number>();
 
-  constructor(private readonly index: KeyIndex) {
-    this.segments = new SegmentUsage(index);
-  }
+  constructor(private readonly index: KeyIndex) {}
 
   /**
    * Counts a version that was just added to the index.
@@ -46,6 +50,16 @@ export class UsageTable {
     this.count(key, 0, 0, -bytesOfVersion(key, valueBytes));
   }
 
+  /** Counts the ACL of a znode, or undefined if the znode was deleted. */
+  setAcl(path: Key, acl: Acl | undefined): void {
+    const bytes = bytesOfAcl(acl);
+    const added = bytes - (this.aclBytes.get(path) ?? 0);
+    if (added === 0) return;
+    if (bytes === 0) this.aclBytes.delete(path);
+    else this.aclBytes.set(path, bytes);
+    this.count(path, 0, added, 0);
+  }
+
   /** Returns the usage of a whole namespace, or of a tracked prefix. */
   of(namespace: string, prefix: string): Readonly<StorageUsage> {
     const isWhole = namespace !== RAW_KEYS && prefix === '';
@@ -56,7 +70,7 @@ export class UsageTable {
   track(namespace: string, prefix: string, isTracked: boolean): void {
     const byPrefix = this.tracked.get(namespace)?.byPrefix ?? new Map<string, StorageUsage>();
     if (byPrefix.has(prefix) === isTracked) return;
-    if (isTracked) byPrefix.set(prefix, scanUsage(this.index, namespace, prefix));
+    if (isTracked) byPrefix.set(prefix, this.scan(namespace, prefix));
     else byPrefix.delete(prefix);
     const lengths = [...new Set([...byPrefix.keys()].map(({ length }) => length))].sort((a, b) => a - b);
     if (byPrefix.size > 0) this.tracked.set(namespace, { byPrefix, lengths });
@@ -73,6 +87,17 @@ export class UsageTable {
       const usage = tracked.byPrefix.get(prefix);
       if (usage !== undefined) visit(prefix, usage);
     }
+  }
+
+  private scan(namespace: string, prefix: string): StorageUsage {
+    const usage = scanUsage(this.index, namespace, prefix);
+    if (namespace !== RAW_KEYS) return usage;
+    const { key, end } = prefixRange(prefix as Key);
+    this.aclBytes.scan(key, upperBound(key, end), (_path, bytes) => {
+      usage.liveBytes += bytes;
+      return true;
+    });
+    return usage;
   }
 
   private count(key: Key, live: number, newest: number, older: number): void {

@@ -4,6 +4,7 @@ import { parentOf } from '../../model/znode-path.js';
 import { EMPTY_VALUE } from '../kv/values.js';
 import type { Parts } from '../parts.js';
 import { demandOf } from '../quotas/demand.js';
+import { bytesOfAcl } from '../quotas/storage-usage.js';
 import type { ErrorResult } from '../types.js';
 import { stampChildCreated, stampChildDeleted, stampData } from './stamps.js';
 
@@ -85,12 +86,16 @@ export class Draft {
     this.addEvent(EventType.deleted, node, parent);
   }
 
-  /** Returns the error if the values that commit() would write exceed a quota. */
+  /** Returns the error if the values and ACLs that commit() would write exceed a quota. */
   checkQuota(): ErrorResult | undefined {
     const demand = demandOf(this.parts);
     if (!demand) return undefined;
-    for (const { path, state, value } of this.nodes.values())
-      if (value && state !== 'deleted') demand.put(path, value.length);
+    for (const { path, state, value, record } of this.nodes.values()) {
+      if (state === 'read' || state === 'deleted') continue;
+      if (value) demand.put(path, value.length);
+      const aclGrowth = bytesOfAcl(record.acl) - bytesOfAcl(this.parts.znodes.records.get(path)?.acl);
+      if (aclGrowth > 0) demand.attach(path, aclGrowth);
+    }
     return demand.check();
   }
 

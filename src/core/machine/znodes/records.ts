@@ -2,11 +2,13 @@
  * The metadata records of znodes. A record that changes many times in a batch, such as a lock's parent, is written
  * once.
  */
+
 import type { Key } from '../../../base/ids.js';
 import type { ZnodeRecord } from '../../model/znode.js';
 import { type Acl, OPEN_ACL } from '../../model/znode-acl.js';
 import { memoryOfZnode } from '../footprint.js';
 import type { Journal } from '../kv/journal.js';
+import type { UsageTable } from '../quotas/usage-table.js';
 
 export class ZnodeRecords {
   memoryBytes = 0;
@@ -15,7 +17,10 @@ export class ZnodeRecords {
   /** The number of ACL entries that refer to each id. */
   private readonly named = new Map<string, number>();
 
-  constructor(private readonly journal: Journal) {}
+  constructor(
+    private readonly journal: Journal,
+    private readonly usage: UsageTable,
+  ) {}
 
   get size(): number {
     return this.records.size;
@@ -45,12 +50,14 @@ export class ZnodeRecords {
     if (before?.acl === record.acl) return;
     if (before) this.count(path, before.acl, -1);
     this.count(path, record.acl, 1);
+    this.usage.setAcl(path, record.acl);
   }
 
   delete(path: Key): void {
     const before = this.records.get(path);
     if (!before) return;
     this.count(path, before.acl, -1);
+    this.usage.setAcl(path, undefined);
     this.records.delete(path);
     this.changed.add(path);
   }

@@ -43,7 +43,7 @@ export class Transaction {
     }
     const message = draft.checkQuota()?.message;
     if (message !== undefined) {
-      const first = operations.findIndex((operation) => 'data' in operation);
+      const first = operations.findIndex((operation) => 'data' in operation || 'acl' in operation);
       return { code: ZnodeCode.quotaExceeded, message, position: first, written: [], revision: parts.keys.revision };
     }
     draft.commit();

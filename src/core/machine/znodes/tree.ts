@@ -49,7 +49,7 @@ export class ZnodeTree {
     journal: Journal,
     private readonly clocks: () => Clocks,
   ) {
-    this.records = new ZnodeRecords(journal);
+    this.records = new ZnodeRecords(journal, keys.usage);
     this.indexSize = new IndexSize(keys);
   }
 

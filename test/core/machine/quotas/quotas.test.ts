@@ -7,6 +7,8 @@ import type { Command } from '../../../../src/core/machine/commands/all.js';
 import type { AuthChange } from '../../../../src/core/machine/commands/change-auth.js';
 import type { Result } from '../../../../src/core/machine/types.js';
 import { parseGrant } from '../../../../src/core/model/grant-text.js';
+import { ZnodeCode, type ZnodeOperation } from '../../../../src/core/model/znode.js';
+import { type Acl, OPEN_ACL } from '../../../../src/core/model/znode-acl.js';
 import { QuotaCompaction } from '../../../../src/replica/quota-compaction.js';
 import {
   bulk,
@@ -16,6 +18,7 @@ import {
   document,
   grant,
   keepAlive,
+  key,
   leaseId,
   publish,
   put,
@@ -128,6 +131,22 @@ describe('bytes', () => {
     setQuota('prefix', 'a/', { bytes: 3_000 });
     const { refusals } = driver.ok(bulk('s', 1, [put('a/1', kB(2)), put('a/2', kB(2)), del('a/1')]), 'bulk');
     expect(refusals).toMatchObject([{ position: 1, error: { reason: 'QUOTA_EXCEEDED' } }]);
+  });
+
+  it('include the ACLs of znodes', () => {
+    const session = leaseId('1');
+    accepted({ kind: 'znodeSession', id: session, epoch: 0, ttlMs: 5_000, passwordHash: '' });
+    const write = (operation: ZnodeOperation) =>
+      driver.ok({ kind: 'znodeWrite', session, epoch: 1, identities: [], transactions: [[operation]] }, 'znodeWrite')
+        .outcomes[0]?.code;
+    const large = [...OPEN_ACL, { permissions: 1, scheme: 'digest', id: kB(1) }];
+    const create = (path: string, acl: Acl) =>
+      write({ kind: 'create', path: key(path), data: null, acl, flags: 0, ttlMs: 0 });
+    expect([create('/a', OPEN_ACL), create('/a/1', large), create('/a/2', OPEN_ACL)]).toEqual([0, 0, 0]);
+    setQuota('prefix', '/a/', { bytes: 2_500 });
+    const setAcl = () => write({ kind: 'setAcl', path: key('/a/2'), acl: large, version: -1 });
+    expect([create('/a/3', large), setAcl()]).toEqual([ZnodeCode.quotaExceeded, ZnodeCode.quotaExceeded]);
+    expect([write({ kind: 'delete', path: key('/a/1'), version: -1 }), setAcl()]).toEqual([0, 0]);
   });
 
   it('apply to everything that adds to a namespace, but to nothing that removes or maintains', () => {

@@ -44,6 +44,11 @@ export function miscounts(machine: StateMachine, stored: MemoryReader): string[]
   const newest = new Map(versions.map((version) => [version.key, version]));
   const live = new Set([...newest.values()].filter(({ deleted }) => !deleted));
   const all = versions.map((version) => counted(version, live.has(version)));
+  for (const [name, { acl }] of stored.znodes) {
+    const entries = acl.length === 1 && acl[0]?.scheme === 'world' ? [] : acl;
+    for (const { scheme, id } of entries)
+      all.push({ namespace: '', name, counts: { liveBytes: 128 + scheme.length + id.length } });
+  }
   const under = (namespace: string, prefix: string) =>
     sum(all.filter((each) => each.namespace === namespace && each.name.startsWith(prefix)));
   const found: string[] = [];
