@@ -111,6 +111,17 @@ test('Eureka clients cannot add an instance, but can renew, register again and c
   for (const method of ['PUT', 'DELETE']) expect((await http(method, '/eureka/apps/WEB/a')).status).toBe(200);
 });
 
+test('Nacos clients get the status of a capacity limit', async () => {
+  const { client, http } = await start();
+  await client.quotas.set({ scope: 'default-namespace' }, { documents: 0, instances: 0 });
+  const overQuota = (resource: string) => ({ status: 429, text: expect.stringContaining(`${resource} quota`) });
+  expect(await http('POST', '/nacos/v1/cs/configs?dataId=a&group=g&content=x')).toEqual(overQuota('documents'));
+  for (const ephemeral of [true, false]) {
+    const path = `/nacos/v1/ns/instance?serviceName=web&ip=127.0.0.1&port=1&ephemeral=${ephemeral}`;
+    expect(await http('POST', path)).toEqual(overQuota('instances'));
+  }
+});
+
 test('ZooKeeper clients get QuotaExceeded, and the log names the quota', async () => {
   const { client, open, warnings } = await start();
   const session = await open();

@@ -13,6 +13,8 @@ export const ErrorCode = {
   invalid: 400,
   denied: 403,
   notFound: 404,
+  /** Nacos' own code for a capacity limit. Clients would retry a 500 on the other members. */
+  overQuota: 429,
   failed: 500,
   unsupported: 501,
   badJson: 502,
@@ -31,6 +33,7 @@ export function invalid(message: string): QuorateError {
 export function errorCodeOf({ reason, metadata }: Failure): number {
   if (metadata.nacosCode !== undefined) return Number(metadata.nacosCode);
   if (isDenial(reason)) return ErrorCode.denied;
+  if (reason === 'QUOTA_EXCEEDED') return ErrorCode.overQuota;
   const code = reasons[reason];
   if (code === Code.INVALID_ARGUMENT || reason === 'REQUEST_TOO_LARGE') return ErrorCode.invalid;
   const isTransient = code === Code.UNAVAILABLE || code === Code.DEADLINE_EXCEEDED || reason === 'OVERLOADED';
@@ -52,7 +55,7 @@ export function textFailure(failure: Failure): HttpResponse {
 }
 
 /** The `code` in a v2 or v3 response, by HTTP status. */
-const resultCodes: Readonly<Record<number, number>> = { 400: 20_002, 403: 10_001, 404: 20_004 };
+const resultCodes: Readonly<Record<number, number>> = { 400: 20_002, 403: 10_001, 404: 20_004, 429: 5_033 };
 const serverError = 30_000;
 
 /** The error response of the v2 and v3 routes. */
