@@ -1,9 +1,11 @@
 /** Each protocol's response to a tenant quota. The rules are tested in test/core/machine/quotas. */
+
 import { expect, onTestFinished, test } from 'vitest';
 import { Code } from '../../src/base/errors.js';
 import { connect } from '../../src/client/index.js';
 import { kvService, leaseService } from '../../src/wire/proto/gen/etcd.js';
 import { instance } from '../protocols/eureka/rest.js';
+import { startMember as startNacos } from '../protocols/nacos/member.js';
 import { startMember } from '../protocols/zookeeper/fixture.js';
 
 async function start() {
@@ -112,13 +114,17 @@ test('Eureka clients cannot add an instance, but can renew, register again and c
 });
 
 test('Nacos clients get the status of a capacity limit', async () => {
-  const { client, http } = await start();
-  await client.quotas.set({ scope: 'default-namespace' }, { documents: 0, instances: 0 });
+  const { native, address } = await startNacos();
+  const post = async (path: string) => {
+    const response = await fetch(`http://${address}${path}`, { method: 'POST' });
+    return { status: response.status, text: await response.text() };
+  };
+  await native.quotas.set({ scope: 'default-namespace' }, { documents: 0, instances: 0 });
   const overQuota = (resource: string) => ({ status: 429, text: expect.stringContaining(`${resource} quota`) });
-  expect(await http('POST', '/nacos/v1/cs/configs?dataId=a&group=g&content=x')).toEqual(overQuota('documents'));
+  expect(await post('/nacos/v1/cs/configs?dataId=a&group=g&content=x')).toEqual(overQuota('documents'));
   for (const ephemeral of [true, false]) {
     const path = `/nacos/v1/ns/instance?serviceName=web&ip=127.0.0.1&port=1&ephemeral=${ephemeral}`;
-    expect(await http('POST', path)).toEqual(overQuota('instances'));
+    expect(await post(path)).toEqual(overQuota('instances'));
   }
 });
 
