@@ -69,6 +69,16 @@ insecure: false
 # something is deleted. `auto` derives the quota from the V8 heap limit. Default: auto
 quota: auto
 
+# Thresholds for the free space on each member's disk (docs/operations/tuning.md). Version 0.2.0 rejects this section,
+# so leave it commented out for as long as you may need to downgrade.
+# disk:
+#   # Below this, the `diskfull` alarm is raised and the cluster rejects writes that add data. `off` accepts writes until
+#   # the member stops. Default: auto (an eighth of the disk, from 64MiB to 256MiB, and at most half of it)
+#   reserve: auto
+#   # Below this, the `disk` alarm is raised and old revisions are compacted early. `off` waits for the reserve.
+#   # Default: auto (1GiB, or less on a disk under 3GiB)
+#   warning: auto
+
 # Limits on the resources that clients can use on a member (docs/operations/tuning.md). Version 0.2.0 rejects this
 # section, so leave it commented out for as long as you may need to downgrade.
 # limits:

@@ -32,6 +32,10 @@ export const tasks = {
       'Screenshots and accessibility checks of every view; --to DIR, --only NAMES (3 min; needs Chromium)',
       ts('test/console/pictures/main.ts'),
     ],
+    disk: [
+      'A member on a small file system that writes or another program fill up (2 min; needs root)',
+      ['unshare', '--mount', ...vitest('test/disk/vitest.config.ts')],
+    ],
     dns: [
       'HAProxy, nginx and BIND find instances by DNS (1 min)',
       vitest('test/protocols/dns/programs/vitest.config.ts'),

@@ -56,14 +56,14 @@ groups:
   - name: quorate-alarms
     rules:
       - alert: QuorateCriticalAlarm
-        expr: max by (job, kind, member) (quorate_alarm{kind=~"nospace|corrupt"})
+        expr: max by (job, kind, member) (quorate_alarm{kind=~"nospace|diskfull|corrupt"})
         labels: { severity: critical }
         annotations:
           summary: Member {{ $labels.member }} has the {{ $labels.kind }} alarm.
           runbook_url: docs/operations/runbook.md#alarm-{{ $labels.kind }}
 
       - alert: QuorateAlarm
-        expr: max by (job, kind, member) (quorate_alarm{kind!~"nospace|corrupt"})
+        expr: max by (job, kind, member) (quorate_alarm{kind!~"nospace|diskfull|corrupt"})
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -79,6 +79,14 @@ groups:
         annotations:
           summary: "{{ $labels.job }} uses {{ $value | humanizePercentage }} of its memory quota."
           runbook_url: docs/operations/runbook.md#alarm-nospace
+
+      - alert: QuorateDiskFillingUp
+        expr: predict_linear(quorate_disk_free_bytes[1h], 4 * 3600) < quorate_disk_reserve_bytes
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} will be full within 4 hours at the current rate."
+          runbook_url: docs/operations/runbook.md#alarm-disk
 
       - alert: QuorateOverloaded
         expr: sum without (cause) (rate(quorate_sheds_total[5m])) > 0

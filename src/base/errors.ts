@@ -342,11 +342,11 @@ export const reasons = {
    */
   ANSWER_TOO_LARGE: Code.RESOURCE_EXHAUSTED,
   /**
-   * The memory quota is exhausted, or the request does not fit in the rest (docs/operations/tuning.md). Deletes are
-   * still accepted.
-   * @action Do not retry. Delete data, run `quorate config purge`, or give more memory to the member that the message
-   * names.
-   * @metadata `quotaBytes`
+   * The memory quota is exhausted, the request does not fit in the rest, or a member's disk is almost full
+   * (docs/operations/tuning.md). Deletes are still accepted.
+   * @action Do not retry. Delete data, run `quorate config purge`, or give more memory or disk space to the member that
+   * the message names.
+   * @metadata `quotaBytes` for the memory quota; `setting` for the disk
    */
   NO_SPACE: Code.RESOURCE_EXHAUSTED,
   /**

@@ -243,6 +243,8 @@ const legacyStatusDefaults: Partial<StatusResponse> = {
   caEndMs: 0,
   xdsAddress: '',
   xdsAdvertised: '',
+  diskFreeBytes: 0,
+  diskReserveBytes: 0,
 };
 
 const procedures = {

@@ -167,6 +167,7 @@ async function openReplica(
     keepLogBytes: settings.retention.logBytes,
     quotaBytes: context.memoryBudget.quotaBytes,
     maxBytes: context.memoryBudget.maxBytes,
+    disk: settings.disk,
     comparesClocks: true,
     bounds: boundsFor(heapBytes),
     random: Math.random,

@@ -32,6 +32,7 @@ export interface ApplierParts {
   readonly peers: Peers;
   readonly proposals: PendingWrites;
   readonly trimmer: Trimmer;
+  readonly diskSpace: { writtenBytes: number };
   readonly stages: Stages;
   readonly faults: Faults;
 }
@@ -102,7 +103,7 @@ export class Applier {
   }
 
   private apply(entry: Entry, now: number): void {
-    const { persister, peers, proposals, trimmer, stages } = this.parts;
+    const { persister, peers, proposals, trimmer, diskSpace, stages } = this.parts;
     const { scheduler } = this.options;
     const machine = this.machine;
     const startedAt = scheduler.now();
@@ -114,6 +115,7 @@ export class Applier {
     const applied = machine.apply(batch, this.isOwn);
     persister.addApplied(applied.writes, applied.meta, peers.applied, now);
     trimmer.onApplied(entry, peers.applied);
+    diskSpace.writtenBytes += entry.data.length;
     if (entry.kind === 'membership') peers.propagate();
     if (machine.auth.revision !== authRevision) this.onPermissionsChanged();
     if (applied.changes.length > 0) this.hub.publish(applied.changes, machine.revision);

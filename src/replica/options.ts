@@ -4,6 +4,7 @@ import type { Random } from '../base/random.js';
 import type { BoundsAt } from '../core/machine/bounds.js';
 import type { Identity, Store, StoredState } from '../storage/store.js';
 import type { ReplicaBounds } from './bounds.js';
+import type { DiskSettings } from './monitor/disk-thresholds.js';
 import type { Transport } from './transport/transport.js';
 import type { MemberInfo } from './types.js';
 
@@ -43,6 +44,8 @@ export interface ReplicaOptions {
   readonly quotaBytes?: number | undefined;
   /** The maximum data size that this member's heap can hold. */
   readonly maxBytes?: number | undefined;
+  /** Enables the monitoring of free disk space (disk-space.ts). */
+  readonly disk?: DiskSettings | undefined;
   /** Enables the clock skew alarm (wall-clocks.ts). */
   readonly comparesClocks?: boolean;
   readonly random: Random;

@@ -7,6 +7,7 @@ import { MEMBER } from '../base/ids.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import type { EntriesWanted, RaftMessage, Ready, SnapshotMeta } from '../core/raft/types.js';
 import { replicaBounds } from './bounds.js';
+import { DiskCleanup } from './monitor/disk-cleanup.js';
 import { SlowDisk } from './monitor/slow-disk.js';
 import { WallClocks } from './monitor/wall-clocks.js';
 import type { ReplicaOptions } from './options.js';
@@ -19,6 +20,7 @@ import { Forwarding } from './writes/forwarding.js';
 export class MemberReplica extends ServingReplica {
   private readonly forwarding: Forwarding;
   private readonly slowDisk: SlowDisk;
+  private readonly diskCleanup: DiskCleanup;
   private readonly clocks: WallClocks | undefined;
 
   /** Loads the state machine from the store. Call start() afterwards. */
@@ -31,6 +33,7 @@ export class MemberReplica extends ServingReplica {
     super(options, machine);
     this.forwarding = new Forwarding(options, this.pendingWrites, this.leadership, this.persister);
     this.slowDisk = new SlowDisk(options, this.persister, this.leadership);
+    this.diskCleanup = new DiskCleanup(this.diskSpace, options.store, () => this.now());
     if (options.comparesClocks) this.clocks = new WallClocks(this.memberId, options, this.peers, this.warnings);
   }
 
@@ -99,8 +102,10 @@ export class MemberReplica extends ServingReplica {
     if (this.raftStatus.role === 'leader') this.leaderTick(now);
     this.clocks?.tick(now);
     this.quota.update(this.members, this.machine);
+    this.diskSpace.tick(now);
     this.compactOld(now);
     this.trim();
+    if (!this.applier.installing) this.diskCleanup.run(this.machine, now)?.catch(this.options.onFatal);
     // Wake the main loop only if there is work, so that an idle member uses almost no CPU time.
     const busy = this.raft.hasReady() || this.pendingWrites.hasUnsent || this.persister.isWaiting;
     if (busy || this.peers.isBusy) this.schedule();
@@ -117,8 +122,11 @@ export class MemberReplica extends ServingReplica {
     // Followers track revision ages too, so that a leader change does not restart the retention period.
     const old = this.retention?.sample(clock, revision, compactedRevision);
     const early = this.quotaCompaction.sample(this.machine, now);
-    if (!this.retention || this.raftStatus.role !== 'leader') return;
-    const upTo = this.quota.needsCompaction(this.machine, now) ? revision : newest(old, early);
+    const { role, leader } = this.raftStatus;
+    if (!this.retention || leader === undefined) return;
+    const isDiskLow = this.diskCleanup.needsCompaction(this.machine, now);
+    if (role !== 'leader' && !isDiskLow) return;
+    const upTo = isDiskLow || this.quota.needsCompaction(this.machine, now) ? revision : newest(old, early);
     if (upTo === undefined) return;
     this.submit({ kind: 'compact', revision: upTo }, '', now + this.electionMs, () => {}, this.ownQueue, MEMBER);
   }
@@ -130,6 +138,7 @@ export class MemberReplica extends ServingReplica {
     else if (message.kind === 'contents') this.consistencyCheck.onMessage(message);
     else if (message.kind === 'change') this.peers.onMessage(this.raft, this.machine, message, this.now());
     else if (message.kind === 'clock') this.clocks?.onMessage(message);
+    else if (message.kind === 'disk') this.diskSpace.onMessage(message);
     else if (message.kind !== 'forward') {
       if (this.raftStatus.recovering) this.recovery.onMessage(message);
       this.raft.step(message);
@@ -306,7 +315,8 @@ export class MemberReplica extends ServingReplica {
 
   private trim(): void {
     if (this.applier.installing) return;
-    this.trimmer.run(this.raft, this.machine.appliedIndex)?.catch((error: unknown) => this.options.onFatal(error));
+    const isDiskLow = (this.disk?.state ?? 'ok') !== 'ok';
+    this.trimmer.run(this.raft, this.machine.appliedIndex, isDiskLow)?.catch(this.options.onFatal);
   }
 }
 

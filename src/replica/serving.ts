@@ -25,6 +25,8 @@ import { Peers } from './membership/peers.js';
 import { catchingUpError, RecoveryWatch } from './membership/recovery-watch.js';
 import { Transfers } from './membership/transfers.js';
 import { type Alarm, Alarms } from './monitor/alarms.js';
+import { DiskSpace } from './monitor/disk-space.js';
+import type { DiskStatus } from './monitor/disk-thresholds.js';
 import { Quota, type Space } from './monitor/quota.js';
 import { Stages } from './monitor/stages.js';
 import type { ReplicaOptions } from './options.js';
@@ -51,6 +53,7 @@ import type {
 import type { Hub } from './watch/hub.js';
 import { Subscribers } from './watch/subscribers.js';
 import { CommandQueue, type PendingWrite } from './writes/command-queue.js';
+import { DiskGate } from './writes/disk-gate.js';
 import { Leadership } from './writes/leadership.js';
 import { PendingWrites } from './writes/pending-writes.js';
 import { maxGrowthOf, QuotaGate, type Rejection } from './writes/quota-gate.js';
@@ -87,6 +90,7 @@ export abstract class ServingReplica implements Replica {
   /** An error boundary for request callbacks. They run inside the loop, where an exception would stop the member. */
   private readonly callbacks: Boundary;
   protected readonly quota: Quota;
+  protected readonly diskSpace: DiskSpace;
   protected readonly consistencyCheck: ConsistencyCheck;
   protected readonly retention: Retention | undefined;
   protected readonly quotaCompaction = new QuotaCompaction();
@@ -119,7 +123,13 @@ export abstract class ServingReplica implements Replica {
     const wall = (): number => options.scheduler.wall();
     const { quotaBytes, maxBytes } = options;
     this.quota = new Quota(identity.memberId, { log, wall, maxBytes }, quotaBytes, this.warnings, nameOf);
-    const gate = new QuotaGate(this.quota, () => this.machine);
+    this.diskSpace = new DiskSpace(identity.memberId, options, this.peers, this.warnings);
+    const currentMachine = (): StateMachine => this.machine;
+    const gate = new QuotaGate(
+      this.quota,
+      currentMachine,
+      new DiskGate(this.diskSpace, currentMachine, () => this.now()),
+    );
     this.electionMs = options.electionTicks * options.tickMs;
     this.recovery = new RecoveryWatch({
       log,
@@ -171,6 +181,7 @@ export abstract class ServingReplica implements Replica {
       peers,
       proposals: pendingWrites,
       trimmer,
+      diskSpace: this.diskSpace,
       stages,
       faults,
     });
@@ -249,7 +260,7 @@ export abstract class ServingReplica implements Replica {
   }
 
   get isFull(): boolean {
-    return this.quota.isFull;
+    return this.quota.isFull || this.diskSpace.headroom <= 0;
   }
 
   submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): Waiting {
@@ -320,6 +331,10 @@ export abstract class ServingReplica implements Replica {
 
   get space(): Space {
     return this.quota.space;
+  }
+
+  get disk(): DiskStatus | undefined {
+    return this.diskSpace.own;
   }
 
   load(): ReplicaLoad {

@@ -10,6 +10,7 @@ import type { ZnodeEvent } from '../core/model/znode.js';
 import type { Role } from '../core/raft/types.js';
 import type { Snapshot } from '../storage/store.js';
 import type { Alarm } from './monitor/alarms.js';
+import type { DiskStatus } from './monitor/disk-thresholds.js';
 import type { Space } from './monitor/quota.js';
 import type { Stages } from './monitor/stages.js';
 import type { PeerQueries } from './peer-queries.js';
@@ -145,7 +146,7 @@ export interface Replica {
    * Replicates a command. It fails with:
    * - NO_QUORUM once `deadlineMs` (performance.now() time) has passed;
    * - OVERLOADED, without effect, if the queue or the member is shedding load;
-   * - NO_SPACE, without effect, until memory is freed.
+   * - NO_SPACE, without effect, until memory or disk space is freed.
    * @param queue commands in one queue wait only for each other; by default they share a common queue
    * @param principal the caller; anonymous by default
    */
@@ -157,7 +158,7 @@ export interface Replica {
     queue?: CommandQueue,
     principal?: Principal,
   ): Waiting;
-  /** True if the memory quota is exhausted, so new records are rejected. */
+  /** True if the memory quota is exhausted or a member's disk is almost full, so new records are rejected. */
   readonly isFull: boolean;
   /** Like submit(), for an encoded bulk command (bulk-codec.ts). The outcome reports rejections per operation. */
   submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): Waiting;
@@ -189,6 +190,8 @@ export interface Replica {
   readonly faults: Faults;
   /** Memory quota usage. */
   readonly space: Space;
+  /** This member's free disk space. Undefined if it is not known. */
+  readonly disk?: DiskStatus | undefined;
   /** True if this member's data has diverged from the majority, so its responses could be wrong. */
   readonly differsFromMajority: boolean;
   load(): ReplicaLoad;

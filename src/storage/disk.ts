@@ -40,6 +40,16 @@ export interface Disk {
    */
   scanAtStartup(from: Buffer, to: Buffer): Scan<StartupPage>;
   bytes(): Promise<number>;
+  /** Returns undefined if the file system does not report its size. */
+  usage(): Promise<DiskUsage | undefined>;
+  /** Rewrites the files that contain deleted records in [from, to), to give their space back. */
+  compact(from: Buffer, to: Buffer): Promise<void>;
+}
+
+/** The size of the file system that holds the data directory, and how much of it this process can still use. */
+export interface DiskUsage {
+  readonly totalBytes: number;
+  readonly freeBytes: number;
 }
 
 export interface DiskBatch {

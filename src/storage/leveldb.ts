@@ -1,11 +1,11 @@
 /** The LevelDB implementation of Disk. */
-import { readdir, stat } from 'node:fs/promises';
+import { readdir, stat, statfs } from 'node:fs/promises';
 import path from 'node:path';
 import { Level } from 'level';
 import { assert } from '../base/assert.js';
 import { type FatalError, QuorateError } from '../base/errors.js';
 import { corruption, diskFailure } from './corruption.js';
-import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, Scan, StartupPage } from './disk.js';
+import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, DiskUsage, Scan, StartupPage } from './disk.js';
 import { DataFiles } from './leveldb-files/data-files.js';
 import type { Files, Verified } from './leveldb-files/open-files.js';
 import { UnreadableFile } from './leveldb-files/unreadable.js';
@@ -155,10 +155,14 @@ class LevelDisk implements Disk {
   }
 
   /** Flushes the memtable to a table. LevelDB does not sync a rotated log, so its data is not durable until then. */
-  async flush(): Promise<void> {
+  flush(): Promise<void> {
+    return this.compact(keys.identity, keys.identity);
+  }
+
+  async compact(from: Buffer, to: Buffer): Promise<void> {
     const { db } = this;
     assert(canCompact(db), 'the database must support compactRange');
-    await this.read('write to', () => db.compactRange(keys.identity, keys.identity));
+    await this.read('write to', () => db.compactRange(from, to));
   }
 
   snapshot(): LevelSnapshot {
@@ -193,6 +197,17 @@ class LevelDisk implements Disk {
       total += found?.size ?? 0;
     }
     return total;
+  }
+
+  async usage(): Promise<DiskUsage | undefined> {
+    try {
+      await this.files.releaseObsoleteLogs();
+      const { blocks, bavail, bsize } = await statfs(this.directory);
+      return blocks > 0 ? { totalBytes: blocks * bsize, freeBytes: bavail * bsize } : undefined;
+    } catch {
+      // check() reports a missing or damaged directory.
+      return undefined;
+    }
   }
 }
 

@@ -9,7 +9,7 @@ import type { Entry, HardState, SnapshotMeta } from '../core/raft/types.js';
 import { BatchEncoder } from './batch-encoder.js';
 import { EMPTY_CHAIN } from './chain.js';
 import { clearRange } from './clear-range.js';
-import type { Disk, DiskBatch, Scan, StartupPage } from './disk.js';
+import type { Disk, DiskBatch, DiskUsage, Scan, StartupPage } from './disk.js';
 import {
   NEVER_VOTED,
   type OpenedState,
@@ -255,6 +255,14 @@ export class RecordStore implements Store {
 
   diskBytes(): Promise<number> {
     return this.disk.bytes();
+  }
+
+  usage(): Promise<DiskUsage | undefined> {
+    return this.disk.usage();
+  }
+
+  reclaim(): Promise<void> {
+    return this.disk.compact(Buffer.of(Prefix.log), machineRange[1]);
   }
 
   async close(): Promise<void> {

@@ -7,6 +7,7 @@ import type { ClusterId, Index, MemberId, Revision } from '../base/ids.js';
 import type { StateMachineMeta, VersionReader, VersionRef, Write } from '../core/machine/types.js';
 import type { KeyVersion } from '../core/model/key-version.js';
 import type { Entry, HardState, Membership, SnapshotMeta } from '../core/raft/types.js';
+import type { DiskUsage } from './disk.js';
 
 /** The owner of a data directory. Opening a directory of another cluster or member throws a FatalError. */
 export interface Identity {
@@ -163,6 +164,10 @@ export interface Store extends VersionReader {
    * @throws FatalError if the directory no longer exists
    */
   diskBytes(): Promise<number>;
+  /** Measures the file system. Returns undefined if it does not report its size. */
+  usage(): Promise<DiskUsage | undefined>;
+  /** Gives the space of deleted log entries and key versions back to the file system. It needs some free space itself. */
+  reclaim(): Promise<void>;
   /**
    * Waits for the in-flight write and closes the store. Queued writes and ongoing reads are dropped, and their promises
    * never settle.

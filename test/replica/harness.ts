@@ -126,6 +126,7 @@ export class TestMember {
         electionTicks,
         retentionMs: cluster.options.retentionMs,
         quotaBytes: this.quotaBytes,
+        disk: {},
         keepLogBytes: cluster.options.keepLogBytes ?? 64 * 1024 * 1024,
         random: seededRandom(id * 100 + run),
         bounds: { ...replicaBounds, ...cluster.options.bounds },

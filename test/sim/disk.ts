@@ -1,6 +1,6 @@
 /** A member's simulated disk. It has latency, loses unsynced writes, fails, fills up and flips bits. */
 import type { Random } from '../../src/base/random.js';
-import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, Scan } from '../../src/storage/disk.js';
+import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, DiskUsage, Scan } from '../../src/storage/disk.js';
 import { MemoryDisk } from '../support/memory-store.js';
 import type { Swarm } from './swarm.js';
 import type { Scope, World } from './world.js';
@@ -160,6 +160,14 @@ export class SimDisk implements Disk {
   }
   bytes(): Promise<number> {
     return this.inner.bytes();
+  }
+
+  usage(): Promise<DiskUsage | undefined> {
+    return this.inner.usage();
+  }
+
+  compact(): Promise<void> {
+    return this.inner.compact();
   }
 }
 

@@ -2,7 +2,7 @@
 import sortedBtree from 'sorted-btree';
 import { assert } from '../../src/base/assert.js';
 import { diskFailure } from '../../src/storage/corruption.js';
-import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, Scan } from '../../src/storage/disk.js';
+import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, DiskUsage, Scan } from '../../src/storage/disk.js';
 import { RecordStore } from '../../src/storage/record-store.js';
 import type { Loss, StoreOptions } from '../../src/storage/store.js';
 
@@ -36,6 +36,9 @@ export interface MemoryDiskOptions {
 }
 
 export class MemoryDisk implements Disk {
+  /** The free space that usage() reports, on a disk of 1 TiB. */
+  freeBytes: number | undefined;
+  compactions = 0;
   readonly directory: string;
   /** If set, the next write fails with this error and stores nothing. */
   failNextWrite: Error | undefined;
@@ -164,6 +167,14 @@ export class MemoryDisk implements Disk {
       total += key.length + value.length;
     });
     return total;
+  }
+
+  async usage(): Promise<DiskUsage | undefined> {
+    return this.freeBytes === undefined ? undefined : { totalBytes: 2 ** 40, freeBytes: this.freeBytes };
+  }
+
+  async compact(): Promise<void> {
+    this.compactions++;
   }
 
   private makeDurable(): void {

@@ -233,6 +233,7 @@ export function memberJson({ address, name, status }: MemberView): object {
     watchers: status.watchers,
     memoryBytes: status.memoryBytes,
     diskBytes: status.diskBytes,
+    diskFreeBytes: status.diskFreeBytes === 0 ? null : status.diskFreeBytes,
     dataBytes: status.dataBytes,
     quotaBytes: status.quotaBytes === 0 ? null : status.quotaBytes,
     recovering: status.recovering,

@@ -4,6 +4,7 @@ import type { MemberStatus } from '../../client/index.js';
 import { alarmsOf, levelNote } from '../commands/status.js';
 import { inOrder, leaderOf, type MemberView } from '../member-views.js';
 import { causeIn } from '../session.js';
+import { size } from '../table.js';
 import {
   checkCertificate,
   checkFsync,
@@ -30,9 +31,10 @@ export function examineCluster(members: readonly MemberView[]): Finding[] {
       found,
       'a majority of the members must be running and able to reach each other',
     ),
-    ...alarmsOf(members).map(({ member, kind, message }) =>
-      finding('members', member, 'failure', `alarm ${kind}`, message),
-    ),
+    // Each member's disk is a finding of its own.
+    ...alarmsOf(members)
+      .filter(({ kind }) => kind !== 'disk' && kind !== 'diskfull')
+      .map(({ member, kind, message }) => finding('members', member, 'failure', `alarm ${kind}`, message)),
     ...checkVersions(members, responding),
     ...inOrder(members).flatMap((view) => (view.status ? examineMember(view, view.status) : [checkUnreachable(view)])),
   ];
@@ -99,6 +101,19 @@ function checkUnreachable(view: MemberView): Finding {
   );
 }
 
+/** The verdict follows the member's alarms, because the thresholds are in its settings. */
+function checkFreeSpace({ name, diskFreeBytes, alarms }: MemberStatus): Finding {
+  const has = (kind: string) => alarms.some((alarm) => alarm.kind === kind && alarm.member === name);
+  const state = stateOf(has('disk'), has('diskfull'));
+  return finding(
+    'disk',
+    name,
+    state,
+    `${size(diskFreeBytes)} free`,
+    'free up space or enlarge the disk: at disk.reserve, the cluster rejects writes that add data',
+  );
+}
+
 function examineMember({ address, clockOffsetMs }: MemberView, status: MemberStatus): Finding[] {
   const { name, syncMeanMs, openFilesLimit, memoryLimitBytes, quotaBytes, certificateEndMs, caEndMs } = status;
   const isPartitioned = status.leaderId === 0 || status.leaderContactAgeMs > silenceMs;
@@ -113,6 +128,7 @@ function examineMember({ address, clockOffsetMs }: MemberView, status: MemberSta
       'the members must be able to reach each other\'s peer ports, which "quorate cluster members" lists',
     ),
     syncMeanMs > 0 && checkFsync(name, syncMeanMs),
+    status.diskFreeBytes > 0 && checkFreeSpace(status),
     clockOffsetMs !== undefined && checkClock(name, clockOffsetMs),
     openFilesLimit > 0 && checkOpenFiles(name, openFilesLimit),
     memoryLimitBytes > 0 &&

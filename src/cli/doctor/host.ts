@@ -74,7 +74,7 @@ export async function examineHost(settings: Settings, stopped: readonly MemberSe
 async function checkDiskSpace(directory: string): Promise<Finding> {
   const { bavail, bsize } = await statfs(directory);
   const free = bavail * bsize;
-  const advice = 'a member stops when its disk is full: free up space, or change "data"';
+  const advice = 'a member rejects writes when its disk is almost full: free up space, or change "data"';
   return finding(
     'disk',
     thisHost,

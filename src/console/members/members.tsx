@@ -124,6 +124,7 @@ function Details({ member, cluster }: { member: Member; cluster: Cluster }) {
             </Fact>
             <Fact name="Disk">
               {size(report.diskBytes)}
+              {report.diskFreeBytes !== undefined && `, ${size(report.diskFreeBytes)} free`}
               {report.syncMs !== undefined && `; p99 sync latency ${duration(report.syncMs)}`}
             </Fact>
           </>

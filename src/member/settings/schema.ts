@@ -152,6 +152,18 @@ const retention = section({
   log: size('1MiB', '64GiB').default(limits.logKeepBytes),
 });
 
+const diskThreshold = z
+  .union([z.literal('auto'), z.literal('off'), size('1MiB', '4096GiB')], {
+    error: 'must be auto, off, or a size between 1MiB and 4096GiB, with a unit, such as 512MiB',
+  })
+  .default('auto')
+  .transform((value) => (value === 'off' ? 0 : value));
+
+const disk = section({ reserve: diskThreshold, warning: diskThreshold }).refine(
+  ({ reserve, warning }) => reserve === 'auto' || warning === 'auto' || warning === 0 || warning >= reserve,
+  { path: ['warning'], error: 'must be at least disk.reserve' },
+);
+
 const http = section({
   hosts: z
     .array(
@@ -371,6 +383,7 @@ export const settingsSchema = section({
     .default(false),
   tls: tls.optional(),
   quota: sizeOrAuto('1MiB', '4096GiB').default('auto'),
+  disk: disk.prefault({}),
   limits: callerLimits.prefault({}),
   raft: raft.prefault({}),
   retention: retention.prefault({}),

@@ -61,6 +61,8 @@ export interface Settings {
   readonly tls: (TlsSettings & { readonly caFile?: string }) | undefined;
   /** The memory quota for data (core/machine/footprint.ts). If undefined, it is derived from the V8 heap limit. */
   readonly quotaBytes: number | undefined;
+  /** Thresholds for the free disk space. Undefined derives one from the size of the disk, and 0 turns it off. */
+  readonly disk: { readonly reserveBytes: number | undefined; readonly warningBytes: number | undefined };
   readonly limits: ConfiguredLimits & {
     /** If undefined, the limit is a share of the connections that the process has file descriptors for. */
     readonly connectionsPerAddress: number | undefined;
@@ -291,6 +293,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
     insecure: settings.insecure,
     tls: settings.tls && resolvedTls(settings.tls, settings.insecure, path.dirname(file)),
     quotaBytes: unlessAuto(settings.quota),
+    disk: { reserveBytes: unlessAuto(settings.disk.reserve), warningBytes: unlessAuto(settings.disk.warning) },
     limits: {
       requestBufferBytes: unlessAuto(limits.requestBuffers),
       responseBufferBytes: unlessAuto(limits.responseBuffers),

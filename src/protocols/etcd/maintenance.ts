@@ -45,7 +45,11 @@ export function serveMaintenance(table: Handlers): void {
   table.unary(maintenanceService.downgrade, onDowngrade);
 }
 
-const alarmNames: Partial<Record<AlarmKind, keyof typeof AlarmType>> = { corrupt: 'CORRUPT', nospace: 'NOSPACE' };
+const alarmNames: Partial<Record<AlarmKind, keyof typeof AlarmType>> = {
+  corrupt: 'CORRUPT',
+  nospace: 'NOSPACE',
+  diskfull: 'NOSPACE',
+};
 
 /** Returns the active alarms that have an etcd equivalent, under etcd's names. */
 function alarmsOf({ alarms }: Member) {

@@ -88,6 +88,8 @@ async function statusOf(call: Access, hashed: SharedWork<StateHash> | undefined)
     watchers: replica.hub.size,
     memoryBytes: process.memoryUsage.rss(),
     diskBytes,
+    diskFreeBytes: replica.disk?.freeBytes ?? 0,
+    diskReserveBytes: replica.disk?.reserveBytes ?? 0,
     serverVersion: version,
     startedAtMs: Math.round(performance.timeOrigin),
     stateHash: hash,

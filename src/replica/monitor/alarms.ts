@@ -6,6 +6,8 @@ import type { Log } from '../../base/log.js';
 export const alarmKinds = [
   'corrupt',
   'nospace',
+  'disk',
+  'diskfull',
   'clock',
   'snapshot',
   'fault',

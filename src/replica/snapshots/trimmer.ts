@@ -23,6 +23,9 @@ interface Point {
   readonly bytes: number;
 }
 
+/** The most log that is kept for lagging members while the disk is low on space. */
+const lowDiskKeepBytes = 8 * 2 ** 20;
+
 export class Trimmer {
   private points: Point[] = [];
   private bytes = 0;
@@ -53,12 +56,13 @@ export class Trimmer {
   }
 
   /** Trims the log if enough can be removed and no trim is in progress. */
-  run(raft: Raft, applied: Index): Promise<void> | undefined {
+  run(raft: Raft, applied: Index, isDiskLow = false): Promise<void> | undefined {
     if (this.trimming) return undefined;
     const { syncedApplied } = this.store;
     const sending = this.sender.oldestIndex ?? syncedApplied;
     const unneeded = raft.firstIndex === 1 && this.bytes < this.bounds.untruncatedLogBytes ? 0 : raft.replicated;
-    const start = this.next(applied, sending < syncedApplied ? sending : syncedApplied, unneeded);
+    const keepBytes = isDiskLow ? Math.min(this.keepBytes, lowDiskKeepBytes) : this.keepBytes;
+    const start = this.next(applied, sending < syncedApplied ? sending : syncedApplied, unneeded, keepBytes);
     if (!start) return undefined;
     this.trimming = true;
     // Notify Raft first, so that it does not request an entry that is being deleted.
@@ -69,10 +73,10 @@ export class Trimmer {
   }
 
   /** Picks the new start of the log. Entries after `upTo` must be kept, and no member needs those up to `unneeded`. */
-  private next(applied: Index, upTo: Index, unneeded: number): SnapshotMeta | undefined {
+  private next(applied: Index, upTo: Index, unneeded: number, keepBytes: number): SnapshotMeta | undefined {
     let passed = 0;
     for (const { index, bytes } of this.points) {
-      const isKept = index > unneeded && applied - index < limits.logKeepEntries && this.bytes - bytes < this.keepBytes;
+      const isKept = index > unneeded && applied - index < limits.logKeepEntries && this.bytes - bytes < keepBytes;
       if (index > upTo || isKept) break;
       passed++;
     }

@@ -34,6 +34,7 @@ const Kind = {
   contents: 16,
   clock: 17,
   inquiry: 18,
+  disk: 19,
 } as const satisfies Record<PeerMessage['kind'], number>;
 
 /** The request/response kinds, which share one shape: a token, a response flag and a payload. */
@@ -43,6 +44,7 @@ const queryKinds: Readonly<Record<number, QueryMessage['kind']>> = {
   [Kind.subscribers]: 'subscribers',
   [Kind.contents]: 'contents',
   [Kind.inquiry]: 'inquiry',
+  [Kind.disk]: 'disk',
 };
 const newestKind = Math.max(...Object.values(Kind));
 
@@ -215,6 +217,7 @@ function numbersOf(m: PeerMessage): Numbers {
     case 'subscribers':
     case 'contents':
     case 'inquiry':
+    case 'disk':
       return numbers.set(m.token, Number(m.answer), 0, 0, 0);
     default:
       return unreachable(m);

@@ -38,6 +38,10 @@ export interface SubscribersMessage {
 export interface ClockMessage extends Omit<ChangeMessage, 'kind'> {
   readonly kind: 'clock';
 }
+/** A member's free disk space. It has no response, and its token is unused. */
+export interface DiskMessage extends Omit<ChangeMessage, 'kind'> {
+  readonly kind: 'disk';
+}
 /** The leader's query for a member's data hashes, or its response. */
 export interface ContentsMessage {
   readonly kind: 'contents';
@@ -54,7 +58,13 @@ export interface PeerQueryMessage extends Omit<SubscribersMessage, 'kind'> {
 }
 
 /** The request/response messages between members that are not part of Raft. */
-export type QueryMessage = ChangeMessage | ClockMessage | SubscribersMessage | ContentsMessage | PeerQueryMessage;
+export type QueryMessage =
+  | ChangeMessage
+  | ClockMessage
+  | DiskMessage
+  | SubscribersMessage
+  | ContentsMessage
+  | PeerQueryMessage;
 export type PeerMessage = RaftMessage | ForwardMessage | QueryMessage;
 
 /** The status that a member reports in the peer handshake. */

@@ -30,7 +30,7 @@ export interface PendingWriteBounds extends QueueBounds {
 }
 
 export interface Admission {
-  readonly gate: Pick<QuotaGate, 'isFarFromQuota' | 'check'>;
+  readonly gate: Pick<QuotaGate, 'isFarFromQuota' | 'check' | 'maxInFlightBytes'>;
   /** Called when the memory quota rejects a command. The implementation must respond to the command's caller. */
   onRejected(pending: PendingWrite, rejection: Rejection): void;
 }
@@ -157,6 +157,7 @@ export class PendingWrites {
   private nextOf(now: number, inFlightBytes: number): PendingWrite | undefined {
     if (inFlightBytes >= this.bounds.forwardBytes) return undefined;
     if (this.nextToSend < this.firstSequence + this.sequenced) return this.at(this.nextToSend);
+    if (this.admission && inFlightBytes >= this.admission.gate.maxInFlightBytes) return undefined;
     while (this.waiting > 0 && this.sequenced < this.window.size && !(this.held && this.reserved > 0)) {
       const pending = this.held ?? this.fairQueue.shift(now, this.leaderSince);
       this.held = undefined;

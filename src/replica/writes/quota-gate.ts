@@ -1,5 +1,5 @@
 /**
- * Checks each command against the memory quota just before it is sent to the leader.
+ * Checks each command against the memory quota and the free disk space just before it is sent to the leader.
  *
  * A member's view of the usage excludes in-flight commands, both its own and those of other members. So each member may
  * have only a share of the free memory in flight, and further commands wait until those are applied. A command is
@@ -15,6 +15,7 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import { writesOf } from '../codec/bulk-codec.js';
 import { decodeCommand, encodeCommand } from '../codec/command-codec.js';
 import type { Quota } from '../monitor/quota.js';
+import type { DiskGate } from './disk-gate.js';
 
 /**
  * Upper bounds for the memory added per encoded byte (a deep path with many implied parents), and per put or document.
@@ -51,14 +52,20 @@ export class QuotaGate {
   constructor(
     private readonly quota: Quota,
     private readonly machine: () => StateMachine,
+    private readonly disk?: DiskGate,
   ) {}
+
+  /** No further command is sent to the leader while this many bytes are in flight. */
+  get maxInFlightBytes(): number {
+    return this.disk?.maxInFlightBytes ?? Number.POSITIVE_INFINITY;
+  }
 
   /**
    * The fast path of the quota check: returns true if even an upper bound for the added memory easily fits. It may use
    * only half of this member's share of the free quota, leaving the rest for commands that check() has estimated.
    */
   isFarFromQuota(maxGrowth: number): boolean {
-    return maxGrowth < this.quota.freeShare / 2;
+    return maxGrowth < this.quota.freeShare / 2 && !this.disk?.isFull;
   }
 
   /**
@@ -69,7 +76,9 @@ export class QuotaGate {
     const { command, requestId, principal } = decodeCommand(bytes);
     if (command.kind === 'bulk') return this.checkBulk(bytes, command, principal, inFlight);
     const growth = this.machine().growthOf(command);
-    const error = this.quota.rejectionOf(growth, 0, principal === MEMBER);
+    const isOwn = principal === MEMBER;
+    const error =
+      this.disk?.rejectionOf(command, growth, bytes.length, isOwn) ?? this.quota.rejectionOf(growth, 0, isOwn);
     if (error) return { kind: 'reject', error, requestId, principal };
     return this.admit(bytes, growth.bytes + Math.max(0, growth.surcharge), inFlight);
   }
@@ -87,7 +96,7 @@ export class QuotaGate {
     const operations = command.operations.map((operation): BulkOperation => {
       if (operation.kind === 'error') return operation;
       const growth = machine.growthOf(operation);
-      const error = this.quota.rejectionOf(growth, added);
+      const error = this.disk?.rejectionOf(operation, growth, bytes.length) ?? this.quota.rejectionOf(growth, added);
       if (!error) {
         added += growth.bytes;
         return operation;

@@ -118,6 +118,13 @@ function addMember(page: MetricsPage, calls: Calls, diskBytes: number): void {
     faults,
   );
   page.gauge('quorate_disk_bytes', 'Size of the data directory in bytes.', diskBytes);
+  const ofDisk = (field: 'freeBytes' | 'reserveBytes') => (replica.disk ? [[{}, replica.disk[field]] as const] : []);
+  page.gauges('quorate_disk_free_bytes', "Free space in bytes on the data directory's disk.", ofDisk('freeBytes'));
+  page.gauges(
+    'quorate_disk_reserve_bytes',
+    'Free disk space in bytes below which writes that add data are rejected.',
+    ofDisk('reserveBytes'),
+  );
 }
 
 function addBudgets(page: MetricsPage, { budgets: { requests, responses, streams, calls } }: Calls): void {

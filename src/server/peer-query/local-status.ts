@@ -55,6 +55,7 @@ export class LocalStatus {
       startedAtMs: Math.round(performance.timeOrigin),
       leadsSinceMs: replica.leadsSinceMs,
       diskBytes,
+      diskFreeBytes: replica.disk?.freeBytes,
       memoryBytes: process.memoryUsage.rss(),
       dataBytes: replica.space.usedBytes,
       syncMs: this.recentSyncMs(stages.sync.bucketCounts),

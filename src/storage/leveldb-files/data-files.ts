@@ -19,6 +19,8 @@ export class DataFiles {
   private lost = false;
   private repaired = false;
   private checking = false;
+  /** True if LevelDB has switched to a new write-ahead log, and the previous one may still have a hard link. */
+  private hasOldLogs = false;
 
   /** @param flushMemtable makes LevelDB write its memtable to a table file */
   constructor(
@@ -85,6 +87,21 @@ export class DataFiles {
     }
   }
 
+  /**
+   * Removes the hard links of obsolete write-ahead logs. check() does that too, but under heavy writes the links would
+   * hold on to hundreds of megabytes in between.
+   */
+  async releaseObsoleteLogs(): Promise<void> {
+    if (!this.hasOldLogs || this.checking || !this.running) return;
+    this.checking = true;
+    this.hasOldLogs = false;
+    try {
+      if ((await this.running.releaseObsoleteLogs()) > 1) this.hasOldLogs = true;
+    } finally {
+      this.checking = false;
+    }
+  }
+
   private async checkNow(running: RunningFiles): Promise<string | undefined> {
     const { restored, cut } = await running.check();
     if (cut !== undefined) {
@@ -112,6 +129,7 @@ export class DataFiles {
       await this.flushMemtable();
       if (!(await note.follow(synced))) throw new UnreadableFile("the database's newest write-ahead log was deleted");
     }
+    if (!isFollowed) this.hasOldLogs = true;
     if (!synced || !this.lost) return;
     this.lost = false;
     await deleteLossMarker(this.directory);

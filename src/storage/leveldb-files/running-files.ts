@@ -21,6 +21,8 @@ export interface CheckResult {
 export class RunningFiles {
   /** The log checked last, and the offset of its last verified record. */
   private seen = { log: 0, last: 0 };
+  /** True if the manifest was restored between two checks, which the next one reports. */
+  private hasRestoredManifest = false;
 
   private constructor(
     private readonly directory: string,
@@ -53,7 +55,8 @@ export class RunningFiles {
   async check(): Promise<CheckResult> {
     const names = await readdir(this.directory);
     const restored: string[] = [];
-    const wasRestored = await this.restore(this.manifestName);
+    const wasRestored = (await this.restore(this.manifestName)) || this.hasRestoredManifest;
+    this.hasRestoredManifest = false;
     if ((await this.manifestCopy.follow()) || wasRestored) restored.push(this.manifestName);
     if ((await currentManifest(path.join(this.directory, CURRENT))) !== this.manifestName) {
       await replaceFile(path.join(this.directory, CURRENT), `${this.manifestName}\n`);
@@ -64,10 +67,24 @@ export class RunningFiles {
     const state = await this.checkLog(log);
     if (state === 'restored') restored.push(log);
     await this.note.ensureMarker();
-    const manifest = await this.manifest.read();
-    // Remove a log's hard link only once the manifest copy also shows that the log is obsolete.
-    if (this.manifestCopy.length >= this.manifest.end) await this.removeStaleLinks(manifest);
+    await this.removeCopiedLinks();
     return { restored, cut: state === 'cut' ? log : undefined };
+  }
+
+  /** Removes the hard links of obsolete logs, and returns the number of logs that still have one. */
+  async releaseObsoleteLogs(): Promise<number> {
+    // Leave a damaged manifest to check(), which repairs and reports it.
+    if (await this.links.isIntact(this.manifestName)) {
+      if (await this.manifestCopy.follow()) this.hasRestoredManifest = true;
+      await this.removeCopiedLinks();
+    }
+    return numbered('log', await this.links.list()).size;
+  }
+
+  /** Removes a log's hard link only once the manifest copy also shows that the log is obsolete. */
+  private async removeCopiedLinks(): Promise<void> {
+    const manifest = await this.manifest.read();
+    if (this.manifestCopy.length >= this.manifest.end) await this.removeStaleLinks(manifest);
   }
 
   async close(): Promise<void> {

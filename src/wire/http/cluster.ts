@@ -22,6 +22,7 @@ export const MemberReport = z
     startedAtMs: time,
     leadsSinceMs: time.optional(),
     diskBytes: count,
+    diskFreeBytes: count.optional().describe("Free space on the member's disk."),
     memoryBytes: count.describe('Memory used by the process.'),
     dataBytes: count.describe('Data size that counts against the memory quota.'),
     syncMs: z.number().optional().describe('The 99th percentile of recent disk sync times.'),

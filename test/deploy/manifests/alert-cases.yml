@@ -114,6 +114,20 @@ tests:
               summary: Member n3 has the clock alarm.
               runbook_url: docs/operations/runbook.md#alarm-clock
 
+  - name: a disk that keeps filling fires, and a mostly full but steady one does not
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_disk_free_bytes{job="quorate", instance="n1"}', values: 2000-10x60 }
+      - { series: 'quorate_disk_free_bytes{job="quorate", instance="n2"}', values: 300x60 }
+      - { series: 'quorate_disk_reserve_bytes{job="quorate", instance="n1"}', values: 256x60 }
+      - { series: 'quorate_disk_reserve_bytes{job="quorate", instance="n2"}', values: 256x60 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="QuorateDiskFillingUp", severity="warning", job="quorate", instance="n1"}', value: 1 }
+
   - name: the quota and the connection limit fill up
     interval: 1m
     input_series:

@@ -122,6 +122,10 @@ const samples: readonly [PeerMessage, PeerMessageIn][] = [
     { kind: 'contents', ...addressed, token: 5, answer: false, data: Buffer.from('query') },
     { contents: { token: 5, answer: false, data: Buffer.from('query') } },
   ],
+  [
+    { kind: 'disk', ...addressed, token: 0, answer: false, data: Buffer.from('report') },
+    { disk: { data: Buffer.from('report') } },
+  ],
 ];
 const ours = samples.map(([message]) => message);
 const envelope: EnvelopeIn = { messages: samples.map(([, wire]) => wire) };

@@ -1,0 +1,81 @@
+/**
+ * Frees space while this member's disk is low. The member requests a compaction itself, because the leader may run a
+ * version that does not know about disks. It then makes LevelDB rewrite its tables, which would otherwise keep the
+ * deleted records until later writes push them out.
+ */
+import type { Index, Revision } from '../../base/ids.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
+import type { Store } from '../../storage/store.js';
+import type { DiskSpace } from './disk-space.js';
+import type { DiskStatus } from './disk-thresholds.js';
+
+/** Until the disk is full, history is given up only if that may free this much. */
+const worthwhileBytes = 16 * 2 ** 20;
+const compactionIntervalMs = 1_000;
+/** LevelDB cannot drop records that a backup or scan is reading, so a full disk gets another rewrite after this long. */
+const retryMs = 30_000;
+/** The free space that a rewrite needs at most. Running out of space during one would stop the member. */
+const rewriteBytes = 32 * 2 ** 20;
+
+export class DiskCleanup {
+  private nextCompaction = 0;
+  /** The value of DiskSpace.writtenBytes at the last compaction. */
+  private writtenAtCompaction = 0;
+  private isMeasured = false;
+  /** The compacted revision that the last rewrite covered. */
+  private rewritten: Revision | undefined;
+  /** The applied index by which the latest compaction had finished. */
+  private scrubbedAt: Index | undefined;
+  private rewrittenAt = Number.NEGATIVE_INFINITY;
+  /** Infinite during a rewrite. */
+  private nextRewrite = 0;
+
+  constructor(
+    private readonly space: Pick<DiskSpace, 'own' | 'writtenBytes'>,
+    private readonly store: Pick<Store, 'chainIndex' | 'diskBytes' | 'reclaim'>,
+    private readonly now: () => number,
+  ) {}
+
+  /** Returns true if the history should be compacted now. True results are rate-limited. */
+  needsCompaction(machine: StateMachine, now: number): boolean {
+    const { own, writtenBytes } = this.space;
+    if (!own || own.state === 'ok' || now < this.nextCompaction || machine.compacting) return false;
+    if (machine.revision <= machine.compactedRevision || machine.historyBytes <= 0) return false;
+    if (own.state === 'low' && writtenBytes - this.writtenAtCompaction < worthwhileBytes) return false;
+    this.nextCompaction = now + compactionIntervalMs;
+    this.writtenAtCompaction = writtenBytes;
+    return true;
+  }
+
+  /** Starts a rewrite if one is due. */
+  run(machine: StateMachine, now: number): Promise<void> | undefined {
+    const { own } = this.space;
+    if (!own || own.state === 'ok' || now < this.nextRewrite) return undefined;
+    const isRetry = own.state === 'full' && now - this.rewrittenAt >= retryMs;
+    if (machine.compacting || (machine.compactedRevision === this.rewritten && !isRetry)) {
+      this.scrubbedAt = undefined;
+      return undefined;
+    }
+    this.scrubbedAt ??= machine.appliedIndex;
+    if (this.store.chainIndex < this.scrubbedAt) return undefined;
+    this.scrubbedAt = undefined;
+    return this.rewrite(own, machine.compactedRevision, now);
+  }
+
+  private async rewrite({ freeBytes }: DiskStatus, compacted: Revision, startedAt: number): Promise<void> {
+    this.nextRewrite = Number.POSITIVE_INFINITY;
+    const storeBytes = await this.store.diskBytes();
+    // History from before this process started may be worth compacting too.
+    if (!this.isMeasured) this.writtenAtCompaction = Math.min(0, this.space.writtenBytes - storeBytes);
+    this.isMeasured = true;
+    const hasRoom = freeBytes >= Math.min(storeBytes, rewriteBytes);
+    if (hasRoom) {
+      await this.store.reclaim();
+      this.rewritten = compacted;
+      this.rewrittenAt = startedAt;
+    }
+    // Leave LevelDB at least half of its time for its own compactions.
+    const now = this.now();
+    this.nextRewrite = now + (hasRoom ? now - startedAt : compactionIntervalMs);
+  }
+}

@@ -1,0 +1,166 @@
+/** A cluster in which one follower has a small file system, while the writes arrive at the other follower. */
+import { execFile } from 'node:child_process';
+import { mkdir, rm, statfs, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { promisify } from 'node:util';
+import { afterEach, expect, test } from 'vitest';
+import { kvService, leaseService, maintenanceService } from '../../src/wire/proto/gen/etcd.js';
+import { clusterService } from '../../src/wire/proto/gen/quorate.js';
+import { instance, Rest } from '../protocols/eureka/rest.js';
+import { Client as ZooKeeper } from '../protocols/zookeeper/client.js';
+import { ApiClient, type WireError } from '../server/api-client.js';
+import { TestCluster } from '../support/cluster.js';
+import { until } from '../support/until.js';
+
+const run = promisify(execFile);
+const MiB = 2 ** 20;
+const key = Buffer.from('key');
+const value = Buffer.alloc(500_000, 'x');
+
+let cluster: TestCluster;
+let client: ApiClient;
+let disk: string;
+
+afterEach(async () => {
+  const isRunning = cluster.isRunning('n3');
+  const output = cluster.output('n3');
+  client.close();
+  await cluster.kill('n3');
+  await run('umount', [disk]);
+  await cluster.stop();
+  expect(isRunning, output).toBe(true);
+});
+
+async function start(sizeMiB: number, settings = ''): Promise<void> {
+  cluster = await TestCluster.prepare({ timers: 'patient', settings });
+  disk = cluster.dataDirectory('n3');
+  await mkdir(disk, { recursive: true });
+  await run('mount', ['-t', 'tmpfs', '-o', `size=${sizeMiB}m,mode=0700`, 'none', disk]);
+  for (const { name } of cluster.members) cluster.boot(name);
+  await cluster.leader();
+  await cluster.client().cluster.transferLeadership('n1');
+  client = new ApiClient(Number(cluster.member('n2').client.split(':')[1]));
+}
+
+async function freeBytes(): Promise<number> {
+  const { bavail, bsize } = await statfs(disk);
+  return bavail * bsize;
+}
+
+const alarms = async () =>
+  (await client.call(clusterService.status, {})).alarms.map(({ kind, member }) => `${kind} ${member}`).join();
+const untilAlarms = (wanted: string) => until(`the alarms are "${wanted}"`, async () => (await alarms()) === wanted);
+
+/** Resolves to false if the put is rejected for lack of space. */
+function put(name = key): Promise<boolean> {
+  return client.call(kvService.put, { key: name, value }).then(
+    () => true,
+    (error: WireError) => {
+      if (error.text === 'etcdserver: too many requests') return put(name);
+      expect(error.text).toBe('etcdserver: mvcc: database space exceeded');
+      return false;
+    },
+  );
+}
+
+test.each([128, 256])('overwriting one key many times over does not fill a disk of %i MiB', async (sizeMiB) => {
+  await start(sizeMiB);
+  const startedAt = performance.now();
+  const seen = { written: 0, rejected: 0, leastFree: Number.POSITIVE_INFINITY };
+  const writer = async (): Promise<void> => {
+    while (seen.written * value.length < 2 * sizeMiB * MiB && cluster.isRunning('n3')) {
+      if (await put()) seen.written++;
+      else await until('the disk is not full', async () => ++seen.rejected > 0 && !/full/.test(await alarms()));
+      seen.leastFree = Math.min(seen.leastFree, await freeBytes());
+    }
+  };
+  await Promise.all(Array.from({ length: 16 }, writer));
+  const rate = Math.round((seen.written * value.length) / 1_000 / (performance.now() - startedAt));
+  console.log(`${rate} MB/s, ${seen.rejected} rejections, at least ${Math.round(seen.leastFree / MiB)} MiB free`);
+  expect(cluster.output('n2')).toContain('the disk of n3 is low on space');
+  await untilAlarms('');
+});
+
+test('distinct keys fill the disk up to the reserve, and deleting them is enough to recover', async () => {
+  await start(256);
+  const all = { key: Buffer.from('k'), range_end: Buffer.from('l') };
+  let next = 0;
+  const fill = async (): Promise<void> => {
+    while (await put(Buffer.from(`k${next++}`)));
+  };
+  await until('the disk stays full', async () => {
+    await Promise.all(Array.from({ length: 8 }, fill));
+    return Number((await client.call(kvService.range, { ...all, count_only: true })).count) > 330;
+  });
+  await client.call(kvService.deleteRange, all);
+  await untilAlarms('');
+  expect(await put()).toBe(true);
+  expect(await freeBytes()).toBeGreaterThan(200 * MiB);
+});
+
+test('without automatic compaction, a manual one gives the space back', async () => {
+  await start(256, 'retention: { compaction: off }');
+  await until('the disk is full', async () => !(await put()) && (await alarms()) === 'diskfull n3', 120_000, 0);
+  await client.call(clusterService.compact, {});
+  await untilAlarms('');
+  expect(await put()).toBe(true);
+});
+
+test('while another program fills the disk, each protocol rejects growth and still keeps alive and deletes', async () => {
+  await start(256);
+  const address = cluster.member('n2').client;
+  const consul = new Rest(`http://${address}/v1/`);
+  const eureka = new Rest(`http://${address}/eureka/`);
+  const zookeeper = await ZooKeeper.open(address, { timeoutMs: 40_000 });
+  const { config, registry } = cluster.client('n2');
+  const { ID } = await client.call(leaseService.leaseGrant, { TTL: '600' });
+  await client.call(kvService.put, { key, value, lease: ID });
+  await config.put('prod/a', '1');
+  await registry.grant(
+    { namespace: 'prod', service: 'web', id: 'a', address: '127.0.0.1', port: 1 },
+    { ttlMs: 60_000 },
+  );
+  await consul.must('PUT agent/service/register', { ID: 'c', Name: 'c', Check: { CheckID: 'ttl', TTL: '10m' } });
+  await consul.must('PUT kv/c', '1');
+  const session = JSON.parse(await consul.must('PUT session/create', { TTL: '600s', NodeChecks: [] })).ID;
+  await consul.must(`PUT kv/lock?acquire=${session}`, '1');
+  await eureka.register('E', 'e');
+  await zookeeper.must('create', '/z', { data: '1' });
+
+  const filler = path.join(disk, 'filler');
+  await writeFile(filler, Buffer.alloc((await freeBytes()) - 40 * MiB));
+  await untilAlarms('diskfull n3');
+  await expect(config.put('prod/a', '2')).rejects.toMatchObject({
+    reason: 'NO_SPACE',
+    message: expect.stringContaining('the disk of n3 is almost full'),
+  });
+  expect(await put()).toBe(false);
+  expect((await client.call(maintenanceService.status, {})).errors.join()).toContain('alarm:NOSPACE');
+  for (const name of ['c', 'new'])
+    expect((await consul.request(`PUT kv/${name}`, '2')).headers.get('x-quorate-reason')).toBe('NO_SPACE');
+  const withTtl = { ID: 'new', Name: 'c', Check: { TTL: '10m', Status: 'passing' } };
+  expect(await consul.status('PUT agent/service/register', withTtl)).toBe(500);
+  expect(await eureka.status('POST apps/E', { instance: instance('E', 'new') })).toBe(503);
+  expect(await zookeeper.code('setData', '/z', { data: '2' })).toBe('quotaExceeded');
+  const metrics = await (await fetch(`http://${cluster.member('n3').client}/metrics`)).text();
+  expect(metrics).toContain(`quorate_disk_reserve_bytes ${64 * MiB}\n`);
+
+  await consul.must('PUT agent/check/pass/ttl');
+  await consul.must('PUT agent/check/fail/ttl');
+  await consul.must(`PUT session/renew/${session}`);
+  await consul.must(`PUT kv/lock?release=${session}`, '1');
+  await consul.must(`PUT session/destroy/${session}`);
+  await consul.must('PUT agent/service/deregister/c');
+  await consul.must('DELETE kv/c');
+  await eureka.must('PUT apps/E/e');
+  await eureka.must('DELETE apps/E/e');
+  await zookeeper.must('delete', '/z');
+  await zookeeper.must('closeSession');
+  await registry.deregister({ namespace: 'prod', service: 'web', id: 'a' });
+  await config.delete('prod/a');
+  await client.call(leaseService.leaseRevoke, { ID });
+
+  await rm(filler);
+  await untilAlarms('');
+  expect(await put()).toBe(true);
+});

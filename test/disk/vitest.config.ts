@@ -1,0 +1,12 @@
+import { defineConfig } from 'vitest/config';
+
+/** Config for `npm run verify -- disk`. These tests are not part of `npm test`, because they mount file systems. */
+export default defineConfig({
+  test: {
+    include: ['test/disk/*.verify.ts'],
+    globalSetup: 'test/support/build.ts',
+    fileParallelism: false,
+    testTimeout: 180_000,
+    hookTimeout: 120_000,
+  },
+});

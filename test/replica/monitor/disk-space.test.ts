@@ -1,0 +1,114 @@
+/** The disk alarms, early compaction and the rejection of writes. `npm run verify -- disk` uses a real file system. */
+import { afterEach, describe, expect, test } from 'vitest';
+import type { Command } from '../../../src/core/machine/commands/all.js';
+import { thresholdsOf } from '../../../src/replica/monitor/disk-thresholds.js';
+import { bulk, del, deregister, document, publish, put, register, txn } from '../../core/machine/builders.js';
+import { type Options, TestCluster, type TestMember } from '../harness.js';
+
+const MiB = 2 ** 20;
+const GiB = 2 ** 30;
+
+test.each([
+  [64 * MiB, 32, 42],
+  [256 * MiB, 64, 128],
+  [1 * GiB, 128, 426],
+  [10 * GiB, 256, 1_024],
+  [4_096 * GiB, 256, 1_024],
+])('a disk of %i bytes keeps %i MiB free and warns below %i MiB', (totalBytes, reserve, warning) => {
+  const { reserveBytes, warningBytes } = thresholdsOf({}, totalBytes);
+  expect([reserveBytes / MiB, Math.floor(warningBytes / MiB)]).toEqual([reserve, warning]);
+});
+
+describe("when one follower's disk runs low", () => {
+  let cluster: TestCluster;
+  let low: TestMember;
+  /** The other follower, which receives the writes. */
+  let writer: TestMember;
+
+  afterEach(async () => {
+    const failures = cluster.members.map(({ fatal }) => fatal);
+    await cluster.stop();
+    expect(failures).toEqual([undefined, undefined, undefined]);
+  });
+
+  async function start(options: Options = { retentionMs: 3_600_000 }): Promise<void> {
+    cluster = await TestCluster.start(options);
+    await cluster.elected();
+    const [first, second] = cluster.followers;
+    if (!first || !second) throw new Error('there are two followers');
+    [low, writer] = [first, second];
+    expect(await send(put('a', '1'), put('b', '1'), register('i1', {}, '', 3_600_000))).toEqual(['OK', 'OK', 'OK']);
+  }
+
+  async function send(...commands: Command[]): Promise<(string | undefined)[]> {
+    const responses = commands.map((command) => writer.submit(command));
+    await cluster.until('all callers are answered', () => responses.every(({ status }) => status !== undefined));
+    return responses.map(({ status }) => status);
+  }
+
+  async function setFree(freeBytes: number, alarms: string): Promise<void> {
+    low.disk.freeBytes = freeBytes;
+    const alarmsOf = ({ running }: TestMember) => running.alarms.map(({ kind, member }) => `${kind} ${member}`).join();
+    const expected = alarms && `${alarms} ${low.id}`;
+    await cluster.until(
+      `the alarms are "${alarms}"`,
+      () => cluster.running.every((m) => alarmsOf(m) === expected),
+      999,
+    );
+  }
+
+  test('all members warn, then reject growth, and accept it again when there is space', async () => {
+    await start();
+    await setFree(500 * MiB, 'disk');
+    expect(await send(put('c', '1'))).toEqual(['OK']);
+    await setFree(200 * MiB, 'diskfull');
+    const growth = [
+      put('d', '1'),
+      put('a', '2'),
+      txn([], [put('a', '2')]),
+      publish([document('prod/x', '1')]),
+      register('i2', {}, ''),
+    ];
+    expect(await send(...growth)).toEqual(growth.map(() => 'NO_SPACE'));
+    await send(bulk('s', 1, [put('d', '1'), del('c')]));
+    expect([writer.versionOf('c'), writer.versionOf('d')]).toEqual([0, 0]);
+    const upkeep = [register('i1', {}, '', 3_600_000), deregister('i1'), del('a'), txn([], [del('b')])];
+    expect(await send(...upkeep)).toEqual(upkeep.map(() => 'OK'));
+    await setFree(2 * GiB, '');
+    expect(await send(put('d', '1'))).toEqual(['OK']);
+  });
+
+  test('a burst between two measurements stops at the reserve', async () => {
+    await start();
+    await setFree(260 * MiB, 'disk');
+    // The disk is not measured again.
+    low.disk.usage = () => new Promise(() => {});
+    const outcomes = await send(...Array.from({ length: 20 }, () => put('a', 'x'.repeat(500_000))));
+    expect(outcomes).toEqual([...Array(3).fill('OK'), ...Array(17).fill('NO_SPACE')]);
+  });
+
+  test.each([
+    [3_600_000, true],
+    [undefined, false],
+  ])('with a retention of %s, history is compacted early: %s', async (retentionMs, isCompacted) => {
+    await start(retentionMs === undefined ? {} : { retentionMs });
+    await send(put('a', '2'));
+    await setFree(500 * MiB, 'disk');
+    await cluster.tick(100);
+    // So little history is not worth losing yet.
+    expect(writer.running.machine.compactedRevision).toBe(0);
+    const rewrites = low.disk.compactions;
+    await setFree(200 * MiB, 'diskfull');
+    await cluster.tick(100);
+    expect(writer.running.machine.compactedRevision > 0).toBe(isCompacted);
+    expect([low.disk.compactions > rewrites, writer.disk.compactions]).toEqual([isCompacted, 0]);
+  });
+
+  test('its last report stops counting once it is down', async () => {
+    await start();
+    await setFree(200 * MiB, 'diskfull');
+    await low.crash();
+    await cluster.until('the alarm clears', () => writer.running.alarms.length === 0);
+    expect(await send(put('d', '1'))).toEqual(['OK']);
+  });
+});
