@@ -117,6 +117,10 @@ export const tasks = {
     xds: ['Time and CPU time for one change to reach 2,000 xDS streams (40 s)', ts('bench/xds.ts')],
     zookeeper: ['Reads, writes and creates beside ZooKeeper (4.5 min)', ts('bench/zookeeper/main.ts')],
     console: ['The console in Chromium with 10,000 instances (3 min)', ts('bench/console/main.ts')],
+    neighbours: [
+      "A well-behaved team's requests beside another team's mistakes (3 min)",
+      ts('bench/neighbours/main.ts'),
+    ],
     cli: ['CPU time of `quorate config get` beside `node -e 0` (30 s)', ts('bench/command.ts')],
     endurance: ['Memory, latency and data size under full load (10 min)', ts('bench/endurance/main.ts')],
     checker: ['Speed of the linearizability checker (1 min)', ts('test/chaos/linearizability/bench.ts')],
