@@ -32,7 +32,7 @@ const contentOf = (round: number) => `round: ${round}\n${'# padding\n'.repeat(10
 const cluster = await TestCluster.start({ timers: 'default', nacos: true });
 const clients: NacosClient[] = [];
 const clientAt = (at: number) => present(clients[at % clients.length], 'it has connected');
-const show = (title: string, result: string) => console.log(title.padEnd(48) + result);
+const show = (title: string, result: string) => console.log(title.padEnd(52) + result);
 const percent = ([share = 0]: readonly number[]) => `${(share * 100).toFixed(1)} % of a core`;
 const times = (all: readonly number[]) =>
   `median ${median(all).toFixed(0)} ms, at most ${Math.max(...all).toFixed(0)} ms`;
@@ -58,7 +58,7 @@ try {
   show('resident memory per connection', `${(((residentMiB - before.residentMiB) * 1_024) / count).toFixed(1)} KiB`);
 
   const notifiedMs: number[] = [];
-  const updatedMs: number[] = [];
+  const cpuMs: number[] = [];
   for (let round = 1; round <= rounds; round++) {
     let [waiting, lastAt] = [count, 0];
     for (const client of clients)
@@ -67,6 +67,7 @@ try {
         client.onPush = () => {};
         if (--waiting === 0) lastAt = performance.now();
       };
+    const { cpuSeconds } = await usage(pid);
     const begun = performance.now();
     await publish(publisher, shared, contentOf(round));
     await until('all are notified', () => waiting === 0, 60_000);
@@ -78,11 +79,11 @@ try {
       if (content !== contentOf(round)) throw new Error(`a client got ${content}`);
       await listen(clientAt(at), [shared, content]);
     });
-    updatedMs.push(performance.now() - begun);
+    cpuMs.push(((await usage(pid)).cpuSeconds - cpuSeconds) * 1_000);
     await delay(500);
   }
   show('from a publication until all are notified', times(notifiedMs));
-  show('until all have queried and listen again', times(updatedMs));
+  show('CPU time until all have queried and listen again', times(cpuMs));
   publisher.cut();
 } finally {
   for (const client of clients) client.cut();

@@ -22,6 +22,8 @@ import { configRoutes } from './config/routes.js';
 import { configRpcs } from './config/rpcs.js';
 import { NacosConnections } from './connections.js';
 import type { Context } from './context.js';
+import { documentKind, serviceKind } from './fuzzy/kinds.js';
+import { FuzzyWatches } from './fuzzy/watches.js';
 import { healthRoutes } from './health.js';
 import { HttpRouter } from './http-router.js';
 import { loginRoutes } from './login.js';
@@ -47,7 +49,7 @@ export interface NacosOptions {
 }
 
 /** The optional features that are served. Clients do not use the others. */
-const abilities: readonly string[] = ['supportPersistentInstanceByGrpc'];
+const abilities: readonly string[] = ['fuzzyWatch', 'supportPersistentInstanceByGrpc'];
 
 export class Nacos {
   private readonly connections: NacosConnections;
@@ -75,6 +77,8 @@ export class Nacos {
     const config = configContext(context, this.naming.directory.links);
     rpcs.add(configRpcs, config);
     routes.add(configRoutes, config);
+    for (const kind of [documentKind(calls.replica), serviceKind(this.naming)])
+      rpcs.add([new FuzzyWatches(kind, context).rpc], undefined);
 
     this.grpc.register(unaryPath, { kind: 'unary', onCall: (bytes, call) => rpcs.onCall(bytes, call) });
     this.grpc.register(streamPath, {

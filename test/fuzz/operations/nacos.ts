@@ -85,6 +85,18 @@ export const nacosOperations: readonly Operation[] = [
   rpc('ConfigQueryRequest', name, ofDocument),
   rpc('ConfigBatchListenRequest', listen, ofDocument),
   rpc('ConfigRemoveRequest', { ...name, tag: '' }, ofDocument),
+  ...['Config', 'Naming'].map((kind) =>
+    rpc(
+      `${kind}FuzzyWatchRequest`,
+      {
+        groupKeyPattern: 'public>>*>>nacos*',
+        watchType: 'WATCH',
+        receivedGroupKeys: ['a+G+public'],
+        initializing: true,
+      },
+      ofDocument,
+    ),
+  ),
   rest('POST v1/auth/login', { body: { username: 'nobody-$n', password: 'password' } }),
   rest('GET v1/console/health/readiness'),
   rest('POST v1/cs/configs', { body: { ...name, content: '{}', ...options }, headers: { casMd5: '0' } }),

@@ -131,6 +131,11 @@ export class Directory implements InstanceSubscriber {
     return this.elementsOf(ref).flatMap(([key, element]) => (element.endpoint === id ? key : []));
   }
 
+  /** Returns the services that have instances, by their names in the registry. */
+  servicesIn(namespace: string): ReadonlyMap<string, Pick<Service, 'originalName'>> | undefined {
+    return this.namespaces.get(namespace);
+  }
+
   /** Returns the sorted names of a group's services. */
   namesIn(namespace: string, group: string, mayRead: (service: string) => boolean): string[] {
     const names: string[] = [];

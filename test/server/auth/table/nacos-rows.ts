@@ -44,6 +44,7 @@ const added = { ...existing, port: '81' };
 const instance = { ip: '127.0.0.1', port: 81 };
 const finds = ['service read prod/web'];
 const registers = ['service register prod/web'];
+const fuzzyWatch = { groupKeyPattern: 'prod>>*>>*', watchType: 'WATCH' };
 const login = { username: 'ann', password: 'right' };
 
 export const nacosRows: readonly Row[] = [
@@ -75,6 +76,8 @@ export const nacosRows: readonly Row[] = [
   rest('GET v1/console/namespaces', 'a name'),
   rest('POST v1/console/namespaces', writes, { customNamespaceId: name.tenant }, { lists: true }),
 
+  rpc('ConfigFuzzyWatchRequest', reads, fuzzyWatch, { lists: true }),
+  rpc('NamingFuzzyWatchRequest', finds, fuzzyWatch, { lists: true }),
   rpc('InstanceRequest', registers, { ...service, type: 'registerInstance', instance }),
   rpc('BatchInstanceRequest', registers, { ...service, type: 'batchRegisterInstance', instances: [instance] }),
   rpc('PersistentInstanceRequest', registers, { ...service, type: 'deregisterInstance', instance }),
