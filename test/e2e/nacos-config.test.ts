@@ -13,7 +13,9 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 const connect = (name: string) =>
-  until(`${name} accepts a Nacos client`, () => NacosClient.connect(cluster.member(name).nacos ?? '').catch(() => {}));
+  until(`${name} accepts a Nacos client`, () =>
+    NacosClient.connect(cluster.member(name).nacos ?? '').catch(() => undefined),
+  );
 
 it('reads its writes on every member, and loses no change when a member is killed', async () => {
   const leader = await cluster.leader();
