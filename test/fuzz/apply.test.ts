@@ -21,7 +21,12 @@ async function startMember() {
   const nacosAddress = `127.0.0.1:${await freeNacosPort()}`;
   const address = `127.0.0.1:${await freePort()}`;
   const xds = { address, bound: address, advertised: undefined, tls: undefined };
-  const api = await startApi(log, { nacosAddress, xds, keyFile: await writeKeyFile(directory) });
+  const api = await startApi(log, {
+    nacosAddress,
+    xds,
+    enabled: { apollo: true },
+    keyFile: await writeKeyFile(directory),
+  });
   const link = new Link(`127.0.0.1:${api.server.port}`, undefined, new Link(nacosAddress), new Link(address));
   onTestFinished(async () => {
     link.disconnect();
