@@ -44,6 +44,10 @@ export const tasks = {
       "Every xDS resource against Envoy's API definitions, with go-control-plane (1 min; needs Go)",
       ts('test/protocols/xds/envoy/main.ts'),
     ],
+    xds: [
+      'Load balancing, drains and failover with unmodified gRPC xDS clients, without and with authentication and TLS; parts: go, java, python, node; -t PATTERN selects tests (10 min; needs Linux, Go 1.26, Java 17, Maven and Python 3.10)',
+      ts('test/protocols/xds/clients/main.ts'),
+    ],
     languages: [
       'The Python, Go and Java examples, without and with TLS and authentication; parts: python, go, java (4 min; needs Python 3.10, Go 1.22, Java 17 and Maven)',
       [...ts('examples/languages/main.ts'), '--both'],

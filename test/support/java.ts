@@ -8,7 +8,7 @@ import { until } from './until.js';
 
 export type Properties = Readonly<Record<string, string | number | boolean>>;
 
-const light = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx256m'];
+export const lightJvm = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx256m'];
 const startMs = 300_000;
 
 export const missingJava = missingTool('mvn', 'maven');
@@ -24,7 +24,7 @@ export async function buildProject(project: string): Promise<void> {
     'dependency:build-classpath',
     '-Dmdep.outputFile=target/classpath',
   ];
-  const { code, output } = await runTool('mvn', args, { MAVEN_OPTS: light.join(' '), ...process.env });
+  const { code, output } = await runTool('mvn', args, { MAVEN_OPTS: lightJvm.join(' '), ...process.env });
   if (code !== 0) throw new Error(output);
 }
 
@@ -54,7 +54,7 @@ export class JavaPrograms extends Programs {
         .join(''),
     );
     return this.start('java', [
-      ...light,
+      ...lightJvm,
       `-Djava.io.tmpdir=${this.directory}`,
       `@${file}`,
       '-cp',

@@ -1,0 +1,12 @@
+import { defineConfig } from 'vitest/config';
+
+/** Config for `npm run verify -- xds`. Run it through main.ts, which builds the clients and isolates the network. */
+export default defineConfig({
+  test: {
+    include: ['test/protocols/xds/clients/*.verify.ts'],
+    reporters: 'verbose',
+    hideSkippedTests: true,
+    testTimeout: 300_000,
+    hookTimeout: 300_000,
+  },
+});
