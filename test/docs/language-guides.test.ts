@@ -23,7 +23,9 @@ describe.each([
     const sources = readdirSync(directory, { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith(extension))
       .map((file) => readFileSync(path.join(directory, file), 'utf8'));
-    const excerpts = page.blocks(language);
+    // `npm run verify -- xds` runs this block itself.
+    const [xds] = page.blocks(language, 'Load balance gRPC calls');
+    const excerpts = page.blocks(language).filter((block) => block !== xds);
     expect(excerpts.length).toBeGreaterThan(4);
     expect(excerpts.filter((excerpt) => !sources.some((source) => hasExcerpt(source, excerpt)))).toEqual([]);
   });
