@@ -42,12 +42,18 @@ it('lists all members, and warns that clients do not fail over', async () => {
 it('gives one target to clients that can fail over within it', async () => {
   expect(await bootstrap('--server', 'q.example:7501')).toMatchObject({ uris: ['dns:///q.example:7501'], errors: '' });
   const both = [expect.stringMatching(/^ipv4:127\.0\.0\.1:\d+,127\.0\.0\.1:\d+$/)];
-  expect(await bootstrap('--client', 'python')).toMatchObject({ uris: both, errors: '' });
+  expect(await bootstrap('--client', 'python', '--plaintext')).toMatchObject({ uris: both, errors: '' });
   expect(await bootstrap('--client', 'node')).toMatchObject({
     uris: both,
     credentials: [{ type: 'insecure' }],
     errors: expect.stringContaining('tls.xds.plain'),
   });
+});
+
+it('does not give a list of addresses to a TLS client, which could not verify a certificate against it', async () => {
+  const { uris, errors } = await bootstrap('--client', 'python');
+  expect(uris.sort()).toEqual(cluster.members.map(({ xds }) => `dns:///${xds}`).sort());
+  expect(errors).toContain('does not fail over');
 });
 
 it('includes the token only on request', async () => {

@@ -39,9 +39,9 @@ export function bootstrapCommand(terminal: Terminal): Command {
 Save the output and set GRPC_XDS_BOOTSTRAP to its path. The client needs the "service read" permission.
 
 For failover, give all members the same xDS port and one DNS name, and pass it as --server. Without such a name,
-Python, C++ and Node clients can still fail over between IP addresses if you specify --client. Go and Java clients
-then keep their last list of instances while their member is down. "quorate run --xds" needs none of this.
-See docs/guides/xds.md.
+Python, C++ and Node clients can still fail over between IP addresses if you specify --client, but not with TLS.
+Other clients then keep their last list of instances while their member is down. "quorate run --xds" needs none
+of this. See docs/guides/xds.md.
 
 Examples:
   quorate xds bootstrap --server quorate.example.com:7501 --zone eu-1 > bootstrap.json
@@ -51,26 +51,33 @@ Examples:
       const settings = callSettings(command, terminal);
       const warn: Warn = (message) => terminal.writeError(`warning: ${message}`);
       const token = tokenToInclude(settings, options, warn);
+      const tls = usesTls(settings, options, warn);
       const bootstrap = bootstrapOf({
-        uris: await serverUris(settings, options, warn),
+        uris: await serverUris(settings, options, tls, warn),
         id: options.id || hostname(),
         zone: options.zone,
         token,
-        tlsFiles: usesTls(settings, options, warn) ? settings.tlsEnvironment : undefined,
+        tlsFiles: tls ? settings.tlsEnvironment : undefined,
       });
       printResult(terminal, settings.format, bootstrap, () => JSON.stringify(bootstrap, undefined, 2));
     });
 }
 
-async function serverUris(settings: CallSettings, { server, client }: Options, warn: Warn): Promise<string[]> {
+async function serverUris(
+  settings: CallSettings,
+  { server, client }: Options,
+  tls: boolean,
+  warn: Warn,
+): Promise<string[]> {
   if (server) return [uriOf(formatAddress(server))];
   const { addresses, advertised, silent } = await findXdsServers(settings);
   if (advertised) return [uriOf(advertised)];
   if (silent.length > 0) warn(`the file omits ${silent.join(', ')}, which did not respond`);
   if (addresses.length === 1) return addresses.map(uriOf);
-  const shared = sharedUriOf(addresses, client);
+  // A client verifies the certificate against its target's name, and no certificate matches a list of addresses.
+  const shared = tls ? undefined : sharedUriOf(addresses, client);
   if (shared) return [shared];
-  const orClient = client === undefined ? ', specify --client python or --client node' : '';
+  const orClient = client === undefined && !tls ? ', specify --client python or --client node' : '';
   warn(
     `a client with this file does not fail over when its member stops, and keeps its last list of instances: pass one DNS name for all members as --server${orClient}, or use "quorate run --xds"`,
   );

@@ -250,7 +250,16 @@ function scenario(language: Language, secure: boolean): void {
       expect(await runOrThrow(await example(code, site.cluster.directory), { env })).toContain('SERVING');
     });
 
-  const routes: Route[] = has('address list') ? ['name', 'address list', 'relay'] : ['name', 'relay'];
+  const failsOverInList = has('address list') && !(secure && has('tls'));
+  if (!failsOverInList)
+    test("a client connects with the members' addresses", async () => {
+      const own = await site.driver(language, 'address list');
+      onTestFinished(() => own.stop());
+      await web.add('only');
+      await reaches(['only'], web, own);
+    });
+
+  const routes: Route[] = failsOverInList ? ['name', 'address list', 'relay'] : ['name', 'relay'];
   test.each(routes)('after its member is killed, a client learns of the next change (%s)', async (route) => {
     const own = await site.driver(language, route);
     onTestFinished(() => own.stop());
