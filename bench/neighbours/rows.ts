@@ -30,12 +30,17 @@ export interface Row {
 
 type Request = (connection: Connection, n: number) => Promise<unknown>;
 
-function counted(request: Promise<unknown>, tally: Tally): Promise<unknown> {
+/** Resolves to whether the request was accepted. */
+function counted(request: Promise<unknown>, tally: Tally): Promise<boolean> {
   return request.then(
-    () => tally.accepted++,
+    () => {
+      tally.accepted++;
+      return true;
+    },
     (error: unknown) => {
       if (!(error instanceof CallFailed)) throw error;
       tally.rejected++;
+      return false;
     },
   );
 }
@@ -66,7 +71,9 @@ function hangingChecks(count: number): Row['run'] {
     const checks = [{ http: {}, intervalMs: 60_000, timeoutMs: 60_000 }];
     await inParallel(count, 32, async (n) => {
       const instance = { namespace, service: `noisy-${n}`, id: 'a', address: '127.0.0.1', port, checks };
-      await counted(call(connection, registryService.register, { instance, ttlMs: 600_000 }), tally);
+      const register = () => call(connection, registryService.register, { instance, ttlMs: 600_000 }, patienceMs);
+      // The write rate limit must not reduce the number of checks.
+      while (!(await counted(register(), tally))) await pause(50);
     });
   };
 }
