@@ -73,7 +73,7 @@ quota: auto
 # so leave it commented out for as long as you may need to downgrade.
 # disk:
 #   # Below this, the `diskfull` alarm is raised and the cluster rejects writes that add data. `off` accepts writes until
-#   # the member stops. Default: auto (an eighth of the disk, from 64MiB to 256MiB, and at most half of it)
+#   # the member stops. Default: auto (an eighth of the disk, from 96MiB to 256MiB, and at most half of it)
 #   reserve: auto
 #   # Below this, the `disk` alarm is raised and old revisions are compacted early. `off` waits for the reserve.
 #   # Default: auto (1GiB, or less on a disk under 3GiB)

@@ -90,7 +90,7 @@ test('distinct keys fill the disk up to the reserve, and deleting them is enough
   };
   await until('the disk stays full', async () => {
     await Promise.all(Array.from({ length: 8 }, fill));
-    return Number((await client.call(kvService.range, { ...all, count_only: true })).count) > 330;
+    return Number((await client.call(kvService.range, { ...all, count_only: true })).count) > 260;
   });
   await client.call(kvService.deleteRange, all);
   await untilAlarms('');
@@ -143,7 +143,7 @@ test('while another program fills the disk, each protocol rejects growth and sti
   expect(await eureka.status('POST apps/E', { instance: instance('E', 'new') })).toBe(503);
   expect(await zookeeper.code('setData', '/z', { data: '2' })).toBe('quotaExceeded');
   const metrics = await (await fetch(`http://${cluster.member('n3').client}/metrics`)).text();
-  expect(metrics).toContain(`quorate_disk_reserve_bytes ${64 * MiB}\n`);
+  expect(metrics).toContain(`quorate_disk_reserve_bytes ${96 * MiB}\n`);
 
   await consul.must('PUT agent/check/pass/ttl');
   await consul.must('PUT agent/check/fail/ttl');

@@ -29,10 +29,11 @@ export interface DiskThresholds {
 
 /**
  * The defaults are amounts, not percentages, because a large disk that is 99% full can still have plenty of room. The
- * reserve is what LevelDB needs to keep working: it writes a compaction's output before it deletes the input.
+ * reserve is what LevelDB needs to keep working: it writes a compaction's output before it deletes the input, and
+ * under heavy writes that input is up to twelve memtables.
  */
 export function thresholdsOf(settings: DiskSettings, totalBytes: number): DiskThresholds {
-  const usual = Math.min(Math.max(totalBytes / 8, 64 * MiB), 256 * MiB, totalBytes / 2);
+  const usual = Math.min(Math.max(totalBytes / 8, 96 * MiB), 256 * MiB, totalBytes / 2);
   const reserveBytes = Math.floor(settings.reserveBytes ?? usual);
   const base = reserveBytes || usual;
   const warningBytes = settings.warningBytes ?? base + Math.min(3 * base, 768 * MiB, (totalBytes - base) / 3);
