@@ -13,6 +13,7 @@ const long = [
   'test/protocols/dns/dig.test.ts',
   'test/protocols/etcd/{client-etcd3,commands,contract,fuzz}.test.ts',
   'test/protocols/nacos/naming/canary.test.ts',
+  'test/protocols/nacos/clients/node.test.ts',
   'test/protocols/prometheus/prometheus-server.test.ts',
   'test/protocols/xds/{bootstrap,node-client}.test.ts',
   'test/server/config/canaries.test.ts',

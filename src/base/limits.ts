@@ -460,6 +460,8 @@ export const limits = {
   nacosPushRetryMs: 3_000,
   /** A Nacos client that still lacks a changed document after this long is notified again. */
   nacosReminderMs: 10_000,
+  /** Delay of an error response to Nacos' configuration client for Node.js, which retries without backoff. */
+  nacosErrorDelayMs: 500,
   /** Maximum documents in one listen request or long poll. Clients send at most 3,000. */
   nacosListensPerRequest: 4_000,
   /** Maximum content in one page of a Nacos document search. */

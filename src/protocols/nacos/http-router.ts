@@ -10,7 +10,7 @@ import { sendText } from '../../server/http/responses.js';
 import { Routes } from '../../server/http/routes.js';
 import { targetOf } from '../../server/http/target.js';
 import { credentialOf } from './credentials.js';
-import { invalid, resultFailure, textFailure } from './errors.js';
+import { ErrorCode, invalid, resultFailure, textFailure } from './errors.js';
 import { Parameters } from './parameters.js';
 
 const methods = ['GET', 'POST', 'PUT', 'DELETE'] as const;
@@ -64,6 +64,7 @@ export class HttpRouter {
       new HttpCall(calls, request, response, path, noValues, {
         errorResponse: path.startsWith('/nacos/v1/') || isLogin ? textFailure : resultFailure,
         waitMs: limits.nacosWaitMs,
+        errorDelayMs: (status) => (retriesAtOnce(request, status) ? limits.nacosErrorDelayMs : 0),
         tokenOf: () => credentialOf((name) => fieldOf(name, parameters, request, isLogin)),
       });
     readBody(request, calls.budgets.requests, (problem, body) => {
@@ -81,6 +82,12 @@ export class HttpRouter {
 }
 
 const noValues = {};
+
+/** Node's configuration client repeats a failed request without pause, even if it was denied. */
+function retriesAtOnce({ headersDistinct }: IncomingMessage, status: number): boolean {
+  if (status === ErrorCode.notFound) return false;
+  return headersDistinct['client-version']?.[0]?.startsWith('nodejs-diamond-client/') === true;
+}
 
 /** Returns a field of the caller's credentials. A login verifies its password itself, unless that is a token. */
 function fieldOf(name: string, parameters: Parameters, request: IncomingMessage, isLogin: boolean): string | undefined {

@@ -32,6 +32,8 @@ export interface HttpDialect {
   tokenOf?(request: IncomingMessage, query: URLSearchParams): string | undefined;
   /** If true, 401 responses have no WWW-Authenticate challenge. */
   readonly omitsChallenge?: boolean;
+  /** Returns how long to delay an error response, to pace a client that retries without backoff. */
+  errorDelayMs?(status: number): number;
 }
 
 /** An HTTP/1.1 request whose response has a status, headers and a body. */
@@ -92,7 +94,10 @@ export class HttpCall extends Call<HttpResponse> {
     // Some clients send their password only after a challenge (RFC 9110 §11.6.1).
     const challenge = response.status === 401 &&
       !this.dialect.omitsChallenge && { 'www-authenticate': 'Basic realm="quorate", charset="UTF-8"' };
-    this.send({ ...response, headers: { ...response.headers, ...challenge } });
+    const send = (): void => this.send({ ...response, headers: { ...response.headers, ...challenge } });
+    const delayMs = this.dialect.errorDelayMs?.(response.status);
+    if (delayMs) setTimeout(() => this.calls.requests.attempt(this.path, send), delayMs).unref();
+    else send();
   }
 }
 
