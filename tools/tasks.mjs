@@ -92,6 +92,10 @@ export const tasks = {
       "Apollo's Java client after an import, through a canary release and killed members (2 min; needs Java 17 and Maven)",
       vitest('test/protocols/apollo/vitest.config.ts'),
     ],
+    nacos: [
+      "Nacos' SDKs and frameworks, with authentication off and on; parts: java32, java25, java20, java14, go, python, node, spring, dubbo, tls; --auth off|on (10 min; needs Java 17, Maven, Go 1.24 and Python 3.10)",
+      ts('test/protocols/nacos/clients/main.ts'),
+    ],
     zookeeper: [
       "kazoo, zkCli, Curator, Kafka, and a real ZooKeeper (5 min; needs Maven and Debian's zookeeper and python3-{kazoo,pytest,mock,objgraph,gevent})",
       vitest('test/protocols/zookeeper/vitest.config.ts'),
@@ -133,6 +137,10 @@ export const tasks = {
   example: {
     compute: ['Two Python services written for Consul', ts('examples/compute/main.ts')],
     kubernetes: ['A Kubernetes API server that stores its data in Quorate', ts('examples/kubernetes/main.ts')],
+    nacos: [
+      'A bad canary reaches one of four Spring Cloud Alibaba processes, and is rolled back (needs Java 17 and Maven)',
+      ts('examples/nacos/main.ts'),
+    ],
     nginx: ['Three nginx servers go through a bad and a good canary release', ts('examples/nginx/main.ts')],
     patroni: ['PostgreSQL failover with Patroni', ts('examples/patroni/main.ts')],
     python: languageExample('python', 'Python 3.10'),

@@ -78,7 +78,9 @@ export interface TestClusterOptions {
   /** The open file limit of each member. */
   readonly openFiles?: number;
   /** Gives members certificates and requires mutual TLS between them. Clients use TLS too. */
-  readonly tls?: boolean | { readonly clients?: 'optional' | 'required'; readonly xds?: object };
+  readonly tls?:
+    | boolean
+    | { readonly clients?: 'optional' | 'required'; readonly plain?: readonly string[]; readonly xds?: object };
 }
 
 export class TestCluster {

@@ -1,0 +1,24 @@
+/** The SDKs under test, and the optional features that each one has. */
+import { go, java, node, python, type Toolchain } from './toolchains.js';
+
+export type Feature = 'grpc' | 'cas' | 'labels' | 'beta' | 'search' | 'batch' | 'services' | 'close';
+
+export interface Sdk {
+  /** The part name on the command line, the application name, and the prefix of the SDK's documents and services. */
+  readonly name: string;
+  readonly toolchain: Toolchain;
+  readonly features: readonly Feature[];
+}
+
+const modern = ['grpc', 'cas', 'labels', 'batch', 'services', 'close'] as const;
+
+/** The other versions are pinned in go.mod, requirements.txt and package.json. */
+export const sdks: readonly Sdk[] = [
+  { name: 'java32', toolchain: java('3.2.1'), features: modern },
+  { name: 'java25', toolchain: java('2.5.1'), features: modern },
+  { name: 'java20', toolchain: java('2.0.4'), features: ['grpc', 'cas', 'services', 'close'] },
+  { name: 'java14', toolchain: java('1.4.6'), features: ['services'] },
+  { name: 'go', toolchain: go, features: [...modern, 'beta', 'search'] },
+  { name: 'python', toolchain: python, features: [...modern, 'beta'] },
+  { name: 'node', toolchain: node, features: [] },
+];
