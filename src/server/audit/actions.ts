@@ -208,7 +208,7 @@ export function onRelease({ namespace, id, move }: Pick<ReleaseMoveCommand, 'nam
 }
 
 function onQuota({ scope, name, limits, unset }: PutQuotaCommand): Action {
-  const owner = `${scope} ${name}`.trimEnd();
+  const owner = name === '' ? scope : `${scope}:${name}`;
   if (!limits) return on('quota remove', owner);
   const changes = [...Object.entries(limits), ...unset.map((resource) => [resource, 'none'])];
   return on('quota set', owner, changes.map((change) => change.join('=')).join(' '));
