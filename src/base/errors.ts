@@ -353,7 +353,7 @@ export const reasons = {
    * The request exceeds the quota of a namespace, key prefix or user (docs/operations/quotas.md). Other tenants are not
    * affected. Deletes, keep-alives and deregistrations are still accepted.
    * @action Do not retry at once. Free the resource that the message names, or ask an administrator to raise the quota.
-   * @metadata `scope`, `name`, `resource`, `max`, `used`
+   * @metadata `scope`, `name`, `resource`, `max`, `used`, and `retryAfterMs` for `writesPerSecond`
    */
   QUOTA_EXCEEDED: Code.RESOURCE_EXHAUSTED,
   /**

@@ -359,6 +359,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     const { error, retry } = failure;
     if (isDenied(failure)) this.onDenial(error);
     else if (error.reason === 'REVISION_IN_FUTURE') this.onAhead(error);
+    // A running watch outlasts a full quota, which may still count the watch's own previous stream.
+    else if (error.reason === 'QUOTA_EXCEEDED' && this.hasStarted) this.failOver(error.message, true);
     else if (retry !== 'never' || error.reason === 'CANCELLED' || error.reason === 'DEADLINE_EXCEEDED')
       this.failOver(error.message, retry === 'later');
     else this.end(error);

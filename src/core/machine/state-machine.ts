@@ -21,15 +21,17 @@ import {
 } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import type { ConfigVersion } from '../model/config-keys.js';
+import type { RequiredPermission } from '../model/grant.js';
 import type { KeyVersion } from '../model/key-version.js';
 import type { Publication } from '../model/publication.js';
+import { Rights } from '../model/rights.js';
 import { isForeignLease } from './auth/lease-rights.js';
 import { authorize, scopeToUser } from './auth/permission.js';
 import { AuthTable } from './auth/table.js';
 import type { Batch, Request, Run } from './batch.js';
 import { type BoundsAt, boundsAt } from './bounds.js';
 import { BulkStreams, checkFreshPacket, type RunOperation } from './bulk-streams.js';
-import { applyCommand, type Command, growthOf, type SingleCommand } from './commands/all.js';
+import { applyCommand, type Command, growthOf, missingForCommand, type SingleCommand } from './commands/all.js';
 import { readTxn } from './commands/txn.js';
 import { configAt, configHistory, configVersion } from './config/config-view.js';
 import { DocumentVersions } from './config/document-versions.js';
@@ -466,6 +468,11 @@ export class StateMachine {
   /** Returns the authorization error that the command would cause now, or undefined if it would be allowed. */
   authorize(command: Command, principal: Principal, wallMs: number): ErrorResult | undefined {
     return authorize(this.parts, command, principal, wallMs);
+  }
+
+  /** Returns one of the permissions that a command requires, which names what the command changes. */
+  permissionFor(command: Command): RequiredPermission | undefined {
+    return missingForCommand(Rights.none, command, this.parts, ANONYMOUS);
   }
 
   /** Returns the lease attached to the key, or undefined if the key does not exist. */

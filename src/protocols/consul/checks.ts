@@ -73,6 +73,7 @@ export class ReportedChecks {
 
   private write(request: ConsulRequest, id: string, report: Report): void {
     const now = Date.now();
+    request.call.caller.usage.isKeepAlive = true;
     transact(
       request.call,
       (txn) => {

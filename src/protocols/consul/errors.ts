@@ -25,8 +25,11 @@ export function errorResponse({ reason, message, metadata }: Failure): HttpRespo
   if (reason === 'INVALID_TOKEN') return { status: 403, headers, body: 'ACL not found' };
   if (isDenial(reason)) return { status: 403, headers, body: 'Permission denied' };
   if (reason === 'OVERLOADED' && metadata.limit !== undefined) return { status: 429, headers, body: text };
-  if (reason === 'QUOTA_EXCEEDED')
-    return { status: quotaExceededStatus, headers: { ...headers, [agentHeaders.reason]: reason }, body: text };
+  if (reason === 'QUOTA_EXCEEDED') {
+    // Consul's own rate limit responds with 429.
+    const status = metadata.retryAfterMs === undefined ? quotaExceededStatus : 429;
+    return { status, headers: { ...headers, [agentHeaders.reason]: reason }, body: text };
+  }
   // Consul has no status code for a full store, so a header tells our importer not to retry.
   // Agents likewise need to know when to use another member, or to join again.
   const cause = metadata.agentReason ?? (reportedReasons.has(reason) ? reason : undefined);

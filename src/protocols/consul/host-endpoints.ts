@@ -101,6 +101,7 @@ function onHeartbeat(request: ConsulRequest, renewals: KeepAliveBatcher, dns: Ag
   // If a catalog write has failed `serfHealth`, joining again restores it.
   if (!held || !version || lostSince(nodeRecordOf(version)) !== undefined) throw unknownAgent();
   dns.start();
+  call.caller.usage.isKeepAlive = true;
   const reply = () => replyWithChecks(request, node, hash);
   call.after(renewals.renew(held.lease, call.caller.principal), (isRenewed) => {
     // The renewal also fails if the grant has just been revoked.

@@ -50,6 +50,7 @@ export function serveElection(table: Handlers, replica: Member): void {
   table.serverStream(electionService.observe, ({ name }, call) => {
     requireAsClient(call, needsToSee({ name }));
     if (call.replica.isBehind) throw catchingUpError();
+    call.countAsWatch();
     const observer = new Observer(call, claimPrefix(name), leaders.watch(call));
     observer.start();
     return observer;

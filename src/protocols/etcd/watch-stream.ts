@@ -131,16 +131,21 @@ export class EtcdWatchStream implements BidiHandler<WatchRequest>, WatchStream {
       this.rejectCreate(spec ? duplicateId : emptyRange);
       return;
     }
+    const { caller, watches } = this.call;
+    const toRead = need.keys('read', spec.range.key, spec.range.end);
     try {
+      caller.usage.checkWatch();
       this.call.retain(memoryOf(spec));
     } catch (thrown) {
       if (!(thrown instanceof QuorateError)) throw thrown;
+      caller.usage.meters.rejections.note(thrown);
       this.rejectCreate(etcdTextOf(thrown).text);
       return;
     }
     const watch = new WatchedRange(this, chosen ? request.watch_id : this.freeId(), spec);
+    watches.addUnchecked(watch.id, caller, toRead);
     this.watches.set(watch.id, watch);
-    this.call.caller.audit?.onRead([need.keys('read', spec.range.key, spec.range.end)]);
+    caller.audit?.onRead([toRead]);
     const { machine } = this.call;
     this.send({ watch_id: watch.id, created: true }, machine.revision);
     watch.start(spec.startRevision === 0 ? machine.revision : revisionOf(spec.startRevision - 1));
@@ -173,6 +178,7 @@ export class EtcdWatchStream implements BidiHandler<WatchRequest>, WatchStream {
     watch.end();
     this.watches.delete(watch.id);
     this.call.release(memoryOf(watch.spec));
+    this.call.watches.delete(watch.id);
   }
 
   // Permissions.
@@ -252,6 +258,8 @@ export class EtcdWatchStream implements BidiHandler<WatchRequest>, WatchStream {
   }
 
   sendCompacted(watch: WatchedRange, compactedRevision: Revision): void {
+    // Clients do not cancel a watch that the member has ended.
+    this.call.watches.delete(watch.id);
     // As in etcd, this response's header has no revision.
     this.send({ watch_id: watch.id, canceled: true, compact_revision: compactedRevision }, revisionOf(0));
     this.onCaughtUp();

@@ -5,6 +5,7 @@ import type { StreamCall } from '../../net/grpc/call.js';
 import { type Origin, originOf } from '../../server/auth/origin.js';
 import type { Calls } from '../../server/call/calls.js';
 import type { OpenCall } from '../../server/call/open-calls.js';
+import { HeldWatches } from '../../server/usage/held-watches.js';
 import { encodePayload } from './payload.js';
 
 /**
@@ -62,6 +63,8 @@ export class NacosConnection implements OpenCall {
   readonly path = '/nacos/ConnectionSetupRequest';
   readonly endsAtStop = true;
   readonly caller: { readonly origin: Origin; isAnonymous: boolean };
+  /** The connection's listeners and subscriptions, by the keys of their pushes. */
+  readonly watches = new HeldWatches();
   place = 0;
   setup: Setup;
   isClosed = false;
@@ -222,6 +225,7 @@ export class NacosConnection implements OpenCall {
     for (const attachment of this.attachments.splice(0))
       this.calls.requests.attempt(this.path, () => attachment.onClose(ending));
     this.release(this.retainedBytes);
+    this.watches.close();
     if (this.requestsInFlight === 0) this.closeSocket();
   }
 

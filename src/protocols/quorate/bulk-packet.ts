@@ -4,9 +4,10 @@
  */
 
 import { QuorateError } from '../../base/errors.js';
-import type { LeaseId } from '../../base/ids.js';
+import { keyOf, type LeaseId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { ConfigPublishCommand } from '../../core/machine/commands/config-publish.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
 import type { ConfigChange, Publication } from '../../core/model/publication.js';
 import { checkComment, checkLabel, checkLease, checkStream, invalidField } from '../../core/model/validate.js';
 import { encodeOperation, packBulk, publicationToWire, rejectionToWire } from '../../replica/codec/bulk-codec.js';
@@ -21,6 +22,8 @@ export interface BulkPacket {
   readonly last: number;
   /** The encoded command, for `Replica.submitPacked`. */
   readonly command: Buffer;
+  /** The permission for the first operation, which stands for the packet in the usage report. */
+  readonly subject: RequiredPermission | undefined;
 }
 
 /**
@@ -58,6 +61,7 @@ class PacketReader {
   private to = 0;
   private count = 0;
   private bytes = 0;
+  private subject: RequiredPermission | undefined;
 
   constructor(
     private readonly request: Buffer,
@@ -112,7 +116,7 @@ class PacketReader {
     checkComment(comment);
     this.checkSize();
     const head = { stream, first, acknowledged, author, comment, publishedAtMs };
-    return { stream, first, last: first + count - 1, command: packBulk(head, count, pieces) };
+    return { stream, first, last: first + count - 1, command: packBulk(head, count, pieces), subject: this.subject };
   }
 
   /** Adds the operation that was just parsed from this byte range. */
@@ -120,6 +124,7 @@ class PacketReader {
     // Past the operation limit, only count: checkSize() will reject the packet, and building an error for each of a
     // million empty operations would be slow.
     if (++this.count > limits.bulkOperations) return;
+    this.subject ??= this.permission();
     const reencoded = this.reencode(end - start);
     if (reencoded === undefined) {
       if (start !== this.to) {
@@ -132,6 +137,12 @@ class PacketReader {
       this.pieces.push(reencoded);
       this.bytes += reencoded.length;
     }
+  }
+
+  private permission(): RequiredPermission {
+    const { action, keyStart, keyEnd, namespace } = this.fields;
+    if (action !== bulkActions.put && action !== bulkActions.delete) return need.documents('write', namespace, '');
+    return need.keys('write', keyOf(this.request.subarray(keyStart, keyEnd)));
   }
 
   private endSlice(): void {

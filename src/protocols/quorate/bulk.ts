@@ -86,6 +86,8 @@ class BulkStreamHandler implements BidiHandler<Buffer> {
       if (outcome) this.onOutcome(packet, outcome);
       else this.call.fail(error);
     };
+    this.call.caller.usage.onRequest();
+    this.call.caller.usage.onRequired([packet.subject]);
     const waiting = this.call.replicatePacked(packet.command, deadline, onOutcome);
     if (this.closed) return;
     this.waiting.push(waiting);
@@ -111,6 +113,7 @@ class BulkStreamHandler implements BidiHandler<Buffer> {
       return;
     }
     assert(result.kind === 'bulk', `unexpected ${result.kind} result for a bulk command`);
+    for (const { error } of result.refusals) this.call.caller.usage.meters.rejections.note(error);
     const header = headerOf(this.call.replica, result.revision);
     const refusals = result.refusals.map((refused) => toRejection(first, refused));
     this.writable = this.call.write(BulkWriteResponse.encode({ header, upTo: last, refusals }));

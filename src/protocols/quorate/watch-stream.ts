@@ -47,6 +47,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
     private readonly call: StreamingCall,
     private readonly view: WatchView<Item, Content>,
   ) {
+    call.countAsWatch();
     call.retain(view.ranges.length * rangeBytes);
     call.onDrain(() => this.catching(() => this.onDrain()));
   }

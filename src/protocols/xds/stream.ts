@@ -1,8 +1,10 @@
 /** One ADS stream: tracks the client's subscriptions, and sends each resource when it is requested or has changed. */
-import { escapeTerminalControls } from '../../base/control-characters.js';
 
+import { escapeTerminalControls } from '../../base/control-characters.js';
+import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { ThrottledLog } from '../../base/throttled-log.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { checkAtMost, shown } from '../../core/model/validate.js';
 import type { Waiting } from '../../replica/types.js';
 import type { BidiHandler } from '../../server/call/message-stream.js';
@@ -40,6 +42,7 @@ export interface StreamContext {
 /** The estimated heap usage of a requested name with its watch, and of a service that a wildcard covers. */
 const bytesPerName = 3_072;
 const bytesPerService = 256;
+const quotaRetryMs = 5_000;
 /** Endpoints are spread over several responses beyond this size, because clients accept at most 4 MiB. */
 const responseBytes = 3 * 1024 * 1024;
 
@@ -62,6 +65,7 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
   /** A pending read barrier, and the revision that the last one reached. Older state is never sent. */
   private barrier: Waiting | undefined;
   private minRevision = 0;
+  private quotaRetry: NodeJS.Timeout | undefined;
   private isFull = false;
   private isClosed = false;
 
@@ -133,6 +137,7 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
     if (this.isClosed) return;
     this.isClosed = true;
     this.context.counts.streams--;
+    clearTimeout(this.quotaRetry);
     this.barrier?.cancel();
     this.unfollowNamespace?.();
     for (const watch of this.watches.values()) watch.close();
@@ -177,12 +182,14 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
       watch.setAwaited(false);
       watch.close();
       watches.delete(name);
+      call.watches.delete(name);
     }
     const known = watches.size;
     const unserved = [...names].filter((name) => !watches.has(name) && !this.addWatch(name));
     this.unserved = new Set(unserved);
     for (const [name, watch] of watches) watch.setAwaited(subscriptions.endpoints.names.has(name));
     const startsAll = wantsAll && !this.unfollowNamespace;
+    if (startsAll) call.watches.add(allServices, call.caller, need.services('read', this.client.namespace));
     if (startsAll) this.unfollowNamespace = this.directory.followNamespace(this.client.namespace, this);
     // A member that lags may also lack a permission that the caller has just been granted.
     if (startsAll || watches.size > known || unserved.length > 0) this.catchUp();
@@ -196,17 +203,42 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
     const { call, client, context } = this;
     const target = parseTarget(name, context.namespace);
     const denial = target && call.caller.denialOf([permissionFor(target)]);
-    if (target && !denial) {
+    const rejection = target && !denial ? this.countWatch(name, permissionFor(target)) : undefined;
+    if (target && !denial && !rejection) {
       this.watches.set(name, new TargetWatch(name, target, this));
       return true;
     }
     for (const type of ['endpoints', 'routes'] as const) this.subscriptions[type].sent.delete(name);
     if (this.unserved.has(name)) return false;
     if (denial) call.caller.noteDenial(denial);
+    if (rejection) {
+      call.caller.usage.meters.rejections.note(rejection);
+      return false;
+    }
     const why = denial?.message ?? 'the name must have the form service.namespace or _port._tcp.service.namespace';
     const fields = { node: client.id, caller: call.caller.origin.address };
     context.log.warn(denial ? 'denied' : 'malformed', fields, `not serving ${shown(name)} to an xDS client: ${why}`);
     return false;
+  }
+
+  /**
+   * Counts a name toward the watch quota. A name over the quota is tried again later, because clients request it only
+   * once.
+   * @throws QuorateError QUOTA_EXCEEDED if the stream serves nothing, so that the client shows the error
+   */
+  private countWatch(name: string, subject: RequiredPermission): QuorateError | undefined {
+    const { call } = this;
+    try {
+      call.watches.add(name, call.caller, subject);
+      return undefined;
+    } catch (thrown) {
+      if (!(thrown instanceof QuorateError) || (this.watches.size === 0 && !this.unfollowNamespace)) throw thrown;
+      this.quotaRetry ??= setTimeout(() => {
+        this.quotaRetry = undefined;
+        call.attempt(() => this.checkPermissions());
+      }, quotaRetryMs).unref();
+      return thrown;
+    }
   }
 
   /** @throws QuorateError OVERLOADED */

@@ -258,7 +258,8 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     this.after(openSession(shared, handshake, credentials.caller), (session) => {
       writeHandshakeResponse(out, handshake, session);
       if (!session) return this.finish();
-      const watcher = new Watcher(shared.watches, shared.calls.budgets.calls.accountOf(this.socket), this.sendEvent);
+      const memory = shared.calls.budgets.calls.accountOf(this.socket);
+      const watcher = new Watcher(shared.watches, memory, credentials, this.sendEvent);
       this.client = { credentials, session, out, mayImport, watcher };
       this.pipeline = new Pipeline(shared, this.client, this);
       this.checkPermissions();

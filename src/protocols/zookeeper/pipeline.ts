@@ -1,4 +1,5 @@
 import { assert, present } from '../../base/assert.js';
+import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { ZnodeWriteCommand } from '../../core/machine/commands/znode-write.js';
 import { asError } from '../../core/machine/failure.js';
@@ -132,7 +133,7 @@ export class Pipeline {
     if (calls.audit.settings.reads) this.caller.audit?.onRead(read.needs(this.caller));
     read.before?.();
     const out = this.beginReply(request);
-    const code = read.writeReply();
+    const code = this.writeReply(read);
     const isTooLong = out.messageBytes > limits.zookeeperReplyBytes;
     if (isTooLong) {
       const message = `rejected a ZooKeeper read: the reply would have more than ${limits.zookeeperReplyBytes} bytes`;
@@ -141,14 +142,32 @@ export class Pipeline {
     this.endReply(request, isTooLong ? ZnodeCode.marshallingError : code);
   }
 
+  /** A request over a quota fails alone. Closing the connection would endanger the session. */
+  private writeReply(read: Read): ZnodeCode {
+    const { usage } = this.caller;
+    usage.onRequest();
+    const needs = usage.usesNeeds ? read.needs(this.caller) : [];
+    usage.onRequired(needs);
+    try {
+      const rejection = usage.rejectionOfRead(needs);
+      if (rejection) throw rejection;
+      return read.writeReply();
+    } catch (thrown) {
+      if (!(thrown instanceof QuorateError) || thrown.reason !== 'QUOTA_EXCEEDED') throw thrown;
+      usage.meters.rejections.note(thrown);
+      return ZnodeCode.quotaExceeded;
+    }
+  }
+
   /**
    * Batches a write with the writes that follow it. While the memory quota is exceeded, writes are not batched, so that
    * deletes are not rejected along with the others.
    */
   private collectBatch(first: Request<Write>): Request<Write>[] {
-    const { rights } = this.caller;
+    const { rights, usage } = this.caller;
     const { replica } = this.shared.calls;
     const writes = [first];
+    usage.onRequest();
     let { bytes } = first.body;
     let operations = first.body.operations.length;
     for (let next = this.peek(first.receivedAt); next && isWrite(next); next = this.peek(first.receivedAt)) {
@@ -157,6 +176,7 @@ export class Pipeline {
       if (replica.isFull || operations > limits.bulkOperations || bytes > limits.entryBytes) break;
       if (!rights.isAdmin && !this.needsOf(next).every((each) => rights.allows(each))) break;
       writes.push(next);
+      usage.onRequest();
       this.head = undefined;
     }
     return writes;
@@ -174,15 +194,19 @@ export class Pipeline {
     const command: ZnodeWriteCommand = { kind: 'znodeWrite', session, epoch, identities, transactions };
     this.outstanding = writes.length + later.length;
     link.suspend();
+    this.caller.usage.onRequest(true);
     this.waiting = this.client.credentials.submit(command, performance.now() + timeoutMs, (error, outcome) =>
       link.resume(() => {
         this.outstanding = 0;
         this.waiting = undefined;
         if (outcome) this.onWritten(writes, outcome.result);
-        else if (error?.reason !== 'NO_SPACE') throw error;
-        // The batch exceeds the quota, but some writes may fit or be deletes, so retry them one at a time.
+        else if (error?.reason !== 'NO_SPACE' && error?.reason !== 'QUOTA_EXCEEDED') throw error;
+        // The batch exceeds a quota, but some writes may fit or be deletes, so retry them one at a time.
         else if (writes.length > 1) return this.write(writes.slice(0, 1), writes.slice(1));
-        else for (const write of writes) this.reject(write, ZnodeCode.quotaExceeded);
+        else {
+          this.caller.usage.meters.rejections.note(error);
+          for (const write of writes) this.reject(write, ZnodeCode.quotaExceeded);
+        }
         if (later.length > 0) this.write(later.slice(0, 1), later.slice(1));
       }),
     );

@@ -73,8 +73,8 @@ function setWatches(input: JuteReader, hasPersistent: boolean, client: Client): 
       data.forEach(restorer(client, Watch.data, missedData, since));
       absent.forEach(restorer(client, Watch.data, missedCreation, since));
       children.forEach(restorer(client, Watch.children, missedChildren, since));
-      for (const path of persistent) watcher.add(path, Watch.persistent);
-      for (const path of recursive) watcher.add(path, Watch.recursive);
+      for (const path of persistent) watcher.restore(path, Watch.persistent);
+      for (const path of recursive) watcher.restore(path, Watch.recursive);
     },
     writeReply: () => (session.isLocal ? ZnodeCode.noAuth : ZnodeCode.ok),
   };
@@ -104,6 +104,6 @@ function restorer({ credentials, watcher }: Client, kind: number, missed: Missed
     const type = isSeen && missed(caller.machine.znodes, path, since);
     if (type) watcher.notify(type, path);
     else if (!isSeen && caller.isAnonymous) watcher.postpone(path, restore);
-    else watcher.add(path, kind);
+    else watcher.restore(path, kind);
   };
 }

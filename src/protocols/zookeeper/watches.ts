@@ -6,10 +6,13 @@
 
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
+import { need } from '../../core/model/grant.js';
 import { EventType, type ZnodeEvent } from '../../core/model/znode.js';
 import type { Acl } from '../../core/model/znode-acl.js';
 import { parentOf, ROOT } from '../../core/model/znode-path.js';
 import type { MemoryAccount } from '../../net/connections/call-memory.js';
+import type { Caller } from '../../server/call/caller.js';
+import { HeldWatches } from '../../server/usage/held-watches.js';
 
 /** Bit flags for the watch kinds. `data` and `children` watches are one-shot. */
 export const Watch = { data: 1, children: 2, persistent: 4, recursive: 8, all: 15 } as const;
@@ -36,12 +39,14 @@ export class Watcher {
    */
   lastEvent = 0;
   private readonly kinds = new Map<Key, number>();
+  private readonly held = new HeldWatches();
   private readonly postponed: (readonly [path: Key, look: (path: Key) => void])[] = [];
 
   /** @param notify sends an event if the given ACL lets the client read */
   constructor(
     private readonly all: Watches,
     private readonly memory: MemoryAccount,
+    private readonly credentials: { readonly caller: Caller },
     readonly notify: (type: EventType, path: Key, acl?: Acl) => void,
   ) {}
 
@@ -49,8 +54,18 @@ export class Watcher {
     return ((this.kinds.get(path) ?? 0) & kinds) !== 0;
   }
 
-  /** @throws QuorateError OVERLOADED */
+  /** @throws QuorateError OVERLOADED, QUOTA_EXCEEDED */
   add(path: Key, kind: number): void {
+    if (!this.kinds.has(path)) this.credentials.caller.usage.checkWatch();
+    this.restore(path, kind);
+  }
+
+  /**
+   * Sets a watch again after a reconnect, even over the quota: the client would not notice a rejection, and would wait
+   * for the event forever.
+   * @throws QuorateError OVERLOADED
+   */
+  restore(path: Key, kind: number): void {
     // Ignore the watch, because no znode can have a path this long.
     if (path.length > limits.znodePathBytes) return;
     this.change(path, kind, 0);
@@ -81,6 +96,7 @@ export class Watcher {
   clear(): void {
     this.takePostponed();
     for (const path of this.kinds.keys()) this.remove(path, Watch.all);
+    this.held.close();
   }
 
   private change(path: Key, added: number, removed: number): void {
@@ -89,6 +105,8 @@ export class Watcher {
     if (after === before) return;
     if (before === 0) this.memory.reserve(memoryOf(path));
     else if (after === 0) this.memory.release(memoryOf(path));
+    if (before === 0) this.held.addUnchecked(path, this.credentials.caller, need.keys('read', path));
+    else if (after === 0) this.held.delete(path);
     if (after === 0) this.kinds.delete(path);
     else this.kinds.set(path, after);
     this.all.byPath.set(path, this, after !== 0);

@@ -11,6 +11,7 @@ import { actionOfMemberChange, memberName } from '../audit/actions.js';
 import type { Action } from '../audit/entry.js';
 import type { Authenticator } from '../auth/authenticator.js';
 import type { Keyring } from '../secrets/keyring.js';
+import { HeldWatches } from '../usage/held-watches.js';
 import { Caller, type Suspendable } from './caller.js';
 import type { Calls } from './calls.js';
 import { waitUntil as endOfWait } from './deadline.js';
@@ -41,6 +42,7 @@ const longLivedBytes = 2_048;
 export abstract class Access implements Suspendable {
   readonly caller: Caller;
   private retainedBytes = 0;
+  private heldWatches: HeldWatches | undefined;
 
   constructor(
     protected readonly calls: Calls,
@@ -53,6 +55,9 @@ export abstract class Access implements Suspendable {
   ) {
     this.caller = new Caller(calls, transport.socket, path, transport.metadata, token);
   }
+
+  /** True once the request has ended. */
+  abstract get over(): boolean;
 
   abstract after<T>(promise: Promise<T>, step: (value: T) => void): void;
 
@@ -136,6 +141,28 @@ export abstract class Access implements Suspendable {
     if (released === 0) return;
     this.retainedBytes -= released;
     this.calls.budgets.calls.accountOf(this.transport.socket).release(released);
+  }
+
+  /** The request's watches, which count toward its user's quota until it ends. */
+  get watches(): HeldWatches {
+    this.heldWatches ??= new HeldWatches();
+    if (this.over) this.heldWatches.close();
+    return this.heldWatches;
+  }
+
+  /**
+   * Counts the whole request as one watch, of the data that it has required permissions for.
+   * @throws QuorateError QUOTA_EXCEEDED
+   */
+  countAsWatch(): void {
+    const subject = this.caller.needs.find((each) => 'verb' in each);
+    this.watches.add('', this.caller, subject);
+  }
+
+  /** Releases the request's heap and watches when it ends. */
+  protected releaseAll(): void {
+    this.release();
+    this.heldWatches?.close();
   }
 
   /**

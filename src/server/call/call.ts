@@ -199,6 +199,8 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
     if (!this.endsAtStop) return;
     try {
       this.beginLongWait();
+      // A write that waits for its consumers has been applied, and must not fail now.
+      if (!this.hasWritten) this.countAsWatch();
     } catch (thrown) {
       this.stop(this.calls.errorOf(thrown, this.path));
     }
@@ -262,7 +264,7 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
   protected finish(isAbandoned = false): void {
     if (!this.finished) this.onEnd?.(isAbandoned);
     this.finished = true;
-    this.release();
+    this.releaseAll();
     this.responseReservation?.release();
     if (this.waiting) this.calls.open.delete(this);
   }

@@ -13,9 +13,11 @@ import { Rights } from '../../core/model/rights.js';
 import type { Metadata } from '../../net/grpc/call.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
+import { rejectUnlessRetry } from '../../replica/writes/quota-rejection.js';
 import { parseBasicAuth } from '../auth/authenticator.js';
 import { type Origin, originOf } from '../auth/origin.js';
 import type { Session } from '../auth/sessions.js';
+import { CallerUsage } from '../usage/caller-usage.js';
 import { CallAudit, enablesAuthentication } from './call-audit.js';
 import type { Calls } from './calls.js';
 import { leasesUsedBy, memberChecksLeaseOwners, mustRejectLease } from './foreign-leases.js';
@@ -46,6 +48,7 @@ export interface Suspendable {
 export class Caller {
   principal = ANONYMOUS;
   readonly origin: Origin;
+  readonly usage: CallerUsage;
   /**
    * Set before admit() if the `Authorization` header holds a signature that only the protocol can verify. Returns the
    * signer, or undefined to treat the request as having no credentials.
@@ -88,6 +91,7 @@ export class Caller {
     private readonly token?: string,
   ) {
     this.origin = originOf(socket);
+    this.usage = new CallerUsage(calls.meters, this, socket);
   }
 
   // ---- authentication ----
@@ -171,6 +175,7 @@ export class Caller {
     this.audited = undefined;
     this.holder = this.isAnonymous ? undefined : this.auth.holderOf(principal);
     this.isRetry = hasCaughtUp;
+    this.usage.onRequest(hasCaughtUp);
     try {
       handler();
     } catch (thrown) {
@@ -208,6 +213,7 @@ export class Caller {
     this.exact = this.required ? undefined : needs;
     this.required = this.required ? [...this.required, ...needs] : needs;
     this.check(needs);
+    this.usage.onRequired(needs);
   }
 
   /**
@@ -265,6 +271,8 @@ export class Caller {
   /** Called before any response. A handler that has required nothing is for administrators only. */
   checkResponse(): void {
     if (!this.required) this.check();
+    const rejection = this.usage.rejectionOfRead(this.required ?? adminOnly);
+    if (rejection) throw rejection;
     // A list that is empty for lack of permission is audited as a denial, so that operators can find the missing grant.
     if (this.toList && !this.rights.allows(this.toList))
       this.noteDenial(asError(denied(this.auth, this.principal, this.toList)));
@@ -287,9 +295,25 @@ export class Caller {
     throw this.loginFailure ?? asError(denial);
   }
 
-  /** Checks a command, and replicates it in the caller's name, with an audit entry. See Replica.submit. */
+  /**
+   * Checks a command against the caller's permissions and write rate, and replicates it in the caller's name, with an
+   * audit entry. See Replica.submit.
+   */
   submit(command: Command, requestId: string, deadlineMs: number, done: OutcomeCallback, queue: CommandQueue): Waiting {
     this.checkCommand(command, requestId);
+    const rejection = this.usage.chargeWrite(command);
+    if (!rejection) return this.replicate(command, requestId, deadlineMs, done, queue);
+    const resubmit = () => this.replicate(command, requestId, deadlineMs, done, queue);
+    return rejectUnlessRetry(this.calls.replica, rejection, requestId, deadlineMs, done, resubmit, this.principal);
+  }
+
+  private replicate(
+    command: Command,
+    requestId: string,
+    deadlineMs: number,
+    done: OutcomeCallback,
+    queue: CommandQueue,
+  ): Waiting {
     const write = this.auditOfWrite(enablesAuthentication(command))?.follow(command, done);
     const onOutcome = write?.onOutcome ?? done;
     const waiting = this.calls.replica.submit(command, requestId, deadlineMs, onOutcome, queue, this.principal);
@@ -311,7 +335,7 @@ export class Caller {
    * The current time for checking token expiry, or 0 if the caller did not use a token. Reading the clock costs more
    * than the rest of a permission check.
    */
-  private get wallMs(): number {
+  get wallMs(): number {
     return this.holder?.token ? Date.now() : 0;
   }
 
@@ -337,9 +361,10 @@ export class Caller {
     this.audit?.onDenial(denial, this.required ?? []);
   }
 
-  /** Audits the failure that ends the request. */
+  /** Audits the failure that ends the request, and counts it if it is about a quota. */
   noteFailure(failure: Failure): void {
     const needs = this.required ?? [];
+    this.calls.meters.rejections.note(failure);
     if (!isDenial(failure.reason)) this.audit?.onResponse(needs, failure.reason);
     else if (!this.loginFailure) this.audit?.onDenied(failure, needs);
   }

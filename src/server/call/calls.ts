@@ -9,6 +9,7 @@ import { AnonymousCallers } from '../auth/anonymous-callers.js';
 import { Authenticator } from '../auth/authenticator.js';
 import { Pollers } from '../config/polling/pollers.js';
 import { Keyring } from '../secrets/keyring.js';
+import { Meters } from '../usage/meters.js';
 import { Budgets } from './budgets.js';
 import { CallCounts } from './call-counts.js';
 import { CommandQueues } from './command-queues.js';
@@ -38,6 +39,7 @@ export class Calls {
   private readonly authorization: Boundary;
   readonly budgets: Budgets;
   readonly pollers: Pollers;
+  readonly meters: Meters;
   private timer: NodeJS.Timeout | undefined;
   /** A coarse clock, accurate enough for session expiry. */
   tickedAtMs = Date.now();
@@ -54,6 +56,7 @@ export class Calls {
     readonly limits = callerLimits(),
   ) {
     this.budgets = new Budgets(limits);
+    this.meters = new Meters(log);
     this.pollers = new Pollers(replica, () => replica.subscribers.all.now());
     this.requests = replica.faults.boundary('requests', log);
     this.authorization = replica.faults.boundary('authorization', log);
@@ -85,6 +88,7 @@ export class Calls {
       this.authorization.clear('token expiry');
     else this.checkPermissions();
     this.authorization.attempt('anonymous callers', () => this.countAnonymous(before, now));
+    this.requests.attempt('usage', () => this.meters.tick(this.replica.machine.auth, this.open));
   }
 
   private expireTokens(before: number, now: number): void {

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { QuorateError } from '../../base/errors.js';
 import type { CloseListener, ServerCall } from '../../net/grpc/call.js';
 import { withPrincipal } from '../../replica/codec/principal-codec.js';
@@ -39,6 +40,10 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     token?: string,
   ) {
     super(calls, transport, path, dialect.waitMs, token);
+  }
+
+  get over(): boolean {
+    return this.closed;
   }
 
   /** Starts the stream's handler. An exception becomes the RPC's error status. */
@@ -117,7 +122,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     if (this.closed) return;
     this.closed = true;
     this.calls.open.delete(this);
-    this.release();
+    this.releaseAll();
     this.output.close();
     this.input.close?.();
     this.calls.requests.attempt(this.path, () => this.running?.cancel());
@@ -154,8 +159,13 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     return this.calls.queues.ofStreams(this.transport.socket, this.caller.userId);
   }
 
-  /** Replicates an already encoded command in the caller's name, and audits it (see Replica.submitPacked). */
-  replicatePacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback): Waiting {
+  /**
+   * Replicates an encoded bulk packet in the caller's name, and audits it (see Replica.submitPacked). A stream that is
+   * near its user's write rate is slowed down.
+   */
+  replicatePacked(packet: Uint8Array, deadlineMs: number, done: OutcomeCallback): Waiting {
+    const { packet: command, pauseMs } = this.caller.usage.chargePacket(packet);
+    if (pauseMs > 0) this.after(sleep(pauseMs, undefined, { ref: false }), () => {});
     const write = this.caller.auditOfWrite()?.follow(command, done);
     const packed = withPrincipal(command, this.caller.principal);
     const waiting = this.calls.replica.submitPacked(packed, deadlineMs, write?.onOutcome ?? done, this.queue);

@@ -6,6 +6,7 @@ import type { Calls } from '../call/calls.js';
 import type { Failure } from '../call/status.js';
 import { bodyError, readBody } from './body.js';
 import type { HttpServer } from './http-server.js';
+import { retryAfterOf } from './http-status.js';
 import { HttpTransport } from './http-transport.js';
 import { offHeap } from './responses.js';
 import type { PathParams } from './routes.js';
@@ -94,7 +95,8 @@ export class HttpCall extends Call<HttpResponse> {
     // Some clients send their password only after a challenge (RFC 9110 §11.6.1).
     const challenge = response.status === 401 &&
       !this.dialect.omitsChallenge && { 'www-authenticate': 'Basic realm="quorate", charset="UTF-8"' };
-    const send = (): void => this.send({ ...response, headers: { ...response.headers, ...challenge } });
+    const headers = { ...response.headers, ...challenge, ...retryAfterOf(failure) };
+    const send = (): void => this.send({ ...response, headers });
     const delayMs = this.dialect.errorDelayMs?.(response.status);
     if (delayMs) setTimeout(() => this.calls.requests.attempt(this.path, send), delayMs).unref();
     else send();

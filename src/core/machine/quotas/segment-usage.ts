@@ -69,7 +69,7 @@ export class SegmentUsage {
   }
 }
 
-function segmentOf(name: string): Key | undefined {
+export function segmentOf(name: string): Key | undefined {
   const slash = name.indexOf('/', 1);
   return slash > 0 && slash < MAX_SEGMENT_LENGTH ? (name.slice(0, slash + 1) as Key) : undefined;
 }

@@ -1,6 +1,7 @@
 import { limits } from '../../../base/limits.js';
 import type { DocumentName } from '../../../core/model/config-keys.js';
 import type { Consumer } from '../../../core/model/consumer.js';
+import { need } from '../../../core/model/grant.js';
 import type { Caller } from '../../../server/call/caller.js';
 import type { Attachment, Ending, NacosConnection } from '../connection.js';
 import { programOf } from '../naming/consumer-links.js';
@@ -40,9 +41,10 @@ export class Listeners implements Attachment, ListenerHost {
 
   /**
    * Returns true if the client should query the document.
-   * @throws QuorateError OVERLOADED
+   * @throws QuorateError OVERLOADED, QUOTA_EXCEEDED
    */
   listen({ name, document, md5 }: Listened, caller: Caller): boolean {
+    if (!this.byKey.has(keyOf(name))) caller.usage.checkWatch();
     return this.add(name, document, caller)?.onListen(md5, caller) ?? false;
   }
 
@@ -60,6 +62,7 @@ export class Listeners implements Attachment, ListenerHost {
   remove(listener: Listener): void {
     this.byKey.delete(listener.key);
     this.connection.release(bytesOf(listener.key));
+    this.connection.watches.delete(listener.key);
     listener.end(true);
   }
 
@@ -88,6 +91,7 @@ export class Listeners implements Attachment, ListenerHost {
     const known = this.byKey.get(key);
     if (known || this.connection.isClosed) return known;
     this.connection.retain(bytesOf(key));
+    this.connection.watches.addUnchecked(key, caller, need.document('read', document.namespace, document.key));
     const listener = new Listener(this, key, name, document, caller);
     this.byKey.set(key, listener);
     return listener;

@@ -219,13 +219,15 @@ export class ConnectionSubscriptions implements Attachment {
     return { serviceInfo: new EncodedJson(serviceInfo(query.service.name, query, hosts, this.lastRefTime)) };
   }
 
-  /** @throws QuorateError OVERLOADED */
+  /** @throws QuorateError OVERLOADED, QUOTA_EXCEEDED */
   subscribe({ caller }: RpcCall, query: ListQuery): void {
     if (this.connection.isClosed) return;
     const key = keyOf(query);
     let subscription = this.byKey.get(key);
     if (!subscription) {
+      caller.usage.checkWatch();
       this.connection.retain(bytesOf(key));
+      this.connection.watches.addUnchecked(key, caller, need.services('read', query.service.namespace));
       subscription = new Subscription(this.pusher, this, query, this.nextName(), caller.principal, caller.userName);
       this.byKey.set(key, subscription);
     }
@@ -242,6 +244,7 @@ export class ConnectionSubscriptions implements Attachment {
     this.byKey.delete(key);
     this.repeating.delete(subscription);
     this.connection.release(bytesOf(key));
+    this.connection.watches.delete(key);
     subscription.end(true);
   }
 

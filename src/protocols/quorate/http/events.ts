@@ -19,6 +19,7 @@ export function eventRoutes(feed: EventFeed) {
         // Reject the stream while this member is lagging, because it would report old changes as new and filter them by
         // outdated permissions.
         if (call.replica.isBehind) throw catchingUpError();
+        call.countAsWatch();
         return feed.add(call, lastId ? Number(lastId) : input.after);
       });
     },

@@ -7,7 +7,7 @@ import type { Calls } from '../../../server/call/calls.js';
 import type { Dialect } from '../../../server/call/dialect.js';
 import type { Failure } from '../../../server/call/status.js';
 import type { HttpResponse } from '../../../server/http/http-call.js';
-import { httpStatusOf } from '../../../server/http/http-status.js';
+import { httpStatusOf, retryAfterOf } from '../../../server/http/http-status.js';
 import { HttpTransport } from '../../../server/http/http-transport.js';
 import { chargeResponse } from '../../../server/http/unread-responses.js';
 import { SessionCookie } from './session-cookie.js';
@@ -22,7 +22,11 @@ export function errorResponse(failure: Failure): HttpResponse {
 }
 
 export const jsonDialect: Dialect = {
-  statusOf: (failure) => ({ code: reasons[failure.reason], details: failureJson(failure) }),
+  statusOf(failure) {
+    const retryAfter = retryAfterOf(failure)?.['retry-after'];
+    const status = { code: reasons[failure.reason], details: failureJson(failure) };
+    return retryAfter ? { ...status, metadata: { 'retry-after': Buffer.from(retryAfter) } } : status;
+  },
   maxResponseBytes: Number.POSITIVE_INFINITY,
   waitMs: limits.etcdWaitMs,
 };
@@ -82,6 +86,7 @@ export class JsonTransport extends HttpTransport implements SingleCall {
     chargeResponse(this.calls.budgets.responses, response, body.length);
     response.writeHead(status, {
       ...privateHeaders,
+      ...(failure?.metadata?.['retry-after'] && { 'retry-after': String(failure.metadata['retry-after']) }),
       'content-type': 'application/json',
       'content-length': Buffer.byteLength(body),
     });

@@ -1,0 +1,70 @@
+/** Measures what each user, namespace and key prefix uses of this member. */
+import type { Socket } from 'node:net';
+import { ANONYMOUS, type Principal } from '../../base/ids.js';
+import type { Log } from '../../base/log.js';
+import type { AuthTable } from '../../core/machine/auth/table.js';
+import { type Origin, originOf } from '../auth/origin.js';
+import type { OpenCalls } from '../call/open-calls.js';
+import { type ConnectionUse, ConnectionUsers } from './connection-use.js';
+import { PlaceMeters } from './place-meters.js';
+import { rateWindowMs } from './rate.js';
+import { Rejections } from './rejections.js';
+import { UserMeter } from './user-meter.js';
+
+/** A connection over its quota is closed if it stays idle for this long after a rejected request. */
+const lingerMs = 1_000;
+
+export class Meters {
+  readonly users = new Map<Principal, UserMeter>();
+  readonly places = new PlaceMeters();
+  readonly rejections: Rejections;
+  /** Connections whose latest request was rejected for the connections quota. */
+  readonly surplus = new Set<ConnectionUse>();
+  private windowAtMs = performance.now();
+  private previousWindowAtMs = this.windowAtMs;
+
+  constructor(log: Log) {
+    this.rejections = new Rejections(log);
+  }
+
+  /** The time that `Rate.recent` covers. */
+  get recentSeconds(): number {
+    return Math.max(1, (performance.now() - this.previousWindowAtMs) / 1_000);
+  }
+
+  /** @param user a user's ID, or ANONYMOUS */
+  useOf(origin: Origin, socket: Socket, user: Principal): ConnectionUse {
+    const last = origin.users?.last;
+    if (last?.meter.user === user) return last;
+    const meter = this.users.get(user) ?? new UserMeter(user);
+    this.users.set(user, meter);
+    origin.users ??= new ConnectionUsers(socket);
+    return origin.users.useBy(meter);
+  }
+
+  tick(auth: AuthTable, open: OpenCalls, nowMs = performance.now()): void {
+    this.places.resetSampling();
+    if (this.surplus.size > 0) this.closeSurplus(open, nowMs);
+    if (nowMs - this.windowAtMs < rateWindowMs) return;
+    this.previousWindowAtMs = this.windowAtMs;
+    this.windowAtMs = nowMs;
+    this.places.startWindow();
+    for (const [user, meter] of this.users) {
+      meter.requests.startWindow();
+      meter.writes.startWindow();
+      if (user !== ANONYMOUS && !auth.holderOf(user)) this.users.delete(user);
+    }
+  }
+
+  /** Spares connections with an open request or stream, which may be keeping a lease or session alive. */
+  private closeSurplus(open: OpenCalls, nowMs: number): void {
+    const busy = new Set(open.all().map(({ caller }) => caller.origin));
+    for (const use of this.surplus) {
+      const { rejectedAtMs, isOverQuota, connection } = use;
+      if (rejectedAtMs !== undefined && nowMs - rejectedAtMs < lingerMs) continue;
+      this.surplus.delete(use);
+      const isIdle = rejectedAtMs !== undefined && connection.last === use && !busy.has(originOf(connection.socket));
+      if (isIdle && isOverQuota && !connection.isShared) connection.socket.destroy();
+    }
+  }
+}

@@ -1,0 +1,16 @@
+import type { Principal } from '../../base/ids.js';
+import { Rate } from './rate.js';
+import { TokenBucket } from './token-bucket.js';
+
+/** What one user, or all anonymous callers together, use of this member. */
+export class UserMeter {
+  watches = 0;
+  /** The connections that count toward the quota. */
+  connections = 0;
+  readonly requests = new Rate();
+  readonly writes = new Rate();
+  readonly bucket = new TokenBucket();
+
+  /** @param user a user's ID, or ANONYMOUS */
+  constructor(readonly user: Principal) {}
+}
