@@ -136,3 +136,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has dropped audit log entries."
           runbook_url: docs/operations/runbook.md#dropped-audit-entries
+
+      - alert: QuorateTenantQuotaNearlyFull
+        expr: max by (job, scope, name, resource) (quorate_tenant_quota_used_ratio) >= 0.8
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The {{ $labels.resource }} quota of {{ $labels.scope }} {{ $labels.name }} is nearly full.
+          runbook_url: docs/operations/runbook.md#tenant-quota
+
+      - alert: QuorateTenantQuotaExceeded
+        expr: sum by (job, scope, name, resource) (increase(quorate_tenant_quota_rejections_total[5m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The {{ $labels.resource }} quota of {{ $labels.scope }} {{ $labels.name }} is rejecting requests.
+          runbook_url: docs/operations/runbook.md#tenant-quota

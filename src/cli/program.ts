@@ -27,6 +27,7 @@ const commands: Subcommands = {
   token: async () => (await import('./commands/auth/token.js')).tokenCommands,
   'who-can': async () => (await import('./commands/auth/who-can.js')).whoCanCommand,
   whoami: async () => (await import('./commands/auth/whoami.js')).whoamiCommand,
+  usage: async () => (await import('./commands/usage.js')).usageCommand,
   quota: async () => (await import('./commands/quota/index.js')).quotaCommands,
   secrets: async () => (await import('./commands/secrets/index.js')).secretsCommands,
   certs: async () => (await import('./commands/certs/index.js')).certificateCommands,

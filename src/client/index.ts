@@ -7,6 +7,7 @@ export type { Log } from '../base/log.js';
 export type { MergeRules } from '../base/merge-rules.js';
 export type { QuotaLimits, QuotaResource, QuotaScope } from '../base/quotas.js';
 export type { RetryCode, VersionShare } from '../base/traffic.js';
+export type { OwnerUsage, UsageAmounts, UsageGroup, UsageMeasure } from '../base/usage.js';
 export type {
   ConsumerCounts,
   Judgement,
@@ -120,7 +121,7 @@ export type { CallOptions, ConnectOptions, ConsumerOptions, ReadOptions } from '
 export type { ListProposalsOptions, Proposal, ProposalClient, ProposeOptions } from './proposals.js';
 export type { Purged, PurgeOptions } from './purge.js';
 export { QuorateClient } from './quorate-client.js';
-export type { Quota, QuotaChange, QuotaOwner, QuotasClient } from './quotas.js';
+export type { Quota, QuotaChange, QuotaOwner, QuotasClient, UsageQuery, UsageReport } from './quotas.js';
 export type { Registration, RegistrationOptions, RegistrationState } from './registration.js';
 export type {
   DeregisterOptions,

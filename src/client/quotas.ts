@@ -1,6 +1,13 @@
 /** Manages the quotas of namespaces, key prefixes and users (see docs/operations/quotas.md). */
+
 import { amountsOf, type QuotaLimits, type QuotaResource, type QuotaScope, quotaResources } from '../base/quotas.js';
-import { type ChangeQuotaResponse, type ListQuotasResponse, quotaService } from '../wire/proto/gen/quorate.js';
+import { type OwnerUsage, ownerUsageOf, type UsageGroup, type UsageMeasure } from '../base/usage.js';
+import {
+  type ChangeQuotaResponse,
+  type ListQuotasResponse,
+  quotaService,
+  type UsageResponse,
+} from '../wire/proto/gen/quorate.js';
 import type { Connection } from './connection.js';
 import type { CallOptions } from './options.js';
 
@@ -21,12 +28,32 @@ export interface Quota {
   readonly used: QuotaLimits;
 }
 
+/** Selects the owners in a usage report. */
+export interface UsageQuery {
+  /** Reports only namespaces, key prefixes or users. */
+  readonly by?: UsageGroup | undefined;
+  /** Default: `diskBytes`, and then `requestsPerSecond`. */
+  readonly sort?: UsageMeasure | undefined;
+  /** The maximum number of namespaces, of prefixes and of users. Default: 100. */
+  readonly limit?: number | undefined;
+}
+
+/** What each namespace, key prefix and user uses. */
+export interface UsageReport {
+  /** Namespaces, then prefixes, then users, each with the largest first. */
+  readonly owners: readonly OwnerUsage[];
+  /** The number of owners beyond the limit. */
+  readonly omitted: number;
+  /** The members whose watches, connections and rates are missing from the totals. */
+  readonly silentMembers: readonly string[];
+}
+
 /** The limits to change. `null` removes a limit, and an omitted limit keeps its value. */
 export type QuotaChange = { readonly [Resource in QuotaResource]?: number | null | undefined };
 
 /**
- * Manages the quotas of namespaces, key prefixes and users. Available as `quorate.quotas`. Requires the `admin`
- * permission.
+ * Manages the quotas of namespaces, key prefixes and users. Available as `quorate.quotas`. Except for
+ * `usage`, it requires the `admin` permission.
  */
 export class QuotasClient {
   /** @internal Created by `connect()`. */
@@ -56,6 +83,14 @@ export class QuotasClient {
   async list(options?: CallOptions): Promise<Quota[]> {
     return this.connection.unary(procedures.list, {}, options);
   }
+
+  /**
+   * Reports usage, with or without quotas. Without the `admin` or `metrics` permission, the report has the caller's own
+   * user, and the namespaces and prefixes that it has access to.
+   */
+  async usage({ by, sort, limit }: UsageQuery = {}, options?: CallOptions): Promise<UsageReport> {
+    return this.connection.unary(procedures.usage, { by, sort, limit }, options);
+  }
 }
 
 function quotaOf({ quota }: Pick<ChangeQuotaResponse, 'quota'>): Quota {
@@ -66,6 +101,14 @@ function quotaOf({ quota }: Pick<ChangeQuotaResponse, 'quota'>): Quota {
 const changedQuota = (response: ChangeQuotaResponse): Quota => quotaOf(response);
 
 const procedures = {
+  usage: {
+    method: quotaService.usage,
+    convert: ({ owners, omitted, silentMembers }: UsageResponse): UsageReport => ({
+      owners: owners.map(ownerUsageOf),
+      omitted,
+      silentMembers,
+    }),
+  },
   set: { method: quotaService.set, convert: changedQuota },
   remove: { method: quotaService.remove, convert: changedQuota },
   list: {

@@ -60,6 +60,7 @@ import { MasterKeyMonitor } from '../server/peer-query/master-key-monitor.js';
 import type { HealthChecks } from '../server/registry/checks/health-checks.js';
 import type { InstanceMirror } from '../server/registry/mirror.js';
 import { Keyring } from '../server/secrets/keyring.js';
+import { QuotaMonitor } from '../server/usage/quota-monitor.js';
 import { ClientPort } from './client-port.js';
 import { ProbePort } from './probe-port.js';
 
@@ -172,7 +173,7 @@ export function assembleApi(options: ApiOptions): Api {
   const mounts = new MountKeeper(replica, options.consul?.mounts ?? [], options.alarms, log);
 
   const monitors = options.alarms ? [records, new MasterKeyMonitor(replica, options.alarms, log)] : [];
-  return { calls, port, components: [consul, eureka, port, health, mounts, ...monitors] };
+  return { calls, port, components: [consul, eureka, port, health, mounts, new QuotaMonitor(calls, log), ...monitors] };
 }
 
 function mountEtcd({ port, calls, etcd, enabled }: Mount): void {

@@ -8,6 +8,7 @@ import type { Boundary, Faults } from '../base/faults.js';
 import { ANONYMOUS, type ClusterId, type MemberId, type Revision, type Term } from '../base/ids.js';
 import { since } from '../base/levels.js';
 import type { Command } from '../core/machine/commands/all.js';
+import { largestConsumerText } from '../core/machine/quotas/consumers.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import type { Raft } from '../core/raft/raft.js';
 import type { HardState, RaftMessage, RaftStatus } from '../core/raft/types.js';
@@ -123,7 +124,9 @@ export abstract class ServingReplica implements Replica {
     const wall = (): number => options.scheduler.wall();
     const { quotaBytes, maxBytes } = options;
     this.quota = new Quota(identity.memberId, { log, wall, maxBytes }, quotaBytes, this.warnings, nameOf);
-    this.diskSpace = new DiskSpace(identity.memberId, options, this.peers, this.warnings);
+    this.diskSpace = new DiskSpace(identity.memberId, options, this.peers, this.warnings, () =>
+      largestConsumerText(this.machine, 'disk'),
+    );
     const currentMachine = (): StateMachine => this.machine;
     const gate = new QuotaGate(
       this.quota,

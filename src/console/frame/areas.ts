@@ -15,4 +15,5 @@ export const areas = [
   },
   { name: 'keys', text: 'Keys', path: '/keys', key: 'k', isFor: (may: May) => may.readKeys },
   { name: 'members', text: 'Members', path: '/members', key: 'm', isFor: () => true },
+  { name: 'usage', text: 'Usage', path: '/usage', key: 'u', isFor: () => true },
 ] as const;

@@ -9,7 +9,10 @@ import { ServiceView } from '../services/service.js';
 import { Services } from '../services/services.js';
 import { Button } from '../ui/button.js';
 import { Head } from '../ui/layout.js';
+import { lazy } from '../ui/lazy.js';
 import { href, navigate, usePlace } from './router.js';
+
+const Usage = lazy(async () => (await import('../usage/usage.js')).Usage);
 
 /**
  * Renders the view for the current URL. protocols/console/console.ts lists the paths at which members serve the
@@ -29,6 +32,7 @@ export function View() {
     );
   if (area === 'config') return <Configuration path={rest} />;
   if (area === 'keys') return <Keys />;
+  if (area === 'usage') return <Usage />;
   if (area === 'access') return <Access />;
   if (area === undefined) return <Overview />;
   if (area === 'services' && rest.length <= 3) return <ServiceArea key={rest.join('/')} names={rest} />;

@@ -21,6 +21,7 @@ const shapes = {
       <path d="m7.1 8.7 6-6M10.8 5l2.2 2.2" />
     </>
   ),
+  usage: () => <path d="M3.5 13.5v-5M8 13.5v-11M12.5 13.5v-8" />,
   members: () => (
     <>
       <rect x="2.5" y="2.5" width="11" height="4.5" rx="1" />

@@ -186,6 +186,15 @@ export class StateMachine {
   get usage(): Pick<UsageTable, 'namespaces' | 'segments'> {
     return this.keys.usage;
   }
+
+  /** The keys with large records, and their surcharges in bytes. */
+  get surchargedKeys(): ReadonlyMap<Key, number> {
+    return this.keys.surcharges.all;
+  }
+
+  get allLeases(): LeaseTable['all'] {
+    return this.parts.leases.all;
+  }
   /** The ZooKeeper tree. Read-only outside the state machine. */
   get znodes(): ZnodeTree {
     return this.parts.znodes;

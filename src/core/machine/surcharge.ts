@@ -68,6 +68,10 @@ export class Surcharges {
   total = 0;
   private readonly byKey = new Map<Key, number>();
 
+  get all(): ReadonlyMap<Key, number> {
+    return this.byKey;
+  }
+
   of(key: Key): number {
     return this.byKey.get(key) ?? 0;
   }

@@ -1,4 +1,5 @@
 /** `quorate.v1.QuotaService`. */
+
 import { ANONYMOUS } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { amountsOf, type QuotaLimits, type QuotaTarget, quotaResources, quotaScopes } from '../../base/quotas.js';
@@ -6,7 +7,7 @@ import type { PutQuotaCommand } from '../../core/machine/commands/put-quota.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { need } from '../../core/model/grant.js';
 import { checkQuotaLimits, checkQuotaTarget } from '../../core/model/quota.js';
-import { checkRequestId, invalidField, shown } from '../../core/model/validate.js';
+import { checkRequestId, invalidField } from '../../core/model/validate.js';
 import { headerOf } from '../../server/call/header.js';
 import { atLevel } from '../../server/call/level.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
@@ -20,11 +21,14 @@ import {
   type RemoveQuotaRequest,
   type SetQuotaRequest,
 } from '../../wire/proto/gen/quorate.js';
+import { oneOf } from './one-of.js';
+import { onUsage } from './usage.js';
 
 export function serveQuotas(table: Handlers): void {
   table.unary(quotaService.set, onSetQuota);
   table.unary(quotaService.remove, onRemoveQuota);
   table.unary(quotaService.list, onListQuotas);
+  table.unary(quotaService.usage, onUsage);
 }
 
 export function onSetQuota(request: SetQuotaRequest, call: UnaryCall<ChangeQuotaResponseIn>): void {
@@ -65,12 +69,6 @@ function change(call: UnaryCall<ChangeQuotaResponseIn>, command: PutQuotaCommand
 
 function targetOf({ scope, name }: { readonly scope: string; readonly name: string }): QuotaTarget {
   return checkQuotaTarget({ scope: oneOf(quotaScopes, scope, 'scope'), name });
-}
-
-function oneOf<Choice extends string>(choices: readonly Choice[], value: string, field: string): Choice {
-  const found = choices.find((each) => each === value);
-  if (found === undefined) throw invalidField(field, `must be one of ${choices.join(', ')}, not ${shown(value)}`);
-  return found;
 }
 
 function messageOf(machine: StateMachine, { scope, name }: QuotaTarget): QuotaIn {

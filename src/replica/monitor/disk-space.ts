@@ -56,6 +56,8 @@ export class DiskSpace {
     private readonly options: DiskSpaceOptions,
     private readonly members: { readonly list: readonly { readonly id: MemberId; readonly name: string }[] },
     private readonly alarms: Pick<Alarms, 'list' | 'set'>,
+    /** Returns the sentence that ends an alarm's message. */
+    private readonly consumerText: () => string = () => '',
   ) {}
 
   /** Undefined until the first measurement, and if the file system does not report its size. */
@@ -133,7 +135,8 @@ export class DiskSpace {
       if (now - (this.lowAt.get(id) ?? Number.NEGATIVE_INFINITY) > warningHoldMs) continue;
       const kind = report.state === 'full' ? 'diskfull' : 'disk';
       const known = this.alarms.list.find((alarm) => alarm.kind === kind && alarm.member === id);
-      const message = (kind === 'disk' ? lowMessage : fullMessage)(name, report);
+      const message =
+        known?.message ?? (kind === 'disk' ? lowMessage : fullMessage)(name, report) + this.consumerText();
       raised[kind].push(known ?? { kind, member: id, since: this.options.scheduler.wall(), message });
     }
     this.alarms.set('diskfull', raised.diskfull);

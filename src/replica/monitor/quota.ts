@@ -7,11 +7,13 @@
  * large records. So ordinary writes keep working after an upgrade from a version without surcharges, and when a client
  * floods the registry with large records.
  */
+
 import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import type { Growth } from '../../core/machine/growth.js';
+import { largestConsumerText } from '../../core/machine/quotas/consumers.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Alarm, Alarms } from './alarms.js';
 
@@ -204,15 +206,21 @@ export class Quota {
     if (!this.warned && usage >= warnShare * quota) {
       this.warned = true;
       const fields = { smallest: this.name, usedBytes: Math.round(usage), quotaBytes: quota };
-      if (!this.isFull) this.options.log.warn(fields, 'data size has reached 80% of the memory quota');
+      if (!this.isFull)
+        this.options.log.warn(fields, `data size has reached 80% of the memory quota${this.consumerText}`);
     } else if (usage < rearmShare * quota) this.warned = false;
     if (this.isFull && this.alarmed?.member !== holder && holder !== undefined) {
-      this.alarmed = { kind: 'nospace', member: holder, since: this.options.wall(), message: this.fullMessage };
+      const message = this.fullMessage + this.consumerText;
+      this.alarmed = { kind: 'nospace', member: holder, since: this.options.wall(), message };
       this.alarms.set('nospace', [this.alarmed]);
     } else if (this.alarmed && used < alarmClearShare * quota) {
       this.alarmed = undefined;
       this.alarms.set('nospace', []);
     }
+  }
+
+  private get consumerText(): string {
+    return this.machine ? largestConsumerText(this.machine, 'memory') : '';
   }
 
   private get name(): string {

@@ -1,4 +1,5 @@
 /** The `/metrics` endpoint for Prometheus. The metrics are described in docs/operations/monitoring.md. */
+
 import { performance } from 'node:perf_hooks';
 import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
@@ -13,6 +14,7 @@ import { type HttpCall, HttpHandlers } from './http-call.js';
 import type { HttpServer } from './http-server.js';
 import { MetricsPage, metricsContentType, seconds } from './metrics-page.js';
 import { textFailure } from './text-failure.js';
+import { addUsage } from './usage-metrics.js';
 
 /** Scheduled backup statistics: counts since startup, and the time and size of the newest file in the directory. */
 export type SnapshotReport = Readonly<Record<'saved' | 'failed' | 'lastAtMs' | 'lastBytes', number>>;
@@ -51,6 +53,7 @@ function pageOf(calls: Calls, sources: MetricSources, diskBytes: number, openFil
   addRaft(page, calls);
   addAudit(page, calls);
   addLoad(page, calls.replica.load());
+  addUsage(page, calls);
   addGrpcCalls(page, calls.counts);
   addOthers(page);
   return page.toString();

@@ -3,6 +3,7 @@ import type { Calls } from '../call/calls.js';
 import { localCandidates, localRanks, localWatches } from '../config/canary/consumer-list.js';
 import { listedScopes, pollerCandidates, pollerWatches } from '../config/polling/poller-rows.js';
 import type { HealthChecks } from '../registry/checks/health-checks.js';
+import { localUsage } from '../usage/local-usage.js';
 import { LocalStatus } from './local-status.js';
 import { localSubscriberCounts, localSubscribers, localUptake } from './local-subscribers.js';
 import { encodeJson, type PeerQueries, type PeerQuery, type PeerQueryResults, type Topic } from './queries.js';
@@ -32,6 +33,7 @@ export function servePeerQueries(
       return [...localWatches(replica.subscribers.all, release, step), ...pollerWatches(pollers, release, step)];
     },
     probes: (key) => checks?.lastProbes(key).map((probe) => probe ?? null) ?? [],
+    usage: () => localUsage(calls.meters, replica.machine),
     wallClock: () => Date.now(),
     masterKeys() {
       const { keys, problem } = calls.keyring.readFile();

@@ -15,6 +15,7 @@ import type { UptakeQuery } from '../config/adoption.js';
 import type { Ranks, RanksQuery, WatchRow } from '../config/canary/consumer-list.js';
 import type { PollRow } from '../config/polling/latest-polls.js';
 import type { LastProbe } from '../registry/checks/running-check.js';
+import type { UsageRow } from '../usage/local-usage.js';
 
 /**
  * Asks for polling consumers as separate rows, so that one that polls several members can be counted once. Members of
@@ -37,6 +38,8 @@ export interface PeerQueries {
   probes: Key;
   masterKeys: null;
   wallClock: null;
+  /** Requires feature level `quotas`. */
+  usage: null;
   audit: { request: ListAuditRequest; scanBytes?: number };
 }
 
@@ -61,6 +64,7 @@ export interface PeerQueryResults {
   masterKeys: { keys: MasterKeyId[]; problem: string };
   /** Unix time in milliseconds. */
   wallClock: number;
+  usage: UsageRow[];
   audit: Page & { recording: boolean };
 }
 

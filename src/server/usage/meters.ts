@@ -1,4 +1,5 @@
 /** Measures what each user, namespace and key prefix uses of this member. */
+
 import type { Socket } from 'node:net';
 import { ANONYMOUS, type Principal } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
@@ -9,6 +10,7 @@ import { type ConnectionUse, ConnectionUsers } from './connection-use.js';
 import { PlaceMeters } from './place-meters.js';
 import { rateWindowMs } from './rate.js';
 import { Rejections } from './rejections.js';
+import { StoredUsage } from './stored-usage.js';
 import { UserMeter } from './user-meter.js';
 
 /** A connection over its quota is closed if it stays idle for this long after a rejected request. */
@@ -17,6 +19,7 @@ const lingerMs = 1_000;
 export class Meters {
   readonly users = new Map<Principal, UserMeter>();
   readonly places = new PlaceMeters();
+  readonly stored = new StoredUsage();
   readonly rejections: Rejections;
   /** Connections whose latest request was rejected for the connections quota. */
   readonly surplus = new Set<ConnectionUse>();

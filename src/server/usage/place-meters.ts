@@ -49,8 +49,9 @@ export class PlaceMeters {
   of(need: RequiredPermission | undefined): PlaceMeter | undefined {
     if (!need || !('verb' in need) || need.kind === 'node') return undefined;
     if (need.kind !== 'key') {
-      const [namespace = ''] = need.key.split('/', 1);
-      return namespace === '' ? undefined : this.find(this.namespaces, namespace);
+      // A permission for all namespaces has no slash.
+      const slash = need.key.indexOf('/');
+      return slash > 0 ? this.find(this.namespaces, need.key.slice(0, slash)) : undefined;
     }
     const { namespace, name } = placeOf(need.key);
     return namespace === RAW_KEYS ? this.find(this.segments, segmentOf(name)) : this.find(this.namespaces, namespace);

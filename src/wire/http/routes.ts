@@ -27,7 +27,7 @@ import { Document, DocumentChange, DocumentSummary } from './documents.js';
 import { KeyDetails, KeyValue } from './keys.js';
 import { Change, Hit, Namespace } from './overview.js';
 import { Proposal, proposing } from './proposals.js';
-import { Quota, QuotaAmounts, quotaName, unsetLimits } from './quotas.js';
+import { Quota, QuotaAmounts, quotaName, Usage, unsetLimits, usageParams } from './quotas.js';
 import { forceParams, OpenRelease, Release, ReleasePreview, Rollout } from './releases.js';
 import { SecretsStatus } from './secrets.js';
 import {
@@ -396,6 +396,7 @@ export const routes = {
   'DELETE /users/{user}/roles/{role}': route('Remove a role from a user', writeParams, Written),
   'GET /roles': route('List roles', { pageToken: text }, z.object({ roles: z.array(Role), nextPageToken })),
   'GET /secrets': route('List the master keys that the members have and need', {}, SecretsStatus),
+  'GET /usage': route('Report what each namespace, key prefix and user uses', { ...usageParams, ...readParams }, Usage),
   'GET /quotas': route('List the quotas with their usage', readParams, z.object({ quotas: z.array(Quota) })),
   'PUT /quotas/{scope}': route(
     'Change some limits of a quota',

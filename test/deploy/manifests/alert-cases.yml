@@ -225,3 +225,19 @@ tests:
       - expr: *firing
         eval_time: 25m
         exp_samples: []
+
+  - name: a tenant nears and exceeds its quota
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_tenant_quota_used_ratio{instance="n1", job="quorate", scope="user", name="ann", resource="leases"}', values: 0.5x5 0.9x40 }
+      - { series: 'quorate_tenant_quota_rejections_total{instance="n1", job="quorate", scope="user", name="ann", resource="leases"}', values: 1x30 9x15 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 33m
+        exp_samples:
+          - { labels: '{alertname="QuorateTenantQuotaNearlyFull", severity="warning", job="quorate", scope="user", name="ann", resource="leases"}', value: 1 }
+          - { labels: '{alertname="QuorateTenantQuotaExceeded", severity="warning", job="quorate", scope="user", name="ann", resource="leases"}', value: 1 }

@@ -69,6 +69,7 @@ export const httpApiOperations: readonly Operation[] = [
   call('DELETE /documents/{namespace}/{key}', { ...name, body: { ifVersion: 1, replace: false } }, ofDocument),
   call('POST /rollback/{namespace}/{key}', { ...name, body: { toVersion: 1 } }, { needs: [native.putAgain] }),
   call('POST /forget/{namespace}/{key}', { ...name, body: { version: 1 } }, { needs: [native.putAgain] }),
+  call('GET /usage', { query: { by: 'user', sort: 'leases', limit: 5 } }),
   call('GET /quotas', { query: { stale: true } }),
   call('PUT /quotas/{scope}', {
     scope: 'namespace',

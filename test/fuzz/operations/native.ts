@@ -170,6 +170,7 @@ export const nativeOperations: readonly Operation[] = [
   setQuota,
   rpc('QuotaService/Remove', { scope: 'namespace', name: namespace }, { needs: [setQuota] }),
   rpc('QuotaService/List', { read }),
+  rpc('QuotaService/Usage', { read, by: 'user', sort: 'leases', limit: 5 }),
   rpc('SecretService/RotateDataKey', { namespace }, { needs: [putSecret] }),
   useMasterKey,
   rpc('BulkService/Write', {

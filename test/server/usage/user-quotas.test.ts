@@ -63,7 +63,7 @@ describe('writes per second', () => {
     await api.client.call(kvService.txn, { success: [{ request_delete_range: { key } }] });
     await client.config.delete('default/a');
     await registration.setStatus('DRAINING');
-    await registration.deregister();
+    await registration.close();
     for (const [method, path] of [
       ['PUT', '/eureka/apps/WEB/a'],
       ['DELETE', '/eureka/apps/WEB/a'],
@@ -145,7 +145,7 @@ describe('watches', () => {
       [undefined, 'GET', '/v1/kv/a?index=1000'],
       [undefined, 'GET', '/api/v1/events'],
       [undefined, 'GET', '/api/v1/config/default/missing?wait=30s'],
-      [undefined, 'GET', `/apollo/notifications/v2?appId=shop&cluster=default&notifications=${notifications}`],
+      [undefined, 'GET', `/apollo/default/notifications/v2?appId=shop&cluster=default&notifications=${notifications}`],
       [nacos, 'POST', '/nacos/v1/cs/configs/listener', 'Listening-Configs=b%02G%02%01', form],
     ] as const) {
       const both = [connection(undefined, address), connection(undefined, address)];

@@ -47,6 +47,10 @@ export class LeaseTable {
     return this.leases.size;
   }
 
+  get all(): Iterable<Lease> {
+    return this.leases.values();
+  }
+
   get(id: LeaseId): Lease | undefined {
     return this.leases.get(id);
   }

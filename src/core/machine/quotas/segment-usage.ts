@@ -29,9 +29,9 @@ export class SegmentUsage {
   constructor(private readonly scan: (segment: Key) => StorageUsage) {}
 
   /** See StorageUsage.count. If the change adds bytes, a scan must already find it. */
-  count(name: string, kind: KeyKind, live: number, newestBytes: number, olderBytes: number): void {
+  count(name: string, kind: KeyKind, live: number, newestBytes: number, olderBytes: number, memoryBytes: number): void {
     const usage = this.find(name);
-    (usage ?? this.other).count(kind, live, newestBytes, olderBytes);
+    (usage ?? this.other).count(kind, live, newestBytes, olderBytes, memoryBytes);
     if (usage === undefined) this.consider(name, newestBytes + olderBytes);
     else if (usage.bytes === 0 && this.last) this.unlist(this.last.segment, usage);
   }

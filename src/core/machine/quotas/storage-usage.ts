@@ -3,6 +3,7 @@
 import type { Key } from '../../../base/ids.js';
 import { prefixEnd, upperBound } from '../../../base/ranges.js';
 import type { Acl } from '../../model/znode-acl.js';
+import { memoryOfKey } from '../footprint.js';
 import type { KeyIndex } from '../kv/key-index.js';
 import { type KeyKind, placeOf, rangesOf } from './places.js';
 
@@ -29,14 +30,17 @@ export class StorageUsage {
   keys = 0;
   documents = 0;
   instances = 0;
+  /** The memory of the live keys (footprint.ts), for reports. */
+  memoryBytes = 0;
 
   /** The amount that a byte quota limits. */
   get bytes(): number {
     return this.liveBytes + this.historyBytes;
   }
 
-  /** Adds a change in the number of live keys, in the size of their newest versions, and in the size of all others. */
-  count(kind: KeyKind, live: number, newestBytes: number, olderBytes: number): void {
+  /** Adds a change in the number of live keys, in the size of their newest versions, in the size of all others, and in memory. */
+  count(kind: KeyKind, live: number, newestBytes: number, olderBytes: number, memoryBytes: number): void {
+    this.memoryBytes += memoryBytes;
     if (kind === 'key') this.keys += live;
     else if (kind === 'document') this.documents += live;
     else if (kind === 'instance') this.instances += live;
@@ -53,6 +57,7 @@ export class StorageUsage {
     this.keys += sign * other.keys;
     this.documents += sign * other.documents;
     this.instances += sign * other.instances;
+    this.memoryBytes += sign * other.memoryBytes;
   }
 }
 
@@ -68,7 +73,7 @@ export function scanUsage(index: KeyIndex, namespace: string, prefix: string): S
       entry.eachOlderSize((valueBytes) => {
         older += bytesOfVersion(key, valueBytes);
       });
-      usage.count(place.kind, entry.live ? 1 : 0, entry.live ? newest : 0, older);
+      usage.count(place.kind, entry.live ? 1 : 0, entry.live ? newest : 0, older, entry.live ? memoryOfKey(key) : 0);
       return true;
     });
   }

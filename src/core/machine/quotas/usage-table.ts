@@ -7,6 +7,7 @@ import type { Key } from '../../../base/ids.js';
 import { prefixRange, upperBound } from '../../../base/ranges.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { Acl } from '../../model/znode-acl.js';
+import { memoryOfKey } from '../footprint.js';
 import type { KeyIndex } from '../kv/key-index.js';
 import { isReserved } from '../kv/reserved.js';
 import { SortedMap } from '../kv/sorted-map.js';
@@ -101,27 +102,35 @@ export class UsageTable {
   }
 
   private count(key: Key, live: number, newest: number, older: number): void {
+    const memory = live === 0 ? 0 : live * memoryOfKey(key);
     if (this.tracked.size === 0 && !isReserved(key)) {
-      this.segments.count(key, 'key', live, newest, older);
+      this.segments.count(key, 'key', live, newest, older, memory);
       return;
     }
-    this.countPlaced(key, live, newest, older);
+    this.countPlaced(key, live, newest, older, memory);
   }
 
-  private countPlaced(key: Key, live: number, newest: number, older: number): void {
+  private countPlaced(key: Key, live: number, newest: number, older: number, memory: number): void {
     const { namespace, name, kind } = placeOf(key);
-    if (namespace === RAW_KEYS) this.segments.count(name, kind, live, newest, older);
-    else this.countInNamespace(namespace, kind, live, newest, older);
-    this.eachTracked(namespace, name, (_prefix, usage) => usage.count(kind, live, newest, older));
+    if (namespace === RAW_KEYS) this.segments.count(name, kind, live, newest, older, memory);
+    else this.countInNamespace(namespace, kind, live, newest, older, memory);
+    this.eachTracked(namespace, name, (_prefix, usage) => usage.count(kind, live, newest, older, memory));
   }
 
-  private countInNamespace(namespace: string, kind: KeyKind, live: number, newest: number, older: number): void {
+  private countInNamespace(
+    namespace: string,
+    kind: KeyKind,
+    live: number,
+    newest: number,
+    older: number,
+    memory: number,
+  ): void {
     let usage = this.namespaces.get(namespace);
     if (usage === undefined) {
       usage = new StorageUsage();
       this.namespaces.set(namespace, usage);
     }
-    usage.count(kind, live, newest, older);
+    usage.count(kind, live, newest, older, memory);
     if (usage.bytes === 0) this.namespaces.delete(namespace);
   }
 }

@@ -1,7 +1,9 @@
 import { amountsOf } from '../../../base/quotas.js';
+import { ownerUsageOf } from '../../../base/usage.js';
 import type { Quota } from '../../../wire/http/quotas.js';
 import { type ChangeQuotaResponse, quotaService } from '../../../wire/proto/gen/quorate.js';
 import { onListQuotas, onRemoveQuota, onSetQuota } from '../quotas.js';
+import { onUsage } from '../usage.js';
 import { readOf } from './fields.js';
 import { native, type RouteHandlers } from './router.js';
 
@@ -11,6 +13,12 @@ export const quotaRoutes = {
     onListQuotas,
     (input) => ({ read: readOf(input) }),
     ({ quotas }) => ({ quotas: quotas.map((quota) => quotaOf({ quota })) }),
+  ),
+  'GET /usage': native(
+    quotaService.usage,
+    onUsage,
+    ({ by, sort, limit, ...input }) => ({ by, sort, limit, read: readOf(input) }),
+    ({ owners, omitted, silentMembers }) => ({ owners: owners.map(ownerUsageOf), omitted, silentMembers }),
   ),
   'PUT /quotas/{scope}': native(quotaService.set, onSetQuota, (input) => input, quotaOf),
   'DELETE /quotas/{scope}': native(quotaService.remove, onRemoveQuota, (input) => input, quotaOf),

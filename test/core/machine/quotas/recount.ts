@@ -1,10 +1,20 @@
 /** Recounts usage from the stored records, independently of the state machine's counters and key layout code. */
+
 import { ANONYMOUS, type Principal } from '../../../../src/base/ids.js';
+import { memoryOfKey } from '../../../../src/core/machine/footprint.js';
 import type { StateMachine } from '../../../../src/core/machine/state-machine.js';
 import type { KeyVersion } from '../../../../src/core/model/key-version.js';
 import type { MemoryReader } from '../memory-reader.js';
 
-const none = { liveBytes: 0, historyBytes: 0, compactableBytes: 0, keys: 0, documents: 0, instances: 0 };
+const none = {
+  liveBytes: 0,
+  historyBytes: 0,
+  compactableBytes: 0,
+  keys: 0,
+  documents: 0,
+  instances: 0,
+  memoryBytes: 0,
+};
 type Counts = typeof none;
 
 interface Counted {
@@ -22,13 +32,13 @@ function counted({ key, value }: KeyVersion, isLive: boolean): Counted {
   const name = type === undefined ? raw : type === 'history' ? path.slice(0, -11) : path;
   const bytes = 128 + key.length + value.length;
   if (!isLive) return { namespace, name, counts: { historyBytes: bytes, compactableBytes: bytes } };
-  if (type === 'history') return { namespace, name, counts: { historyBytes: bytes } };
+  if (type === 'history') return { namespace, name, counts: { historyBytes: bytes, memoryBytes: memoryOfKey(key) } };
   const kinds = {
     keys: +!key.startsWith('/quorate/'),
     documents: +(type === 'config'),
     instances: +(type === 'registry'),
   };
-  return { namespace, name, counts: { liveBytes: bytes, ...kinds } };
+  return { namespace, name, counts: { liveBytes: bytes, memoryBytes: memoryOfKey(key), ...kinds } };
 }
 
 function sum(all: readonly Counted[]): Counts {

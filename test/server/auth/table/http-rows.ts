@@ -80,6 +80,7 @@ export const httpRows: readonly Row[] = [
   row('POST /forget/{namespace}/{key...}', ['admin'], { ...document, version: 1 }, { fails: /is in use/ }),
   row('POST /purge/{namespace}', ['admin'], { namespace: 'prod' }),
   row('GET /quotas', ['admin'], {}),
+  row('GET /usage', 'a name', {}),
   row('PUT /quotas/{scope}', ['admin'], { scope: 'prefix', name: 'unused/', limits: { bytes: 1 } }),
   row('DELETE /quotas/{scope}', ['admin'], { scope: 'anonymous' }, { fails: /no quota is set/ }),
   row('GET /audit', ['audit'], {}),

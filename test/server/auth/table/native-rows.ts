@@ -145,6 +145,7 @@ export const nativeRows: readonly Row[] = [
   grpc(quotaService.set, ['admin'], { scope: 'prefix', name: 'unused/', limits: { bytes: 1 } }),
   grpc(quotaService.remove, ['admin'], { scope: 'anonymous' }, { fails: /no quota is set/ }),
   grpc(quotaService.list, ['admin'], {}),
+  grpc(quotaService.usage, 'a name', {}),
   grpc(auditService.list, ['audit'], {}),
   grpc(auditService.verify, ['audit'], {}),
   grpc(authService.whoCan, ['audit'], { grant: 'admin' }),

@@ -1,0 +1,43 @@
+/** The Usage RPC of `quorate.v1.QuotaService`. */
+import { since } from '../../base/levels.js';
+import { limits } from '../../base/limits.js';
+import { groupOf, usageGroups, usageMeasures } from '../../base/usage.js';
+import { need } from '../../core/model/grant.js';
+import { checkLimit } from '../../core/model/validate.js';
+import { headerOf } from '../../server/call/header.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import { PeerQuerier } from '../../server/peer-query/peer-querier.js';
+import { isVisible, largestFirst, usageReport } from '../../server/usage/report.js';
+import type { UsageRequest, UsageResponseIn } from '../../wire/proto/gen/quorate.js';
+import { oneOf } from './one-of.js';
+
+const defaultLimit = 100;
+
+export function onUsage(request: UsageRequest, call: UnaryCall<UsageResponseIn>): void {
+  const groups = request.by === '' ? usageGroups : [oneOf(usageGroups, request.by, 'by')];
+  const order = largestFirst(oneOf(usageMeasures, request.sort || 'diskBytes', 'sort'));
+  checkLimit(request.limit, 'limit', 0, limits.quotas);
+  const limit = request.limit || defaultLimit;
+  call.require(need.status);
+  call.read(request.read, ({ level }) => {
+    const { members, memberId } = call.replica;
+    const names = members.flatMap(({ name }) => name || []);
+    // A member of an older version would report the unknown query as a fault.
+    const asked = level >= since.quotas ? names : members.flatMap(({ id, name }) => (id === memberId ? name : []));
+    const responses = new PeerQuerier(call.replica, 'usage').queryEach((name) =>
+      asked.includes(name) ? null : undefined,
+    );
+    call.after(responses, ({ answers }) => {
+      const { machine, rights, caller } = call;
+      const rows = [caller.usage.meters.stored.read(machine), ...answers.values()].flat();
+      const visible = usageReport(machine, rows).filter((owner) => isVisible(owner, rights, caller.userName));
+      const sections = groups.map((group) => visible.filter((owner) => groupOf(owner) === group).sort(order));
+      call.reply({
+        header: headerOf(call.replica, machine.revision),
+        owners: sections.flatMap((owners) => owners.slice(0, limit)),
+        omitted: sections.reduce((sum, { length }) => sum + Math.max(0, length - limit), 0),
+        silentMembers: names.filter((name) => !answers.has(name)),
+      });
+    });
+  });
+}
