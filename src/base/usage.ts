@@ -22,6 +22,13 @@ export type UsageMeasure = (typeof usageMeasures)[number];
 /** An amount for each measure. A measure is absent if it is not tracked for the owner. */
 export type UsageAmounts = { readonly [Measure in UsageMeasure]?: number | undefined };
 
+/** One source's amounts for one owner. Members send these to each other. */
+export interface UsageRow {
+  readonly scope: string;
+  readonly name: string;
+  readonly amounts: UsageAmounts;
+}
+
 /** What one namespace, key prefix or user uses. */
 export interface OwnerUsage {
   /** `namespace`, `prefix`, `other` (raw keys without a listed prefix), `user` or `anonymous`. */

@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import type { ConnectionUsers } from '../usage/connection-use.js';
 import type { Session } from './sessions.js';
 
 /** The identity of a connection's remote end. */
@@ -11,8 +10,6 @@ export interface Origin {
   readonly certificateName: string | undefined;
   /** The last valid credential on this connection. Most clients send the same one with every request. */
   verified: VerifiedCredential | undefined;
-  /** The users who have sent requests on this connection. */
-  users?: ConnectionUsers | undefined;
 }
 
 export interface VerifiedCredential extends Session {
@@ -32,7 +29,6 @@ export function originOf(socket: Socket): Origin {
       address: plainAddress(socket.remoteAddress),
       certificateName: commonNameOf(socket),
       verified: undefined,
-      users: undefined,
     };
     origins.set(socket, origin);
   }

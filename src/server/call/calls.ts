@@ -88,7 +88,8 @@ export class Calls {
       this.authorization.clear('token expiry');
     else this.checkPermissions();
     this.authorization.attempt('anonymous callers', () => this.countAnonymous(before, now));
-    this.requests.attempt('usage', () => this.meters.tick(this.replica.machine.auth, this.open));
+    const busyOrigins = () => this.open.all().map(({ caller }) => caller.origin);
+    this.requests.attempt('usage', () => this.meters.tick(this.replica.machine.auth, busyOrigins));
   }
 
   private expireTokens(before: number, now: number): void {

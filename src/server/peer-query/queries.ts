@@ -5,6 +5,7 @@
  */
 
 import type { Key } from '../../base/ids.js';
+import type { UsageRow } from '../../base/usage.js';
 import type { MasterKeyId } from '../../core/model/secret.js';
 import type { Subject } from '../../replica/watch/subscriptions.js';
 import type { Cluster, MemberReport } from '../../wire/http/cluster.js';
@@ -15,7 +16,6 @@ import type { UptakeQuery } from '../config/adoption.js';
 import type { Ranks, RanksQuery, WatchRow } from '../config/canary/consumer-list.js';
 import type { PollRow } from '../config/polling/latest-polls.js';
 import type { LastProbe } from '../registry/checks/running-check.js';
-import type { UsageRow } from '../usage/local-usage.js';
 
 /**
  * Asks for polling consumers as separate rows, so that one that polls several members can be counted once. Members of

@@ -2,18 +2,19 @@
 import type { Socket } from 'node:net';
 import { present } from '../../base/assert.js';
 import type { QuorateError } from '../../base/errors.js';
-import { ANONYMOUS } from '../../base/ids.js';
+import { ANONYMOUS, type Principal } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import type { BulkOperation } from '../../core/machine/commands/bulk.js';
 import { asError, failure } from '../../core/machine/failure.js';
 import { quotaExceeded } from '../../core/machine/quotas/errors.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ErrorResult } from '../../core/machine/types.js';
 import type { RequiredPermission } from '../../core/model/grant.js';
 import { quotaOwnerText, type TenantQuota } from '../../core/model/quota.js';
 import { writesOf } from '../../replica/codec/bulk-codec.js';
 import { decodeCommand, encodeCommand } from '../../replica/codec/command-codec.js';
-import type { Caller } from '../call/caller.js';
+import type { Origin } from '../auth/origin.js';
 import type { ConnectionUse } from './connection-use.js';
 import type { Meters } from './meters.js';
 import type { UserMeter } from './user-meter.js';
@@ -21,6 +22,15 @@ import { writeCostOf } from './write-cost.js';
 
 /** A longer pause of a bulk stream would make the client look for another member. */
 const maxBulkPauseMs = 500;
+
+/** The part of Caller that quotas depend on. */
+interface Identity {
+  readonly origin: Origin;
+  readonly principal: Principal;
+  readonly userId: Principal | undefined;
+  readonly wallMs: number;
+  readonly machine: StateMachine;
+}
 
 export class CallerUsage {
   /** Set for a request that writes only to keep something alive, such as a health check's result. It is not limited. */
@@ -34,7 +44,7 @@ export class CallerUsage {
 
   constructor(
     readonly meters: Meters,
-    private readonly caller: Caller,
+    private readonly caller: Identity,
     private readonly socket: Socket,
   ) {}
 

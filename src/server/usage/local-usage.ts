@@ -1,17 +1,11 @@
 /** This member's part of the usage report, which it also sends to the others. */
 import { ANONYMOUS } from '../../base/ids.js';
-import type { UsageAmounts } from '../../base/usage.js';
+import type { UsageRow } from '../../base/usage.js';
 import { textOfKey } from '../../core/machine/quotas/consumers.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Meters } from './meters.js';
 import type { PlaceMeter } from './place-meters.js';
 import type { Rate } from './rate.js';
-
-export interface UsageRow {
-  readonly scope: string;
-  readonly name: string;
-  readonly amounts: UsageAmounts;
-}
 
 export function localUsage(meters: Meters, { auth }: StateMachine): UsageRow[] {
   const { places, users, recentSeconds } = meters;

@@ -5,7 +5,6 @@ import { ANONYMOUS, type Principal } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
 import type { AuthTable } from '../../core/machine/auth/table.js';
 import { type Origin, originOf } from '../auth/origin.js';
-import type { OpenCalls } from '../call/open-calls.js';
 import { type ConnectionUse, ConnectionUsers } from './connection-use.js';
 import { PlaceMeters } from './place-meters.js';
 import { rateWindowMs } from './rate.js';
@@ -23,6 +22,7 @@ export class Meters {
   readonly rejections: Rejections;
   /** Connections whose latest request was rejected for the connections quota. */
   readonly surplus = new Set<ConnectionUse>();
+  private readonly connections = new WeakMap<Origin, ConnectionUsers>();
   private windowAtMs = performance.now();
   private previousWindowAtMs = this.windowAtMs;
 
@@ -37,17 +37,21 @@ export class Meters {
 
   /** @param user a user's ID, or ANONYMOUS */
   useOf(origin: Origin, socket: Socket, user: Principal): ConnectionUse {
-    const last = origin.users?.last;
+    let users = this.connections.get(origin);
+    const last = users?.last;
     if (last?.meter.user === user) return last;
     const meter = this.users.get(user) ?? new UserMeter(user);
     this.users.set(user, meter);
-    origin.users ??= new ConnectionUsers(socket);
-    return origin.users.useBy(meter);
+    users ??= new ConnectionUsers(socket);
+    this.connections.set(origin, users);
+    return users.useBy(meter);
   }
 
-  tick(auth: AuthTable, open: OpenCalls, nowMs = performance.now()): void {
+  /** @param busyOrigins lists the connections with an open request or stream */
+  tick(auth: AuthTable, busyOrigins: () => Origin[]): void {
+    const nowMs = performance.now();
     this.places.resetSampling();
-    if (this.surplus.size > 0) this.closeSurplus(open, nowMs);
+    if (this.surplus.size > 0) this.closeSurplus(new Set(busyOrigins()), nowMs);
     if (nowMs - this.windowAtMs < rateWindowMs) return;
     this.previousWindowAtMs = this.windowAtMs;
     this.windowAtMs = nowMs;
@@ -60,8 +64,7 @@ export class Meters {
   }
 
   /** Spares connections with an open request or stream, which may be keeping a lease or session alive. */
-  private closeSurplus(open: OpenCalls, nowMs: number): void {
-    const busy = new Set(open.all().map(({ caller }) => caller.origin));
+  private closeSurplus(busy: ReadonlySet<Origin>, nowMs: number): void {
     for (const use of this.surplus) {
       const { rejectedAtMs, isOverQuota, connection } = use;
       if (rejectedAtMs !== undefined && nowMs - rejectedAtMs < lingerMs) continue;

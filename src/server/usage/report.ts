@@ -2,12 +2,11 @@
 import { ANONYMOUS, keyOfText } from '../../base/ids.js';
 import { amountsOf, type QuotaLimits } from '../../base/quotas.js';
 import { prefixRange } from '../../base/ranges.js';
-import { groupOf, type OwnerUsage, type UsageMeasure, usageMeasures } from '../../base/usage.js';
+import { groupOf, type OwnerUsage, type UsageMeasure, type UsageRow, usageMeasures } from '../../base/usage.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type NamedGrant, need } from '../../core/model/grant.js';
 import { splitQuotaName } from '../../core/model/quota.js';
 import type { Rights } from '../../core/model/rights.js';
-import type { UsageRow } from './local-usage.js';
 import { storageAmounts } from './stored-usage.js';
 
 type Amounts = { [Measure in UsageMeasure]?: number };

@@ -1,12 +1,11 @@
 /** The part of the usage report that comes from the replicated state, and so is the same on every member. */
 import { ANONYMOUS, type Principal } from '../../base/ids.js';
-import type { UsageAmounts } from '../../base/usage.js';
+import type { UsageAmounts, UsageRow } from '../../base/usage.js';
 import { LEASE_BYTES } from '../../core/machine/footprint.js';
 import { type Area, Areas } from '../../core/machine/quotas/consumers.js';
 import type { StorageUsage } from '../../core/machine/quotas/storage-usage.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { REGISTRY_ROOT } from '../../core/model/registry-keys.js';
-import type { UsageRow } from './local-usage.js';
 
 /** Counting visits every leased key. If that is slow, the result is reused for this many times as long as it took. */
 const reuseFactor = 50;

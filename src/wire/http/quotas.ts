@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { usageGroups, usageMeasures } from '../../base/usage.js';
 import { count } from './common.js';
 
 const amount = count.optional();
@@ -34,9 +33,25 @@ export const Quota = z
   .meta({ id: 'Quota' });
 export type Quota = z.infer<typeof Quota>;
 
+const measure = z.enum([
+  'memoryBytes',
+  'diskBytes',
+  'historyBytes',
+  'keys',
+  'documents',
+  'instances',
+  'leases',
+  'sessions',
+  'proposals',
+  'watches',
+  'connections',
+  'requestsPerSecond',
+  'writesPerSecond',
+]);
+
 export const usageParams = {
-  by: z.enum(usageGroups).optional().describe('Report only one kind of owner.'),
-  sort: z.enum(usageMeasures).optional().describe('Default: `diskBytes`, and then `requestsPerSecond`.'),
+  by: z.enum(['namespace', 'prefix', 'user']).optional().describe('Report only one kind of owner.'),
+  sort: measure.optional().describe('Default: `diskBytes`, and then `requestsPerSecond`.'),
   limit: amount.describe('The maximum number of namespaces, of prefixes and of users. Default: 100.'),
 };
 
@@ -44,7 +59,7 @@ const OwnerUsage = z
   .object({
     scope: z.string().describe('`namespace`, `prefix`, `other`, `user` or `anonymous`.'),
     name: z.string(),
-    totals: z.partialRecord(z.enum(usageMeasures), z.number().optional()).describe('The totals for the cluster.'),
+    totals: z.partialRecord(measure, z.number().optional()).describe('The totals for the cluster.'),
     limits: QuotaAmounts.describe('The limits that apply, including defaults.'),
     used: QuotaAmounts.describe('The amounts that count toward the limits. Per-member ones are those of the busiest.'),
   })
