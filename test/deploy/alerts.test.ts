@@ -26,8 +26,8 @@ test('a member exports every metric that the rules use', async () => {
   const cluster = await TestCluster.start({ members: 1, tls: true, settings: 'snapshots: { directory: backups }' });
   onTestFinished(() => cluster.stop());
   const text = await (await fetch(`http://${cluster.endpoints[0]}/metrics`)).text();
-  // Prometheus itself adds "up", and quorate_alarm has no sample while the cluster is healthy.
-  const exported = ['up', ...(text.match(/^\w+|(?<=^# TYPE )quorate_alarm\b/gm) ?? [])];
+  // Prometheus itself adds "up", and alarms and tenant quotas have no samples in a new cluster.
+  const exported = ['up', ...(text.match(/^\w+|(?<=^# TYPE )quorate_(?:alarm|tenant_quota_\w+)\b/gm) ?? [])];
   for (const { alert, expr } of rules) {
     expect(metricsOf(expr), alert).not.toEqual([]);
     expect(metricsOf(expr).filter((name) => !exported.includes(name))).toEqual([]);
