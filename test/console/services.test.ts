@@ -250,7 +250,7 @@ describeInBrowser('services in the console', (visit) => {
     const page = await ann.open('/services/prod/theirs/x-1');
     await sees(page, 'x-1 is receiving traffic');
     expect(await page.locator('main button').count()).toBe(0);
-    expect(await page.locator('.areas a').allInnerTexts()).toEqual(['Overview', 'Services', 'Members']);
+    expect(await page.locator('.areas a').allInnerTexts()).toEqual(['Overview', 'Services', 'Members', 'Usage']);
     await follow(page, 'Services');
     await sees(page, '2 services, 2 instances');
     await follow(page, 'mine');
