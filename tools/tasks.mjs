@@ -122,6 +122,7 @@ export const tasks = {
     agent: ['Startup time, and idle memory and CPU time of `quorate agent` (2.5 min)', ts('bench/agent.ts')],
     eureka: ['Heartbeats and polls of 5,000 Eureka clients (2.5 min)', ts('bench/eureka.ts')],
     nacos: ['Memory, idle CPU time and pushes for 5,000 Nacos connections (2 min)', ts('bench/nacos.ts')],
+    fleet: ['CPU time and memory for 10,000 mostly idle programs, beside etcd (3 min)', ts('bench/fleet/main.ts')],
     xds: ['Time and CPU time for one change to reach 2,000 xDS streams (40 s)', ts('bench/xds.ts')],
     zookeeper: ['Reads, writes and creates beside ZooKeeper (4.5 min)', ts('bench/zookeeper/main.ts')],
     console: ['The console in Chromium with 10,000 instances (3 min)', ts('bench/console/main.ts')],

@@ -19,7 +19,8 @@ export const encrypted = new Set<string>();
 /** Session tokens by address, for members with authentication enabled. */
 export const sessions = new Map<string, string>();
 
-const readBytes = 256 * 1024;
+/** Shared by all connections, because each read is consumed before the next one starts. */
+const readBuffer = Buffer.allocUnsafeSlow(256 * 1024);
 /** Our receive window. It is replenished long before it is used up. */
 const connectionWindow = maxWindow;
 const renewWindowAt = connectionWindow / 2;
@@ -74,7 +75,7 @@ export class Connection {
       const to = { host: address.slice(0, colon), port: Number(address.slice(colon + 1)), noDelay: true };
       const isEncrypted = encrypted.has(address);
       const onread: OnReadOpts = {
-        buffer: Buffer.allocUnsafeSlow(readBytes),
+        buffer: readBuffer,
         callback: (length, buffer) => {
           opened?.onBytes(buffer as Buffer, length);
           return true;
@@ -125,6 +126,13 @@ export class Connection {
   /** Starts a client-streaming call with its first message. */
   stream(path: string, message: Buffer, receiver: Receiver): OpenStream {
     return this.start(path, message, receiver, false);
+  }
+
+  /** Sends an HTTP/2 ping, and ignores its acknowledgment. */
+  ping(): void {
+    if (this.broken !== '') return;
+    this.output.append(frame(FrameType.PING, 0, 0, Buffer.alloc(8)));
+    this.flushSoon();
   }
 
   close(): void {

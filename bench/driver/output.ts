@@ -3,11 +3,13 @@ import type { Socket } from 'node:net';
 const bufferBytes = 64 * 1024;
 /** A pool of buffers whose writes have completed, shared by all connections. */
 const free: Buffer[] = [];
-const keptFree = 64;
+const keptFree = 512;
+const none = Buffer.alloc(0);
 
 /** Batches outgoing bytes in one buffer, so that many frames take one system call. */
 export class Output {
-  bytes = free.pop() ?? Buffer.allocUnsafeSlow(bufferBytes);
+  /** Empty between writes, so that an idle connection holds no buffer. */
+  bytes: Buffer = none;
   /** The write offset. */
   at = 0;
   private planned = false;
@@ -18,7 +20,8 @@ export class Output {
   reserve(bytes: number): void {
     if (this.at + bytes <= this.bytes.length) return;
     this.flush();
-    if (bytes > this.bytes.length) this.bytes = Buffer.allocUnsafeSlow(bytes);
+    this.bytes =
+      bytes > bufferBytes ? Buffer.allocUnsafeSlow(bytes) : (free.pop() ?? Buffer.allocUnsafeSlow(bufferBytes));
   }
 
   append(bytes: Uint8Array): void {
@@ -41,7 +44,7 @@ export class Output {
     if (this.at === 0) return;
     const taken = this.bytes;
     const chunk = taken.subarray(0, this.at);
-    this.bytes = free.pop() ?? Buffer.allocUnsafeSlow(bufferBytes);
+    this.bytes = none;
     this.at = 0;
     this.socket.write(chunk, () => {
       if (taken.length === bufferBytes && free.length < keptFree) free.push(taken);

@@ -1,0 +1,56 @@
+/** A process that runs a share of the fleet. It carries out one order at a time, and replies when it is done. */
+import { until } from '../../test/support/until.js';
+import { inParallel } from '../in-parallel.js';
+import { EtcdProgram } from './etcd-program.js';
+import type { Order, Reply } from './load.js';
+import { agentPlan, instancesPerAgent, type Plan, programPlan } from './plan.js';
+import { counts, type Program } from './program.js';
+import { QuorateProgram } from './quorate-program.js';
+
+const programsAtOnce = 200;
+const agentsAtOnce = 16;
+const timeoutMs = 300_000;
+const pollMs = 50;
+
+const programs: Program[] = [];
+const agents: Program[] = [];
+
+async function start(order: Extract<Order, { kind: 'programs' | 'agents' }>): Promise<void> {
+  const { kind, store, addresses, count, share, shares } = order;
+  const launch = (into: Program[], total: number, atOnce: number, planOf: (n: number, count: number) => Plan) =>
+    inParallel(Math.ceil((total - share) / shares), Math.ceil(atOnce / shares), (n) => {
+      const program = new (store === 'etcd' ? EtcdProgram : QuorateProgram)(
+        planOf(n * shares + share, count),
+        addresses,
+      );
+      into.push(program);
+      return program.start();
+    });
+  if (kind === 'programs') await launch(programs, count, programsAtOnce, programPlan);
+  else await launch(agents, Math.ceil(count / instancesPerAgent), agentsAtOnce, agentPlan);
+}
+
+function untilAll(what: string, all: readonly Program[], holds: (program: Program) => boolean): Promise<unknown> {
+  return until(what, () => all.every(holds), timeoutMs, pollMs);
+}
+
+function carryOut(order: Order): Promise<unknown> {
+  switch (order.kind) {
+    case 'programs':
+    case 'agents':
+      return start(order);
+    case 'served':
+      return untilAll('every watch is served', programs, ({ isServed }) => isServed);
+    case 'document':
+      return untilAll('every program has the change', programs, ({ document }) => document.revision >= order.revision);
+    case 'renewed':
+      return untilAll('every lease is renewed', [...programs, ...agents], (each) => each.hasRenewedSince(order.since));
+  }
+}
+
+process.on('message', async (order: Order) => {
+  await carryOut(order);
+  const documentAt = programs.reduce((latest, { document }) => Math.max(latest, document.at), 0);
+  process.send?.({ ...counts, documentAt } satisfies Reply);
+});
+process.on('disconnect', () => process.exit());

@@ -1,0 +1,61 @@
+/** Runs the fleet in several processes, because one process may open only so many files. */
+import { type ChildProcess, fork } from 'node:child_process';
+import type { Cluster, StoreKind } from '../cluster/cluster.js';
+import type { counts } from './program.js';
+
+export type Order =
+  | {
+      readonly kind: 'programs' | 'agents';
+      readonly store: StoreKind['name'];
+      readonly addresses: readonly string[];
+      /** The number of programs, or of the agents' instances, in all processes together. */
+      readonly count: number;
+      readonly share: number;
+      readonly shares: number;
+    }
+  | { readonly kind: 'served' }
+  | { readonly kind: 'document'; readonly revision: number }
+  | { readonly kind: 'renewed'; readonly since: number };
+
+export type Reply = typeof counts & { readonly documentAt: number };
+
+const programsPerProcess = 10_000;
+
+export class Load {
+  private readonly processes: ChildProcess[];
+
+  constructor(
+    private readonly cluster: Cluster,
+    programs: number,
+  ) {
+    const length = Math.ceil(programs / programsPerProcess);
+    this.processes = Array.from({ length }, () => fork(new URL('load-process.ts', import.meta.url)));
+  }
+
+  start(kind: 'programs' | 'agents', count: number): Promise<Reply[]> {
+    const { addresses, kind: store } = this.cluster;
+    return this.send((share) => ({ kind, store: store.name, addresses, count, share, shares: this.processes.length }));
+  }
+
+  /** Resolves when the order's condition holds in every process. */
+  until(order: Order): Promise<Reply[]> {
+    return this.send(() => order);
+  }
+
+  stop(): void {
+    for (const child of this.processes) child.kill('SIGKILL');
+  }
+
+  private send(orderOf: (share: number) => Order): Promise<Reply[]> {
+    const ask = (child: ChildProcess, share: number) =>
+      new Promise<Reply>((resolve, reject) => {
+        const onExit = () => reject(new Error('a load process has exited'));
+        child.once('exit', onExit).once('message', (reply: Reply) => {
+          child.off('exit', onExit);
+          resolve(reply);
+        });
+        child.send(orderOf(share));
+      });
+    return Promise.all(this.processes.map(ask));
+  }
+}

@@ -1,0 +1,146 @@
+/** Measures what a fleet of mostly idle programs costs Quorate's and etcd's members. Exits with 1 if a lease is lost. */
+import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { parseArgs } from 'node:util';
+import { table } from '../../src/cli/table.js';
+import { until } from '../../test/support/until.js';
+import { Cluster, type StoreKind } from '../cluster/cluster.js';
+import { etcdWith } from '../cluster/etcd.js';
+import { quorateWith } from '../cluster/quorate.js';
+import { summarize } from '../profile/cpu-profile.js';
+import { report } from '../profile/report.js';
+import { type Figures, type FleetOptions, runFleet } from './phases.js';
+
+const usageText = `npm run bench -- fleet [options]
+  --programs N,N     the fleet sizes to run (default 10000)
+  --instances N      additional instances with live leases (default 0)
+  --store NAME       run only quorate or etcd
+  --checkout DIR     start Quorate's members from another built checkout
+  --idle S           the duration of the idle phase, best a multiple of 10 (default 10)
+  --restart          also kill and restart the whole cluster
+  --profile DIR      profile one of Quorate's followers, and write a summary and a .cpuprofile per phase to DIR`;
+
+const { values } = parseArgs({
+  options: {
+    programs: { type: 'string', default: '10000' },
+    instances: { type: 'string', default: '0' },
+    store: { type: 'string' },
+    checkout: { type: 'string' },
+    idle: { type: 'string', default: '10' },
+    restart: { type: 'boolean', default: false },
+    profile: { type: 'string' },
+    help: { type: 'boolean', default: false },
+  },
+});
+
+interface Row {
+  readonly figure: keyof Figures;
+  readonly name: string;
+  readonly digits: number;
+  /** The goal for Quorate's figure divided by etcd's. */
+  readonly goal?: (programs: number) => number;
+}
+
+const rows: readonly Row[] = [
+  { figure: 'startCpuMs', name: 'CPU to start one program, ms', digits: 2, goal: () => 1 / 3 },
+  { figure: 'startSeconds', name: 'time to start all programs, s', digits: 1 },
+  { figure: 'idleCores', name: 'idle CPU, cores', digits: 3, goal: (programs) => (programs < 10_000 ? 1 : 0.5) },
+  { figure: 'changeMs', name: 'one change reaches everyone, ms', digits: 0 },
+  { figure: 'takeoverCpuSeconds', name: "CPU to take back a killed leader's clients, s", digits: 2, goal: () => 1 / 3 },
+  { figure: 'takeoverSeconds', name: 'time to take them back, s', digits: 1 },
+  { figure: 'restartCpuSeconds', name: 'CPU to restart the cluster, s', digits: 2 },
+  { figure: 'restartSeconds', name: 'time to restart the cluster, s', digits: 1 },
+  { figure: 'memoryMiB', name: 'memory of the largest member, MiB', digits: 0, goal: () => 0.5 },
+  { figure: 'lostLeases', name: 'lost leases', digits: 0 },
+  { figure: 'lateResponses', name: 'keep-alives answered after 2.5 s', digits: 0 },
+  { figure: 'retries', name: 'requests rejected and retried', digits: 0 },
+];
+
+const profiledFunctions = 45;
+
+/** Returns a wrapper that profiles a follower during each phase. */
+async function profiling(cluster: Cluster, directory: string): Promise<FleetOptions['around']> {
+  await mkdir(directory, { recursive: true });
+  return async (phase, run) => {
+    const [member] = cluster.others(await cluster.leader());
+    if (!member) throw new Error('there is no follower');
+    await cluster.signal(member, 'SIGUSR2', false);
+    const result = await run();
+    await cluster.signal(member, 'SIGUSR2', false);
+    const written = path.join(directory, String(cluster.pid(member)));
+    const isWritten = () =>
+      rm(`${written}.json`).then(
+        () => true,
+        () => false,
+      );
+    await until('the profile is written', isWritten, 60_000);
+    const file = path.join(directory, phase);
+    await rename(`${written}.cpuprofile`, `${file}.cpuprofile`);
+    const profile = JSON.parse(await readFile(`${file}.cpuprofile`, 'utf8'));
+    await writeFile(`${file}.txt`, `${report(summarize(profile), profiledFunctions)}\n`);
+    return result;
+  };
+}
+
+async function measure(store: StoreKind, programs: number): Promise<Figures> {
+  const cluster = await Cluster.start(store, tmpdir());
+  try {
+    return await runFleet(cluster, {
+      programs,
+      instances: Number(values.instances),
+      idleMs: 1_000 * Number(values.idle),
+      restarts: values.restart,
+      around: values.profile && store.name === 'quorate' ? await profiling(cluster, values.profile) : (_, run) => run(),
+    });
+  } finally {
+    await cluster.stop();
+  }
+}
+
+function tableOf(programs: number, { quorate, etcd }: Partial<Record<StoreKind['name'], Figures>>): string {
+  const lines = rows.flatMap(({ figure, name, digits, goal }) => {
+    const [ours, theirs] = [quorate?.[figure], etcd?.[figure]];
+    if (ours === undefined && theirs === undefined) return [];
+    const ratio = ours !== undefined && theirs ? ours / theirs : undefined;
+    const wanted = goal?.(programs);
+    const verdict = wanted && ratio !== undefined ? `${wanted.toFixed(2)} ${ratio <= wanted ? 'met' : 'missed'}` : '';
+    return [[name, ours?.toFixed(digits) ?? '', theirs?.toFixed(digits) ?? '', ratio?.toFixed(2) ?? '', verdict]];
+  });
+  return table([`${programs} PROGRAMS`, 'QUORATE', 'ETCD', 'RATIO', 'GOAL'], lines);
+}
+
+async function main(): Promise<number> {
+  const profiled = values.profile && {
+    inParts: true,
+    nodeArguments: ['--import', new URL('../profile/agent.mjs', import.meta.url).href],
+    environment: { QUORATE_PROFILE: path.resolve(values.profile) },
+  };
+  const stores = [quorateWith({ ...profiled, ...(values.checkout && { checkout: values.checkout }) }), etcdWith(false)];
+  const wanted = stores.filter(({ name }) => (values.store ?? name) === name);
+  const sizes = values.programs.split(',').map(Number);
+  const isValid = wanted.length > 0 && sizes.every((size) => Number.isInteger(size) && size > 0);
+  if (values.help || !isValid || !(Number(values.instances) >= 0 && Number(values.idle) > 0)) {
+    console.log(usageText);
+    return values.help ? 0 : 2;
+  }
+  const missing = wanted.flatMap((store) => store.missing() ?? []);
+  if (missing.length > 0) {
+    console.error(missing.join('\n'));
+    return 2;
+  }
+  let lost = 0;
+  for (const programs of sizes) {
+    const figures: Partial<Record<StoreKind['name'], Figures>> = {};
+    for (const store of wanted) {
+      console.error(`${store.name} ${store.version()}: ${programs} programs, ${values.instances} additional instances`);
+      const measured = await measure(store, programs);
+      figures[store.name] = measured;
+      lost += measured.lostLeases;
+    }
+    console.log(`\n${tableOf(programs, figures)}\n`);
+  }
+  return lost > 0 ? 1 : 0;
+}
+
+process.exitCode = await main();
