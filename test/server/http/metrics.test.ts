@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { authority, credentialsOf, memberTexts } from '../../support/certificates.js';
+import { freeNacosPort, freePorts } from '../../support/ports.js';
 import { missingTool } from '../../support/tool.js';
 import { type Api, startApi } from '../api-client.js';
 import { get } from './http-client.js';
@@ -70,8 +71,11 @@ test('docs/operations/monitoring.md lists exactly the metrics that a member expo
   await api.stop();
   const credentials = credentialsOf(await memberTexts(await authority(), 'n1'));
   const tls = { credentials, minVersion: 'TLSv1.2', certificates: 'none', allowsPlaintext: () => true } as const;
+  const xds = `127.0.0.1:${(await freePorts(1))[0]}`;
   api = await startApi(undefined, {
     tls,
+    nacosAddress: `127.0.0.1:${await freeNacosPort()}`,
+    xds: { address: xds, bound: xds, advertised: undefined, tls: undefined },
     etcd: { timesCalls: true },
     snapshots: { saved: 0, failed: 0, lastAtMs: 0, lastBytes: 0 },
   });
