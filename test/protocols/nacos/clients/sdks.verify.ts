@@ -1,6 +1,7 @@
 /** One scenario for all SDKs. They share a cluster, and take each step at the same time. */
 import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import { inspect } from 'node:util';
 import { beforeAll, describe, type ExpectStatic, expect, inject, it } from 'vitest';
 import { present } from '../../../../src/base/assert.js';
 import { limits } from '../../../../src/base/limits.js';
@@ -84,7 +85,10 @@ inEachMode('SDKs', { grants }, (deployment, auth) => {
     expect(await driver.call('get', id)).toBe('');
     expect(await driver.call('publish', id, { content })).toBe(true);
     expect(await driver.call('get', id)).toBe(content);
-    expect(await stored(id)).toBe(content);
+    const native = await stored(id);
+    // The history tells a stale read from a deletion or a publication that never arrived.
+    const history = await config().history(`default/${id}`).catch(String);
+    expect(native, inspect(history)).toBe(content);
     expect(await driver.call('remove', id)).toBe(true);
     expect(await driver.call('get', id)).toBe('');
     expect(await stored(id)).toBeUndefined();
