@@ -1,22 +1,25 @@
 /**
  * The view for a watch of service instances. Every message carries a checksum of the instances the client should have.
  */
-import { present } from '../../base/assert.js';
 import type { Key, Revision } from '../../base/ids.js';
-import { instanceShare, withoutShare, withShare } from '../../base/instance-checksum.js';
+import { withoutShare, withShare } from '../../base/instance-checksum.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Change } from '../../core/machine/types.js';
 import { instanceFromVersion } from '../../core/model/instance.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
-import { instancePath, parseInstanceKey } from '../../core/model/registry-keys.js';
+import { parseInstanceKey } from '../../core/model/registry-keys.js';
 import { KeyPages, type Span } from '../../server/paging/key-pages.js';
 import {
   type Instance,
   type InstanceRefIn,
   type ProgressIn,
+  RegistrySnapshot,
   type ResponseHeaderIn,
   WatchRegistryResponse,
 } from '../../wire/proto/gen/quorate.js';
+import { sectionSize } from '../../wire/proto/varint.js';
+import { WireWriter } from '../../wire/proto/wire-writer.js';
+import { shareOf, snapshotEntryOf } from './instance-cache.js';
 import type { InstanceFilter } from './selector.js';
 import { existedBefore } from './watch-backlog.js';
 import type { KeyUpdate, StateReader, WatchView } from './watch-view.js';
@@ -26,13 +29,10 @@ interface Content {
   readonly removed: InstanceRefIn[];
 }
 
-interface Item {
-  readonly version: KeyVersion;
-  /** Undefined if only keys were read. */
-  readonly instance: Instance | undefined;
-}
+/** The field number of WatchRegistryResponse.snapshot. */
+const snapshotField = 2;
 
-export class RegistryView implements WatchView<Item, Content> {
+export class RegistryView implements WatchView<KeyVersion, Content> {
   readonly selection: string;
   /**
    * True if the watch has a selector, in which case `shown` tracks which instances the client has. Without a selector
@@ -54,15 +54,15 @@ export class RegistryView implements WatchView<Item, Content> {
     this.tracksClientState = selector !== '';
   }
 
-  stateAt(revision: Revision): StateReader<Item> {
-    return new InstanceReader(this.ranges, revision, this.selects);
+  stateAt(revision: Revision): StateReader<KeyVersion> {
+    return new InstanceReader(this.ranges, revision, this.tracksClientState ? this.selects : undefined);
   }
 
-  clientStateAt(revision: Revision): StateReader<Item> {
+  clientStateAt(revision: Revision): StateReader<KeyVersion> {
     return this.tracksClientState ? this.stateAt(revision) : new NameReader(this.ranges, revision);
   }
 
-  sizeOf({ version }: Item): number {
+  sizeOf(version: KeyVersion): number {
     return version.key.length + version.value.length;
   }
 
@@ -71,8 +71,8 @@ export class RegistryView implements WatchView<Item, Content> {
     this.checksum = 0;
   }
 
-  remember(items: readonly Item[]): void {
-    for (const { version } of items) {
+  remember(items: readonly KeyVersion[]): void {
+    for (const version of items) {
       const share = shareOf(version.key, version.modRevision);
       this.checksum = withShare(this.checksum, share);
       if (this.tracksClientState) this.shown.set(version.key, share);
@@ -108,10 +108,15 @@ export class RegistryView implements WatchView<Item, Content> {
     return updated.length > 0 || removed.length > 0 ? { updated, removed } : undefined;
   }
 
-  encodeSnapshot(header: ResponseHeaderIn, items: readonly Item[], resync: boolean, more: boolean): Buffer {
-    const instances = items.map(({ instance }) => present(instance, 'snapshot items include their instances'));
-    const checksum = more ? undefined : this.checksum;
-    return WatchRegistryResponse.encode({ header, snapshot: { instances, resync, more }, checksum });
+  encodeSnapshot(header: ResponseHeaderIn, items: readonly KeyVersion[], resync: boolean, more: boolean): Buffer {
+    const envelope = WatchRegistryResponse.encode({ header, checksum: more ? undefined : this.checksum });
+    const parts = [...items.map(snapshotEntryOf), RegistrySnapshot.encode({ resync, more })];
+    const snapshotBytes = parts.reduce((sum, { length }) => sum + length, 0);
+    const writer = new WireWriter(envelope.length + sectionSize(snapshotBytes));
+    writer.bytes(envelope);
+    writer.section(snapshotField, snapshotBytes);
+    for (const part of parts) writer.bytes(part);
+    return writer.written;
   }
 
   encodeChanges(header: ResponseHeaderIn, { updated, removed }: Content, conflated: boolean): Buffer {
@@ -143,10 +148,6 @@ export class RegistryView implements WatchView<Item, Content> {
   }
 }
 
-function shareOf(key: Key, revision: Revision): number {
-  return instanceShare(instancePath(key), revision);
-}
-
 /** Caches the checksum delta of each array of changes, so it is computed once for all streams that share the array. */
 const checksumDeltas = new WeakMap<readonly Change[], number>();
 
@@ -169,13 +170,14 @@ const instancesPerRead = 200;
 const namesPerRead = 500;
 const bytesPerRead = 128 * 1024;
 
-class InstanceReader implements StateReader<Item> {
+class InstanceReader implements StateReader<KeyVersion> {
   private readonly pages: KeyPages;
 
   constructor(
     spans: readonly Span[],
     revision: Revision,
-    private readonly selects: InstanceFilter,
+    /** Undefined selects every instance, without decoding it. */
+    private readonly selects: InstanceFilter | undefined,
   ) {
     this.pages = new KeyPages(spans, revision, {
       keysOnly: false,
@@ -188,18 +190,15 @@ class InstanceReader implements StateReader<Item> {
     return this.pages.done;
   }
 
-  read(machine: StateMachine): readonly Item[] {
-    const items: Item[] = [];
-    for (const version of this.pages.next(machine)) {
-      const instance = instanceFromVersion(version);
-      if (this.selects(instance)) items.push({ version, instance });
-    }
-    return items;
+  read(machine: StateMachine): readonly KeyVersion[] {
+    const { selects } = this;
+    const versions = this.pages.next(machine);
+    return selects ? versions.filter((version) => selects(instanceFromVersion(version))) : versions;
   }
 }
 
 /** Reads keys only. Used for watches without a selector, which need no instance data to compute the checksum. */
-class NameReader implements StateReader<Item> {
+class NameReader implements StateReader<KeyVersion> {
   private readonly pages: KeyPages;
 
   constructor(spans: readonly Span[], revision: Revision) {
@@ -210,8 +209,8 @@ class NameReader implements StateReader<Item> {
     return this.pages.done;
   }
 
-  read(machine: StateMachine): readonly Item[] {
-    return this.pages.next(machine).map((version) => ({ version, instance: undefined }));
+  read(machine: StateMachine): readonly KeyVersion[] {
+    return this.pages.next(machine);
   }
 }
 
