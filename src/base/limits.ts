@@ -505,6 +505,9 @@ export const limits = {
   keepAlivesPerCommand: 500,
   /** How long keep-alives are batched when another batch was just sent. */
   keepAliveBatchMs: 50,
+  /** The longest that a keep-alive is batched, and the share of its lease's remaining time that it may wait. */
+  keepAliveMaxBatchMs: 500,
+  keepAliveWaitShare: 0.05,
   /** Backpressure: a stream is not read while it has this many pending keep-alives. */
   keepAlivesPerStream: 1_000,
   keepAliveDeadlineMs: 5_000,

@@ -46,7 +46,7 @@ export class ReportedChecks {
     const { lease, instance } = known;
     call.require(instancePermission('register', instance));
     // The status is unchanged, so only renew the TTL lease. Many renewals are batched into one command.
-    call.after(this.batcher.renew(lease, call.caller.principal), (isRenewed) => {
+    call.after(this.batcher.renew(lease, call.caller.principal, call.connectionKey), (isRenewed) => {
       if (isRenewed) request.done();
       else this.write(request, id, report);
     });

@@ -84,7 +84,8 @@ async function renew(request: EurekaRequest, context: Context, dirtyAtMs: number
   const { details } = record;
   if (!isDeepStrictEqual(authorized(request, context, details).authorizedVips, details.authorizedVips)) return false;
   return (
-    (await context.batcher.renew(version.lease, call.caller.principal)) && call.machine.leaseOf(key) === version.lease
+    (await context.batcher.renew(version.lease, call.caller.principal, call.connectionKey)) &&
+    call.machine.leaseOf(key) === version.lease
   );
 }
 

@@ -99,6 +99,11 @@ export abstract class Access implements Suspendable {
     return this.transport.isEncrypted;
   }
 
+  /** Identifies the client's connection, which other calls may share. */
+  get connectionKey(): object {
+    return this.transport.socket;
+  }
+
   get metadata(): Metadata {
     return this.transport.metadata;
   }

@@ -42,15 +42,19 @@ interface RenewalOwner<Req = unknown> {
 }
 
 /**
- * Batches keep-alives from all streams into one command per event loop turn, or per short interval under load. A Raft
- * round costs the same for one lease as for hundreds, and the delay is harmless for a lease with a third of its TTL
- * left.
+ * Batches keep-alives from all streams into one command per event loop turn, or per interval under load, because a Raft
+ * round costs the same for one lease as for hundreds. The most urgent renewal in a batch sets the interval.
  */
 export class KeepAliveBatcher {
   private waiting: Renewal[] = [];
   /** Number of renewals that are queued or in flight. */
   private pending = 0;
   private flushedAt = Number.NEGATIVE_INFINITY;
+  /** When the waiting renewals will be flushed, and the timer for that if it is in the future. */
+  private dueAt = Number.POSITIVE_INFINITY;
+  private timer: NodeJS.Timeout | undefined;
+  /** When each connection last made a unary renewal. */
+  private readonly lastRequestAt = new WeakMap<object, number>();
   /** A priority queue, so that client writes cannot delay renewals. */
   private readonly queue = new CommandQueue(true);
 
@@ -64,38 +68,58 @@ export class KeepAliveBatcher {
     return this.pending >= limits.pendingKeepAlives;
   }
 
-  add(renewal: Renewal): void {
+  /** @param quietMs how long the caller had sent no keep-alive before this one */
+  add(renewal: Renewal, quietMs: number): void {
     const { machine } = this.replica;
     if (mustRejectLease(machine, renewal.lease, renewal.owner.principal)) {
       renewal.owner.onRenewed(renewal, NOT_ALLOWED, machine.revision);
       return;
     }
     this.pending++;
-    if (this.waiting.length === 0) this.schedule();
+    this.schedule(this.flushedAt + this.intervalMs(renewal.lease, quietMs));
     this.waiting.push(renewal);
     if (this.waiting.length === limits.keepAlivesPerCommand) this.flush();
   }
 
   /**
    * Renews one lease for a unary request. Resolves to false if the lease does not exist or the caller may not renew it.
+   * @param connection identifies the caller's connection. Without it, the renewal is batched only briefly.
    */
-  renew(lease: LeaseId, principal: Principal): Promise<boolean> {
+  renew(lease: LeaseId, principal: Principal, connection?: object): Promise<boolean> {
+    const now = performance.now();
+    const quietMs = now - ((connection && this.lastRequestAt.get(connection)) ?? now);
+    if (connection) this.lastRequestAt.set(connection, now);
     return new Promise((resolve, fail) => {
       const owner: RenewalOwner = { principal, onRenewed: (_renewal, ttlMs) => resolve(ttlMs > 0), fail };
-      this.add({ lease, request: undefined, owner, answer: undefined });
+      this.add({ lease, request: undefined, owner, answer: undefined }, quietMs);
     });
   }
 
-  private schedule(): void {
-    const waitMs = this.flushedAt + limits.keepAliveBatchMs - performance.now();
+  /**
+   * A renewal may wait for a small share of its lease's remaining time. The same share of the caller's own pause limits
+   * the wait, because a caller that renews many leases one after another could otherwise not keep up.
+   */
+  private intervalMs(lease: LeaseId, quietMs: number): number {
+    if (quietMs * limits.keepAliveWaitShare <= limits.keepAliveBatchMs) return limits.keepAliveBatchMs;
+    const remainingMs = this.replica.machine.leaseTimes(lease)?.remainingMs ?? 0;
+    const allowedMs = Math.min(quietMs, remainingMs) * limits.keepAliveWaitShare;
+    return Math.max(limits.keepAliveBatchMs, Math.min(allowedMs, limits.keepAliveMaxBatchMs));
+  }
+
+  private schedule(dueAt: number): void {
+    if (this.waiting.length > 0 && dueAt >= this.dueAt) return;
+    this.dueAt = dueAt;
+    clearTimeout(this.timer);
+    const waitMs = dueAt - performance.now();
     if (waitMs <= 0) setImmediate(() => this.flush());
-    else setTimeout(() => this.flush(), waitMs);
+    else this.timer = setTimeout(() => this.flush(), waitMs);
   }
 
   private flush(): void {
     const batch = this.waiting;
     if (batch.length === 0) return;
     this.waiting = [];
+    clearTimeout(this.timer);
     this.flushedAt = performance.now();
     const ids = batch.map(({ lease }) => lease);
     const hasPrincipals =
@@ -124,6 +148,9 @@ export class KeepAliveStream<Req> implements BidiHandler<Req>, RenewalOwner<Req>
   private paused = false;
   /** False while the client is not reading responses (backpressure). */
   private writable = true;
+  /** When the latest run of overlapping requests began, and how long after the previous run. */
+  private startedAt: number | undefined;
+  private quietMs = 0;
 
   constructor(
     private readonly messages: KeepAliveMessages<Req>,
@@ -146,8 +173,13 @@ export class KeepAliveStream<Req> implements BidiHandler<Req>, RenewalOwner<Req>
   onMessage(request: Req): void {
     if (this.closed) return;
     const renewal: Renewal<Req> = { lease: this.messages.leaseOf(request), request, owner: this, answer: undefined };
+    if (this.pending.length === 0) {
+      const now = performance.now();
+      this.quietMs = now - (this.startedAt ?? now);
+      this.startedAt = now;
+    }
     this.pending.push(renewal);
-    this.batcher.add(renewal);
+    this.batcher.add(renewal, this.quietMs);
     this.applyBackpressure();
   }
 

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Code, QuorateError } from '../../../src/base/errors.js';
 import type { LeaseId } from '../../../src/base/ids.js';
-import { ANONYMOUS } from '../../../src/base/ids.js';
+import { ANONYMOUS, NO_LEASE } from '../../../src/base/ids.js';
 import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import type { LeaseKeepAliveCommand } from '../../../src/core/machine/commands/lease-keep-alive.js';
@@ -18,6 +18,7 @@ import {
 import { type Api, collect, startApi } from '../../server/api-client.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { until } from '../../support/until.js';
+import { freezeClock, turns } from './watch-fixture.js';
 
 const nextTurn = () => new Promise((resolve) => setImmediate(resolve));
 
@@ -181,6 +182,38 @@ describe('batches', () => {
     conversation.onMessage(request(2));
     await until('the responses arrive', () => recorder.leases.length === 3);
     expect(batches()).toEqual([1, 2]);
+  });
+
+  describe('after a recent batch', () => {
+    beforeEach(freezeClock);
+    afterEach(() => vi.useRealTimers());
+
+    /** Returns how long a keep-alive waits, if its stream has paused and another stream's batch has just been sent. */
+    async function waitOf(ttlMs: number, pauseMs: number): Promise<number> {
+      const { result } = replica.apply({ kind: 'register', ...name, json, lease: NO_LEASE, ttlMs });
+      const renewal = { lease: result.kind === 'register' ? result.lease : '', instance: null };
+      const { conversation } = open();
+      conversation.onMessage(renewal);
+      await turns();
+      await vi.advanceTimersByTimeAsync(pauseMs);
+      open().conversation.onMessage(request(0));
+      await turns();
+      const sentAt = performance.now();
+      conversation.onMessage(renewal);
+      while (batches().length < 3) await vi.advanceTimersByTimeAsync(10);
+      return performance.now() - sentAt;
+    }
+    const name = { namespace: 'ns', service: 'web', instance: 'a' };
+    const json = Buffer.from(JSON.stringify({ namespace: 'ns', service: 'web', id: 'a' }));
+
+    test.each([
+      ['at most half a second', 600_000, 200_000, 500],
+      ['a twentieth of the remaining TTL', 4_000, 10_000, 200],
+      ["a twentieth of the caller's own pause", 30_000, 2_000, 100],
+      ['only briefly if the caller renews in a loop', 30_000, 100, 50],
+    ])('wait %s', async (_what, ttlMs, pauseMs, waitMs) => {
+      expect(await waitOf(ttlMs, pauseMs)).toBe(waitMs);
+    });
   });
 
   test('are limited in size', async () => {
