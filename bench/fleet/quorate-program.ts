@@ -9,6 +9,7 @@ import { documentKey, namespace, type PlannedInstance, ttlMs } from './plan.js';
 import { hasField, headerField, hostNow, Program } from './program.js';
 
 const { register, keepAlive, acknowledge } = registryService;
+const { progressMs } = defaultTuning;
 const revisionField = 4;
 const changesField = 3;
 const progressField = 4;
@@ -53,7 +54,8 @@ export class QuorateProgram extends Program {
     const { path, request } = registryService.watch;
     return {
       path,
-      request: (afterRevision) => request.encode({ namespace, services: [service], subscriber, afterRevision }),
+      request: (afterRevision) =>
+        request.encode({ namespace, services: [service], subscriber, afterRevision, progressMs }),
       feedbackPath: acknowledge.path,
       feedback: (revision) => acknowledge.request.encode({ subscriber, revision }),
       feedbackDelayMs: () => defaultTuning.acknowledgeMs,
@@ -69,7 +71,15 @@ export class QuorateProgram extends Program {
     return {
       path: watch.path,
       request: (afterRevision) =>
-        watch.request.encode({ namespace, key: documentKey, subscriber, consumer, reports: true, afterRevision }),
+        watch.request.encode({
+          namespace,
+          key: documentKey,
+          subscriber,
+          consumer,
+          reports: true,
+          afterRevision,
+          progressMs,
+        }),
       onEvent: (message, revision) => {
         spreadMs = watch.response.decode(message).pace?.spreadMs ?? 0;
         if (hasField(message, 0, message.length, changesField)) this.document = { revision, at: hostNow() };

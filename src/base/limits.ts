@@ -210,6 +210,8 @@ export const limits = {
   watchMessageBytes: 1 * MiB,
   /** Interval between progress notifications on an idle watch. */
   watchProgressMs: 2_000,
+  /** The longest interval that a client may ask for instead. */
+  watchMaxProgressMs: 60_000,
   /** A watcher that lags for longer than this receives only the latest value per key instead of every change. */
   watchSlowMs: 1_000,
   /**

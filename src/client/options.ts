@@ -86,6 +86,8 @@ export interface Tuning {
   readonly deniedMs: number;
   /** A watch fails over if it receives nothing, not even a progress message, for this long. */
   readonly watchQuietMs: number;
+  /** The interval between progress messages that a watch asks for. It must be well below `watchQuietMs`. */
+  readonly progressMs: number;
   /** A watch fails over if its member has not heard from the leader for this long. */
   readonly leaderContactLimitMs: number;
   /** A watch restarts with a snapshot if all members report its revision as in the future for this long. */
@@ -114,6 +116,7 @@ export const defaultTuning: Tuning = {
   backoffCapMs: 500,
   deniedMs: 2_000,
   watchQuietMs: 6_000,
+  progressMs: 4_000,
   leaderContactLimitMs: 5_000,
   aheadLimitMs: 10_000,
   keepAliveTimeoutMs: 2_500,

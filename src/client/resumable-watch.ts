@@ -190,7 +190,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     const { protocol } = this;
     const metadata = this.login.metadata((failure) => this.afterLogin(failure));
     if (!metadata) return;
-    const stream = this.endpoint.transport.serverStream(protocol.method, protocol.request(this.revision), metadata);
+    const request = { ...protocol.request(this.revision), progressMs: this.connection.ring.tuning.progressMs };
+    const stream = this.endpoint.transport.serverStream(protocol.method, request, metadata);
     this.stream = stream;
     this.openedAt = performance.now();
     this.lastMessageAt = this.openedAt;

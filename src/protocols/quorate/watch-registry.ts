@@ -40,7 +40,13 @@ export function watchRegistry(request: WatchRegistryRequest, call: StreamingCall
   const spans = (services.length > 0 ? prefixes : [namespacePrefix(namespace)]).map(prefixRange);
   const view = new RegistryView(spans, selectorText(selector), filter);
   const subject = { kind: 'services', namespace, services } as const;
-  const instances = subscribe(call, request.subscriber, subject, new WatchStream(call, view), after);
+  const instances = subscribe(
+    call,
+    request.subscriber,
+    subject,
+    new WatchStream(call, view, request.progressMs),
+    after,
+  );
   const [service] = services;
   if (!request.withSettings || service === undefined) return instances;
   const settings = new SettingsWatch(call, namespace, service);

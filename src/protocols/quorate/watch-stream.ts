@@ -27,6 +27,9 @@ const rangeBytes = 768;
 
 export class WatchStream<Item, Content> implements Running, WatchSink, IdleListener, WatchPosition {
   lastChange = 0;
+  readonly progressMs: number;
+  /** True if the client asked for a progress interval. It then also learns at once that its watch has resumed. */
+  private readonly confirmsResume: boolean;
   private ended = false;
   /** True while the stream's send queue is full. Nothing is written until it drains. */
   private full = false;
@@ -43,11 +46,15 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   /** Conflated changes for a slow client. Undefined while the client receives every change. */
   private backlog: Backlog | undefined;
 
+  /** @param progressMs the progress interval that the client asked for, or 0 */
   constructor(
     private readonly call: StreamingCall,
     private readonly view: WatchView<Item, Content>,
+    progressMs: number,
   ) {
     call.countAsWatch();
+    this.progressMs = Math.max(limits.watchProgressMs, Math.min(progressMs, limits.watchMaxProgressMs));
+    this.confirmsResume = progressMs > 0;
     call.retain(view.ranges.length * rangeBytes);
     call.onDrain(() => this.catching(() => this.onDrain()));
   }
@@ -118,13 +125,20 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
 
   // ---- progress clock callback ----
 
-  onIdle(): void {
+  get connection(): object {
+    return this.call.connectionKey;
+  }
+
+  get leaderContactAgeMs(): number {
+    return Math.max(0, Math.round(this.call.replica.status().leaderContactAgeMs));
+  }
+
+  onIdle(leaderContactAgeMs: number): void {
     const { watcher } = this;
     // Do not report progress while changes are still in the backlog or the send queue.
     if (this.full || !watcher || (this.backlog && this.backlog.size > 0)) return;
-    const age = Math.max(0, Math.round(this.call.replica.status().leaderContactAgeMs));
     const header = headerOf(this.call.replica, watcher.deliveredRevision);
-    this.catching(() => this.write(this.view.encodeProgress(header, { leaderContactAgeMs: age })));
+    this.catching(() => this.write(this.view.encodeProgress(header, { leaderContactAgeMs })));
   }
 
   // ---- start, resume and resync ----
@@ -154,12 +168,13 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
         const items = this.read(reader);
         if (!items) return this.sendState(true);
         this.view.remember(items);
-        await nextTurn();
+        if (!reader.done) await nextTurn();
         if (this.ended) return;
       }
     }
     this.lastChange = after;
     this.follow(after);
+    if (this.confirmsResume) this.onIdle(this.leaderContactAgeMs);
   }
 
   /**

@@ -299,6 +299,23 @@ describe('progress', () => {
     expect(short(take())).toEqual(['progress@3', 'progress@3']);
   });
 
+  it('follows the interval that the client asks for, but only while the member hears from the leader', async () => {
+    const { take } = watch({ progressMs: 4_000 });
+    await turns();
+    take();
+    await vi.advanceTimersByTimeAsync(8_000);
+    expect(short(take())).toEqual(['progress@1', 'progress@1']);
+    replica.leaderContactAgeMs = 1_500;
+    await vi.advanceTimersByTimeAsync(8_000);
+    expect(take().length).toBe(4);
+  });
+
+  it('confirms a resumed watch at once, if the client asks for an interval', async () => {
+    const [asking, older] = [watch({ afterRevision: 1, progressMs: 4_000 }), watch({ afterRevision: 1 })];
+    await turns();
+    expect([short(asking.take()), short(older.take())]).toEqual([['progress@1'], []]);
+  });
+
   it('is not sent while changes flow', async () => {
     const { take } = watch();
     await turns();

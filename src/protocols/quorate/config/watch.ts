@@ -57,7 +57,8 @@ export function watchConfig(request: WatchConfigRequest, call: StreamingCall): R
   call.require(...selection.needs);
   const reports = request.reports ? new Reports(after) : undefined;
   const subject: Documents = { kind: 'documents', namespace, selects: selection.selects, consumer, reports };
-  return subscribe(call, subscriber, subject, new WatchStream(call, new ConfigView(call, subject, selection)), after);
+  const watch = new WatchStream(call, new ConfigView(call, subject, selection), request.progressMs);
+  return subscribe(call, subscriber, subject, watch, after);
 }
 
 class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
