@@ -1,5 +1,6 @@
 /** Sends what Quorate's client sends for `registry.register`, five `registry.view`s and one `config.view`. */
 import { randomBytes } from 'node:crypto';
+import { pacedDelays } from '../../src/client/acknowledger.js';
 import { defaultTuning } from '../../src/client/options.js';
 import { subscriberPrefix } from '../../src/client/subscriber-prefix.js';
 import { clusterService, configService, registryService } from '../../src/wire/proto/gen/quorate.js';
@@ -9,7 +10,7 @@ import { documentKey, namespace, type PlannedInstance, ttlMs } from './plan.js';
 import { hasField, headerField, hostNow, Program } from './program.js';
 
 const { register, keepAlive, acknowledge } = registryService;
-const { progressMs } = defaultTuning;
+const { acknowledgeMs, progressMs } = defaultTuning;
 const revisionField = 4;
 const changesField = 3;
 const progressField = 4;
@@ -22,7 +23,8 @@ interface WatchKind {
   /** The acknowledgment or report that follows a snapshot, a change or a failover. */
   readonly feedbackPath: string;
   feedback(revision: number): Uint8Array;
-  feedbackDelayMs(): number;
+  /** @param sinceMs the time since the previous feedback to this member */
+  feedbackDelayMs(sinceMs: number): number;
 }
 
 export class QuorateProgram extends Program {
@@ -58,7 +60,7 @@ export class QuorateProgram extends Program {
         request.encode({ namespace, services: [service], subscriber, afterRevision, progressMs }),
       feedbackPath: acknowledge.path,
       feedback: (revision) => acknowledge.request.encode({ subscriber, revision }),
-      feedbackDelayMs: () => defaultTuning.acknowledgeMs,
+      feedbackDelayMs: (sinceMs) => Math.max(acknowledgeMs, pacedDelays * acknowledgeMs - sinceMs),
     };
   }
 
@@ -86,20 +88,25 @@ export class QuorateProgram extends Program {
       },
       feedbackPath: report.path,
       feedback: (revision) => report.request.encode({ subscriber, revision, instances: [instance] }),
-      feedbackDelayMs: () => defaultTuning.acknowledgeMs + Math.random() * spreadMs,
+      feedbackDelayMs: () => acknowledgeMs + Math.random() * spreadMs,
     };
   }
 
   private watch(kind: WatchKind): void {
     let revision: number | undefined;
     let isFeedbackDue = false;
+    let sentAt = 0;
     const sendFeedbackSoon = () => {
       if (isFeedbackDue) return;
       isFeedbackDue = true;
-      setTimeout(() => {
-        isFeedbackDue = false;
-        void this.call(kind.feedbackPath, kind.feedback(revision ?? 0));
-      }, kind.feedbackDelayMs());
+      setTimeout(
+        () => {
+          isFeedbackDue = false;
+          sentAt = hostNow();
+          void this.call(kind.feedbackPath, kind.feedback(revision ?? 0));
+        },
+        kind.feedbackDelayMs(hostNow() - sentAt),
+      );
     };
     const onMessage = (bytes: Buffer, start: number, end: number) => {
       revision = Math.max(revision ?? 0, headerField(bytes, start, end, revisionField));
@@ -112,6 +119,7 @@ export class QuorateProgram extends Program {
     void this.keepOpen((connection, onEnd) => {
       this.unconfirmed.add(kind);
       connection.call(kind.path, prefixed(kind.request(revision)), { onMessage, onEnd });
+      sentAt = 0;
       if (revision !== undefined) sendFeedbackSoon();
     });
   }

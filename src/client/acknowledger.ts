@@ -10,6 +10,9 @@ const procedure = {
   convert: ({ known }: AcknowledgeResponse): boolean => known,
 };
 
+/** Acknowledgments that no drain waits for are this many batching delays apart: 5 s by default. */
+export const pacedDelays = 20;
+
 export class Acknowledger implements Feedback {
   /** The member that serves the watch, or undefined while disconnected. */
   private endpoint: Endpoint | undefined;
@@ -21,10 +24,16 @@ export class Acknowledger implements Feedback {
   private call = 0;
   private calls = 0;
   private timer: NodeJS.Timeout | undefined;
+  private sentAt = Number.NEGATIVE_INFINITY;
 
+  /**
+   * @param hasSelector A drain of an instance that the watch does not select waits for the watch's latest change,
+   * whatever that was. Such a watch therefore acknowledges every change promptly.
+   */
   constructor(
     private readonly connection: Connection,
     private readonly subscriber: string,
+    private readonly hasSelector: boolean,
   ) {}
 
   /** Called when a member starts serving the watch. That member has received no acknowledgments yet. */
@@ -44,8 +53,10 @@ export class Acknowledger implements Feedback {
   /** @param urgent Sends immediately, because a drain may be waiting. Otherwise acknowledgments are batched. */
   onApplied(revision: number, urgent: boolean): void {
     if (revision > this.appliedRevision) this.appliedRevision = revision;
+    const { acknowledgeMs } = this.connection.ring.tuning;
     if (urgent) this.send();
-    else this.sendSoon();
+    else if (this.hasSelector || this.acknowledgedRevision === 0) this.sendSoon();
+    else this.sendSoon(Math.max(acknowledgeMs, this.sentAt + pacedDelays * acknowledgeMs - performance.now()));
   }
 
   /** Reports a clean shutdown. This is best effort, because members also expire subscribers that disappear. */
@@ -56,9 +67,9 @@ export class Acknowledger implements Feedback {
     this.onLost();
   }
 
-  private sendSoon(): void {
+  private sendSoon(delayMs = this.connection.ring.tuning.acknowledgeMs): void {
     if (this.timer || this.call !== 0 || !this.endpoint || this.appliedRevision <= this.acknowledgedRevision) return;
-    this.timer = setTimeout(() => this.send(), this.connection.ring.tuning.acknowledgeMs).unref();
+    this.timer = setTimeout(() => this.send(), delayMs).unref();
   }
 
   private send(): void {
@@ -67,6 +78,7 @@ export class Acknowledger implements Feedback {
     if (this.call !== 0 || !endpoint || appliedRevision <= this.acknowledgedRevision) return;
     const call = ++this.calls;
     this.call = call;
+    this.sentAt = performance.now();
     const request = { subscriber: this.subscriber, revision: appliedRevision };
     this.connection.unary(procedure, request, {}, endpoint).then(
       (known) => this.onResponse(call, known ? appliedRevision : this.acknowledgedRevision),

@@ -65,7 +65,7 @@ export function registryFollower(
       conflated: changes.conflated,
     }),
     sum: new InstanceChecksum(),
-    feedback: subscriber === undefined ? undefined : new Acknowledger(connection, subscriber),
+    feedback: subscriber === undefined ? undefined : new Acknowledger(connection, subscriber, !!selection.selector),
     // Drains wait only for events that may take an instance out of service.
     isAwaited: (event) =>
       event.kind === 'snapshot'

@@ -1,3 +1,4 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import {
   type AcknowledgeRequest,
@@ -75,6 +76,20 @@ describe('a view', () => {
     await until('the snapshot is acknowledged', () => received.includes('0: 5'));
     streams[0]?.stream.send({ header: { revision: 6 }, changes: { updated: [instance('c', 6)] } });
     await until('the change is acknowledged', () => received.includes('0: 6'));
+  });
+
+  test('paces the acknowledgments of added instances, but not that of a drain', async () => {
+    const view = client(100).registry.view('prod', 'compute');
+    await view.ready();
+    await until('the snapshot is acknowledged', () => received.includes('0: 5'));
+    // Outlast the batching delay, but not the pace.
+    for (const revision of [6, 7, 8]) {
+      await pause(100);
+      streams[0]?.stream.send({ header: { revision }, changes: { updated: [instance(`i${revision}`, revision)] } });
+    }
+    streams[0]?.stream.send(draining(9));
+    await until('the drain is acknowledged', () => received.includes('0: 9'));
+    expect(received).toEqual(['0: 5', '0: 9']);
   });
 
   test('repeats the acknowledgment until the member knows the subscriber', async () => {
