@@ -212,6 +212,8 @@ export const limits = {
   watchProgressMs: 2_000,
   /** The longest interval that a client may ask for instead. */
   watchMaxProgressMs: 60_000,
+  /** During a mass start, how long a new instance may wait to share a socket write with others. */
+  massStartHoldMs: 500,
   /** A watcher that lags for longer than this receives only the latest value per key instead of every change. */
   watchSlowMs: 1_000,
   /**

@@ -37,8 +37,8 @@ export interface StreamCall extends ServerCall {
   readonly caller: string;
   /** Sends the response headers with this metadata, ahead of the first message. Values must be printable ASCII. */
   accept(metadata: Readonly<Record<string, string>>): void;
-  /** Queues a message. */
-  send(message: Buffer): void;
+  /** Queues a message. It may wait for up to `holdMs` to share a socket write with later ones. */
+  send(message: Buffer, holdMs?: number): void;
   /** Bytes of queued messages that are held back by flow control. */
   readonly queuedBytes: number;
   /** Sets the listener that is called whenever `queuedBytes` decreases. */

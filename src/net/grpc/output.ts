@@ -17,6 +17,8 @@ const copiedBytes = 4 * 1024;
 const none = Buffer.alloc(0);
 /** Backpressure threshold: no more DATA is written while the socket buffers this much. */
 const fullBytes = 256 * 1024;
+/** Frames are not held back once this much is waiting, because a larger write saves no more. */
+const maxHeldBytes = 8 * 1024;
 
 export class Output {
   /** The HPACK dynamic table size that the peer allows. */
@@ -30,6 +32,7 @@ export class Output {
   /** How many bytes of output buffer to allocate at a time, estimated from recent flushes. */
   private typicalBytes = minReserveBytes;
   private scheduled = false;
+  private holdTimer: NodeJS.Timeout | undefined;
 
   constructor(private readonly socket: Socket) {}
 
@@ -111,9 +114,29 @@ export class Output {
     this.frame(FrameType.GOAWAY, 0, 0, payload);
   }
 
+  /** Holds back the frames that `write` adds for up to `ms`. Any other frame takes them along, in order. */
+  hold(ms: number, write: () => void): void {
+    if (this.scheduled) {
+      write();
+      return;
+    }
+    this.scheduled = true;
+    try {
+      write();
+    } finally {
+      this.scheduled = false;
+      if (this.waiting < maxHeldBytes) this.holdTimer ??= setTimeout(this.flush, ms).unref();
+      else this.flush();
+    }
+  }
+
   /** Writes all buffered frames to the socket. */
   readonly flush = (): void => {
     this.scheduled = false;
+    if (this.holdTimer) {
+      clearTimeout(this.holdTimer);
+      this.holdTimer = undefined;
+    }
     const { socket, start, end, before } = this;
     const bytes = this.beforeBytes + end - start;
     if (bytes === 0) return;

@@ -302,7 +302,12 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     this.host.output.headers(0, this.id, head);
   }
 
-  send(message: Buffer): void {
+  send(message: Buffer, holdMs = 0): void {
+    if (holdMs > 0) this.host.output.hold(holdMs, () => this.sendNow(message));
+    else this.sendNow(message);
+  }
+
+  private sendNow(message: Buffer): void {
     if (this.closed || this.trailers) return;
     if (!this.headersSent) this.begin(responseHeaders);
     if (this.queuedBytes === 0 && trySendMessage(this.host, this, message)) return;

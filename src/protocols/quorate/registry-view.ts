@@ -20,6 +20,7 @@ import {
 import { sectionSize } from '../../wire/proto/varint.js';
 import { WireWriter } from '../../wire/proto/wire-writer.js';
 import { shareOf, snapshotEntryOf } from './instance-cache.js';
+import { massStart } from './mass-start.js';
 import type { InstanceFilter } from './selector.js';
 import { existedBefore } from './watch-backlog.js';
 import type { KeyUpdate, StateReader, WatchView } from './watch-view.js';
@@ -89,6 +90,11 @@ export class RegistryView implements WatchView<KeyVersion, Content> {
     if (delta === undefined) return false;
     this.checksum = withShare(this.checksum, delta);
     return true;
+  }
+
+  /** Only new instances may wait. A consumer that misses any other change may call an instance that is gone. */
+  holdMs(revision: Revision, changes: readonly Change[]): number {
+    return changes.some(({ current }) => existedBefore(current)) ? 0 : massStart.holdMs(revision, performance.now());
   }
 
   contentOf(updates: Iterable<KeyUpdate>): Content | undefined {

@@ -104,7 +104,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
       else if (this.backlog) this.collect(this.backlog, revision, changes);
       else if (this.view.pass(changes)) {
         const message = this.messageOf(revision, changes);
-        if (message) this.sendUpdate(revision, message);
+        if (message) this.sendUpdate(revision, message, this.view.holdMs?.(revision, changes));
       } else this.resync();
     });
     return !this.full;
@@ -304,15 +304,15 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
 
   // ---- writing ----
 
-  private sendUpdate(revision: Revision, message: Buffer): void {
+  private sendUpdate(revision: Revision, message: Buffer, holdMs?: number): void {
     this.lastChange = revision;
-    this.write(message);
+    this.write(message, holdMs);
   }
 
-  private write(message: Buffer): void {
+  private write(message: Buffer, holdMs?: number): void {
     if (this.ended) return;
     progressClock.touch(this);
-    if (this.call.write(message)) return;
+    if (this.call.write(message, holdMs)) return;
     this.full = true;
     this.watcher?.pause();
     this.behindSince ??= performance.now();

@@ -71,6 +71,8 @@ export interface WatchView<Item, Content> {
   contentOf(updates: Iterable<KeyUpdate>): Content | undefined;
   /** Returns true if the payload depends on the caller's permissions, so its encoding must not be shared. */
   isCallerSpecific?(content: Content): boolean;
+  /** Returns how long these changes may wait to share a socket write with later ones. By default, they may not. */
+  holdMs?(revision: Revision, changes: readonly Change[]): number;
   /** Returns true if the caller has gained access to values that were withheld, and therefore needs a full snapshot. */
   hasGainedAccess?(): boolean;
   encodeSnapshot(header: ResponseHeaderIn, items: readonly Item[], resync: boolean, more: boolean): Buffer;

@@ -10,8 +10,9 @@ export interface MessageStream {
   /**
    * Queues one encoded message. Returns false if the queue is now full (limits.watchQueueBytes); wait for the `onDrain`
    * callback before writing again. Also returns false, and drops the message, if the stream has ended.
+   * @param holdMs how long the message may wait to share a socket write with later ones
    */
-  write(message: Buffer): boolean;
+  write(message: Buffer, holdMs?: number): boolean;
   /** Sets the callback to run whenever a full queue has drained. */
   onDrain(callback: () => void): void;
   /** Ends the stream after the queued messages, with status OK if there is no error. Later calls do nothing. */
@@ -56,9 +57,9 @@ export class GrpcMessageStream implements MessageStream {
     call.onSent(() => this.onSent());
   }
 
-  write(message: Buffer): boolean {
+  write(message: Buffer, holdMs?: number): boolean {
     if (this.ended) return false;
-    this.call.send(message);
+    this.call.send(message, holdMs);
     this.full = this.call.queuedBytes >= limits.watchQueueBytes;
     return !this.full;
   }

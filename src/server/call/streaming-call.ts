@@ -130,8 +130,8 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
 
   // ---- messages ----
 
-  write(message: Buffer): boolean {
-    return this.output.write(message);
+  write(message: Buffer, holdMs?: number): boolean {
+    return this.output.write(message, holdMs);
   }
 
   onDrain(callback: () => void): void {

@@ -1,0 +1,47 @@
+import { Socket } from 'node:net';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import type { Revision } from '../../../src/base/ids.js';
+import { limits } from '../../../src/base/limits.js';
+import { frameHeadBytes } from '../../../src/net/grpc/frames.js';
+import { Output } from '../../../src/net/grpc/output.js';
+import { MassStart } from '../../../src/protocols/quorate/mass-start.js';
+import { freezeClock, turns } from './watch-fixture.js';
+
+beforeEach(freezeClock);
+afterEach(() => vi.useRealTimers());
+
+/** Returns the hold time of the last message. */
+function send(detector: MassStart, revisions: number, watchers: number, now: number): number {
+  let holdMs = 0;
+  for (let revision = 1; revision <= revisions; revision++)
+    for (let n = 0; n < watchers; n++) holdMs = detector.holdMs(revision as Revision, now);
+  return holdMs;
+}
+
+test('holds messages back only while many instances go to many watchers', () => {
+  expect(send(new MassStart(), 1, 10_000, 0)).toBe(0);
+  expect(send(new MassStart(), 100, 2, 0)).toBe(0);
+  const detector = new MassStart();
+  expect(send(detector, 20, 50, 0)).toBe(limits.massStartHoldMs);
+  expect(send(detector, 1, 10_000, 1_000)).toBe(0);
+});
+
+test('sends held frames together, when their time is up or with the next frame', async () => {
+  const socket = new Socket();
+  const writes: number[] = [];
+  vi.spyOn(socket, 'write').mockImplementation(({ length }) => writes.push(length / (frameHeadBytes + 4)) > 0);
+  const output = new Output(socket);
+  const frame = () => output.windowUpdate(0, 1);
+  output.hold(500, frame);
+  await vi.advanceTimersByTimeAsync(499);
+  output.hold(500, frame);
+  await turns();
+  expect(writes).toEqual([]);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(writes).toEqual([2]);
+  output.hold(500, frame);
+  frame();
+  await turns();
+  expect(writes).toEqual([2, 2]);
+  expect(vi.getTimerCount()).toBe(0);
+});
