@@ -1,16 +1,14 @@
 /** Profiles one Quorate member under a benchmark load. Prints a summary, and writes the profile for a flame graph. */
-import { copyFile, mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { until } from '../../test/support/until.js';
 import { Cluster } from '../cluster/cluster.js';
 import { quorateWith } from '../cluster/quorate.js';
 import { callRows, measureCalls, operations, prepareCalls } from '../rows/calls.js';
 import type { Setting } from '../rows/row.js';
 import { stages } from '../stages.js';
-import { type CpuProfile, summarize } from './cpu-profile.js';
-import { type Facts, report, reportFacts } from './report.js';
+import { Profiler, profiledIn } from './profiler.js';
 
 /** The rows of the calls stage other than the plain closed-loop ones. */
 const rows = (stages.find(({ name }) => name === 'calls')?.rows ?? []).filter((row) => !callRows.includes(row));
@@ -40,7 +38,6 @@ const { values, positionals } = parseArgs({
   },
 });
 
-const agent = new URL('agent.mjs', import.meta.url).href;
 const warmUpMs = 3_000;
 
 async function main(): Promise<number> {
@@ -52,21 +49,12 @@ async function main(): Promise<number> {
     return values.help ? 0 : 2;
   }
   const directory = await mkdtemp(path.join(tmpdir(), 'bench-profile-'));
-  const kind = quorateWith({
-    inParts: true,
-    hasUsers: values.users,
-    nodeArguments: ['--import', agent],
-    environment: { QUORATE_PROFILE: directory },
-  });
+  const kind = quorateWith({ ...profiledIn(directory), hasUsers: values.users });
   const cluster = await Cluster.start(kind, directory);
   try {
     await prepareCalls({ cluster, warmUpMs: 500 });
-    const leader = await cluster.leader();
-    const member = values.of === 'leader' ? leader : cluster.others(leader)[0];
-    if (!member) throw new Error('there is no such member');
-    const toggle = async () => {
-      await cluster.signal(member, 'SIGUSR2', false);
-    };
+    const profiler = await Profiler.of(cluster, values.of, directory);
+    const { toggle } = profiler;
     const setting: Setting = {
       ...{ cluster, warmUpMs, ms: Number(values.seconds) * 1_000, quick: false, runs: 1 },
       ...{ earlier: () => undefined, notes: new Map(), onBegin: toggle, onEnd: toggle },
@@ -76,30 +64,15 @@ async function main(): Promise<number> {
     const measured = operation
       ? await measureCalls(setting, operation.requests, callers, to)
       : await row?.measure(setting);
-    const results = path.join(directory, String(cluster.pid(member)));
-    const facts = await until('the profile is written', () => read<Facts>(`${results}.json`), 60_000);
-    const profile = await read<CpuProfile>(`${results}.cpuprofile`);
-    if (!profile) throw new Error('there is no profile');
-    const file = path.resolve(values.file ?? `${load.name}.cpuprofile`);
-    await copyFile(`${results}.cpuprofile`, file);
     console.log(`${load.about}${operation ? `, ${callers} callers, to ${values.to}` : ''}; of the ${values.of}\n`);
-    console.log(report(summarize(profile), Number(values.top)));
-    console.log(reportFacts(facts, measured?.details ?? {}));
-    console.log(`flame graph: ${path.relative(process.cwd(), file)}`);
+    const file = values.file ?? `${load.name}.cpuprofile`;
+    console.log(await profiler.report(file, Number(values.top), measured?.details ?? {}));
     const failures = measured?.failures ?? [];
     for (const sentence of failures) console.log(`FAILED: ${sentence}`);
     return failures.length > 0 ? 1 : 0;
   } finally {
     await cluster.stop();
     await rm(directory, { recursive: true, force: true });
-  }
-}
-
-async function read<T>(file: string): Promise<T | undefined> {
-  try {
-    return JSON.parse(await readFile(file, 'utf8')) as T;
-  } catch {
-    return undefined;
   }
 }
 
