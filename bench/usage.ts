@@ -32,3 +32,9 @@ export async function secondsSinceStart(pid: number): Promise<number> {
     .slice(11, 13);
   return (Number(user) + Number(system)) / 100;
 }
+
+/** Returns how many read and write system calls a process has made, on sockets and files. */
+export async function ioCalls(pid: number): Promise<number> {
+  const io = await readFile(`/proc/${pid}/io`, 'utf8');
+  return Number(/syscr: (\d+)/.exec(io)?.[1]) + Number(/syscw: (\d+)/.exec(io)?.[1]);
+}

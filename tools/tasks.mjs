@@ -107,6 +107,10 @@ export const tasks = {
       "etcd's API beside etcd (over 1 h; --quick: 3 min), or beside another checkout (--against DIR: 10 min)",
       ts('bench/main.ts'),
     ],
+    'go-client': [
+      "CPU time and throughput beside etcd, with etcd's Go client (3 min; needs Go)",
+      ts('bench/go-client/main.ts'),
+    ],
     profile: ["A member's CPU profile under a load, as text and flame graph (1 min)", ts('bench/profile/main.ts')],
     rolling: ['A rolling upgrade, downgrade and restart under load (1 min)', ts('bench/rolling/main.ts')],
     'catch-up': ['How long a member takes to catch up while writes continue (1 min)', ts('bench/catch-up.ts')],

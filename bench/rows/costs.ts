@@ -86,7 +86,7 @@ export const scanCosts: Stage = {
 };
 
 /** Waits up to 20 s for the members to finish background work from earlier rows. Returns their CPU time so far. */
-async function rested(cluster: Cluster): Promise<number> {
+export async function rested(cluster: Cluster): Promise<number> {
   let seconds = await cluster.cpuSeconds();
   for (let looks = 0; looks < 100; looks++) {
     const before = seconds;

@@ -17,6 +17,13 @@ export function buildEtcdctl(): string {
   return process.env.ETCD ? path.join(path.dirname(process.env.ETCD), 'etcdctl') : build('etcdctl');
 }
 
+/** Builds the benchmark load that uses the official client of the same etcd release, and returns its path. */
+export function buildGoLoad(): string {
+  if (spawnSync('go', ['version']).error)
+    throw new Error("building the load for etcd's Go client requires Go; install Go");
+  return build('load');
+}
+
 function build(name: string): string {
   if (!canBuildEtcd()) throw new Error(`building ${name} requires Go; install Go or set ETCD to the path of etcd`);
   const program = path.join(process.env.XDG_CACHE_HOME ?? path.join(homedir(), '.cache'), 'quorate-etcd', name);

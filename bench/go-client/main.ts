@@ -1,0 +1,142 @@
+/** Compares Quorate with etcd as etcd's official Go client sees them. bench/README.md describes the method. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { parseArgs } from 'node:util';
+import { buildGoLoad } from '../../test/support/etcd-programs.js';
+import { parseInteger } from '../arguments.js';
+import type { StoreKind } from '../cluster/cluster.js';
+import { etcdWith } from '../cluster/etcd.js';
+import { quorate, quorateWith } from '../cluster/quorate.js';
+import { median } from '../loads/samples.js';
+import { Profiler, profiledIn } from '../profile/profiler.js';
+import { type Sample, Side } from './side.js';
+
+/** `goal` is the target for etcd's CPU time per call, as a multiple of Quorate's. */
+const rows: readonly { name: string; operation: string; alone?: true; goal?: number }[] = [
+  { name: 'get', operation: 'get', goal: 4 },
+  { name: 'sget', operation: 'sget', goal: 6 },
+  { name: 'mixed', operation: 'mixed', goal: 3.5 },
+  { name: 'put', operation: 'put', goal: 3 },
+  { name: 'txn', operation: 'txn', goal: 3 },
+  { name: 'get-1', operation: 'get', alone: true },
+  { name: 'put-1', operation: 'put', alone: true },
+];
+
+const usageText = `npm run bench -- go-client [options]
+  --only ROWS        comma-separated: ${rows.map(({ name }) => name).join(', ')}
+  --runs N           alternating runs of each row (default 3)
+  --seconds S        duration of a run (default 3)
+  --callers N        concurrent callers (default 512)
+  --connections N    connections, spread over all members (default 24)
+  --no-deadline      send calls without a deadline
+  --against DIR      compare with another built checkout instead of etcd
+  --profile MEMBER   profile Quorate's leader or follower under each row, and write ROW.cpuprofile`;
+
+const { values } = parseArgs({
+  options: {
+    only: { type: 'string' },
+    runs: { type: 'string' },
+    seconds: { type: 'string' },
+    callers: { type: 'string' },
+    connections: { type: 'string' },
+    'no-deadline': { type: 'boolean', default: false },
+    against: { type: 'string' },
+    profile: { type: 'string' },
+    help: { type: 'boolean', default: false },
+  },
+});
+const runs = parseInteger('runs', values.runs) ?? 3;
+const ms = 1_000 * (parseInteger('seconds', values.seconds) ?? 3);
+const callers = parseInteger('callers', values.callers) ?? 512;
+const connections = parseInteger('connections', values.connections) ?? 24;
+const timeoutMs = values['no-deadline'] ? 0 : 30_000;
+const only = values.only?.split(',') ?? rows.map(({ name }) => name);
+const jobs = rows
+  .filter(({ name }) => only.includes(name))
+  .map(({ alone, ...row }) => ({ ...row, timeoutMs, callers: alone ? 1 : callers, ms: alone ? ms / 4 : ms }));
+
+const columns: readonly (readonly [title: string, figure: keyof Sample, digits: number])[] = [
+  ['member CPU, µs', 'cpu', 1],
+  ['calls/s', 'perSecond', 0],
+  ['median, ms', 'medianMs', 2],
+  ['reads and writes', 'ioCalls', 2],
+  ['client CPU, µs', 'clientCpu', 1],
+];
+
+async function compare(other: Side, own: Side): Promise<void> {
+  const line = (name: string, cells: readonly string[]) =>
+    console.log(name.padEnd(16) + cells.map((cell) => cell.padStart(18)).join(''));
+  const otherName = values.against === undefined ? `etcd ${other.cluster.kind.version()}` : 'other';
+  line(
+    'per call',
+    columns.map(([title]) => title),
+  );
+  for (const job of jobs) {
+    const [theirs, ours]: [Sample[], Sample[]] = [[], []];
+    const turns = [[other, theirs] as const, [own, ours] as const];
+    // The warm-up takes a whole run, because V8 compiles by the number of calls, and this client makes few.
+    for (const [side] of turns) await side.measure(job);
+    for (let run = 0; run < runs; run++, turns.reverse())
+      for (const [side, samples] of turns) samples.push(await side.measure(job));
+    const figures = (samples: readonly Sample[]) =>
+      columns.map(([, figure, digits]) => median(samples.map((sample) => sample[figure])).toFixed(digits));
+    const ratios = (figure: keyof Sample) =>
+      theirs.map((sample, run) => sample[figure] / (ours[run]?.[figure] ?? Number.NaN));
+    console.log(job.name);
+    line(`  ${otherName}`, figures(theirs));
+    line('  Quorate', figures(ours));
+    line(
+      '  ratio',
+      columns.map(([, figure]) => median(ratios(figure)).toFixed(2)),
+    );
+    const goal = job.goal === undefined || values.against !== undefined ? '' : `; goal ${job.goal}`;
+    const each = ratios('cpu').map((ratio) => ratio.toFixed(2));
+    console.log(`  CPU ratio of each run: ${each.join(', ')}${goal}`);
+  }
+}
+
+async function profile(side: Side, role: string, directory: string): Promise<void> {
+  const profiler = await Profiler.of(side.cluster, role, directory);
+  for (const job of jobs) {
+    await side.measure(job);
+    const sample = await side.measure(job, profiler.toggle);
+    console.log(
+      `\n${job.name}, of the ${role}\n\n${await profiler.report(`${job.name}.cpuprofile`, 30, { ...sample })}`,
+    );
+  }
+}
+
+async function main(): Promise<number> {
+  const isValid = jobs.length === only.length && ['leader', 'follower', undefined].includes(values.profile);
+  if (values.help || !isValid) {
+    console.log(usageText);
+    return values.help ? 0 : 2;
+  }
+  const other =
+    values.against === undefined ? etcdWith(false) : quorateWith({ checkout: path.resolve(values.against) });
+  const missing = values.profile === undefined ? other.missing() : undefined;
+  if (missing !== undefined) {
+    console.error(missing);
+    return 2;
+  }
+  const program = buildGoLoad();
+  const directory = mkdtempSync(path.join(tmpdir(), 'bench-go-client-'));
+  process.on('exit', () => rmSync(directory, { recursive: true, force: true }));
+  const sides: Side[] = [];
+  const start = async (kind: StoreKind) => {
+    const side = await Side.start(kind, directory, program, connections);
+    sides.push(side);
+    return side;
+  };
+  try {
+    if (values.profile === undefined) await compare(await start(other), await start(quorate));
+    else await profile(await start(quorateWith(profiledIn(directory))), values.profile, directory);
+    return 0;
+  } finally {
+    await Promise.all(sides.map((side) => side.stop()));
+  }
+}
+
+// Exits explicitly, because a cluster whose setup failed would keep the process alive.
+process.exit(await main());
