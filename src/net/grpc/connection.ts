@@ -4,7 +4,8 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { Method } from './call.js';
 import { ErrorCode, Flag, Setting } from './frames.js';
-import { parseHead, type RequestHead } from './head.js';
+import type { RequestHead } from './head.js';
+import { HeadCache } from './head-cache.js';
 import { type ConnectionMemory, unlimitedMemory } from './memory.js';
 import { httpStatus } from './response-headers.js';
 import { SendScheduler } from './send-scheduler.js';
@@ -22,12 +23,6 @@ export interface ConnectionOptions extends SessionOptions {
 }
 
 /**
- * Size of the cache of parsed request headers. A small cache suffices, because clients repeat the same header blocks.
- */
-const maxCachedHeads = 64;
-const maxCachedHeadBytes = 512;
-
-/**
  * The key of the fallback handler for unregistered methods. It cannot collide, because real paths start with a slash.
  */
 export const otherMethods = '*';
@@ -41,14 +36,7 @@ export class Connection extends Session implements StreamHost {
   readonly memory: ConnectionMemory;
   /** True once the client has announced that it is closing the connection. */
   gotGoAway = false;
-  private readonly heads = new Map<string, RequestHead>();
-  /** The version of the HPACK dynamic table for which the `heads` cache is valid. */
-  private headsAt = 0;
-  /**
-   * The most recently parsed request headers. Most calls repeat the previous header block, which can be detected
-   * without allocating a string.
-   */
-  private lastHead: { readonly key: string; readonly head: RequestHead } | undefined;
+  private readonly heads = new HeadCache(this.decoder);
   private readonly open = new StreamTable<Stream>();
   private readonly scheduler = new SendScheduler();
   /** The highest stream ID that the client has opened. */
@@ -154,7 +142,7 @@ export class Connection extends Session implements StreamHost {
       this.onTrailers(id, ended, this.decoder.decode(block));
       return;
     }
-    const head = this.headOf(block);
+    const head = this.heads.get(block);
     if (this.lastStream === 0 && !this.admit(this)) {
       this.drain(this.rejection());
       return;
@@ -193,29 +181,6 @@ export class Connection extends Session implements StreamHost {
     if (!ended) this.output.reset(id, ErrorCode.NO_ERROR);
   }
 
-  /** Returns undefined if the headers are not a valid request. */
-  private headOf(block: Buffer): RequestHead | undefined {
-    const { decoder, heads } = this;
-    if (this.headsAt !== decoder.changes) {
-      heads.clear();
-      this.lastHead = undefined;
-      this.headsAt = decoder.changes;
-    }
-    if (this.lastHead && isSame(block, this.lastHead.key)) return this.lastHead.head;
-    const key = block.length <= maxCachedHeadBytes ? block.toString('latin1') : undefined;
-    const cached = key === undefined ? undefined : heads.get(key);
-    if (cached && key !== undefined) {
-      this.lastHead = { key, head: cached };
-      return cached;
-    }
-    const head = parseHead(decoder.decode(block));
-    if (head && key !== undefined && this.headsAt === decoder.changes) {
-      if (heads.size >= maxCachedHeads) heads.clear();
-      heads.set(key, head);
-    }
-    return head;
-  }
-
   protected onReset(id: number): void {
     this.checkOpened(id);
     const stream = this.open.get(id);
@@ -234,10 +199,4 @@ export class Connection extends Session implements StreamHost {
     else if (bytes === 0) stream.abort(ErrorCode.PROTOCOL_ERROR);
     else stream.addWindow(bytes);
   }
-}
-
-function isSame(block: Buffer, key: string): boolean {
-  if (block.length !== key.length) return false;
-  for (let i = 0; i < key.length; i++) if (block[i] !== key.charCodeAt(i)) return false;
-  return true;
 }

@@ -16,7 +16,8 @@ export interface RequestHead {
 
 /** The metadata received with a call. */
 export class CallMetadata {
-  constructor(private readonly headers: readonly string[]) {}
+  /** @param headers alternating names and values */
+  constructor(readonly headers: readonly string[]) {}
 
   /** Returns all values of a lowercase key, or an empty array. Values of keys that end in `-bin` are Buffers. */
   get(key: string): readonly (string | Buffer)[] {
@@ -82,6 +83,29 @@ export function parseHead(headers: readonly string[]): RequestHead | undefined {
   };
 }
 
+/**
+ * Returns what parseHead() would, without validating the headers again, if they differ from those of `known` only in a
+ * valid timeout. Otherwise returns undefined.
+ */
+export function parseSimilarHead(headers: readonly string[], known: RequestHead): RequestHead | undefined {
+  const others = known.metadata.headers;
+  if (headers.length !== others.length) return undefined;
+  let { timeoutMs, bytes } = known;
+  for (let n = 0; n < headers.length; n += 2) {
+    const name = headers[n];
+    const value = headers[n + 1] ?? '';
+    const other = others[n + 1] ?? '';
+    if (name !== others[n]) return undefined;
+    if (name === 'grpc-timeout') {
+      timeoutMs = parseTimeout(value);
+      if (!Number.isFinite(timeoutMs)) return undefined;
+      bytes += value.length - other.length;
+    } else if (value !== other) return undefined;
+  }
+  const { path, encoding, refusal } = known;
+  return { path, timeoutMs, encoding, metadata: new CallMetadata(headers), bytes, refusal };
+}
+
 /** RFC 7541 §4.1 */
 const headerOverheadBytes = 32;
 const colon = 58;
@@ -95,11 +119,19 @@ function isGrpc(contentType: string): boolean {
   return /^application\/grpc($|[+;])/.test(contentType);
 }
 
-const unitsMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };
+const unitsMs = new Map(Object.entries({ H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 }));
+const zero = 48;
 
 /** Parses a `grpc-timeout` (up to eight digits and a unit) into milliseconds. Returns Infinity if it is invalid. */
 export function parseTimeout(text: string): number {
-  const unit = unitsMs[text.slice(-1)];
-  const digits = text.slice(0, -1);
-  return unit === undefined || !/^\d{1,8}$/.test(digits) ? Number.POSITIVE_INFINITY : Number(digits) * unit;
+  const digits = text.length - 1;
+  const unit = unitsMs.get(text.charAt(digits));
+  if (unit === undefined || digits < 1 || digits > 8) return Number.POSITIVE_INFINITY;
+  let count = 0;
+  for (let n = 0; n < digits; n++) {
+    const digit = text.charCodeAt(n) - zero;
+    if (digit < 0 || digit > 9) return Number.POSITIVE_INFINITY;
+    count = count * 10 + digit;
+  }
+  return count * unit;
 }
