@@ -32,6 +32,8 @@ const unreadBytes = 1024 * 1024;
 const pingBytes = Buffer.from('quorate?');
 /** The round-trip ping needs its own payload, so that its ACK is not mistaken for a keepalive ACK. */
 const timedPingBytes = Buffer.from('how far?');
+/** The payload of the pings with which grpc-go estimates the bandwidth-delay product (BDP). */
+const bdpPingBytes = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
 
 export abstract class Session {
   readonly output: Output;
@@ -59,6 +61,7 @@ export abstract class Session {
     | { readonly stream: number; readonly flags: number; readonly parts: Buffer[]; bytes: number }
     | undefined;
   private readonly liveness: Liveness;
+  private owesBdpAck = false;
 
   /** @param settings additional entries for our initial SETTINGS frame */
   constructor(
@@ -118,6 +121,7 @@ export abstract class Session {
       if (this.liveness.isGoneAfterEnd(now, bytesWritten, writableLength)) this.socket.destroy();
       return;
     }
+    this.sendBdpAck();
     const found = this.liveness.check(now, bytesWritten, writableLength);
     if (found === 'gone') this.socket.destroy();
     else if (found === 'ask') this.output.frame(FrameType.PING, 0, 0, pingBytes);
@@ -295,7 +299,19 @@ export abstract class Session {
       else this.liveness.onPingAck();
       return;
     }
-    this.output.frame(FrameType.PING, Flag.ACK, 0, payload);
+    if (!this.owesBdpAck && payload.equals(bdpPingBytes)) this.owesBdpAck = true;
+    else this.output.frame(FrameType.PING, Flag.ACK, 0, payload);
+  }
+
+  /**
+   * grpc-go sends a BDP ping whenever it receives data and has none outstanding, so immediate ACKs would add a read and
+   * a write to every small response. The estimate only matters once data fills the peer's window. The ACK therefore
+   * waits for the WINDOW_UPDATE that grpc-go sends after a quarter of its window, or for the next checkAlive().
+   */
+  private sendBdpAck(): void {
+    if (!this.owesBdpAck) return;
+    this.owesBdpAck = false;
+    this.output.frame(FrameType.PING, Flag.ACK, 0, bdpPingBytes);
   }
 
   private onWindowUpdate(stream: number, payload: Buffer): void {
@@ -309,6 +325,7 @@ export abstract class Session {
     this.sendWindow += bytes;
     if (this.sendWindow > maxWindow)
       throw new ConnectionError(ErrorCode.FLOW_CONTROL_ERROR, 'flow control window overflow');
+    this.sendBdpAck();
     this.onWritable();
   }
 }

@@ -267,6 +267,27 @@ describe('PRIORITY, RST_STREAM, PUSH_PROMISE, PING, GOAWAY (§6.3 to §6.8)', ()
     expect(client.of(0, FrameType.PING)).toMatchObject([{ flags: Flag.ACK, payload: Buffer.from('but this') }]);
   });
 
+  describe("grpc-go's BDP ping", () => {
+    const payload = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
+    const ping = frame(FrameType.PING, 0, 0, payload);
+    const other = Buffer.from('an other');
+    const acks = () => client.of(0, FrameType.PING).map((each) => each.payload);
+
+    test('is acknowledged after later pings, at the next WINDOW_UPDATE', async () => {
+      const windowUpdate = frame(FrameType.WINDOW_UPDATE, 0, 0, word(1));
+      const otherPing = frame(FrameType.PING, 0, 0, other);
+      client.send(ping, otherPing, windowUpdate, windowUpdate, otherPing);
+      await until('three pings are acknowledged', () => acks().length >= 3);
+      expect(acks()).toEqual([other, payload, other]);
+    });
+
+    test('is acknowledged on an idle connection, once for each ping', async () => {
+      client.send(ping, ping);
+      await until('both pings are acknowledged', () => acks().length >= 2);
+      expect(acks()).toEqual([payload, payload]);
+    });
+  });
+
   test('in-flight calls complete after the client sends GOAWAY', async () => {
     client.send(request(1, '/test/Wait', hello), frame(FrameType.GOAWAY, 0, 0, Buffer.alloc(8)));
     await until('the call has arrived', () => methods.waiting.length === 1);
