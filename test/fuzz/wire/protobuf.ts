@@ -52,7 +52,7 @@ export function withDefaults(type: protobuf.Type, sample: Fields): Fields {
 export function encode(type: protobuf.Type | undefined, message: Fields): Buffer {
   const parts = Object.entries(message).flatMap(([name, value]) => {
     const field = type?.fieldsArray.find((each) => each.name === name);
-    if (!field?.map || !isFields(value)) return encodeField(field?.id ?? 1_000, value, field?.resolvedType);
+    if (!field?.map || !isFields(value)) return encodeField(field?.id ?? 1_000, value, field);
     return Object.entries(value).flatMap(([key, inner]) =>
       delimited(field.id, Buffer.concat([...encodeField(1, key), ...encodeField(2, inner)])),
     );
@@ -82,11 +82,14 @@ export function withBase64(type: protobuf.Type, message: Value): Value {
   return Object.fromEntries(entries);
 }
 
-function encodeField(id: number, value: Value, type?: protobuf.Type | protobuf.Enum | null): Buffer[] {
+function encodeField(id: number, value: Value, field?: protobuf.Field): Buffer[] {
+  const type = field?.resolvedType;
   if (value === null) return [];
-  if (isList(value)) return value.flatMap((inner) => encodeField(id, inner, type));
+  if (isList(value)) return value.flatMap((inner) => encodeField(id, inner, field));
   if (isFields(value)) return delimited(id, encode(type instanceof protobuf.Type ? type : undefined, value));
   if (typeof value === 'string') return delimited(id, toBytes(value));
+  if (typeof value === 'number' && field?.type === 'double')
+    return [varint(BigInt(id * 8 + 1)), Buffer.from(protobuf.Writer.create().double(value).finish())];
   return [varint(BigInt(id * 8)), varint(toInteger(value))];
 }
 
