@@ -66,6 +66,8 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
   private barrier: Waiting | undefined;
   private minRevision = 0;
   private quotaRetry: NodeJS.Timeout | undefined;
+  /** Updating the watches takes time for every name of the stream, so a burst of requests causes one update. */
+  private namesChanged = false;
   private isFull = false;
   private isClosed = false;
 
@@ -97,7 +99,8 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
       if (errorDetail) this.onNack(type, errorDetail.message);
       else this.onAck(type);
     }
-    if (subscription.setNames(resourceNames.map((name) => bounded(name, limits.xdsNameLength)))) this.updateWatches();
+    const names = resourceNames.map((name) => bounded(name, limits.xdsNameLength));
+    if (subscription.setNames(names)) this.namesChanged = true;
     if (subscription.isStale || subscription.mustRespond || this.subscriptions.endpoints.isStale) this.wake();
   }
 
@@ -125,6 +128,7 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
   }
 
   flush(): void {
+    if (this.namesChanged && !this.isClosed) this.call.attempt(() => this.updateWatches());
     if (this.isClosed || this.barrier) return;
     if (this.directory.revision < this.minRevision) this.context.scheduler.wakeAfterRound(this);
     else
@@ -140,7 +144,11 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
     clearTimeout(this.quotaRetry);
     this.barrier?.cancel();
     this.unfollowNamespace?.();
-    for (const watch of this.watches.values()) watch.close();
+    for (const [name, watch] of this.watches) {
+      // The client's last request may have been an unsubscription.
+      if (!this.subscriptions.endpoints.names.has(name)) watch.setAwaited(false);
+      watch.close();
+    }
   }
 
   private wake(): void {
@@ -174,6 +182,7 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
   /** Brings the watches in line with the requested names and the caller's permissions. */
   private updateWatches(): void {
     const { call, watches, subscriptions } = this;
+    this.namesChanged = false;
     const names = new Set(resourceTypes.flatMap((type) => [...subscriptions[type].names]));
     const wantsAll = names.delete(allServices) || subscriptions.cluster.isWildcard;
     this.retain('names', names.size * bytesPerName);

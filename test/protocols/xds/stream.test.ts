@@ -1,7 +1,8 @@
 /** The ADS protocol, subscribers and drains, permissions and limits, with a raw client. */
+import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { status } from '@grpc/grpc-js';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { typeUrls } from '../../../src/protocols/xds/resources.js';
 import { Listener } from '../../../src/wire/proto/gen/xds.js';
 import { frame } from '../../fuzz/wire/grpc.js';
@@ -206,6 +207,18 @@ describe('limits', () => {
     client.request('endpoints', ...Array.from({ length: 5_001 }, (_, n) => `s${n}`));
     expect(await client.ended).toMatchObject({ details: 'resource_names has 5001 entries, but the limit is 5000' });
     expect([await metric('quorate_xds_streams'), replica.subscribers.all.size]).toEqual([0, 0]);
+  });
+
+  it('process a burst of subscription changes together', async () => {
+    const { address, replica } = await startMember();
+    const listed = vi.spyOn(replica.subscribers.all, 'add');
+    const session = connectHttp2(`http://${address}`);
+    onTestFinished(() => session.destroy());
+    const stream = session.request({ ':method': 'POST', ':path': adsMethod.path, 'content-type': 'application/grpc' });
+    const requests = Array.from({ length: 100 }, (_, n) => ({ typeUrl: typeUrls.routes, resourceNames: [`s${n}`] }));
+    stream.write(Buffer.concat(requests.map((request) => frame(adsMethod.request.encode(request)))));
+    expect(String(await once(stream, 'data'))).toContain('s99');
+    expect(listed).toHaveBeenCalledOnce();
   });
 
   it('stop responses to a client that does not read, until it reads again', async () => {
