@@ -338,6 +338,7 @@ describe('service', () => {
     for (const option of [
       '--split v2=5',
       '--split v1=90,v2=10%',
+      '--split v1=90%;v2=10%',
       '--split =5%',
       '--retry-attempts 1',
       '--retry-on 503',

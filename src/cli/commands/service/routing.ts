@@ -103,7 +103,8 @@ function shares(text: string, previous: readonly VersionShare[] = []): VersionSh
   // A version may itself contain "," or "=".
   const parsed = text.split(/(?<=%)\s*,\s*/).map((part) => {
     const [, version, percent] = /^(.+)=(\d+(?:\.\d+)?)%$/.exec(part) ?? [];
-    if (version === undefined || /=[\d.]+,/.test(version))
+    // Reject shares that lack their "%" or are not separated by a comma, which would otherwise read as one version.
+    if (version === undefined || /=[\d.]+[%,]|^\s|\s$/.test(version))
       throw new InvalidArgumentError('Expected a version and a percentage, such as v2=5% or v1=90%,v2=10%.');
     return { version, percent: Number(percent) };
   });
