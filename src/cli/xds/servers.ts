@@ -1,4 +1,5 @@
 /** Finds the members' xDS addresses. They are local settings, so each member reports its own. */
+import { QuorateError } from '../../base/errors.js';
 import type { Servers } from '../call.js';
 import { CommandError } from '../exit-codes.js';
 import { memberViews, probeMs } from '../member-views.js';
@@ -20,6 +21,11 @@ export async function findXdsServers(servers: Servers): Promise<XdsServers> {
   if (statuses.length === 0) throw unreachable(causeIn(views[0]?.failure ?? 'no response'), servers.endpoints);
   const serving = statuses.filter(({ xdsAddress }) => xdsAddress);
   const silent = views.filter(({ status, address }) => !status && address).map(({ name, address }) => name ?? address);
+  if (serving.length === 0 && silent.length > 0)
+    throw new QuorateError(
+      'UNREACHABLE',
+      `no response from ${silent.join(', ')}, and the other members do not serve xDS: start the missing members, or give the others an "xds" address in cluster.yml`,
+    );
   if (serving.length === 0)
     throw new CommandError(
       'no member serves xDS: add an address such as "xds: 127.0.0.1:7501" to each member in cluster.yml and restart them',

@@ -5,8 +5,10 @@ import path from 'node:path';
 import { credentials, status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { run } from '../../../src/cli/program.js';
+import { findXdsServers } from '../../../src/cli/xds/servers.js';
 import { FakeTerminal } from '../../cli/fake-terminal.js';
 import { TestCluster } from '../../support/cluster.js';
+import { until } from '../../support/until.js';
 import { AdsClient, channelTo } from './ads-client.js';
 
 let cluster: TestCluster;
@@ -78,6 +80,18 @@ it('uses xds.advertise, and explains a cluster without xDS', async () => {
     { code: 0, output: expect.stringContaining('dns:///q.example:7501') },
     { code: 1, errors: expect.stringContaining('no member serves xDS') },
   ]);
+});
+
+it('does not conclude that xDS is off while a member is down', async () => {
+  const other = await TestCluster.prepare({ members: 2 });
+  onTestFinished(() => other.stop());
+  other.boot('n1');
+  const client = other.pinned('n1');
+  await until('n1 responds', () => client.cluster.status().catch(() => undefined));
+  await expect(findXdsServers({ endpoints: other.endpoints, tls: undefined })).rejects.toMatchObject({
+    reason: 'UNREACHABLE',
+    message: expect.stringContaining('the other members do not serve xDS'),
+  });
 });
 
 it('the port applies tls.xds, and takes the user from a client certificate', async () => {
