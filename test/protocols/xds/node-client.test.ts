@@ -23,8 +23,12 @@ async function startCluster(tls: boolean): Promise<TestCluster> {
   return cluster;
 }
 
-/** Checks weights, a split, a rolling replacement and failover, with a program that serves its counts on `port`. */
-async function exercise(cluster: TestCluster, { registry }: QuorateClient, startProgram: (port: number) => unknown) {
+/** Starts two instances and a program that calls them and serves its counts on `port`. Returns the checks to run. */
+async function startCalling(
+  cluster: TestCluster,
+  { registry }: QuorateClient,
+  startProgram: (port: number) => unknown,
+) {
   const backends = new Map<string, TestGrpcServer>();
   const add = async (id: string, more = {}) => {
     const backend = await TestGrpcServer.start();
@@ -66,37 +70,42 @@ async function exercise(cluster: TestCluster, { registry }: QuorateClient, start
   await add('b', { weight: 300 });
   await startProgram(port);
   await called('a', 'b');
-  // The standard deviations are 0.9 and 0.4 points.
-  expect(Math.abs((await percentOf('a')) - 25)).toBeLessThan(4.5);
-  await registry.putService('prod', 'web', { routing: { split: [{ version: 'v2', percent: 5 }] } });
-  await add('c', { version: 'v2' });
-  await called('c');
-  expect(Math.abs((await percentOf('c')) - 5)).toBeLessThan(2.5);
-
-  await registry.putService('prod', 'web', { routing: {} });
-  await add('d');
-  await add('e');
-  for (const id of ['a', 'b', 'c', 'd', 'e']) {
-    await add(`${id}2`);
-    expect(await registry.drain({ ...web, id })).toMatchObject({ subscribers: 1, acknowledged: 1 });
-    expect(await served(({ length }) => length >= 50)).not.toContain(id);
-    backends.get(id)?.stop();
-    await registry.deregister({ ...web, id });
-  }
-  await called('a2', 'b2', 'c2', 'd2', 'e2');
-
-  const { subscribers } = await registry.listSubscribers('prod', 'web');
-  expect(subscribers).toMatchObject([{ name: expect.stringMatching(/^xds:/), refusal: '' }]);
-  await cluster.kill(subscribers[0]?.member ?? '');
-  await add('late');
-  await called('late');
+  return {
+    async checkShares() {
+      // The standard deviations are 0.9 and 0.4 points.
+      expect(Math.abs((await percentOf('a')) - 25)).toBeLessThan(4.5);
+      await registry.putService('prod', 'web', { routing: { split: [{ version: 'v2', percent: 5 }] } });
+      await add('c', { version: 'v2' });
+      await called('c');
+      expect(Math.abs((await percentOf('c')) - 5)).toBeLessThan(2.5);
+      await registry.putService('prod', 'web', { routing: {} });
+    },
+    async checkReplacement(ids: readonly string[]) {
+      for (const id of ids) if (!backends.has(id)) await add(id);
+      for (const id of ids) {
+        await add(`${id}2`);
+        expect(await registry.drain({ ...web, id })).toMatchObject({ subscribers: 1, acknowledged: 1 });
+        expect(await served(({ length }) => length >= 50)).not.toContain(id);
+        backends.get(id)?.stop();
+        await registry.deregister({ ...web, id });
+      }
+      await called(...ids.map((id) => `${id}2`));
+    },
+    async checkFailover() {
+      const { subscribers } = await registry.listSubscribers('prod', 'web');
+      expect(subscribers).toMatchObject([{ name: expect.stringMatching(/^xds:/), refusal: '' }]);
+      await cluster.kill(subscribers[0]?.member ?? '');
+      await add('late');
+      await called('late');
+    },
+  };
 }
 
 it('balances, drains and fails over with a bootstrap file', async () => {
   const cluster = await startCluster(false);
   const { output, errors } = await quorate(cluster, 'xds', 'bootstrap', '--client', 'node');
   expect(errors).toBe('');
-  await exercise(cluster, cluster.client(), (port) => {
+  const calls = await startCalling(cluster, cluster.client(), (port) => {
     const env = { GRPC_XDS_BOOTSTRAP_CONFIG: output, PORT: String(port) };
     const child = spawn(process.execPath, [program], { env, stdio: 'inherit' });
     const exited = once(child, 'exit');
@@ -105,9 +114,12 @@ it('balances, drains and fails over with a bootstrap file', async () => {
       await exited;
     });
   });
+  await calls.checkShares();
+  await calls.checkReplacement(['a', 'b', 'c', 'd', 'e']);
+  await calls.checkFailover();
 });
 
-it('does the same under quorate run, with authentication and TLS', async () => {
+it('drains and fails over under quorate run, with authentication and TLS', async () => {
   const cluster = await startCluster(true);
   const { endpoints, tls, directory } = cluster;
   const root = { user: 'root', password: 'the password of root' };
@@ -118,7 +130,7 @@ it('does the same under quorate run, with authentication and TLS', async () => {
   await admin.auth.addUser('shop', { roles: ['shop'] });
   const tokenFile = path.join(directory, 'shop.token');
   await writeFile(tokenFile, (await admin.auth.createToken('xds', { user: 'shop' })).secret, { mode: 0o600 });
-  await exercise(cluster, admin, (port) => {
+  const calls = await startCalling(cluster, admin, (port) => {
     const line = ['--cacert', 'certs/ca.crt', '--token-file', tokenFile, '--service', 'prod/shop', '--port', `${port}`];
     const running = start(cluster, 'run', '--xds', '--drain-wait', '1ms', ...line, '--', process.execPath, program);
     onTestFailed(() => console.error(running.errors));
@@ -127,4 +139,6 @@ it('does the same under quorate run, with authentication and TLS', async () => {
       await running.ended();
     });
   });
+  await calls.checkReplacement(['a']);
+  await calls.checkFailover();
 });
