@@ -236,10 +236,12 @@ export const limits = {
   subscriberReturnMs: 4_000,
   /** How long another member's report about its subscribers stays valid. */
   drainResponseMs: 1_000,
-  /** Default and maximum time that a drain waits for subscribers, and the interval at which it polls members. */
+  /** Default and maximum time that a drain waits for subscribers, and the interval at which it polls older members. */
   drainWaitMs: 30_000,
   maxDrainWaitMs: 600_000,
   drainPollMs: 50,
+  /** How often a drain renews its query to a member that reports changes. One lost renewal must not expire a report. */
+  drainRenewMs: 400,
   /**
    * A drain stops waiting for a member that has been unreachable for this long, because its clients have moved
    * elsewhere.

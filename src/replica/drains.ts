@@ -1,11 +1,12 @@
 /**
  * Tracks drain requests, which wait until all subscribers of a service have acknowledged a revision. Every member is
- * polled for the state of its subscribers, and responds from memory.
+ * asked for the state of its subscribers, and then reports changes (drain-reporter.ts). Older members are polled.
  */
 import type { QuorateError } from '../base/errors.js';
-import type { MemberId, Revision } from '../base/ids.js';
+import type { MemberId } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import { SubscribersQuery as Query, SubscribersState as State } from '../wire/proto/gen/internal.js';
+import { DrainReporter } from './drain-reporter.js';
 import type { SubscribersMessage, Transport } from './transport/transport.js';
 import type { SubscriberProgress, Waiting } from './types.js';
 import type { Subscribers, SubscribersQuery, SubscribersState } from './watch/subscribers.js';
@@ -30,7 +31,7 @@ interface Disconnect {
 type Done = (error: QuorateError | undefined, known: SubscriberProgress | undefined) => void;
 
 interface PeerResponse {
-  readonly state: SubscribersState;
+  readonly state: SubscribersState & { readonly followed: boolean };
   readonly at: number;
 }
 
@@ -39,9 +40,9 @@ interface Pending {
   readonly query: Omit<SubscribersQuery, 'sought'>;
   readonly deadline: number;
   readonly done: Done;
-  /** The latest response from each peer, and when each peer was last queried. */
+  /** The latest response from each peer, and the latest query to it. */
   readonly answers: Map<MemberId, PeerResponse>;
-  readonly queriedAt: Map<MemberId, number>;
+  readonly queries: Map<MemberId, { readonly at: number; readonly sought: string }>;
 }
 
 export class Drains {
@@ -52,6 +53,7 @@ export class Drains {
   private listed: DrainsHost['members'];
   private readonly former = new Map<MemberId, number>();
   private readonly startedAt: number;
+  private readonly reporter: DrainReporter;
 
   /**
    * @param now a monotonic clock in milliseconds
@@ -65,6 +67,7 @@ export class Drains {
   ) {
     this.startedAt = now();
     this.listed = host.members;
+    this.reporter = new DrainReporter(host.subscribers, now, (to, token, data) => this.send(to, token, true, data));
     if (restarted) this.disconnects.set(host.memberId, { since: this.startedAt, refused: true });
   }
 
@@ -74,7 +77,7 @@ export class Drains {
    */
   add(query: Omit<SubscribersQuery, 'sought'>, deadline: number, done: Done): Waiting {
     const token = ++this.lastToken;
-    const pending: Pending = { token, query, deadline, done, answers: new Map(), queriedAt: new Map() };
+    const pending: Pending = { token, query, deadline, done, answers: new Map(), queries: new Map() };
     this.pending.set(token, pending);
     this.poll(pending);
     return { cancel: () => void this.pending.delete(token) };
@@ -82,9 +85,7 @@ export class Drains {
 
   onMessage({ from, token, answer, data }: SubscribersMessage): void {
     if (!answer) {
-      const { namespace, service, revision, sought } = Query.decode(data);
-      const state = this.host.subscribers.state({ namespace, service, revision: revision as Revision, sought });
-      this.send(from, token, true, encodeState(state));
+      this.reporter.onQuery(from, token, data);
       return;
     }
     const pending = this.pending.get(token);
@@ -94,23 +95,26 @@ export class Drains {
   }
 
   onConnected(peer: MemberId): void {
+    this.reporter.forget(peer);
     const loss = this.disconnects.get(peer);
     if (loss) this.disconnects.set(peer, { ...loss, refused: false });
   }
 
   onDisconnected(peer: MemberId, refused: boolean): void {
     const now = this.now();
+    this.reporter.forget(peer);
     this.disconnects.set(peer, { since: now, refused });
     if (refused && this.former.has(peer)) this.former.set(peer, now + limits.subscriberReturnMs);
     // Discard the disconnected peer's responses. They are stale, because its clients will reconnect to other members.
-    for (const { answers, queriedAt } of this.pending.values()) {
+    for (const { answers, queries } of this.pending.values()) {
       answers.delete(peer);
-      queriedAt.delete(peer);
+      queries.delete(peer);
     }
   }
 
   tick(): void {
     this.noteMembers();
+    this.reporter.tick();
     for (const pending of this.pending.values()) this.poll(pending);
   }
 
@@ -121,16 +125,16 @@ export class Drains {
     }
   }
 
-  /** Queries the peers whose next poll is due. */
+  /** Queries the peers whose next query is due. */
   private poll(pending: Pending): void {
     const now = this.now();
     const sought = vanishedIn(this.states(pending));
+    const next = { at: now, sought: JSON.stringify(sought) };
     for (const peer of this.peers) {
-      const queriedAt = pending.queriedAt.get(peer);
-      const pause = queriedAt !== undefined && !pending.answers.has(peer) ? responseTimeoutMs : limits.drainPollMs;
-      if (queriedAt !== undefined && now - queriedAt < pause) continue;
-      pending.queriedAt.set(peer, now);
-      this.send(peer, pending.token, false, Query.encode({ ...pending.query, sought }));
+      const last = pending.queries.get(peer);
+      if (last && now - last.at < pauseMs(pending.answers.get(peer), last.sought === next.sought)) continue;
+      pending.queries.set(peer, next);
+      this.send(peer, pending.token, false, Query.encode({ ...pending.query, sought, follow: true }));
     }
     this.settle(pending);
   }
@@ -242,6 +246,8 @@ function vanishedIn(states: readonly SubscribersState[]): string[] {
   return [...new Set(states.flatMap((state) => state.vanished))];
 }
 
-function encodeState({ missing, vanished, found, ...numbers }: SubscribersState): Uint8Array {
-  return State.encode({ ...numbers, missing: [...missing], vanished: [...vanished], found: [...found] });
+/** Returns the time between two queries to a peer. */
+function pauseMs(response: PeerResponse | undefined, isSameQuery: boolean): number {
+  if (!response) return responseTimeoutMs;
+  return response.state.followed && isSameQuery ? limits.drainRenewMs : limits.drainPollMs;
 }

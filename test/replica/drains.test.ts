@@ -6,6 +6,7 @@ import { Drains, type DrainsHost } from '../../src/replica/drains.js';
 import type { SubscribersMessage } from '../../src/replica/transport/transport.js';
 import type { SubscriberProgress } from '../../src/replica/types.js';
 import { Subscribers } from '../../src/replica/watch/subscribers.js';
+import { SubscribersQuery } from '../../src/wire/proto/gen/internal.js';
 
 const ids = [1, 2, 3] as MemberId[];
 const web = { namespace: 'ns', services: ['web'] };
@@ -21,6 +22,9 @@ class Trio {
   readonly dead = new Set<MemberId>();
   /** Members that receive queries but never respond. */
   readonly mute = new Set<MemberId>();
+  /** Members that ignore `follow`, as version 0.2.0 does. */
+  readonly old = new Set<MemberId>();
+  messages = 0;
 
   constructor() {
     this.drains = ids.map((_id, i) => this.drainsOf(i, false));
@@ -71,7 +75,12 @@ class Trio {
   private carry(message: SubscribersMessage): void {
     if (this.dead.has(message.to) || this.dead.has(message.from)) return;
     if (!message.answer && this.mute.has(message.to)) return;
-    this.drains[ids.indexOf(message.to)]?.onMessage(message);
+    this.messages++;
+    const isForOld = !message.answer && this.old.has(message.to);
+    const data = isForOld
+      ? SubscribersQuery.encode({ ...SubscribersQuery.decode(message.data), follow: false })
+      : message.data;
+    this.drains[ids.indexOf(message.to)]?.onMessage({ ...message, data });
   }
 }
 
@@ -327,4 +336,48 @@ test('never reports a restarted, responsive member as silent, even if the clock 
     trio.pass(200);
     expect(result.known?.silent, `${start} ms before the end of the wait`).toEqual([]);
   }
+});
+
+test('members report changes at their next tick, and are otherwise only asked to renew their reports', () => {
+  trio.watch(1, 'b');
+  const result = trio.wait();
+  trio.messages = 0;
+  trio.pass(10 * limits.drainRenewMs + 100);
+  // A query and a response for each of two peers.
+  expect(trio.messages).toBe(10 * 4);
+  trio.of(1).acknowledge('b', 9);
+  trio.pass(25);
+  expect(result.known).toEqual({ subscribers: 1, acknowledged: 1, missing: [], silent: [] });
+});
+
+test('members report a watch that becomes current without an acknowledgment', () => {
+  const position = { told: 8, lastChange: 0 };
+  trio.of(1).add('b', web, position);
+  const result = trio.wait();
+  trio.pass(100);
+  position.told = 9;
+  trio.pass(limits.drainPollMs);
+  expect(result.known).toMatchObject({ subscribers: 1, acknowledged: 1 });
+});
+
+test('polls a member that does not report changes', () => {
+  trio.old.add(2 as MemberId);
+  trio.watch(1, 'b');
+  const result = trio.wait();
+  trio.pass(100);
+  trio.of(1).acknowledge('b', 9);
+  trio.pass(limits.drainPollMs);
+  expect(result.known).toMatchObject({ subscribers: 1, acknowledged: 1 });
+});
+
+test('members stop reporting to a drain that was canceled, or whose member reconnected', () => {
+  trio.watch(1, 'b');
+  trio.wait().cancel();
+  trio.pass(limits.drainResponseMs);
+  trio.wait().cancel();
+  trio.drains[1]?.onConnected(1 as MemberId);
+  trio.messages = 0;
+  trio.of(1).acknowledge('b', 9);
+  trio.pass(100);
+  expect(trio.messages).toBe(0);
 });

@@ -73,6 +73,8 @@ export function hasAcknowledgedRevision(
 export class Subscribers {
   /** All subscriptions, including those that drains do not wait for. */
   readonly all = new Subscriptions(() => this.now());
+  /** Increases whenever a watch starts or ends, or a subscriber acknowledges or leaves. */
+  changes = 0;
   private readonly byName = new Map<string, Subscriber>();
   /** Keyed by 'namespace/service', or by 'namespace/' for watches on all services. */
   private readonly byService = new Map<string, Set<SubscribedWatch>>();
@@ -93,6 +95,7 @@ export class Subscribers {
     subscriber.user ??= user;
     const watch = new SubscribedWatch(subscriber, followed, position);
     subscriber.watches.add(watch);
+    this.changes++;
     for (const key of keysOf(followed)) {
       const watches = this.byService.get(key);
       if (watches) watches.add(watch);
@@ -109,6 +112,7 @@ export class Subscribers {
     this.forgetEnded();
     const subscriber = this.byName.get(name);
     if (!subscriber) return false;
+    this.changes++;
     if (revision > subscriber.acknowledged) subscriber.acknowledged = revision;
     for (const { endedAt } of subscriber.watches) if (endedAt === undefined) return true;
     return false;
@@ -173,6 +177,7 @@ export class Subscribers {
     const { told, lastChange } = watch.position;
     watch.position = { told, lastChange };
     this.ended.add(watch);
+    this.changes++;
   }
 
   private forgetEnded(): void {
@@ -186,6 +191,7 @@ export class Subscribers {
 
   private forget(watch: SubscribedWatch): void {
     this.ended.delete(watch);
+    this.changes++;
     const { subscriber, followed } = watch;
     subscriber.watches.delete(watch);
     if (subscriber.watches.size === 0) this.byName.delete(subscriber.name);
