@@ -262,6 +262,11 @@ export const limits = {
   xdsLookupMs: 30_000,
   xdsLookupRetryMs: 5_000,
   xdsLookupWaitMs: 1_000,
+  /** Watches that start or resume per event loop turn. */
+  watchStartsPerTurn: 32,
+  /** How long, and how many, watches may wait while the member accepts a burst of connections. */
+  watchDeferralMs: 2_000,
+  deferredWatches: 20_000,
   /** How long a new watch waits for the cluster to confirm that this member is up to date. */
   watchBarrierMs: 4_000,
   /**

@@ -49,7 +49,8 @@ export class ClientPort implements Component {
     this.calls = calls;
     this.grpc = clientGrpcServer(calls);
     this.http = new HttpServer(new OriginCheck(address, hosts, () => this.listener.onLoopback), calls);
-    this.listener = new Listener(address, connections, (accepted, slot) =>
+    this.listener = new Listener(address, connections, (accepted, slot) => {
+      calls.admission.onConnection();
       security.accept(accepted, (socket, protocol) => {
         if (protocol === 'http2')
           this.grpc.accept(
@@ -59,8 +60,8 @@ export class ClientPort implements Component {
           );
         else if (protocol === 'http1') this.http.accept(socket, slot);
         else acceptZooKeeper(socket, slot);
-      }),
-    );
+      });
+    });
     this.ports = [this.listener];
   }
 

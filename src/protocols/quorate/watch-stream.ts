@@ -35,6 +35,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   private full = false;
   private onWritable: () => void = () => {};
   private waiting: Waiting | undefined;
+  private admission: Waiting | undefined;
   private watcher: Watcher | undefined;
   /**
    * True once the watch has caught up after its start or last resync. Conflation is allowed only then, because a
@@ -65,14 +66,14 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
    */
   start(after: Revision | undefined): this {
     if (after !== undefined && after <= this.call.revision) {
-      this.run(() => this.resume(after));
+      this.admit(() => this.resume(after));
       return this;
     }
     const deadline = performance.now() + limits.watchBarrierMs;
     this.waiting = this.call.readBarrier(deadline, (error) => {
       this.waiting = undefined;
       if (error) this.end(error);
-      else this.run(() => this.onUpToDate(after));
+      else this.admit(() => this.onUpToDate(after));
     });
     return this;
   }
@@ -89,6 +90,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   cancel(): void {
     this.ended = true;
     this.waiting?.cancel();
+    this.admission?.cancel();
     this.watcher?.cancel();
     progressClock.remove(this);
     this.onWritable();
@@ -330,6 +332,10 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
     if (this.ended) return;
     this.cancel();
     this.call.end(error);
+  }
+
+  private admit(step: () => Promise<void>): void {
+    this.admission = this.call.whenAdmitted(() => this.run(step));
   }
 
   private run(step: () => Promise<void>): void {

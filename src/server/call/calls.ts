@@ -10,6 +10,7 @@ import { Authenticator } from '../auth/authenticator.js';
 import { Pollers } from '../config/polling/pollers.js';
 import { Keyring } from '../secrets/keyring.js';
 import { Meters } from '../usage/meters.js';
+import { Admission } from './admission.js';
 import { Budgets } from './budgets.js';
 import { CallCounts } from './call-counts.js';
 import { CommandQueues } from './command-queues.js';
@@ -33,6 +34,7 @@ export class Calls {
   readonly open = new OpenCalls();
   readonly queues = new CommandQueues();
   readonly longWork = new LongWork();
+  readonly admission = new Admission();
   readonly anonymous = new AnonymousCallers();
   /** Catches and reports exceptions in code that handles a request outside a Call. */
   readonly requests: Boundary;

@@ -91,6 +91,11 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     }
   }
 
+  /** Runs the costly first step of a watch when the member has room for it. An exception ends the stream. */
+  whenAdmitted(step: () => void): Waiting | undefined {
+    return this.calls.admission.add(() => this.attempt(step), this.caller.userId);
+  }
+
   /** Calls `step` until it returns true, time-sliced with other long-running work. An exception ends the stream. */
   inTurns(step: Step): void {
     this.calls.longWork.add(() => {
