@@ -360,9 +360,11 @@ export const limits = {
   /** How often consumers report their request statistics, and how long a report stays valid. */
   reportEveryMs: 10_000,
   reportedCallsMs: 30_000,
-  /** Maximum time that a request waits for consumers to adopt a version, and the interval at which it polls members. */
+  /** Maximum time that a request waits for consumers to adopt a version, and the minimum time between its queries. */
   maxAdoptionWaitMs: 600_000,
   adoptionPollMs: 150,
+  /** How long a member holds a query for a change in adoption. */
+  adoptionHoldMs: 2_000,
   /** Maximum keys scanned for one page of `/api/v1/keys`, and for a search. */
   keysCounted: 50_000,
   keysSearched: 200_000,

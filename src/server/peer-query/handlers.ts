@@ -4,6 +4,7 @@ import { localCandidates, localRanks, localWatches } from '../config/canary/cons
 import { listedScopes, pollerCandidates, pollerWatches } from '../config/polling/poller-rows.js';
 import type { HealthChecks } from '../registry/checks/health-checks.js';
 import { localUsage } from '../usage/local-usage.js';
+import { holdUntilAdoptionChanges } from './adoption-changes.js';
 import { LocalStatus } from './local-status.js';
 import { localSubscriberCounts, localSubscribers, localUptake } from './local-subscribers.js';
 import { encodeJson, type PeerQueries, type PeerQuery, type PeerQueryResults, type Topic } from './queries.js';
@@ -25,6 +26,7 @@ export function servePeerQueries(
     subscribers: (question) => localSubscribers(replica, pollers, question),
     subscriberCounts: () => localSubscriberCounts(replica),
     uptake: (query) => localUptake(replica, pollers, query),
+    adoptionChange: (query) => holdUntilAdoptionChanges(replica, pollers, query),
     places: (query) => localRanks(replica.subscribers.all, query, listedScopes(pollers)),
     candidates: (query) => [...localCandidates(replica.subscribers.all, query), ...pollerCandidates(pollers, query)],
     releaseWatches: ({ namespace, id, step }) => {

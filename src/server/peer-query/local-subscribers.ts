@@ -28,7 +28,8 @@ export function localSubscribers(
 export function localUptake(host: Host, pollers: Pollers, query: PeerQueries['uptake']): PeerQueryResults['uptake'] {
   const watching = localAdoption(host, query);
   const polling = pollerStates(host, pollers, query).map(({ poll, state }) => ({ poll, state: state?.consumer }));
-  if (query.separatePollers) return { ...watching, pollers: polling };
+  if (query.separatePollers)
+    return { ...watching, pollers: polling, tag: localAdoptionTag(host, pollers, query.revision) };
   return mergeAdoption([watching, adoptionOf(listedStates(polling), query)], []);
 }
 
@@ -65,6 +66,21 @@ export function localPollersTag(pollers: Pollers): string {
   const nowMs = pollers.now();
   const listed = [...pollers].filter((poller) => poller.isListed(nowMs));
   return hash('sha256', JSON.stringify(listed.map(({ id, processed, request }) => [id, processed, request.rejection])));
+}
+
+/** Returns a tag that changes when a consumer comes, goes, reports something new, or is sent the revision. */
+export function localAdoptionTag(
+  { subscribers }: Pick<Host, 'subscribers'>,
+  pollers: Pollers,
+  revision: number,
+): string {
+  let [open, progress] = [0, 0];
+  for (const { subject, position } of subscribers.all) {
+    if (subject.kind !== 'documents') continue;
+    open++;
+    progress += position.lastChange + Number(position.told >= revision);
+  }
+  return `${subscribers.all.changes.documents} ${open} ${progress} ${localPollersTag(pollers)}`;
 }
 
 function serviceSubscribers(

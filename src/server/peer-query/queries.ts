@@ -31,6 +31,8 @@ export interface PeerQueries {
   subscribers: { kind: Subject['kind']; namespace: string; name: string; revision: number } & SeparatePollers;
   subscriberCounts: null;
   uptake: UptakeQuery & SeparatePollers;
+  /** A long poll for a change of the tag in an `uptake` result. Only for members that sent a tag. */
+  adoptionChange: { revision: number; tag: string };
   places: RanksQuery;
   /** Requires feature level `canaryAccuracy`, as does `step` in `releaseWatches`. */
   candidates: RanksQuery;
@@ -55,7 +57,9 @@ export interface PeerQueryResults {
   subscribers: Omit<Subscribers, 'silent'> & { pollers?: PollRow<Subscriber>[] };
   /** Counts keyed by `namespace/service`, or by `namespace/` for subscribers to all services of a namespace. */
   subscriberCounts: [string, number][];
-  uptake: Uptake & { pollers?: PollRow<ConsumerState>[] };
+  /** `tag` changes whenever the result may have changed. Members of version 0.2.0 omit it. */
+  uptake: Uptake & { pollers?: PollRow<ConsumerState>[]; tag?: string };
+  adoptionChange: true;
   places: Ranks;
   candidates: WatchRow[];
   /** Null if the member lags and does not know the release yet. That counts as no response. */

@@ -21,6 +21,7 @@ import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { adoptionOf, lastServedChange, mergeAdoption, type UptakeQuery } from '../../../server/config/adoption.js';
 import { listedStates } from '../../../server/config/polling/latest-polls.js';
+import { AdoptionChanges } from '../../../server/peer-query/adoption-changes.js';
 import { PeerQuerier } from '../../../server/peer-query/peer-querier.js';
 import { mayHaveClients } from '../../../server/peer-query/unresponsive-members.js';
 import type {
@@ -115,6 +116,7 @@ function awaitAdoption<Res>(
 ): void {
   const { replica } = call;
   const querier = new PeerQuerier(replica, 'uptake');
+  const changes = new AdoptionChanges(replica, query.revision);
   // Stop polling early enough that the last query to the other members can time out before the caller's deadline.
   const deadline = call.waitAtMost(waitMs + limits.peerQueryMs) - limits.peerQueryMs;
   const poll = (): void =>
@@ -125,8 +127,12 @@ function awaitAdoption<Res>(
         const polling = adoptionOf(listedStates(parts.flatMap(({ pollers }) => pollers ?? [])), query);
         const uptake = mergeAdoption([...parts, polling], mayHaveClients(replica, silent));
         const remainingMs = deadline - performance.now();
-        if (remainingMs <= 0 || isSettled(uptake, replica)) call.reply(toResponse(uptake));
-        else call.after(sleep(Math.min(remainingMs, limits.adoptionPollMs)), poll);
+        if (remainingMs <= 0 || isSettled(uptake, replica)) return call.reply(toResponse(uptake));
+        // A member that is silent cannot report that it is back.
+        const change = uptake.silentMembers.length === 0 ? changes.next(answers) : undefined;
+        const paced = Promise.all([change, sleep(limits.adoptionPollMs)]);
+        const bound = sleep(Math.min(remainingMs, limits.adoptionHoldMs), undefined, { ref: false });
+        call.after(Promise.race([paced, bound]), poll);
       },
     );
   call.endsAtStop = true;
