@@ -32,6 +32,7 @@ export const taskNames = [
   'grpc-health',
   'record-scan',
   'master-keys',
+  'rebalancing',
 ] as const;
 export type TaskName = (typeof taskNames)[number];
 

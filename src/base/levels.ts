@@ -91,6 +91,8 @@ export const since = {
   quotas: 13,
   /** Services have routing settings, which a put without them preserves. */
   serviceRouting: 13,
+  /** A learner can be marked as a read replica, and members exchange their client counts to rebalance clients. */
+  readReplicas: 13,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -308,6 +308,17 @@ export const limits = {
   etcdWaitMs: 7_000,
   /** Default interval between progress notifications on an etcd watch with progress_notify. */
   etcdProgressMs: 600_000,
+  /** The interval at which members exchange their client counts, and a read replica checks that it keeps up. */
+  balanceRoundMs: 1_000,
+  /** A read replica stops serving clients when it is this far behind the leader. */
+  replicaLagMs: 5_000,
+  /** Clients are rebalanced only if a member has at least this many more than another. */
+  rebalanceMinClients: 10,
+  /**
+   * Clients that may leave a member per round. A drain finds up to `drainSubscribersListed` subscribers that left within
+   * `subscriberReturnMs` by name, and would wait for any further ones.
+   */
+  rebalanceMovesPerRound: 20,
   /** The listen backlog, which the OS may cap. A larger burst of new connections loses some of them. */
   listenBacklog: 4_096,
   /** Timeouts for the first bytes on a client connection, for HTTP/1.1 request headers, and for the request body. */

@@ -15,6 +15,7 @@ export interface MemberView {
   readonly name: string | undefined;
   readonly status: MemberStatus | undefined;
   readonly learner?: boolean;
+  readonly readReplica?: boolean | undefined;
   /** Why the status request failed, if it did. */
   readonly failure?: string;
   /** A lower bound on the member's clock skew relative to this host. Negative if its clock is behind. */
@@ -39,12 +40,13 @@ export async function memberViews(servers: Servers, timeoutMs: number, hash: boo
   const remaining = started.map(({ clientAddress }) => clientAddress).filter((address) => !endpoints.includes(address));
   const others = await queryMembers({ ...servers, endpoints: remaining }, timeoutMs, hash);
   const views = new Map([...asked, ...others].map((view) => [view.address, view]));
-  const named = started.map(({ name, learner, clientAddress: address }) => ({
+  const named = started.map(({ name, learner, readReplica, clientAddress: address }) => ({
     status: undefined,
     ...views.get(address),
     address,
     name,
     learner,
+    readReplica,
   }));
   // An endpoint may be an alias of a member's address, or may not belong to any member.
   const seen = new Set(named.flatMap(({ status }) => status?.memberId ?? []));

@@ -51,6 +51,8 @@ export interface ClusterMember {
   readonly peerAddress: string;
   /** True if the member serves reads and watches but does not vote. */
   readonly learner: boolean;
+  /** True if the member is a learner that shares the clients and the health checks with the voters. Otherwise absent. */
+  readonly readReplica?: boolean;
 }
 
 /** A member to add to the cluster. */
@@ -123,6 +125,15 @@ export class ClusterClient {
    */
   promoteMember(name: string, options?: CallOptions): Promise<void> {
     return this.connection.unary(procedures.promote, { name }, options);
+  }
+
+  /**
+   * Marks or unmarks a learner as a read replica, which shares the clients and the health checks with the voters. Mark
+   * only learners at the voters' site.
+   * @throws QuorateError MEMBER_NOT_FOUND, INVALID_FIELD for a voter, LEVEL_NOT_KNOWN
+   */
+  setReadReplica(name: string, enabled: boolean, options?: CallOptions): Promise<void> {
+    return this.connection.unary(procedures.setReadReplica, { name, enabled }, options);
   }
 
   /**
@@ -223,8 +234,8 @@ function isCallFailure(error: unknown): error is Parameters<typeof failureOf>[0]
   return error instanceof Object && 'metadata' in error && 'code' in error && 'details' in error;
 }
 
-function clusterMember({ id, name, clientAddress, peerAddress, learner }: Member): ClusterMember {
-  return { id, name, clientAddress, peerAddress, learner };
+function clusterMember({ id, name, clientAddress, peerAddress, learner, readReplica }: Member): ClusterMember {
+  return { id, name, clientAddress, peerAddress, learner, ...(readReplica && { readReplica }) };
 }
 
 function added({ member }: RpcResponse & { readonly member: Member | null }): ClusterMember {
@@ -284,6 +295,7 @@ const procedures = {
     writes: true,
     convert: ({ leaderId, leaderName }: TransferLeadershipResponse) => ({ leaderId, leaderName }),
   },
+  setReadReplica: { method: clusterService.setReadReplica, writes: true, convert: (): void => {} },
   upgrade: {
     method: clusterService.upgrade,
     writes: true,

@@ -22,6 +22,7 @@ import { cancelled, messageOf, reasonOf } from './errors.js';
 import { Identity } from './identity.js';
 import { opaque } from './opaque.js';
 import { type CallOptions, type ConnectOptions, defaultTuning, type Tuning } from './options.js';
+import { Rebalancer } from './rebalancer.js';
 import { encodeRequest } from './request.js';
 import { Ring, type RpcResponse } from './ring.js';
 import { secureContext, tlsFromEnvironment } from './tls.js';
@@ -50,6 +51,7 @@ export class Connection {
   readonly ring: Ring;
   readonly identity: Identity;
   readonly consumer: ConsumerIdentity;
+  readonly rebalancer = opaque(new Rebalancer(this));
   /** The default timeout of a request. */
   readonly timeoutMs: number;
   /** Called before each unary write. */
@@ -75,6 +77,7 @@ export class Connection {
       throw invalidArgument('log', 'a logger with debug, info, warn and error methods', log);
     const tls = options.tls ?? (wantTls(options.endpoints) ? tlsFromEnvironment(process.env) : undefined);
     const random = options.random ?? Math.random;
+    const rebalances = flag(options.rebalance ?? true, 'rebalance') && Number.isFinite(fullTuning.membersMs);
     // Fail fast on invalid TLS options.
     secureContext(tls);
     this.ring = new Ring(
@@ -84,6 +87,7 @@ export class Connection {
       log,
       random,
       () => this.refreshMembers(),
+      rebalances ? () => this.rebalancer.onExcess() : () => {},
     );
     this.timeoutMs = milliseconds(options.timeoutMs ?? 10_000, 'timeoutMs');
     this.consumer = new ConsumerIdentity(options.consumer, process.env);
@@ -199,6 +203,7 @@ export class Connection {
     this.isClosed = true;
     for (const closable of [...this.adopted]) closable.close();
     this.adopted.clear();
+    this.rebalancer.close();
     this.waiting.abortAll(cancelled('the client was closed'));
     return this.ring.close();
   }

@@ -7,6 +7,7 @@ import type { Closable, Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';
 import { type Failure, failureOf, isDenied } from './errors.js';
 import type { InstanceRef } from './instance.js';
+import type { Movable } from './rebalancer.js';
 import { StreamLogin } from './stream-login.js';
 import type { DuplexStream } from './transport.js';
 
@@ -27,7 +28,7 @@ export type Ended = 'lost' | 'replaced';
 
 type Stream = DuplexStream<KeepAliveRequestIn, KeepAliveResponse>;
 
-export class KeepAlives implements Closable {
+export class KeepAlives implements Closable, Movable {
   private readonly leases = new Map<string, KeptLease>();
   private endpoint: Endpoint;
   private stream: Stream | undefined;
@@ -50,6 +51,7 @@ export class KeepAlives implements Closable {
     if (this.leases.size === 0) {
       if (!this.connection.adopt(this)) return;
       this.endpoint = this.connection.ring.preferred;
+      this.connection.rebalancer.add(this);
     }
     const instance = { namespace, service, id };
     this.leases.set(lease, { ttlMs, dueAt: performance.now() + ttlMs / 3, sentAt: 0, instance, onEnded });
@@ -60,12 +62,21 @@ export class KeepAlives implements Closable {
     if (this.leases.delete(lease) && this.leases.size === 0) this.close();
   }
 
+  moveTo(endpoint: Endpoint): void {
+    if (endpoint === this.endpoint) return;
+    this.endpoint = endpoint;
+    // Renew now, which leaves the most time to fail over and lets the new member count this client.
+    for (const lease of this.leases.values()) lease.dueAt = 0;
+    this.reopenIn(0);
+  }
+
   close(): void {
     this.leases.clear();
     this.login.reset();
     this.timer?.cancel();
     this.drop();
     this.connection.release(this);
+    this.connection.rebalancer.delete(this);
   }
 
   private schedule(): void {

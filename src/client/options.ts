@@ -46,6 +46,8 @@ export interface ConnectOptions extends Credentials {
   readonly consumer?: ConsumerOptions | false | undefined;
   /** The timeout of each request, including retries, in milliseconds. Default: 10,000. */
   readonly timeoutMs?: number;
+  /** With `false`, the client changes members only when one fails, and never to even out their load. Default: true. */
+  readonly rebalance?: boolean;
   /** A logger for events such as failovers and lost registrations. By default, nothing is logged. */
   readonly log?: Log;
   /** The random source for choosing the first endpoint and for retry jitter. Default: `Math.random`. */
@@ -79,6 +81,8 @@ export interface Tuning {
   readonly sweepMs: number;
   /** The minimum interval between membership refreshes. */
   readonly membersMs: number;
+  /** The longest delay before a client asks an overloaded member whether to move. */
+  readonly rebalanceMs: number;
   /** The initial and maximum backoff (with full jitter) after every endpoint has been tried. */
   readonly backoffStartMs: number;
   readonly backoffCapMs: number;
@@ -112,6 +116,7 @@ export const defaultTuning: Tuning = {
   hedgeAfterMs: 2_500,
   sweepMs: 100,
   membersMs: 500,
+  rebalanceMs: 30_000,
   backoffStartMs: 10,
   backoffCapMs: 500,
   deniedMs: 2_000,

@@ -2,6 +2,7 @@
  * Reports a consumer's applied revision, rejected documents and request counts to the member that serves its config
  * watch.
  */
+import { limits } from '../base/limits.js';
 import { setLongTimeout, type Timer } from '../base/timers.js';
 import {
   configService,
@@ -23,6 +24,11 @@ const maxCount = 2 ** 32 - 1;
 export class Reporter implements Feedback {
   /** True if the watch request told the member to expect reports from this consumer. */
   isOn = false;
+  /**
+   * Canary analysis queries the members at slightly different times. Without an overlap, it could find the end of the old
+   * stream but not the new one, which looks like a crash.
+   */
+  readonly overlapMs = limits.peerQueryMs;
   /** The member to report to. Undefined while disconnected or if the member does not accept reports. */
   private endpoint: Endpoint | undefined;
   private pace = unpaced;
@@ -88,11 +94,12 @@ export class Reporter implements Feedback {
   }
 
   /** Reports a clean shutdown, best effort. Without it, canary analysis treats the end of the watch as a crash. */
-  leave(): void {
+  leave(previous?: Endpoint): void {
     if (!this.endpoint) return;
     const request = procedure.method.request.encode({ ...this.takeReport(), leaving: true });
     const deadline = Date.now() + this.connection.ring.tuning.closeMs;
-    this.endpoint.sendFinal(procedure.method, request, this.connection.identity.metadata, deadline);
+    for (const endpoint of [this.endpoint, previous])
+      endpoint?.sendFinal(procedure.method, request, this.connection.identity.metadata, deadline);
     this.onLost();
   }
 

@@ -12,9 +12,10 @@ import type { Closable, Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';
 import { type Failure, failureOf, isDenied } from './errors.js';
 import type { ProgressEvent, SnapshotEvent } from './events.js';
+import type { Movable } from './rebalancer.js';
 import { encodeRequest } from './request.js';
 import { StreamLogin } from './stream-login.js';
-import type { ResponseStream } from './transport.js';
+import type { Cancellable, ResponseStream } from './transport.js';
 
 export interface ChangesEvent {
   readonly kind: 'changes';
@@ -73,7 +74,10 @@ export interface Feedback {
   onLost(): void;
   /** @param urgent True if a drain may be waiting for this acknowledgment. */
   onApplied(revision: number, urgent: boolean): void;
-  leave(): void;
+  /** @param previous The member that the watch is moving away from, if its stream there is still open. */
+  leave(previous?: Endpoint): void;
+  /** How long a watch that moves to another member keeps its old stream open. By default it closes it first. */
+  readonly overlapMs?: number;
 }
 
 /** The parts that differ between config and registry watches. */
@@ -91,11 +95,13 @@ export interface WatchProtocol<Req extends object, Res extends WatchResponse, It
 }
 
 export class ResumableWatch<Req extends object, Res extends WatchResponse, Item, Changes extends ChangesEvent>
-  implements WatchSource<WatchEvent<Item, Changes>>
+  implements WatchSource<WatchEvent<Item, Changes>>, Movable
 {
   private sink: WatchSink<WatchEvent<Item, Changes>> | undefined;
   private endpoint: Endpoint;
   private stream: ResponseStream<Res> | undefined;
+  /** The stream on the member that the watch has just moved away from. Its messages are ignored. */
+  private previous: { readonly endpoint: Endpoint; readonly stream: Cancellable; readonly timer: Timer } | undefined;
   /** The last delivered revision, or undefined if a snapshot is needed. */
   private revision: number | undefined;
   /** True once a snapshot or change has been received. */
@@ -145,6 +151,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
       return;
     }
     this.sink = sink;
+    this.connection.rebalancer.add(this);
     this.revision = afterRevision;
     this.endpoint = this.connection.ring.preferred;
     // The timer is unref'd because the stream keeps the process alive.
@@ -176,12 +183,29 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     this.open();
   }
 
+  moveTo(endpoint: Endpoint): void {
+    const { stream, endpoint: from } = this;
+    if (endpoint === from) return;
+    this.endpoint = endpoint;
+    if (!stream) return;
+    const overlapMs = this.protocol.feedback?.overlapMs;
+    if (overlapMs !== undefined) {
+      this.dropPrevious();
+      this.previous = { endpoint: from, stream, timer: setLongTimeout(() => this.dropPrevious(), overlapMs) };
+      this.stream = undefined;
+    }
+    this.drop();
+    this.open();
+  }
+
   close(): void {
     this.sink = undefined;
     clearInterval(this.watchdog);
     this.reopening?.cancel();
     this.login.reset();
-    this.protocol.feedback?.leave();
+    this.protocol.feedback?.leave(this.previous?.endpoint);
+    this.dropPrevious();
+    this.connection.rebalancer.delete(this);
     this.drop();
     this.connection.release(this.clientHandle);
   }
@@ -222,6 +246,12 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     this.stream = undefined;
     this.parts = undefined;
     stream?.cancel();
+  }
+
+  private dropPrevious(): void {
+    this.previous?.timer.cancel();
+    this.previous?.stream.cancel();
+    this.previous = undefined;
   }
 
   private onResponse(response: Res): void {

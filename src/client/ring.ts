@@ -32,6 +32,8 @@ export class Ring {
     readonly random: Random,
     /** Called when a response shows that the membership has changed. */
     private readonly onMembershipChange: () => void,
+    /** Called when a response shows that its member has more than its share of the clients. */
+    private readonly onExcess: () => void,
   ) {
     this.endpoints = addresses.map((address, position) => new Endpoint(address, position, open));
     this.configured = new Set(addresses);
@@ -48,10 +50,11 @@ export class Ring {
     return this.at(this.position);
   }
 
-  /** Checks a response's header for a membership change. */
+  /** Checks a response's header for a membership change and for a request to rebalance. */
   hear({ header }: RpcResponse): void {
     const hash = header?.membersHash ?? 0;
     if (hash !== 0 && hash !== this.membersHash) this.onMembershipChange();
+    if (header?.rebalance) this.onExcess();
   }
 
   /** Updates the endpoints from the membership, adding new members and retiring removed ones. */
@@ -75,6 +78,17 @@ export class Ring {
 
   find(address: string): Endpoint | undefined {
     return this.endpoints.find((endpoint) => endpoint.address === address);
+  }
+
+  isConfigured({ address }: Endpoint): boolean {
+    return this.configured.has(address);
+  }
+
+  /** Sends new calls to an endpoint. Returns false if it has been retired. */
+  prefer(endpoint: Endpoint): boolean {
+    if (!this.endpoints.includes(endpoint)) return false;
+    this.position = endpoint.position;
+    return true;
   }
 
   /** Moves new calls away from an endpoint that failed or timed out. */

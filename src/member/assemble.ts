@@ -80,7 +80,16 @@ export async function assemble(context: MemberContext): Promise<readonly Compone
   const backups = await backupSchedule(context, replica);
   const instances = new InstanceMirror(replica);
   const isConnected = (member: MemberId) => transport.isConnected(member);
-  const checks = new HealthChecks({ replica, instances, isConnected, log, probes, targets: settings.checks });
+  const isCurrentReplica = (member: MemberId): boolean => api.calls.balancer.isCurrentReplica(member);
+  const checks = new HealthChecks({
+    replica,
+    instances,
+    isConnected,
+    isCurrentReplica,
+    log,
+    probes,
+    targets: settings.checks,
+  });
   const checkers = new ConsulCheckers(replica);
   const consulChecks = new CheckSource({ replica, instances, engine: checks, isEligible: checkers.includes, log });
   const api = assembleApi({

@@ -27,6 +27,8 @@ export interface MemberInfo {
   readonly peerAddress: string;
   /** A learner replicates the log and serves watches and serializable reads, but does not vote. */
   readonly learner?: boolean;
+  /** True for a learner that shares the clients and the health checks with the voters. */
+  readonly readReplica?: boolean;
 }
 
 /** A membership change that a client can request. */
@@ -47,6 +49,8 @@ export type MemberChange =
     }
   | { readonly kind: 'promote'; readonly id: MemberId }
   | { readonly kind: 'remove'; readonly id: MemberId }
+  /** Requires feature level `readReplicas`. */
+  | { readonly kind: 'setReadReplica'; readonly id: MemberId; readonly enabled: boolean }
   /** Updates a member's name or addresses. Undefined fields are unchanged. */
   | {
       readonly kind: 'describe';
@@ -129,6 +133,8 @@ export interface Replica {
   readonly members: readonly MemberInfo[];
   /** A nonzero hash of the member list. It also changes when a member is started for the first time. */
   readonly membersHash: number;
+  /** Set by server/balance while this member has more than its share of the clients. Response headers report it. */
+  hasExcessClients?: boolean;
   /**
    * This member's applied state. Do not keep a reference across turns, because installing a Raft snapshot replaces it.
    */

@@ -111,6 +111,7 @@ const lastCommands: Record<string, Runner> = {
   ...inOrder('user passwd', 'auth disable', 'token revoke', 'revoke', 'user revoke', 'user delete', 'role delete'),
   'cluster replace': whenReady,
   'cluster add': after('cluster remove n4'),
+  'cluster read-replica': whenReady,
   'cluster promote'(words) {
     cluster.boot('n4');
     return whenReady(words);

@@ -25,6 +25,7 @@ const background = {
   'scheduled-proposals': 'server/config/proposal-schedule#ProposalSchedule.needsClocks',
   'history-retention': 'server/config/history-retention#HistoryRetention.purgeExpired',
   'master-keys': 'server/peer-query/master-key-monitor#MasterKeyMonitor.check',
+  rebalancing: 'server/balance/client-balancer#ClientBalancer.checkLag',
   'grpc-health': 'server/grpc/health-service#HealthService.check',
   authorization: 'server/call/calls#Calls.expireTokens',
 };

@@ -126,7 +126,7 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
     'CLIENT',
   ];
   if (hash) header.push('HASH', 'AT INDEX');
-  const rows = members.map(({ address, name, status, denial }): Cell[] => {
+  const rows = members.map(({ address, name, status, denial, readReplica }): Cell[] => {
     if (!status) {
       const row: Cell[] = [
         name,
@@ -136,9 +136,10 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
       ];
       return hash ? [...row, undefined, undefined] : row;
     }
+    const role = readReplica ? 'read replica' : status.role.toLowerCase();
     const row: Cell[] = [
       status.name,
-      status.recovering ? `${status.role.toLowerCase()}, recovering` : status.role.toLowerCase(),
+      status.recovering ? `${role}, recovering` : role,
       status.term,
       status.appliedIndex,
       status.revision,
@@ -210,7 +211,7 @@ export function levelNote(members: readonly MemberView[]): readonly string[] {
 }
 
 /** Converts a member's status for JSON or YAML output. */
-export function memberJson({ address, name, status }: MemberView): object {
+export function memberJson({ address, name, status, readReplica }: MemberView): object {
   if (!status) return { name: name ?? null, clientAddress: address, reachable: false };
   return {
     name: status.name,
@@ -219,6 +220,7 @@ export function memberJson({ address, name, status }: MemberView): object {
     memberId: status.memberId,
     clusterId: status.clusterId,
     role: status.role,
+    ...(readReplica && { readReplica }),
     leader: status.leaderName === '' ? null : status.leaderName,
     term: status.term,
     revision: status.revision,

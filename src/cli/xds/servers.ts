@@ -16,7 +16,10 @@ export interface XdsServers {
 
 /** @throws QuorateError UNREACHABLE or a denial; CommandError if no member serves xDS */
 export async function findXdsServers(servers: Servers): Promise<XdsServers> {
-  const views = await memberViews(servers, probeMs, false);
+  // A learner that is not a read replica may be at another site, so it is used only if it was given as an endpoint.
+  const views = (await memberViews(servers, probeMs, false)).filter(
+    ({ learner, readReplica, address }) => !learner || readReplica || servers.endpoints.includes(address),
+  );
   const statuses = views.flatMap(({ status }) => status ?? []);
   if (statuses.length === 0) throw unreachable(causeIn(views[0]?.failure ?? 'no response'), servers.endpoints);
   const serving = statuses.filter(({ xdsAddress }) => xdsAddress);

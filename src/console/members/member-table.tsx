@@ -74,7 +74,7 @@ function reported(cell: (report: MemberReport, member: Member) => ComponentChild
 }
 
 function Role({ member, leader }: { member: Member; leader: string | undefined }) {
-  if (member.learner) return <span>learner</span>;
+  if (member.learner) return <span>{member.readReplica ? 'read replica' : 'learner'}</span>;
   if (member.state === 'silent') return <span class="faint">unknown</span>;
   return member.name === leader ? <b>leader</b> : <span>{member.report?.role ?? 'voter'}</span>;
 }

@@ -33,6 +33,8 @@ export function changeMembership(raft: RaftState, change: MembershipChange): Cha
       return remove(raft, change.id);
     case 'describe':
       return updateRecord(raft, change);
+    case 'setReadReplica':
+      return setReadReplica(raft, change.id, change.enabled);
   }
 }
 
@@ -90,6 +92,15 @@ function updateRecord(raft: RaftState, change: MembershipChange & { kind: 'descr
     return done(raft);
   const described = { ...record, name, clientAddress, peerAddress };
   const records = membership.records?.map((each) => (each === record ? described : each));
+  return append(raft, { ...membership, records });
+}
+
+function setReadReplica(raft: RaftState, id: MemberId, readReplica: boolean): ChangeResult {
+  const { membership } = raft;
+  const record = membership.records?.find((each) => each.id === id);
+  if (!record) return unknownMember();
+  if ((record.readReplica ?? false) === readReplica) return done(raft);
+  const records = membership.records?.map((each) => (each === record ? { ...record, readReplica } : each));
   return append(raft, { ...membership, records });
 }
 

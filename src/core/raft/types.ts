@@ -41,6 +41,8 @@ export interface MemberRecord {
   readonly promote: boolean;
   /** For a learner: the voter to remove in the same change that promotes it. */
   readonly replaces: MemberId | undefined;
+  /** For a learner: true if it shares the clients and the health checks with the voters. */
+  readonly readReplica?: boolean;
 }
 
 /**
@@ -72,6 +74,7 @@ export type MembershipChange =
   /** Promotes a caught-up learner to voter. */
   | { readonly kind: 'promote'; readonly id: MemberId }
   | { readonly kind: 'remove'; readonly id: MemberId }
+  | { readonly kind: 'setReadReplica'; readonly id: MemberId; readonly enabled: boolean }
   /** Updates a member's name and addresses without changing its role. */
   | {
       readonly kind: 'describe';

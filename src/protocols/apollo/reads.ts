@@ -20,7 +20,7 @@ export function onServices(call: HttpCall): void {
   const { namespace = '' } = call.values;
   checkNamespace(namespace);
   const scheme = call.isEncrypted ? 'https' : 'http';
-  const services = call.replica.members
+  const services = call.balancer.servingMembers
     .filter(({ clientAddress }) => clientAddress !== '')
     .map(({ name, clientAddress }) => ({
       appName: 'apollo-configservice',

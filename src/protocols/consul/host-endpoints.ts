@@ -120,7 +120,7 @@ function storeAgentResults(txn: RecordTxn, node: string, results: ReadonlyMap<st
 }
 
 function replyWithChecks(request: ConsulRequest, node: string, knownHash: string | undefined): void {
-  const { machine, replica } = request.call;
+  const { machine, balancer } = request.call;
   const version = current(machine, nodeKey(node));
   const owners = [
     version && nodeRecordOf(version),
@@ -128,7 +128,7 @@ function replyWithChecks(request: ConsulRequest, node: string, knownHash: string
   ];
   const checks = owners.flatMap((owner) => owner?.checks?.filter(isProbed) ?? []);
   const hash = createHash('sha256').update(JSON.stringify(checks)).digest('hex');
-  const members = replica.members.map(({ clientAddress }) => clientAddress).filter((address) => address !== '');
+  const members = balancer.servingMembers.map(({ clientAddress }) => clientAddress).filter((address) => address !== '');
   request.replyText(
     JSON.stringify({ leaseMs: limits.agentLeaseMs, members, hash, checks: hash === knownHash ? undefined : checks }),
   );

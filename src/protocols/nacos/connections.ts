@@ -39,7 +39,7 @@ export class NacosConnections {
   /** Stays true during an ordinary election, which requests wait out. */
   get canServe(): boolean {
     const { calls, isReady } = this.context;
-    if (calls.stopping || calls.replica.differsFromMajority) return false;
+    if (calls.stopping || calls.replica.differsFromMajority || calls.balancer.isLagging) return false;
     return this.unreadyMs < limits.nacosLeaderlessMs || isReady();
   }
 

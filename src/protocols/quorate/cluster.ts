@@ -22,6 +22,8 @@ import {
   type CompactResponseIn,
   clusterService,
   type ListMembersResponseIn,
+  type RebalanceRequest,
+  type RebalanceResponseIn,
   type StatusResponseIn,
   type TransferLeadershipRequest,
   type TransferLeadershipResponseIn,
@@ -56,6 +58,7 @@ export function serveCluster(
     );
   });
   table.unary(clusterService.listMembers, (_request, call) => onListMembers(clusterName, call));
+  table.unary(clusterService.rebalance, onRebalance);
   table.unary(clusterService.transferLeadership, withPermission(need.members, onTransferLeadership));
   serveMembers(table);
   table.unary(clusterService.upgrade, withPermission(need.members, onUpgrade));
@@ -163,6 +166,12 @@ function onListMembers(clusterName: string, call: UnaryCall<ListMembersResponseI
     members: replica.members.map(memberView),
     leaderId: replica.status().leader ?? 0,
   });
+}
+
+function onRebalance(request: RebalanceRequest, call: UnaryCall<RebalanceResponseIn>): void {
+  call.require(need.status);
+  const target = call.balancer.takeTarget(request, call.connectionKey);
+  call.reply({ header: headerOf(call.replica, call.revision), target: target && memberView(target) });
 }
 
 export function onTransferLeadership(

@@ -1,11 +1,13 @@
 /** The membership RPCs of `quorate.v1.ClusterService`. */
 import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
 import { need } from '../../core/model/grant.js';
 import { checkMemberAddress, checkMemberName, shown } from '../../core/model/validate.js';
 import type { MemberInfo } from '../../replica/types.js';
 import type { Member } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
+import { atLevel } from '../../server/call/level.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import { type Handlers, withPermission } from '../../server/grpc/handlers.js';
 import {
@@ -19,11 +21,14 @@ import {
   type RemoveMemberResponseIn,
   type ReplaceMemberRequest,
   type ReplaceMemberResponseIn,
+  type SetReadReplicaRequest,
+  type SetReadReplicaResponseIn,
 } from '../../wire/proto/gen/quorate.js';
 
 export function serveMembers(table: Handlers): void {
   table.unary(clusterService.addMember, withPermission(need.members, onAddMember));
   table.unary(clusterService.promoteMember, withPermission(need.members, onPromoteMember));
+  table.unary(clusterService.setReadReplica, withPermission(need.members, onSetReadReplica));
   table.unary(clusterService.removeMember, withPermission(need.members, onRemoveMember));
   table.unary(clusterService.replaceMember, withPermission(need.members, onReplaceMember));
 }
@@ -68,6 +73,21 @@ function onPromoteMember({ name }: PromoteMemberRequest, call: UnaryCall<Promote
   );
 }
 
+function onSetReadReplica({ name, enabled }: SetReadReplicaRequest, call: UnaryCall<SetReadReplicaResponseIn>): void {
+  const { replica } = call;
+  const { id, learner } = memberOf(replica, name, true);
+  if (enabled && !learner)
+    throw new QuorateError(
+      'INVALID_FIELD',
+      `member ${shown(name)} is a voter, which already serves clients; only a learner can be a read replica`,
+      { field: 'name' },
+    );
+  atLevel(call, since.readReplicas, () => {
+    const changed = call.changeMembership({ kind: 'setReadReplica', id, enabled });
+    call.settle(changed.then(() => ({ header: headerOf(replica, call.revision) })));
+  });
+}
+
 function onRemoveMember(request: RemoveMemberRequest, call: UnaryCall<RemoveMemberResponseIn>): void {
   const { replica } = call;
   const id = request.id === 0 ? memberOf(replica, request.name, false).id : (request.id as MemberId);
@@ -83,6 +103,6 @@ function memberOf(replica: Member, name: string, learner: boolean): MemberInfo {
   return member;
 }
 
-export function memberView({ id, name, clientAddress, peerAddress, learner }: MemberInfo): MemberIn {
-  return { id, name, clientAddress, peerAddress, learner: learner ?? false };
+export function memberView({ id, name, clientAddress, peerAddress, learner, readReplica }: MemberInfo): MemberIn {
+  return { id, name, clientAddress, peerAddress, learner: learner ?? false, readReplica };
 }

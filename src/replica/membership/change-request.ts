@@ -25,6 +25,8 @@ export function encodeRequest(change: Change): Uint8Array {
   if (change.kind === 'raiseLevel') return ChangeRequest.encode({ raiseLevel: change.level });
   if (change.kind === 'promote') return ChangeRequest.encode({ promote: change.id });
   if (change.kind === 'remove') return ChangeRequest.encode({ remove: change.id });
+  if (change.kind === 'setReadReplica')
+    return ChangeRequest.encode({ setReadReplica: { id: change.id, readReplica: change.enabled } });
   if (change.kind === 'describe') {
     const { id, name, clientAddress, peerAddress } = change;
     return ChangeRequest.encode({ describe: { id, name, clientAddress, peerAddress } });
@@ -35,7 +37,7 @@ export function encodeRequest(change: Change): Uint8Array {
 
 /** Returns undefined for a kind of change that this version does not support. */
 export function decodeRequest(data: Uint8Array): Change | undefined {
-  const { add, promote, remove, describe, raiseLevel } = ChangeRequest.decode(data);
+  const { add, promote, remove, describe, raiseLevel, setReadReplica } = ChangeRequest.decode(data);
   if (raiseLevel) return { kind: 'raiseLevel', level: raiseLevel };
   if (add) {
     const { name, clientAddress, peerAddress } = add;
@@ -46,6 +48,8 @@ export function decodeRequest(data: Uint8Array): Change | undefined {
     const { id, name, clientAddress, peerAddress } = describe;
     return { kind: 'describe', id: id as MemberId, ...nonEmpty({ name, clientAddress, peerAddress }) };
   }
+  if (setReadReplica)
+    return { kind: 'setReadReplica', id: setReadReplica.id as MemberId, enabled: setReadReplica.readReplica };
   if (promote) return { kind: 'promote', id: promote as MemberId };
   return remove ? { kind: 'remove', id: remove as MemberId } : undefined;
 }
@@ -77,6 +81,8 @@ export function changedMember(
   if (outgoing.length > 0) return undefined;
   if (change.kind === 'promote') return voters.includes(change.id) ? change.id : undefined;
   if (change.kind === 'remove') return removed.includes(change.id) ? change.id : undefined;
+  if (change.kind === 'setReadReplica')
+    return records.find(({ id, readReplica = false }) => id === change.id && readReplica === change.enabled)?.id;
   if (change.kind === 'describe') {
     const record = records.find(({ id }) => id === change.id);
     return record && isDescribed(record, change) ? change.id : undefined;

@@ -50,7 +50,15 @@ export class Members {
       const { learners, records } = membership;
       this.infos = records.map((record) => {
         const { id, name, clientAddress, peerAddress } = this.resolve(record, records);
-        return { id, name, clientAddress, peerAddress, learner: learners.includes(id) };
+        const learner = learners.includes(id);
+        return {
+          id,
+          name,
+          clientAddress,
+          peerAddress,
+          learner,
+          ...(learner && record.readReplica && { readReplica: true }),
+        };
       });
       this.infosHash = hashOf(this.infos);
     }

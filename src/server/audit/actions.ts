@@ -120,6 +120,8 @@ export function actionOfMemberChange(change: MemberChange, members: readonly Mem
     return on('member add', change.name || change.peerAddress, change.peerAddress + instead);
   }
   const name = memberName(change.id, members);
+  if (change.kind === 'setReadReplica')
+    return on('member update', name, `read replica ${change.enabled ? 'on' : 'off'}`);
   return change.kind === 'describe' ? on('member update', name, change.peerAddress) : on(`member ${change.kind}`, name);
 }
 

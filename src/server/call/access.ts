@@ -90,6 +90,15 @@ export abstract class Access implements Suspendable {
     return this.calls.pollers;
   }
 
+  get balancer(): Calls['balancer'] {
+    return this.calls.balancer;
+  }
+
+  /** Identifies the request's connection. */
+  get connectionKey(): object {
+    return this.transport.socket;
+  }
+
   get version(): string {
     return this.calls.version;
   }

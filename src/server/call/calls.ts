@@ -7,6 +7,7 @@ import { DecodeError } from '../../wire/proto/decode-error.js';
 import { Audit } from '../audit/audit.js';
 import { AnonymousCallers } from '../auth/anonymous-callers.js';
 import { Authenticator } from '../auth/authenticator.js';
+import { ClientBalancer } from '../balance/client-balancer.js';
 import { Pollers } from '../config/polling/pollers.js';
 import { Keyring } from '../secrets/keyring.js';
 import { Meters } from '../usage/meters.js';
@@ -42,6 +43,7 @@ export class Calls {
   readonly budgets: Budgets;
   readonly pollers: Pollers;
   readonly meters: Meters;
+  readonly balancer: ClientBalancer;
   private timer: NodeJS.Timeout | undefined;
   /** A coarse clock, accurate enough for session expiry. */
   tickedAtMs = Date.now();
@@ -60,6 +62,7 @@ export class Calls {
     this.budgets = new Budgets(limits);
     this.meters = new Meters(log);
     this.pollers = new Pollers(replica, () => replica.subscribers.all.now());
+    this.balancer = new ClientBalancer(replica, log);
     this.requests = replica.faults.boundary('requests', log);
     this.authorization = replica.faults.boundary('authorization', log);
   }
@@ -68,12 +71,14 @@ export class Calls {
   start(): void {
     this.replica.permissionListeners.add(this.checkPermissions);
     this.timer = setInterval(() => this.tick(), tickMs).unref();
+    this.balancer.start();
   }
 
   stop(): void {
     this.stopping = true;
     this.replica.permissionListeners.delete(this.checkPermissions);
     clearInterval(this.timer);
+    this.balancer.stop();
   }
 
   /** Fails closed: a request is ended if its permissions cannot be checked. */
@@ -108,14 +113,16 @@ export class Calls {
   }
 
   /**
-   * @param path the request path; a diverged member still serves cluster management requests, but not data
-   * @throws QuorateError MEMBER_STOPPING, MEMBER_DIFFERS
+   * @param path the request path; a diverged member or a lagging read replica still serves cluster management requests,
+   * but not data
+   * @throws QuorateError MEMBER_STOPPING, MEMBER_DIFFERS, MEMBER_STARTING
    */
   checkServing(path: string): void {
     // Metrics are served for as long as the process runs.
     if (path === '/metrics') return;
     if (this.stopping) throw stoppingError();
     if (this.replica.differsFromMajority && !managementPaths.test(path)) throw divergedError();
+    if (this.balancer.isLagging && !managementPaths.test(path)) throw laggingError();
   }
 
   /** Ends open streams and long polls. Other unary requests continue. */
@@ -156,6 +163,13 @@ export function divergedError(): QuorateError {
   return new QuorateError(
     'MEMBER_DIFFERS',
     'this member\'s data has diverged from the majority; use another member, and run "quorate status" for repair steps',
+  );
+}
+
+export function laggingError(): QuorateError {
+  return new QuorateError(
+    'MEMBER_STARTING',
+    'this read replica lags behind the cluster or is cut off; use another member',
   );
 }
 

@@ -10,5 +10,6 @@ export function headerOf(replica: Member, revision: Revision): ResponseHeaderIn 
     term: replica.term,
     revision,
     membersHash: replica.membersHash,
+    rebalance: replica.hasExcessClients,
   };
 }

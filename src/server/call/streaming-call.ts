@@ -49,6 +49,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   /** Starts the stream's handler. An exception becomes the RPC's error status. */
   run(start: () => Running): void {
     this.calls.open.add(this);
+    this.calls.balancer.clients.add(this.transport.socket);
     this.transport.onClose(this);
     this.attempt(() => {
       this.calls.checkServing(this.path);
@@ -127,6 +128,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     if (this.closed) return;
     this.closed = true;
     this.calls.open.delete(this);
+    this.calls.balancer.clients.delete(this.transport.socket);
     this.releaseAll();
     this.output.close();
     this.input.close?.();

@@ -1,4 +1,4 @@
-import { type Calls, divergedError } from '../call/calls.js';
+import { type Calls, divergedError, laggingError } from '../call/calls.js';
 import type { Serving } from './health-service.js';
 
 /** Determines whether this member should receive requests, for its health endpoints. */
@@ -14,10 +14,12 @@ export class Readiness {
   readonly isReady = (): boolean => this.hasUsableState && this.calls.replica.status().leader !== undefined;
 
   /**
-   * Called periodically. Also ends the streams of a diverged member, so that their clients fail over to another member.
+   * Called periodically. Also ends the streams of a diverged member or a lagging read replica, so that their clients
+   * fail over to another member.
    */
   readonly poll = (): Serving => {
     if (this.calls.replica.differsFromMajority) this.calls.stopStreams(divergedError());
+    else if (this.calls.balancer.isLagging) this.calls.stopStreams(laggingError());
     const isReady = this.isReady();
     this.wasReady ||= isReady;
     if (isReady) return 'everything';
@@ -25,7 +27,7 @@ export class Readiness {
   };
 
   private get hasUsableState(): boolean {
-    const { stopping, replica } = this.calls;
-    return !stopping && !replica.differsFromMajority && !replica.status().recovering;
+    const { stopping, replica, balancer } = this.calls;
+    return !stopping && !balancer.isLagging && !replica.differsFromMajority && !replica.status().recovering;
   }
 }

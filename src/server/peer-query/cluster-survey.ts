@@ -102,8 +102,8 @@ export class ClusterSurvey {
   }
 }
 
-function identityOf({ id, name, clientAddress, peerAddress, learner = false }: MemberInfo) {
-  return { id, name, clientAddress, peerAddress, learner };
+function identityOf({ id, name, clientAddress, peerAddress, learner = false, readReplica }: MemberInfo) {
+  return { id, name, clientAddress, peerAddress, learner, ...(readReplica && { readReplica }) };
 }
 
 function committedBy(members: readonly { readonly report?: Pick<MemberReport, 'commitIndex'> }[]): number {

@@ -27,6 +27,7 @@ export function servePeerQueries(
     subscriberCounts: () => localSubscriberCounts(replica),
     uptake: (query) => localUptake(replica, pollers, query),
     adoptionChange: (query) => holdUntilAdoptionChanges(replica, pollers, query),
+    load: () => calls.balancer.report(),
     places: (query) => localRanks(replica.subscribers.all, query, listedScopes(pollers)),
     candidates: (query) => [...localCandidates(replica.subscribers.all, query), ...pollerCandidates(pollers, query)],
     releaseWatches: ({ namespace, id, step }) => {

@@ -33,6 +33,8 @@ export interface PeerQueries {
   uptake: UptakeQuery & SeparatePollers;
   /** A long poll for a change of the tag in an `uptake` result. Only for members that sent a tag. */
   adoptionChange: { revision: number; tag: string };
+  /** Requires feature level `readReplicas`. */
+  load: null;
   places: RanksQuery;
   /** Requires feature level `canaryAccuracy`, as does `step` in `releaseWatches`. */
   candidates: RanksQuery;
@@ -60,6 +62,8 @@ export interface PeerQueryResults {
   /** `tag` changes whenever the result may have changed. Members of version 0.2.0 omit it. */
   uptake: Uptake & { pollers?: PollRow<ConsumerState>[]; tag?: string };
   adoptionChange: true;
+  /** `clients` counts connections with open streams. A healthy member can take more clients. */
+  load: { clients: number; appliedIndex: number; isHealthy: boolean };
   places: Ranks;
   candidates: WatchRow[];
   /** Null if the member lags and does not know the release yet. That counts as no response. */

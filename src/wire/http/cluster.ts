@@ -43,6 +43,7 @@ export const Member = z
     clientAddress: z.string(),
     peerAddress: z.string(),
     learner: z.boolean(),
+    readReplica: z.boolean().optional().describe('True for a learner that shares the clients and the health checks.'),
     state: z
       .enum(['upToDate', 'behind', 'silent', 'unknown'])
       .describe('`unknown`: the member is connected, but cannot be queried until `quorate cluster upgrade`.'),

@@ -9,6 +9,7 @@ interface MemberRecord {
   readonly peerAddress: string;
   readonly promote: boolean;
   readonly replaces: MemberId | undefined;
+  readonly readReplica?: boolean;
 }
 
 /** The same shape as Membership in src/core/raft/types.ts. */
@@ -40,13 +41,14 @@ export function membershipOf(record: Membership): Members {
     learners: record.learners as MemberId[],
   };
   if (record.records.length === 0) return members;
-  const records = record.records.map(({ id, name, clientAddress, peerAddress, promote, replaces }) => ({
+  const records = record.records.map(({ id, name, clientAddress, peerAddress, promote, replaces, readReplica }) => ({
     id: id as MemberId,
     name,
     clientAddress,
     peerAddress,
     promote,
     replaces: replaces === 0 ? undefined : (replaces as MemberId),
+    ...(readReplica && { readReplica }),
   }));
   return { ...members, records, removed: record.removed as MemberId[] };
 }

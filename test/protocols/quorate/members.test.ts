@@ -31,6 +31,13 @@ describe('membership changes', () => {
     ]);
   });
 
+  test('do not make a voter or an unknown member a read replica', async () => {
+    const mark = (name: string) => api.client.failure(clusterService.setReadReplica, { name, enabled: true });
+    expect(await mark('n2')).toMatchObject({ reason: 'INVALID_FIELD' });
+    expect(await mark('nobody')).toMatchObject({ reason: 'MEMBER_NOT_FOUND' });
+    expect(api.replica.changes).toEqual([]);
+  });
+
   test('are validated before they go to the leader', async () => {
     const wrong = [
       [addMember, { ...newcomer, name: '' }, 'INVALID_NAME'],

@@ -38,6 +38,26 @@ Example:
     );
 }
 
+export function readReplicaCommand(terminal: Terminal): Command {
+  return callCommand('read-replica', 'make a learner share the clients and the health checks with the voters')
+    .argument('<name>', 'name of the learner')
+    .option('--off', 'make it a plain learner again; clients that were moved to it return gradually')
+    .addHelpText(
+      'after',
+      `
+Use this only for a learner at the voters' site. Add one with "quorate member --join --stay-learner".
+
+Example:
+  quorate cluster read-replica n4`,
+    )
+    .action((name: string, { off }: { off?: boolean }, command: Command) =>
+      withClient(command, terminal, async ({ client, printResult }) => {
+        await client.cluster.setReadReplica(name, !off);
+        printResult({ name, readReplica: !off }, () => `${name} is ${off ? 'not ' : ''}a read replica`);
+      }),
+    );
+}
+
 export function promoteCommand(terminal: Terminal): Command {
   return callCommand('promote', 'promote a learner to a voter')
     .argument('<name>', 'name of the learner')

@@ -9,6 +9,7 @@ export function clusterCommands(): Command {
     {
       members: async () => (await import('./members.js')).membersCommand,
       add: async () => (await import('./change.js')).addCommand,
+      'read-replica': async () => (await import('./change.js')).readReplicaCommand,
       promote: async () => (await import('./change.js')).promoteCommand,
       remove: async () => (await import('./change.js')).removeCommand,
       replace: async () => (await import('./change.js')).replaceCommand,

@@ -33,7 +33,8 @@ Example:
     );
 }
 
-function roleOf({ name, learner }: ClusterMember): string {
+function roleOf({ name, learner, readReplica }: ClusterMember): string {
   if (name === '') return 'learner, not started';
+  if (readReplica) return 'learner, read replica';
   return learner ? 'learner' : 'voter';
 }

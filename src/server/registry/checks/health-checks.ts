@@ -36,6 +36,8 @@ export interface HealthChecksOptions {
   readonly instances?: InstanceMirror;
   /** Returns true if this member can reach the given member. */
   readonly isConnected: (member: MemberId) => boolean;
+  /** Returns true if the given learner is a read replica that keeps up, and so shares the checks. */
+  readonly isCurrentReplica?: (member: MemberId) => boolean;
   readonly log: Log;
   /** Maximum number of concurrent probes. */
   readonly probes?: number;
@@ -82,7 +84,7 @@ export class HealthChecks implements CheckCatalogListener {
 
   constructor(private readonly options: HealthChecksOptions) {
     this.clock = options.clock ?? systemClock;
-    const { replica, isConnected } = options;
+    const { replica, isConnected, isCurrentReplica } = options;
     const boundary = replica.faults.boundary('health-checks');
     const policy = new TargetPolicy(options.targets ?? {});
     this.pool = { boundary };
@@ -93,7 +95,7 @@ export class HealthChecks implements CheckCatalogListener {
       openProbe: options.openProbe ?? ((check, owner) => openProbe(check, policy, owner)),
       onUnable: (subject, why) => this.warnUnable(subject, why),
     };
-    this.assignments = new WorkAssignments({ replica, isConnected, clock: this.clock, boundary });
+    this.assignments = new WorkAssignments({ replica, isConnected, isCurrentReplica, clock: this.clock, boundary });
     const { instances = new InstanceMirror(replica, (callback) => this.clock.after(0, callback)) } = options;
     this.catalog = new CheckCatalog(instances, this);
   }

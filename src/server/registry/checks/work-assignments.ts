@@ -54,14 +54,16 @@ export interface WorkAssignmentsOptions {
   readonly replica: Pick<Replica, 'memberId' | 'members' | 'status' | 'machine'>;
   /** Returns true if this member can reach the given member. */
   readonly isConnected: (member: MemberId) => boolean;
+  /** Returns true if the given learner, which may be this member, is a read replica that keeps up. */
+  readonly isCurrentReplica?: ((member: MemberId) => boolean) | undefined;
   readonly clock: Clock;
   readonly boundary: Boundary;
 }
 
 export class WorkAssignments {
   private readonly items = new Map<string, WorkItem>();
-  /** The live voters. Empty while this member takes no work. */
-  private voters: readonly Owner[] = [];
+  /** The live voters and read replicas. Empty while this member takes no work. */
+  private live: readonly Owner[] = [];
   /** The members that share each non-empty pool. */
   private readonly pools = new Map<Pool, { owners: readonly Owner[]; items: number }>();
   private leaderSeenAt = Number.NEGATIVE_INFINITY;
@@ -119,7 +121,7 @@ export class WorkAssignments {
   };
 
   private updateOwners(): void {
-    this.voters = this.alive();
+    this.live = this.alive();
     let hasChanged = false;
     for (const [pool, shared] of this.pools) {
       const owners = this.ownersOf(pool);
@@ -133,20 +135,23 @@ export class WorkAssignments {
   }
 
   private ownersOf({ isEligible }: Pool): readonly Owner[] {
-    return this.voters.filter(({ id }) => id === this.options.replica.memberId || (isEligible?.(id) ?? true));
+    return this.live.filter(({ id }) => id === this.options.replica.memberId || (isEligible?.(id) ?? true));
   }
 
   /**
-   * Returns the voters that this member considers alive, including itself. Returns none while it cannot report results.
+   * Returns the voters and read replicas that this member considers alive, including itself. Returns none while it
+   * cannot report results.
    */
   private alive(): readonly Owner[] {
-    const { replica, isConnected, clock } = this.options;
+    const { replica, isConnected, isCurrentReplica, clock } = this.options;
     const { leader, recovering } = replica.status();
     const now = clock.now();
-    if (leader === undefined) return now - this.leaderSeenAt < leaderlessMs ? this.voters : [];
+    if (leader === undefined) return now - this.leaderSeenAt < leaderlessMs ? this.live : [];
     this.leaderSeenAt = now;
     if (recovering) return [];
-    const alive = replica.members.filter(({ id, learner }) => !learner && (id === replica.memberId || isConnected(id)));
+    const alive = replica.members.filter(
+      ({ id, learner }) => (!learner || isCurrentReplica?.(id)) && (id === replica.memberId || isConnected(id)),
+    );
     if (!alive.some(({ id }) => id === replica.memberId)) return [];
     const knowsHosts = replica.machine.level >= since.checkOptions;
     return alive.map(({ id, clientAddress }) => ({
