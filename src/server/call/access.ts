@@ -94,11 +94,6 @@ export abstract class Access implements Suspendable {
     return this.calls.balancer;
   }
 
-  /** Identifies the request's connection. */
-  get connectionKey(): object {
-    return this.transport.socket;
-  }
-
   get version(): string {
     return this.calls.version;
   }
