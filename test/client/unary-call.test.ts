@@ -265,10 +265,10 @@ describe('a unary call', () => {
   });
 
   test('reports an unknown reason as UNKNOWN with the original reason and code', async () => {
-    onPut(0, (call) => call.reject('QUOTA_EXCEEDED', Code.PERMISSION_DENIED));
+    onPut(0, (call) => call.reject('FROM_A_LATER_VERSION', Code.PERMISSION_DENIED));
     expect(await failed(cluster.client().config.put(name, 'x'))).toMatchObject({
       reason: 'UNKNOWN',
-      metadata: { reason: 'QUOTA_EXCEEDED', code: 'PERMISSION_DENIED' },
+      metadata: { reason: 'FROM_A_LATER_VERSION', code: 'PERMISSION_DENIED' },
     });
   });
 
