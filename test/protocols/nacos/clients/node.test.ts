@@ -1,4 +1,4 @@
-/** The `nacos` package, unmodified and with a password. `npm run verify -- nacos` has the full scenario. */
+/** The `nacos` package, unmodified. `npm run verify -- nacos` has the full scenario. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,6 +10,11 @@ import { stop } from '../../../compat/processes.js';
 import { startMember } from '../member.js';
 import { Driver } from './driver.js';
 import { node } from './toolchains.js';
+
+// By default, the configuration client sends its requests through whichever process listens on port 7777.
+vi.hoisted(() => {
+  process.env.NODE_CLUSTER_CLIENT_PORT = '0';
+});
 
 const patiently = { timeout: 60_000 };
 
@@ -59,6 +64,32 @@ it("Nacos' Node.js SDK reads, writes and follows documents, and registers and di
 
   await expect(driver.call('register', 'db', { port: 1 })).rejects.toThrow();
   expect(await root.registry.listInstances('default', 'db')).toEqual([]);
+});
+
+it("Nacos' Node.js SDK follows a document and discovers instances without credentials", async () => {
+  const { address, native } = await startMember();
+  const config = new nacos.NacosConfigClient({ serverAddr: address, cacheDir: await temporaryDirectory() });
+  const naming = new nacos.NacosNamingClient({ logger: { ...console, debug() {}, info() {} }, serverList: address });
+  onTestFinished(async () => {
+    config.close();
+    // The package's types omit close().
+    if ('close' in naming && typeof naming.close === 'function') await naming.close();
+  });
+
+  await config.publishSingle('web', 'DEFAULT_GROUP', 'first');
+  const received: string[] = [];
+  config.subscribe({ dataId: 'web', group: 'DEFAULT_GROUP' }, (content: string) => received.push(content));
+  await expect.poll(() => received, patiently).toEqual(['first']);
+  await native.config.put('default/web', '\ufeffsecond\r\n');
+  await expect.poll(() => received, patiently).toEqual(['first', '\ufeffsecond\r\n']);
+
+  await naming.ready();
+  const instance = { instanceId: '', ip: '127.0.0.1', port: 1, healthy: true, enabled: true };
+  await naming.registerInstance('web', instance);
+  await native.registry.grant({ namespace: 'default', service: 'web', id: 'native', address: '127.0.0.1', port: 2 });
+  expect(await naming.getAllInstances('web')).toMatchObject([{ port: 1 }, { port: 2 }]);
+  await naming.deregisterInstance('web', instance);
+  expect(await native.registry.listInstances('default', 'web')).toMatchObject([{ id: 'native' }]);
 });
 
 it("Nacos' Node.js SDK does not spin on a request that fails", async () => {

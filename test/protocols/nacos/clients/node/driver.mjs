@@ -1,7 +1,10 @@
 /** The driver of the `nacos` package. ../driver.ts describes its input and output. */
 import { Console } from 'node:console';
 import { createInterface } from 'node:readline';
-import nacos from 'nacos';
+
+// By default, the configuration client sends its requests through whichever process listens on port 7777.
+process.env.NODE_CLUSTER_CLIENT_PORT = '0';
+const { default: nacos } = await import('nacos');
 
 const { SERVERS: servers, APP: appName, USERNAME: username, PASSWORD: password } = process.env;
 const logger = new Console(process.stderr);
