@@ -50,6 +50,11 @@ export function formatAddress({ host, port }: Address): string {
   return host.includes(':') && isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
+/** Turns "[::1]" into "::1". Other hosts are unchanged. */
+export function withoutBrackets(host: string): string {
+  return host.replace(/^\[(.*)\]$/, '$1');
+}
+
 /** Whether the host is a loopback address: 127.0.0.0/8, ::1 or localhost. */
 export function isLoopback(host: string): boolean {
   if (host.toLowerCase() === 'localhost') return true;

@@ -1,6 +1,7 @@
 /** Classifies the address of an instance, which the registry accepts in almost any form. */
 import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
+import { withoutBrackets } from '../../base/address.js';
 
 /** An instance's IP address or host name. */
 export interface Host {
@@ -20,7 +21,7 @@ export function isHostName(text: string): boolean {
 
 /** Returns undefined if DNS cannot represent the address. An internationalized name becomes Punycode. */
 export function hostOf(address: string): Host | undefined {
-  const text = address.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '');
+  const text = withoutBrackets(address).replace(/\.$/, '');
   if (isIP(text) === 4) return { kind: 'ipv4', text };
   // An IPv6 address with a zone ID, such as fe80::1%eth0, is meaningful only on one host.
   if (isIP(text) === 6) return text.includes('%') ? undefined : { kind: 'ipv6', text };

@@ -1,6 +1,6 @@
 /** The definition of an instance's health check, with defaults applied. */
 
-import { formatAddress } from '../../../base/address.js';
+import { formatAddress, withoutBrackets } from '../../../base/address.js';
 import type { CheckRecord } from '../../../core/model/agent-record.js';
 import { checkDefaults } from '../../../core/model/health-check.js';
 import type { HealthCheck, Instance } from '../../../wire/proto/gen/quorate.js';
@@ -74,8 +74,10 @@ export function checksOf(instance: Instance, checks: readonly HealthCheck[]): re
 }
 
 function checkOf({ address, port }: Instance, check: HealthCheck): Check {
+  // Spring Cloud Alibaba registers IPv6 addresses in brackets.
+  const host = withoutBrackets(address);
   const timing: Target = {
-    host: address,
+    host,
     port: check.port || port,
     intervalMs: check.intervalMs || checkDefaults.intervalMs,
     timeoutMs: check.timeoutMs || checkDefaults.timeoutMs,
@@ -84,7 +86,7 @@ function checkOf({ address, port }: Instance, check: HealthCheck): Check {
   };
   const { grpc, http } = check;
   if (grpc) return { ...timing, ...grpc, kind: 'grpc' };
-  if (http) return { ...timing, ...httpOptionsOf(address, http), kind: 'http' };
+  if (http) return { ...timing, ...httpOptionsOf(host, http), kind: 'http' };
   return { ...timing, kind: 'tcp' };
 }
 

@@ -1,4 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { present } from '../../../../src/base/assert.js';
+import { instanceId, keyOf } from '../../../../src/protocols/nacos/naming/names.js';
+import { findEntry } from '../../../../src/protocols/nacos/naming/stored.js';
+import { checksOf } from '../../../../src/server/registry/checks/check.js';
 import { until } from '../../../support/until.js';
 import { ip, portsIn, ref, startNaming, tickFast } from './fixture.js';
 
@@ -26,6 +30,15 @@ describe('an instance over HTTP', () => {
     });
     for (const port of [81, 99]) expect((await instance('DELETE', port)).text).toBe('ok');
     expect(await ports()).toEqual([80]);
+  });
+
+  it('keeps the brackets of an IPv6 address, but is checked without them', async () => {
+    const { instance, list, replica } = await startNaming();
+    await instance('POST', 80, { ip: '[::1]', ephemeral: 'false' });
+    expect(await list()).toMatchObject({ hosts: [{ ip: '[::1]' }] });
+    const key = keyOf(ref(80), instanceId({ ip: '[::1]', port: 80, clusterName: 'DEFAULT' }));
+    const { instance: stored } = present(findEntry(replica.machine, key), 'the instance is stored');
+    expect(checksOf(stored, stored.checks)).toMatchObject([{ kind: 'tcp', host: '::1' }]);
   });
 
   it('is rejected if invalid', async () => {
