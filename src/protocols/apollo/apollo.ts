@@ -41,7 +41,8 @@ export function serveApollo(http: HttpServer, calls: Calls, settings: ApolloSett
     http.route('GET', path, (request, response, values) =>
       serve(new HttpCall(calls, request, response, path, values, dialect)),
     );
-  route(`${root}/services/config`, (call) => call.serve(() => onServices(call)));
+  // Java's client appends its path to `apollo.meta` even if that ends with a slash.
+  for (const meta of [root, `${root}/`]) route(`${meta}/services/config`, (call) => call.serve(() => onServices(call)));
   for (const [path, handler] of endpoints)
     route(path, (call) => {
       const request = new ApolloRequest(call);

@@ -9,9 +9,10 @@ it('is off by default, and lists the members without credentials once enabled', 
     status: 501,
     text: expect.stringContaining('apollo.enabled'),
   });
-  expect(JSON.parse((await new ApolloClient(address).get('services/config')).text)).toMatchObject([
-    { homepageUrl: `http://${replica.members[0]?.clientAddress}/apollo/prod` },
-  ]);
+  for (const path of ['services/config', '/services/config'])
+    expect(JSON.parse((await new ApolloClient(address).get(path)).text)).toMatchObject([
+      { homepageUrl: `http://${replica.members[0]?.clientAddress}/apollo/prod` },
+    ]);
 });
 
 it('serves the properties that the importer writes, in every form', async () => {

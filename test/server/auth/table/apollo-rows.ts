@@ -5,6 +5,7 @@ const notifications = encodeURIComponent('[{"namespaceName":"application"}]');
 
 export const apolloRows: readonly Row[] = [
   http('GET /apollo/{namespace}/services/config', 'nothing', { url: '/apollo/pro/services/config' }),
+  http('GET /apollo/{namespace}//services/config', 'nothing', { url: '/apollo/pro//services/config' }),
   ...['configs', 'configfiles', 'configfiles/json', 'configfiles/raw'].map((path) =>
     http(`GET /apollo/{namespace}/${path}/{app}/{cluster}/{name}`, reads, {
       url: `/apollo/pro/${path}/shop/default/application`,
