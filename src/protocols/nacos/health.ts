@@ -29,6 +29,9 @@ function readiness(path: Route<Context>[1], response: HttpResponse): Route<Conte
 }
 
 export const healthRoutes: readonly Route<Context>[] = [
+  // Many Compose files poll the page of Nacos' console.
+  readiness('/nacos', text('OK')),
+  readiness('/nacos/index.html', text('OK')),
   liveness('/nacos/v1/console/health/liveness', text('OK')),
   readiness('/nacos/v1/console/health/readiness', text('OK')),
   liveness('/nacos/v2/console/health/liveness', result('ok')),

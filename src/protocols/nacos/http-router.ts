@@ -21,7 +21,7 @@ const methods = ['GET', 'POST', 'PUT', 'DELETE'] as const;
  */
 export type Route<Part> = readonly [
   method: (typeof methods)[number],
-  path: `/nacos/${string}`,
+  path: '/nacos' | `/nacos/${string}`,
   handle: (parameters: Parameters, call: HttpCall, part: Part) => void,
 ];
 
@@ -36,6 +36,8 @@ export class HttpRouter {
   ) {
     for (const method of methods)
       side.route(method, '/{path...}', (request, response) => this.onRequest(method, request, response));
+    // Health checks such as `curl -I` and `wget --spider` send HEAD. Node omits the body.
+    side.route('HEAD', '/{path...}', (request, response) => this.onRequest('GET', request, response));
   }
 
   add<Part>(routes: readonly Route<Part>[], part: Part): void {

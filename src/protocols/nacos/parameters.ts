@@ -20,6 +20,12 @@ export class Parameters {
     this.add(Buffer.from(targetOf(request).query, 'latin1'), utf8);
     if (body.length === 0) return;
     const type = request.headers['content-type'] ?? 'application/x-www-form-urlencoded';
+    // Nacos reads such fields, so ignoring them could write to another namespace than the caller named.
+    if (/^multipart\//i.test(type))
+      throw invalid(
+        'multipart forms are not supported; send a URL-encoded form, as with curl --data-urlencode, ' +
+          'or import an archive with "quorate import --from-nacos"',
+      );
     if (!/^application\/x-www-form-urlencoded\b/i.test(type)) return;
     const charset = /;\s*charset="?([\w-]{1,40})/i.exec(type)?.[1];
     this.add(body, charset === undefined ? utf8 : decoderOf(charset));

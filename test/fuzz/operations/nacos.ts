@@ -117,5 +117,7 @@ export const nacosOperations: readonly Operation[] = [
   rest('DELETE v2/cs/config', { query: name }, ofDocument),
   rest('GET v3/client/cs/config', { query: { dataId: name.dataId, groupName: 'G' } }, ofDocument),
   rest('GET v1/console/namespaces'),
+  rest('GET v2/console/namespace/list'),
+  rest('POST v2/console/namespace', { body: { namespaceId: 'ns-$n' } }),
   rest('POST v1/console/namespaces', { body: { customNamespaceId: 'ns-$n' } }),
 ];

@@ -68,4 +68,35 @@ describe('the HTTP port', () => {
       });
     expect((await http('GET', 'v3/admin/core/state')).status).toBe(404);
   });
+
+  it('passes the health checks of Compose files', async () => {
+    const { http } = await startMember();
+    for (const method of ['GET', 'HEAD'])
+      for (const path of ['', 'index.html', 'v1/console/health/readiness'])
+        expect((await http(method, path)).status, `${method} ${path}`).toBe(200);
+  });
+
+  it('rejects a multipart form and an export, instead of serving another request', async () => {
+    const { address, http, native } = await startMember();
+    const body = new FormData();
+    body.set('tenant', 'prod');
+    const url = `http://${address}/nacos/v1/cs/configs?dataId=a&group=DEFAULT_GROUP&content=1`;
+    const response = await fetch(url, { method: 'POST', body });
+    expect([response.status, await response.text()]).toEqual([400, expect.stringContaining('multipart')]);
+    expect(await native.config.get('default/a')).toBeUndefined();
+    expect((await http('GET', 'v1/cs/configs', { dataId: 'a', group: 'G', export: 'true' })).status).toBe(501);
+  });
+
+  it('lets a script look for a namespace and create it', async () => {
+    const { http, native } = await startMember();
+    await native.config.put('prod/a', '1');
+    const get = (parameters: Record<string, string>) => http('GET', 'v1/console/namespaces', parameters);
+    for (const [customNamespaceId, text] of Object.entries({ prod: 'true', dev: 'false' }))
+      expect(await get({ checkNamespaceIdExist: 'true', customNamespaceId })).toMatchObject({ text });
+    const prod = { namespace: 'prod', configCount: 1 };
+    expect((await get({ show: 'all', namespaceId: 'prod' })).json()).toMatchObject(prod);
+    expect((await get({ show: 'all', namespaceId: 'dev' })).status).toBe(404);
+    expect((await http('GET', 'v2/console/namespace/list')).json()).toMatchObject({ code: 0, data: [{}, prod] });
+    expect((await http('POST', 'v2/console/namespace', { namespaceId: 'dev' })).json()).toMatchObject({ data: true });
+  });
 });

@@ -94,7 +94,11 @@ it('rejects changes in a namespace with review, but accepts content that is alre
   await publish(client, app, 'a');
   await config.putNamespace('default', { approvals: 1 });
   expect((await publish(client, app, 'a')).success).toBe(true);
-  expect(await publish(client, app, 'b')).toMatchObject({ errorCode: 500, message: expect.stringMatching(/approv/) });
+  const rejected = { errorCode: 500, message: expect.stringMatching(/approv/) };
+  expect(await publish(client, app, 'b')).toMatchObject(rejected);
+  const beta = { ...app, content: 'b', additionMap: { betaIps: '127.0.0.1' } };
+  expect((await client.request('ConfigPublishRequest', beta)).body).toMatchObject(rejected);
+  expect((await client.request('ConfigRemoveRequest', app)).body).toMatchObject(rejected);
 });
 
 it('audits writes and denials under the protocol nacos', async () => {

@@ -1,14 +1,14 @@
-/** Lists documents and namespaces. Only what the caller may read is listed. */
+/** Lists documents. Only what the caller may read is listed. */
 import { matchesGlob } from '../../../base/glob.js';
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
-import { CONFIG_ROOT, configPrefix, type DocumentName, parseConfigKey } from '../../../core/model/config-keys.js';
+import { configPrefix, type DocumentName } from '../../../core/model/config-keys.js';
 import { need } from '../../../core/model/grant.js';
 import type { HttpCall } from '../../../server/http/http-call.js';
 import { keysBelow, readEach, walkKeys } from '../../../server/paging/walk.js';
 import { invalid } from '../errors.js';
 import type { Parameters } from '../parameters.js';
-import { json, text } from '../responses.js';
+import { json } from '../responses.js';
 import type { ConfigContext } from './context.js';
 import { type NacosName, nacosNameOf } from './names.js';
 import { type Queried, queried } from './reads.js';
@@ -75,36 +75,4 @@ function filterOf(parameters: Parameters): (name: Omit<NacosName, 'tenant'>) => 
   const matches = (name: string, pattern: string | undefined): boolean =>
     pattern === undefined || (search === 'blur' ? matchesGlob(name, pattern) : name === pattern);
   return (name) => matches(name.dataId, dataId) && matches(name.group, group);
-}
-
-/** Lists the default namespace, the mapped ones, and those that have documents. */
-export function onListNamespaces(_parameters: Parameters, call: HttpCall, { namespaces }: ConfigContext): void {
-  call.require(need.status);
-  const counts = new Map<string, number>();
-  const visit = (key: Key): boolean => {
-    const namespace = parseConfigKey(key)?.namespace ?? '';
-    counts.set(namespace, (counts.get(namespace) ?? 0) + 1);
-    return true;
-  };
-  const respond = (): void => {
-    const isVisible = (name: string) => call.rights.allows(need.some(need.documents('read', name, '')));
-    const names = new Set([...namespaces.byId.values(), ...counts.keys()].filter(isVisible));
-    const data = [...names].flatMap((name) => {
-      const id = namespaces.idOf(name);
-      if (id === undefined) return [];
-      const shown = id === '' ? { namespaceShowName: 'public', type: 0 } : { namespaceShowName: name, type: 2 };
-      return { namespace: id, ...shown, quota: 200, configCount: counts.get(name) ?? 0 };
-    });
-    call.reply(json({ code: 200, message: null, data }));
-  };
-  call.readAt(undefined, () =>
-    walkKeys(call, call.rights.readableKeys.intersection(keysBelow(CONFIG_ROOT)), visit, respond),
-  );
-}
-
-/** Namespaces are implicit, so this only checks that the caller could use the id. */
-export function onCreateNamespace(parameters: Parameters, call: HttpCall, { namespaces }: ConfigContext): void {
-  const namespace = namespaces.resolve(parameters.required('customNamespaceId'));
-  call.require(need.some(need.documents('write', namespace, '')));
-  call.reply(text('true'));
 }

@@ -9,9 +9,10 @@ import { success } from '../rpc.js';
 import { betaOf, stopBeta } from './betas.js';
 import { consumerOf, httpClientOf } from './consumers.js';
 import type { ConfigContext } from './context.js';
-import { itemOf, onCreateNamespace, onListNamespaces, onSearch } from './lists.js';
+import { itemOf, onSearch } from './lists.js';
 import { onLongPoll } from './long-poll.js';
 import { documentOf, type NacosName } from './names.js';
+import { namespaceRoutes } from './namespace-routes.js';
 import { missingMessage, type Queried, query } from './reads.js';
 import { labelOf, publishDocument, removeDocument, type Write } from './writes.js';
 
@@ -27,8 +28,7 @@ export const configRoutes: readonly Route<ConfigContext>[] = [
   ],
   ['DELETE', '/nacos/v1/cs/configs', onDelete],
   ['POST', '/nacos/v1/cs/configs/listener', onLongPoll],
-  ['GET', '/nacos/v1/console/namespaces', onListNamespaces],
-  ['POST', '/nacos/v1/console/namespaces', onCreateNamespace],
+  ...namespaceRoutes,
   [
     'GET',
     '/nacos/v2/cs/config',
@@ -85,6 +85,8 @@ function read(
 }
 
 function onGet(parameters: Parameters, call: HttpCall, context: ConfigContext): void {
+  if (parameters.flag('export') || parameters.flag('exportV2'))
+    throw nacosError(ErrorCode.unsupported, 'exports are not supported; list the documents with search=blur');
   if (parameters.get('search') !== undefined) onSearch(parameters, call, context);
   else if (parameters.flag('beta')) onGetBeta(parameters, call, context);
   else if (parameters.get('show') === 'all') onGetDetails(parameters, call, context);

@@ -28,9 +28,10 @@ function rpc(type: string, needs: Needs, body: object, options: Options = {}): R
 /** @param route `METHOD path`, with the path below /nacos/ */
 function rest(route: string, needs: Needs, parameters: Record<string, string> = {}, options: Options = {}): Row {
   const [method, below] = route.split(' ');
-  const url = `/nacos/${below}?${new URLSearchParams(parameters)}`;
+  const path = below ? `/nacos/${below}` : '/nacos';
+  const url = `${path}?${new URLSearchParams(parameters)}`;
   const portOf = ({ nacos }: { nacos: string }) => Number(nacos.split(':')[1]);
-  return http(`${method} /nacos/${below}`, needs, { url, header: 'accessToken', portOf, ...options });
+  return http(`${method} ${path}`, needs, { url, header: 'accessToken', portOf, ...options });
 }
 
 const [group = '', dataId = ''] = document.key.split('/');
@@ -56,6 +57,8 @@ export const nacosRows: readonly Row[] = [
   ),
   rest('GET v1/ns/operator/metrics', 'nothing'),
   rest('GET actuator/health', 'nothing'),
+  rest('GET', 'nothing'),
+  rest('GET index.html', 'nothing'),
 
   rpc('ConfigQueryRequest', reads, name),
   rpc('ConfigPublishRequest', writes, published),
@@ -75,6 +78,8 @@ export const nacosRows: readonly Row[] = [
   rest('POST v1/cs/configs/listener', reads, pollOf([name, ''])),
   rest('GET v1/console/namespaces', 'a name'),
   rest('POST v1/console/namespaces', writes, { customNamespaceId: name.tenant }, { lists: true }),
+  rest('GET v2/console/namespace/list', 'a name'),
+  rest('POST v2/console/namespace', writes, { namespaceId: name.tenant }, { lists: true }),
 
   rpc('ConfigFuzzyWatchRequest', reads, fuzzyWatch, { lists: true }),
   rpc('NamingFuzzyWatchRequest', finds, fuzzyWatch, { lists: true }),
