@@ -8,7 +8,7 @@ import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 import { packageFile } from '../src/base/package.js';
 import { runOrThrow } from './compat/processes.js';
-import { protoFiles } from './compat/raw.js';
+import { publicProtoFiles } from './compat/raw.js';
 import { freePort } from './support/ports.js';
 
 interface Manifest {
@@ -93,7 +93,7 @@ test.each(['cjs', 'esm'] as const)('the client runs in an esbuild bundle in %s f
 });
 
 test('every public .proto file has Go and Java options', () => {
-  const files = protoFiles(packageFile('proto')).filter((file) => !file.startsWith('quorate/internal/'));
+  const files = publicProtoFiles(packageFile('proto'));
   expect(files).toContain('quorate/v1/config.proto');
   for (const option of ['go_package', 'java_package', 'java_multiple_files', 'java_outer_classname'])
     expect(files.filter((file) => !text(`proto/${file}`).includes(`\noption ${option} = `))).toEqual([]);

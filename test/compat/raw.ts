@@ -124,3 +124,8 @@ export class Raw {
     this.client.close();
   }
 }
+
+/** Returns the files that users generate clients from. Nacos and xDS clients come with their own definitions. */
+export function publicProtoFiles(directory: string): string[] {
+  return protoFiles(directory).filter((file) => !/^(quorate\/internal|nacos|xds)\//.test(file));
+}

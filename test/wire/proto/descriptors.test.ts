@@ -7,7 +7,7 @@ import descriptor from 'protobufjs/ext/descriptor/index.js';
 import { describe, expect, test } from 'vitest';
 import { pathOf, publicFiles } from '../../../src/server/grpc/reflection.js';
 import { DescriptorSet } from '../../../src/wire/proto/descriptor-set.js';
-import { protoFiles } from '../../compat/raw.js';
+import { publicProtoFiles } from '../../compat/raw.js';
 import { missingTool, runTool } from '../../support/tool.js';
 
 const files = path.join(import.meta.dirname, 'files');
@@ -55,8 +55,8 @@ describe('a .proto file that uses every supported feature', () => {
 
 describe('the public files', () => {
   const set = new DescriptorSet(publicFiles, pathOf);
-  /** Every file of the package but the internal ones, and the listed ones that come from other packages. */
-  const onDisk = protoFiles(protoDirectory).filter((name) => !name.startsWith('quorate/internal/'));
+  /** Every public file of the package, and the listed ones that come from other packages. */
+  const onDisk = publicProtoFiles(protoDirectory);
   const names = [...new Set([...onDisk, ...publicFiles])].sort();
 
   test('are all served by reflection', () => {
