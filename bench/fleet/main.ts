@@ -116,7 +116,12 @@ async function main(): Promise<number> {
     nodeArguments: ['--import', new URL('../profile/agent.mjs', import.meta.url).href],
     environment: { QUORATE_PROFILE: path.resolve(values.profile) },
   };
-  const stores = [quorateWith({ ...profiled, ...(values.checkout && { checkout: values.checkout }) }), etcdWith(false)];
+  // All programs connect from one address.
+  const settings = 'limits: { connectionsPerAddress: 1000000 }';
+  const stores = [
+    quorateWith({ settings, ...profiled, ...(values.checkout && { checkout: values.checkout }) }),
+    etcdWith(false),
+  ];
   const wanted = stores.filter(({ name }) => (values.store ?? name) === name);
   const sizes = values.programs.split(',').map(Number);
   const isValid = wanted.length > 0 && sizes.every((size) => Number.isInteger(size) && size > 0);

@@ -35,6 +35,8 @@ export abstract class Program {
   private readonly leases: Lease[] = [];
   private readonly backoff = new Backoff(defaultTuning.backoffStartMs, defaultTuning.backoffCapMs, Math.random);
   private position: number;
+  /** The connection attempts since a member last served this program. */
+  private attempts = 0;
   private connecting: Promise<Connection> | undefined;
   private keepAlives: OpenStream | undefined;
   private unanswered: Lease[] = [];
@@ -50,6 +52,8 @@ export abstract class Program {
   protected abstract readonly keepAlivePath: string;
   /** The delay before a new lease's first keep-alive. */
   protected abstract readonly firstRenewalMs: number;
+  /** How far along the list of members the program moves when its connection breaks. */
+  protected abstract readonly failoverStep: number;
   /** Registers an instance, and returns the encoded keep-alive request for its lease. */
   protected abstract register(instance: PlannedInstance): Promise<Uint8Array>;
   protected abstract startWatches(): Promise<void>;
@@ -83,6 +87,7 @@ export abstract class Program {
 
   protected confirm(watch: object): void {
     if (!this.unconfirmed.delete(watch) || this.unconfirmed.size > 0) return;
+    this.attempts = 0;
     this.backoff.reset();
     this.onConfirmed?.();
   }
@@ -130,8 +135,9 @@ export abstract class Program {
 
   private async connect(): Promise<Connection> {
     const { addresses } = this;
-    if (this.connection) this.position++;
-    for (let failures = 1; ; failures++, this.position++) {
+    if (this.connection) this.position += this.failoverStep;
+    for (; ; this.position++) {
+      if (++this.attempts > addresses.length) await pause(this.backoff.next());
       const connection = await Connection.open(addresses[this.position % addresses.length] ?? '').catch(() => {});
       if (connection) {
         this.connection = connection;
@@ -139,7 +145,6 @@ export abstract class Program {
         this.onConnected(connection);
         return connection;
       }
-      if (failures >= addresses.length) await pause(this.backoff.next());
     }
   }
 
@@ -168,6 +173,7 @@ export abstract class Program {
   private onRenewed(isAlive: boolean): void {
     const lease = this.unanswered.shift();
     if (!lease) throw new Error('received a keep-alive response without a request');
+    this.attempts = 0;
     const now = hostNow();
     if (now - lease.sentAt > defaultTuning.keepAliveTimeoutMs) counts.lateResponses++;
     lease.renewedAt = isAlive ? now : Number.POSITIVE_INFINITY;
