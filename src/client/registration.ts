@@ -158,8 +158,9 @@ export class Registration {
         this.accept(data);
         return;
       } catch (error) {
-        // Revert invalid data, so that it does not break later updates and re-registrations.
-        if (isInvalidData(error) && this.data === data) this.data = before;
+        // Revert rejected data, so that it does not break later updates and re-registrations.
+        const isRejected = isInvalidData(error) || reasonOf(error) === 'QUOTA_EXCEEDED';
+        if (isRejected && this.data === data) this.data = before;
         if (reasonOf(error) === 'LEASE_MISMATCH') this.onReplaced();
         if (reasonOf(error) !== gone) throw error;
         this.onLost();

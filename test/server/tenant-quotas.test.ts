@@ -102,6 +102,39 @@ test('Consul clients cannot add, but can maintain and remove', async () => {
   expect((await http('DELETE', '/v1/kv/lock')).status).toBe(200);
 });
 
+test('an existing instance cannot grow or be rewritten far beyond a byte quota', async () => {
+  const { client, replica } = await start();
+  const data = { namespace: 'prod', service: 'web', id: 'a', address: 'h', port: 1 };
+  const large = { metadata: { a: 'x'.repeat(10_000) } };
+  const registration = await client.registry.register(data);
+  await client.quotas.set({ scope: 'namespace', name: 'prod' }, { bytes: 12_000 });
+  for (const port of [2, 3]) await registration.update({ ...large, port });
+  await expect(registration.update({ port: 4 })).rejects.toMatchObject({ reason: 'QUOTA_EXCEEDED' });
+  expect(registration.instance.port).toBe(3);
+  expect(replica.machine.usage.namespaces.get('prod')?.bytes).toBeLessThan(24_000);
+
+  await client.quotas.set({ scope: 'namespace', name: 'prod' }, { bytes: 0 });
+  await registration.update({ metadata: {} });
+  await registration.update({ address: 'a-longer-name' });
+  await expect(registration.update({ metadata: { a: 'x'.repeat(1_000) } })).rejects.toThrow('bytes quota');
+});
+
+test('Consul checks that are added to an existing service count toward the quotas', async () => {
+  const { client, http } = await start();
+  const put = (path: string, body?: object) => http('PUT', `/v1/agent/${path}`, body);
+  const addCheck = (Name: string) => put('check/register', { Name, ServiceID: 'web', TTL: '1m', Status: 'passing' });
+  await put('service/register', { Name: 'web' });
+  await client.quotas.set({ scope: 'anonymous' }, { leases: 1 });
+  expect((await addCheck('a')).status).toBe(200);
+  expect(await addCheck('b')).toEqual(forbidden('leases quota'));
+  await client.quotas.set({ scope: 'default-namespace' }, { bytes: 0 });
+  expect(await addCheck('b')).toEqual(forbidden('bytes quota'));
+  expect(await put('service/register', { Name: 'web', Tags: ['x'.repeat(900)] })).toEqual(forbidden('bytes quota'));
+  expect((await addCheck('a')).status).toBe(200);
+  for (const path of [`check/warn/a?note=${'x'.repeat(900)}`, 'maintenance?enable=true', 'check/deregister/a'])
+    expect((await put(path)).status, path).toBe(200);
+});
+
 test('Eureka clients cannot add an instance, but can renew, register again and cancel', async () => {
   const { client, http } = await start();
   const register = (id: string) => http('POST', '/eureka/apps/WEB', { instance: instance('WEB', id) });

@@ -9,7 +9,7 @@ import { LEASE_BYTES } from '../footprint.js';
 import { growthOfPut } from '../growth.js';
 import { grant, leaseNotFound } from '../leases/grant.js';
 import type { Parts } from '../parts.js';
-import { checkPutQuota, checkUserQuota } from '../quotas/demand.js';
+import { checkPutQuota, checkReplacementQuota, checkUserQuota } from '../quotas/demand.js';
 import { formerLeases, registered } from '../registry/instance-json.js';
 import { type JsonObject, parseObject } from '../registry/json-object.js';
 import { leaseMismatch, removeIfIdle } from '../registry/ownership.js';
@@ -49,7 +49,7 @@ export const register: CommandType<'register', RegisterCommand> = {
     const { before, older } = replaced;
     const leaseError = command.lease === NO_LEASE ? checkUserQuota(parts, 'leases') : undefined;
     const error = keys.index.get(key)?.live
-      ? undefined
+      ? checkReplacementQuota(parts, [{ key, json: command.json }])
       : (checkPutQuota(parts, key, command.json.length) ?? leaseError);
     if (error) return error;
     let lease = leases.getClientLease(command.lease);
@@ -61,7 +61,7 @@ export const register: CommandType<'register', RegisterCommand> = {
     } else if (lease.id !== before && older.includes(lease.id) && leases.getClientLease(before))
       return leaseMismatch(lease.id, before);
     storeRegistration(parts, key, command.json, lease.id, replaced);
-    // Registering again is never rejected. A user who has no leases left loses those of the earlier registrations
+    // The lease quota never rejects registering again. A user at that quota loses the leases of the earlier registrations
     // instead, except the last one's, so that a restart loop cannot pile them up.
     if (leaseError) for (const id of older) if (id !== before) removeIfIdle(parts, id, true);
     keys.commit();

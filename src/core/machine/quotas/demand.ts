@@ -4,7 +4,7 @@
  */
 import type { Key, Principal } from '../../../base/ids.js';
 import type { Parts } from '../parts.js';
-import type { ErrorResult } from '../types.js';
+import type { ErrorResult, InstanceWrite } from '../types.js';
 import { quotaExceeded, sizeText } from './errors.js';
 import { placeOf } from './places.js';
 import { bytesOfVersion, type StorageUsage } from './storage-usage.js';
@@ -12,6 +12,11 @@ import type { StorageAccount, UserUsage } from './table.js';
 
 /** A write that may exceed a byte quota still stops at this multiple of it, or a loop of them would never stop. */
 export const OVERDRAFT_FACTOR = 2;
+
+/** Above this size, rewriting an instance counts as growth, because a loop would quickly fill the disk with history. */
+const LARGE_INSTANCE_BYTES = 4_096;
+/** An instance may grow by this much without counting as growth, such as by a longer address or status. */
+const INSTANCE_SLACK_BYTES = 64;
 
 interface Added {
   readonly account: StorageAccount;
@@ -94,6 +99,24 @@ function bytesDetail({ historyBytes }: Readonly<StorageUsage>, added: number): s
 /** Checks a command that writes one key. */
 export function checkPutQuota(parts: Parts, key: Key, valueBytes: number): ErrorResult | undefined {
   return demandOf(parts)?.put(key, valueBytes).check();
+}
+
+/**
+ * Checks writes that replace existing instances. A restarted service must be able to register again, so only large or
+ * growing records are checked, and they may overdraw a byte quota.
+ */
+export function checkReplacementQuota(
+  parts: Parts,
+  instances: readonly Pick<InstanceWrite, 'key' | 'json'>[],
+): ErrorResult | undefined {
+  const demand = demandOf(parts);
+  if (!demand) return undefined;
+  for (const { key, json } of instances) {
+    const entry = parts.keys.index.get(key);
+    if (entry?.live && json.length > Math.min(LARGE_INSTANCE_BYTES, entry.valueBytes + INSTANCE_SLACK_BYTES))
+      demand.put(key, json.length);
+  }
+  return demand.check(OVERDRAFT_FACTOR);
 }
 
 /** Checks that the caller's user may have `added` more leases, sessions or open proposals. */

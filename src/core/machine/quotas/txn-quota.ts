@@ -1,11 +1,11 @@
 /** Checks a txn against the tenant quotas. */
 import type { Key } from '../../../base/ids.js';
 import { nodeRoot } from '../../model/agent-record.js';
-import { eventRoot, lockRoot, sessionRoot } from '../../model/consul-keys.js';
+import { checkRoot, eventRoot, lockRoot, sessionRoot, ttlRoot } from '../../model/consul-keys.js';
 import { isReserved } from '../kv/reserved.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult, Operation, PutCommand, RegistryChanges } from '../types.js';
-import { checkUserQuota, demandOf } from './demand.js';
+import { checkReplacementQuota, checkUserQuota, demandOf } from './demand.js';
 
 /**
  * The records of a protocol adapter that a client can create at will. All others are counted but never rejected,
@@ -24,6 +24,7 @@ export function checkTxnQuota(
   const deleted = new Set(operations.flatMap((each) => (each.kind === 'deleteRange' ? each.key : [])));
   const demand = demandOf(parts);
   let sessions = 0;
+  const newChecks = new Set<string>();
   for (const put of operations) {
     if (put.kind !== 'put') continue;
     const { key } = put;
@@ -32,14 +33,25 @@ export function checkTxnQuota(
       : !releasesLock(parts, put, deleted);
     if (isCharged) demand?.put(key, valueBytesOf(parts, put));
     if (isCharged && key.startsWith(sessionRoot)) sessions++;
+    if (key.startsWith(checkRoot) && isNew(key)) newChecks.add(key.slice(checkRoot.length));
   }
   const instances = registry?.instances ?? [];
   const created = instances.filter(({ action, key }) => action === 'register' && isNew(key));
   for (const { key, json } of created) demand?.put(key, json.length);
   for (const { action, key } of instances) if (action === 'deregister') demand?.delete(key);
-  // Other txns create leases only for something that exists, such as a TTL check that passes again.
-  const leases = sessions + created.length > 0 ? (registry?.grants.length ?? 0) : 0;
-  return demand?.check() ?? checkUserQuota(parts, 'sessions', sessions) ?? checkUserQuota(parts, 'leases', leases);
+  // Updates that add no check store a result or remove a check, and must succeed.
+  const replaced = instances.filter(({ action }) => action === 'register' || newChecks.size > 0);
+  // Leases for something that exists, such as a TTL check that passes again, are never rejected.
+  const newTtls = operations.filter(
+    (each) => each.kind === 'put' && each.key.startsWith(ttlRoot) && newChecks.has(each.key.slice(ttlRoot.length)),
+  );
+  const leases = sessions + created.length > 0 ? (registry?.grants.length ?? 0) : newTtls.length;
+  return (
+    demand?.check() ??
+    checkReplacementQuota(parts, replaced) ??
+    checkUserQuota(parts, 'sessions', sessions) ??
+    checkUserQuota(parts, 'leases', leases)
+  );
 }
 
 /** Releasing a Consul lock rewrites its key. That must succeed, unless it also makes the value larger. */
