@@ -13,10 +13,13 @@ export function writeCostOf(command: Command): number {
     case 'register':
     case 'putService':
     case 'putNamespace':
-    case 'putSchema':
     case 'configRollback':
-    case 'changeAuth':
       return 1;
+    case 'putSchema':
+      return command.text === undefined ? 0 : 1;
+    // A leaked token may be the cause of the load.
+    case 'changeAuth':
+      return command.change.action === 'revokeToken' ? 0 : 1;
     case 'txn':
       return command.ownsRecords ? costOfRecordTxn(command) : putsIn(command);
     case 'configPublish':

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { Code } from '../../../src/base/errors.js';
 import { TokenBucket } from '../../../src/server/usage/token-bucket.js';
+import { writeCostOf } from '../../../src/server/usage/write-cost.js';
 import { kvService, watchService } from '../../../src/wire/proto/gen/etcd.js';
 import { instance } from '../../protocols/eureka/rest.js';
 import { NacosClient } from '../../protocols/nacos/client.js';
@@ -78,6 +79,12 @@ describe('writes per second', () => {
       expect(await send(method, path), path).toMatchObject({ status: 200 });
     await client.quotas.remove({ scope: 'anonymous' });
     await api.client.call(kvService.put, { key });
+  });
+
+  test('revoking a token and deleting a schema are free', () => {
+    const schema = { kind: 'putSchema', namespace: 'n', pattern: '*' } as const;
+    expect([writeCostOf(schema), writeCostOf({ ...schema, text: '{}' })]).toEqual([0, 1]);
+    expect(writeCostOf({ kind: 'changeAuth', change: { action: 'revokeToken', user: 'ann', name: 't' } })).toBe(0);
   });
 
   test('a txn pays for each put, and the error says when to retry', async () => {
