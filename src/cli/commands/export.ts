@@ -87,7 +87,8 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
     terminal.writeError(
       `exported: ${counted(exported.keys, 'key')}, ${counted(exported.documents, 'document')}, at revision ${revision}${leasedNote}${secretsNote}`,
     );
-    for await (const line of omissions({ cluster, auth: client.auth, revision }, options, exported))
+    const { auth, quotas } = client;
+    for await (const line of omissions({ cluster, auth, quotas, revision }, options, exported))
       terminal.writeError(line);
   } catch (error) {
     throw error instanceof Refused ? new CommandError(error.message) : error;

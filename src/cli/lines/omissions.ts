@@ -20,6 +20,7 @@ import type { Exported } from './export-lines.js';
 interface Source {
   readonly cluster: EtcdServer;
   readonly auth: QuorateClient['auth'];
+  readonly quotas: QuorateClient['quotas'];
   readonly revision: string;
 }
 
@@ -54,7 +55,7 @@ export async function* omissions(source: Source, scope: Scope, exported: Exporte
 }
 
 function* kindsOf(
-  { cluster, auth, revision }: Source,
+  { cluster, auth, quotas, revision }: Source,
   { prefix, documents }: Scope,
   exported: Exported,
 ): Generator<Kind> {
@@ -86,6 +87,7 @@ function* kindsOf(
   yield ['status overrides', under(OVERRIDE_ROOT)];
   yield ['Consul nodes', under(nodeRoot)];
   yield ['Consul sessions', under(sessionRoot)];
+  yield ['quotas', async () => (await quotas.list()).length];
   yield ['users and their tokens', async () => (await auth.users()).length];
   yield [
     'roles',

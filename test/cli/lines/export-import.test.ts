@@ -107,6 +107,7 @@ test('export lists the in-scope data that it cannot represent', async () => {
   await client.config.putNamespace('strict', { checkForm: true });
   await client.config.put('spring/a', '1');
   await client.config.putNamespace('spring', { merge: 'spring' });
+  await client.quotas.set({ scope: 'default-user' }, { leases: 10 });
   await client.auth.addRole('reader', ['key read *']);
   await client.auth.addUser('ann', { roles: ['reader'] });
   await quorate(source, 'import -', '{"key":"/solr/a","value":"1"}');
@@ -119,6 +120,7 @@ test('export lists the in-scope data that it cannot represent', async () => {
       'omitted: Consul sessions (1)',
       'omitted: users and their tokens (1)',
       'omitted: roles (1)',
+      'omitted: quotas (1)',
       expect.stringContaining('znodes'),
     ]),
   );
