@@ -132,6 +132,6 @@ test('reports an exceeded quota and stops', async () => {
   target.replica.quotaBytes = target.replica.space.usedBytes;
   expect(await importing()).toEqual({
     code: CommandExit.FAILED,
-    said: expect.stringContaining("because of the cluster's quota (NO_SPACE)"),
+    said: expect.stringContaining("because of the cluster's quota (NO_SPACE) or a tenant quota"),
   });
 });

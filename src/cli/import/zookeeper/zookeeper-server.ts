@@ -13,7 +13,6 @@ import type { JuteWriter } from '../../../protocols/zookeeper/jute/writer.js';
 import type { Servers } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { pause } from '../etcd-server.js';
-import { quotaError } from '../quota-error.js';
 import { JuteClient, type Reply } from './jute-client.js';
 
 const pauseMs = 200;
@@ -86,8 +85,11 @@ export class ZooKeeperServer {
     if (code === ZnodeCode.noAuth) throw this.denied(path);
     if (code === ZnodeCode.unimplemented)
       throw new CommandError('--endpoints must list client ports of a Quorate cluster', CommandExit.USAGE);
+    // The protocol has one code for all quotas, and no error text.
     if (code === ZnodeCode.quotaExceeded && this.role !== 'ZooKeeper')
-      throw quotaError(shownPath(path), 'delete unneeded data or raise the quota, then run the command again');
+      throw new CommandError(
+        `the import stopped at ${shownPath(path)} because of the cluster's quota (NO_SPACE) or a tenant quota (QUOTA_EXCEEDED): see "quorate status" and "quorate quota list". Delete unneeded data or raise the quota, then repeat the entire import`,
+      );
     const [name = `error ${code}`] = Object.entries(ZnodeCode).find(([, known]) => known === code) ?? [];
     throw new CommandError(`${this.role} rejected ${shownPath(path)}: ${name}`);
   }
