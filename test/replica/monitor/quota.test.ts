@@ -41,7 +41,7 @@ const alarms = (member: TestMember) => member.running.alarms.map((alarm) => `${a
 
 test('the smallest quota of all members applies, and rejected writes do not enter the log', async () => {
   const [first, second, third] = await start({ quotas: [10 * quota, undefined, quota] });
-  const taken = await fill(first);
+  const taken = await fill(first, '/jobs/');
   expect(taken).toBeGreaterThan(40);
   expect(taken).toBeLessThan(quota / 300);
   const { lastIndex } = first.running.status();
@@ -51,10 +51,11 @@ test('the smallest quota of all members applies, and rejected writes do not ente
     expect(member.running.space).toMatchObject({ quotaBytes: quota, member: 3 });
   }
   expect(first.running.status().lastIndex).toBe(lastIndex);
+  expect(first.running.alarms[0]?.message).toContain('The largest consumer is key prefix "/jobs/"');
   // Existing keys can still be updated and read.
-  expect(await statusOf(second.put('key0', 'other'))).toBe('OK');
-  expect(await statusOf(third.read('key0'))).toBe('OK');
-  expect(text(third.get('key0')?.value ?? Buffer.of())).toBe('other');
+  expect(await statusOf(second.put('/jobs/0', 'other'))).toBe('OK');
+  expect(await statusOf(third.read('/jobs/0'))).toBe('OK');
+  expect(text(third.get('/jobs/0')?.value ?? Buffer.of())).toBe('other');
 });
 
 test('accepts deletions and reuses the freed space immediately, repeatedly', async () => {
