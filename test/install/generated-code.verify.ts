@@ -5,10 +5,10 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { packageFile } from '../../src/base/package.js';
 import { runOrThrow } from '../compat/processes.js';
-import { protoFiles } from '../compat/raw.js';
+import { publicProtoFiles } from '../compat/raw.js';
 
 const protoDirectory = packageFile('proto');
-const files = protoFiles(protoDirectory).filter((file) => !file.startsWith('quorate/internal/'));
+const files = publicProtoFiles(protoDirectory);
 
 function scratch(): string {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-protoc-'));
