@@ -23,8 +23,8 @@ const measureMs = { ok: 1_000, low: 250, full: 250 };
 const remeasureShare = 1 / 16;
 /** An older report no longer limits writes: a member that is down or paused must not stop the cluster. */
 const reportTtlMs = 3_000;
-/** The `disk` alarm outlasts its cause by this long, so that it does not flap while compactions keep freeing space. */
-const warningHoldMs = 10_000;
+/** An alarm outlasts its cause by this long, so that it does not flap while compactions keep freeing space. */
+const alarmHoldMs = 10_000;
 
 interface Report extends DiskStatus {
   readonly at: number;
@@ -46,8 +46,9 @@ export class DiskSpace {
   /** The member with the least space above its reserve. Undefined if no member has reported. */
   private tightest: { readonly name: string; readonly report: Report } | undefined;
   private readonly reports = new Map<MemberId, Report>();
-  /** When each member's disk was last reported as low or full. */
+  /** When each member's disk was last reported as low or full, and as full. */
   private readonly lowAt = new Map<MemberId, number>();
+  private readonly fullAt = new Map<MemberId, number>();
   private isMeasuring = false;
   private measuredAt = Number.NEGATIVE_INFINITY;
 
@@ -117,6 +118,7 @@ export class DiskSpace {
     const at = this.options.scheduler.now();
     this.reports.set(member, { ...status, at, writtenBytes: this.writtenBytes });
     if (status.state !== 'ok') this.lowAt.set(member, at);
+    if (status.state === 'full') this.fullAt.set(member, at);
     this.evaluate(at);
   }
 
@@ -132,8 +134,9 @@ export class DiskSpace {
       const report = this.reports.get(id);
       if (!report || now - report.at > reportTtlMs) continue;
       if (this.headroomOf(report) < this.headroom) this.tightest = { name, report };
-      if (now - (this.lowAt.get(id) ?? Number.NEGATIVE_INFINITY) > warningHoldMs) continue;
-      const kind = report.state === 'full' ? 'diskfull' : 'disk';
+      const isRecent = (at = Number.NEGATIVE_INFINITY): boolean => now - at <= alarmHoldMs;
+      if (!isRecent(this.lowAt.get(id))) continue;
+      const kind = isRecent(this.fullAt.get(id)) ? 'diskfull' : 'disk';
       const known = this.alarms.list.find((alarm) => alarm.kind === kind && alarm.member === id);
       const message =
         known?.message ?? (kind === 'disk' ? lowMessage : fullMessage)(name, report) + this.consumerText();

@@ -78,6 +78,15 @@ describe("when one follower's disk runs low", () => {
     expect(await send(put('d', '1'))).toEqual(['OK']);
   });
 
+  test('the diskfull alarm outlasts a short recovery, but writes resume at once', async () => {
+    await start();
+    await setFree(200 * MiB, 'diskfull');
+    low.disk.freeBytes = 500 * MiB;
+    while ((await send(put('c', '1')))[0] !== 'OK') await cluster.tick(1);
+    expect(writer.running.alarms.map(({ kind }) => kind)).toEqual(['diskfull']);
+    await setFree(500 * MiB, 'disk');
+  });
+
   test('a burst between two measurements stops at the reserve', async () => {
     await start();
     await setFree(260 * MiB, 'disk');
