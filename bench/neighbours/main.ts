@@ -17,6 +17,7 @@ import { Team, teamSchema } from './team.js';
 const usageText = `npm run bench -- neighbours [options]
   --only row,row   run only these rows; a name may end in *
   --seconds S      how long the noisy team runs in each row (default 10); the quiet phase takes half as long
+  --write-rate N   each user's writesPerSecond quota (default 1000); three times this must fit the host
   --no-quotas      set no quotas, to see what fair queuing alone achieves
 
 ${rows.map(({ name, about }) => `  ${name.padEnd(16)} ${about}`).join('\n')}`;
@@ -25,11 +26,13 @@ const { values } = parseArgs({
   options: {
     only: { type: 'string', default: '*' },
     seconds: { type: 'string' },
+    'write-rate': { type: 'string' },
     'no-quotas': { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
 });
 const seconds = parseInteger('seconds', values.seconds) ?? 10;
+const writesPerSecond = parseInteger('write-rate', values['write-rate']) ?? 1_000;
 const password = 'of the benchmark';
 const MiB = 2 ** 20;
 
@@ -50,7 +53,7 @@ async function enableAuthentication(address: string): Promise<void> {
 
 /** Both teams get the same quotas. */
 async function setQuotas({ quotas }: QuorateClient): Promise<void> {
-  const perUser = { leases: 5_000, proposals: 100, watches: 2_000, connections: 50, writesPerSecond: 1_000 };
+  const perUser = { leases: 5_000, proposals: 100, watches: 2_000, connections: 50, writesPerSecond };
   await quotas.set({ scope: 'default-user' }, perUser);
   for (const team of ['team', 'noisy']) {
     await quotas.set({ scope: 'namespace', name: `${namespace}/${team}/` }, { bytes: 64 * MiB, documents: 2_000 });
