@@ -302,6 +302,14 @@ export const limits = {
   snapshotChunkBytes: 256 * KiB,
   /** Maximum concurrent RPCs on one client connection. */
   streamsPerConnection: 100_000,
+  /**
+   * How many quota rejections a user gets from a member without delay, the longest delay of further ones, and the
+   * memory that delayed requests may hold.
+   */
+  promptRejectionsPerSecond: 100,
+  rejectionDelayMs: 2_000,
+  delayedRejectionBytesPerUser: 8 * 1024 * 1024,
+  delayedRejectionBytes: 16 * 1024 * 1024,
   /** Maximum response size in the etcd API, where clients set their own receive limit. */
   etcdResponseBytes: 512 * MiB,
   /** Maximum time that an etcd request waits for the cluster. */

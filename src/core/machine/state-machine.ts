@@ -31,7 +31,14 @@ import { AuthTable } from './auth/table.js';
 import type { Batch, Request, Run } from './batch.js';
 import { type BoundsAt, boundsAt } from './bounds.js';
 import { BulkStreams, checkFreshPacket, type RunOperation } from './bulk-streams.js';
-import { applyCommand, type Command, growthOf, missingForCommand, type SingleCommand } from './commands/all.js';
+import {
+  applyCommand,
+  type Command,
+  checkCommand,
+  growthOf,
+  missingForCommand,
+  type SingleCommand,
+} from './commands/all.js';
 import { readTxn } from './commands/txn.js';
 import { configAt, configHistory, configVersion } from './config/config-view.js';
 import { DocumentVersions } from './config/document-versions.js';
@@ -472,6 +479,13 @@ export class StateMachine {
   /** Returns the error that starting a release of the publication would cause now, or undefined if it would start. */
   checkRelease(publication: Publication): ErrorResult | undefined {
     return checkPublication(this.parts, publication) ?? checkRelease(this.parts, publication);
+  }
+
+  /** Returns the error that the command would cause now, if that is known to be QUOTA_EXCEEDED. */
+  checkQuota(command: Command, principal: Principal, wallMs: number): ErrorResult | undefined {
+    if (command.kind === 'bulk' || this.authorize(command, principal, wallMs)) return undefined;
+    const error = checkCommand({ ...this.parts, principal, wallMs }, command);
+    return error?.reason === 'QUOTA_EXCEEDED' ? error : undefined;
   }
 
   /** Returns the authorization error that the command would cause now, or undefined if it would be allowed. */

@@ -13,6 +13,8 @@ export interface ServerCall {
   readonly isEncrypted: boolean;
   /** The estimated heap usage of the request, unless its transport has already accounted for it. */
   readonly unaccountedBytes?: number;
+  /** The approximate size of the request, if it is known. */
+  readonly requestBytes?: number;
   /**
    * Adds a listener for when the client cancels or disconnects. For a streaming call it also fires once the status is
    * sent.

@@ -105,6 +105,10 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     else this.otherListeners = [listener];
   }
 
+  get requestBytes(): number {
+    return this.reservedBytes;
+  }
+
   /** Starts the call after its headers are parsed. */
   open(): void {
     if (!this.reserve(callBytes + this.head.bytes) || this.method.kind === 'unary') return;

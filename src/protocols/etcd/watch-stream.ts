@@ -138,7 +138,7 @@ export class EtcdWatchStream implements BidiHandler<WatchRequest>, WatchStream {
       this.call.retain(memoryOf(spec));
     } catch (thrown) {
       if (!(thrown instanceof QuorateError)) throw thrown;
-      caller.usage.meters.rejections.note(thrown);
+      this.call.noteRejection(thrown);
       this.rejectCreate(etcdTextOf(thrown).text);
       return;
     }

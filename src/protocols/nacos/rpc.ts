@@ -93,6 +93,6 @@ export class RpcCall extends Call<object> {
  */
 function withHeaders(call: SingleCall, headers: Envelope['headers']): ServerCall {
   const metadata: Metadata = { get: (name) => [headers.get(name) ?? []].flat() };
-  const { deadline, socket, isEncrypted } = call;
-  return { metadata, deadline, socket, isEncrypted, onClose: (listener) => call.onClose(listener) };
+  const { deadline, socket, isEncrypted, requestBytes = 0 } = call;
+  return { metadata, deadline, socket, isEncrypted, requestBytes, onClose: (listener) => call.onClose(listener) };
 }

@@ -62,10 +62,9 @@ export class DiskGate {
     const operations = command.kind === 'txn' ? operationsOf(command) : [];
     const written = operations.flatMap((each) => (each.kind === 'put' ? each.key : []));
     const exists = (key: Key): boolean => this.machine().leaseOf(key) !== undefined;
-    // Renewing a Consul TTL check creates its timer record if the check had expired.
     const isTimer = (key: Key): boolean => key.startsWith(ttlRoot);
     const isRenewal = written.some(isTimer) && written.every((key) => isTimer(key) || exists(key));
-    if (growth === 'new' && !isRenewal) return false;
+    if (growth === 'new') return false;
     // Deregistering a Consul service, or ending a session, also updates the records that refer to it.
     const isRemoval = operations.some(
       (each) => each.kind === 'deleteRange' && (each.end !== undefined || exists(each.key)),

@@ -15,6 +15,7 @@ import { HeldWatches } from '../usage/held-watches.js';
 import { Caller, type Suspendable } from './caller.js';
 import type { Calls } from './calls.js';
 import { waitUntil as endOfWait } from './deadline.js';
+import type { Failure } from './status.js';
 
 type AccessOnly =
   | 'machine'
@@ -166,6 +167,18 @@ export abstract class Access implements Suspendable {
   countAsWatch(): void {
     const subject = this.caller.needs.find((each) => 'verb' in each);
     this.watches.add('', this.caller, subject);
+  }
+
+  /**
+   * Calls `send` later if the failure is a quota rejection, and the user has had too many (see RejectionDelays).
+   * @returns false if the failure is not delayed, and `send` will not be called
+   */
+  protected delayRejection({ reason }: Failure, send: () => void): boolean {
+    if (reason !== 'QUOTA_EXCEEDED') return false;
+    const { transport } = this;
+    return this.caller.usage.delayRejection(transport.requestBytes ?? 0, this.waitUntil, () => {
+      if (!this.calls.requests.attempt(this.path, send)) transport.socket.destroy();
+    });
   }
 
   /** Releases the request's heap and watches when it ends. */

@@ -314,7 +314,10 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
     this.finish();
     const isSent = this.calls.requests.attempt(this.path, () => {
       this.caller.noteFailure(failure);
-      this.sendFailure(failure);
+      const send = (): void => this.sendFailure(failure);
+      if (!this.delayRejection(failure, send)) send();
+      // Do not keep the command in memory during the delay.
+      else this.waiting &&= nothingToCancel;
     });
     // If the error could not be sent, close the connection, or the client would wait forever.
     if (!isSent) this.transport.socket.destroy();

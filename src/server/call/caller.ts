@@ -18,6 +18,7 @@ import { parseBasicAuth } from '../auth/authenticator.js';
 import { type Origin, originOf } from '../auth/origin.js';
 import type { Session } from '../auth/sessions.js';
 import { CallerUsage } from '../usage/caller-usage.js';
+import { replicateUnlessOverQuota } from '../usage/early-rejection.js';
 import { CallAudit, enablesAuthentication } from './call-audit.js';
 import type { Calls } from './calls.js';
 import { leasesUsedBy, memberChecksLeaseOwners, mustRejectLease } from './foreign-leases.js';
@@ -296,15 +297,19 @@ export class Caller {
   }
 
   /**
-   * Checks a command against the caller's permissions and write rate, and replicates it in the caller's name, with an
+   * Checks a command against the caller's permissions and quotas, and replicates it in the caller's name, with an
    * audit entry. See Replica.submit.
    */
   submit(command: Command, requestId: string, deadlineMs: number, done: OutcomeCallback, queue: CommandQueue): Waiting {
     this.checkCommand(command, requestId);
     const rejection = this.usage.chargeWrite(command);
-    if (!rejection) return this.replicate(command, requestId, deadlineMs, done, queue);
-    const resubmit = () => this.replicate(command, requestId, deadlineMs, done, queue);
-    return rejectUnlessRetry(this.calls.replica, rejection, requestId, deadlineMs, done, resubmit, this.principal);
+    if (!rejection && !this.usage.wasRejected) return this.replicate(command, requestId, deadlineMs, done, queue);
+    const { principal } = this;
+    const { replica } = this.calls;
+    const replicate = () => this.replicate(command, requestId, deadlineMs, done, queue);
+    return rejection
+      ? rejectUnlessRetry(replica, rejection, requestId, deadlineMs, done, replicate, principal)
+      : replicateUnlessOverQuota(replica, { command, requestId, principal }, deadlineMs, done, replicate);
   }
 
   private replicate(

@@ -76,6 +76,7 @@ export class Calls {
 
   stop(): void {
     this.stopping = true;
+    this.meters.delays.stop();
     this.replica.permissionListeners.delete(this.checkPermissions);
     clearInterval(this.timer);
     this.balancer.stop();

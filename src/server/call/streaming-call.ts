@@ -25,7 +25,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   private running: Running | undefined;
   private closed = false;
   private stopped = false;
-  /** Number of pending promises that keep input paused. The handler can also pause input, through `paused`. */
+  /** Number of pending promises and delayed rejections that keep input paused. The handler can also pause input, through `paused`. */
   private holds = 0;
   private paused = false;
 
@@ -63,11 +63,25 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
 
   /** Runs `step` when the promise resolves. Input is paused until then. */
   after<T>(promise: Promise<T>, step: (value: T) => void): void {
-    if (this.holds++ === 0) this.input.pause();
+    this.holdInput();
     promise.then((value) => {
       if (!this.stopped) this.attempt(() => step(value));
-      if (--this.holds === 0 && !this.paused) this.input.resume();
+      this.releaseInput();
     }, this.fail);
+  }
+
+  /** Counts a rejection that does not end the stream. Input is paused for a while if the user has had too many. */
+  noteRejection(rejection: QuorateError): void {
+    this.calls.meters.rejections.note(rejection);
+    if (this.delayRejection(rejection, () => this.releaseInput())) this.holdInput();
+  }
+
+  private holdInput(): void {
+    if (this.holds++ === 0) this.input.pause();
+  }
+
+  private releaseInput(): void {
+    if (--this.holds === 0 && !this.paused) this.input.resume();
   }
 
   /** Ends the stream if the caller no longer has the required permissions. */
@@ -119,7 +133,8 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     this.stopped = true;
     const hasEnded = this.calls.requests.attempt(this.path, () => {
       this.running?.cancel();
-      this.end(error);
+      if (this.delayRejection(error, () => this.closed || this.end(error))) this.holdInput();
+      else this.end(error);
     });
     if (!hasEnded) this.transport.socket.destroy();
   }

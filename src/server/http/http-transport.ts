@@ -24,6 +24,10 @@ export class HttpTransport implements ServerCall {
     return headBytesOf(this.response.req);
   }
 
+  get requestBytes(): number {
+    return Number(this.response.req.headers['content-length'] ?? 0);
+  }
+
   onClose(listener: CloseListener): void {
     const notify = () => listener.onClose();
     if (this.response.destroyed) setImmediate(notify);

@@ -6,7 +6,7 @@ import { ANONYMOUS, type Principal } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import type { BulkOperation } from '../../core/machine/commands/bulk.js';
-import { asError, failure } from '../../core/machine/failure.js';
+import { failure } from '../../core/machine/failure.js';
 import { quotaExceeded } from '../../core/machine/quotas/errors.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ErrorResult } from '../../core/machine/types.js';
@@ -17,11 +17,14 @@ import { decodeCommand, encodeCommand } from '../../replica/codec/command-codec.
 import type { Origin } from '../auth/origin.js';
 import type { ConnectionUse } from './connection-use.js';
 import type { Meters } from './meters.js';
+import { rejectionError } from './rejections.js';
 import type { UserMeter } from './user-meter.js';
 import { writeCostOf } from './write-cost.js';
 
 /** A longer pause of a bulk stream would make the client look for another member. */
 const maxBulkPauseMs = 500;
+/** For this long after a rejection, the member checks the user's writes before it replicates them. */
+const earlyCheckMs = 5_000;
 
 /** The part of Caller that quotas depend on. */
 interface Identity {
@@ -104,7 +107,7 @@ export class CallerUsage {
     const verbs = needs.flatMap((each) => ('verb' in each ? each.verb : []));
     const isRead = verbs.length > 0 && verbs.every((verb) => verb === 'read' || verb === 'secrets');
     const rejection = isRead ? this.connectionRejection() : undefined;
-    return rejection && asError(rejection);
+    return rejection && rejectionError(rejection);
   }
 
   /** @throws QuorateError QUOTA_EXCEEDED if the user may not open another watch */
@@ -113,7 +116,17 @@ export class CallerUsage {
     if (!quota) return;
     const isFull = meter.watches >= (quota.limits.watches ?? Number.POSITIVE_INFINITY);
     const rejection = this.connectionRejection() ?? (isFull && quotaExceeded(quota, 'watches', meter.watches, here));
-    if (rejection) throw asError(rejection);
+    if (rejection) throw rejectionError(rejection);
+  }
+
+  /** True if a quota has recently rejected one of the user's requests, so that the next one may be a retry. */
+  get wasRejected(): boolean {
+    return this.caller.machine.quotas.size > 0 && performance.now() - this.meter.rejectedAtMs < earlyCheckMs;
+  }
+
+  /** See RejectionDelays.add. */
+  delayRejection(requestBytes: number, deadlineMs: number, send: () => void): boolean {
+    return this.meters.delays.add(this.connectionUse, requestBytes, deadlineMs, send);
   }
 
   /** Charges a command to the user's write rate, or returns the error to reject it with. */
@@ -125,7 +138,7 @@ export class CallerUsage {
     // A txn that is larger than the bucket borrows from the following seconds. ZooKeeper's batches can be split instead.
     const mayBorrow = command.kind !== 'znodeWrite' || command.transactions.length === 1;
     const rejection = quota && this.takeTokens(quota, cost, mayBorrow);
-    if (rejection) return asError(rejection);
+    if (rejection) return rejectionError(rejection);
     this.meter.writes.total += cost;
     this.isWriteAdmitted ||= cost > 0;
     return undefined;

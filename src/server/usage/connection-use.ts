@@ -9,6 +9,8 @@ export class ConnectionUse {
   isOverQuota = true;
   /** When the latest request was rejected for that reason, or undefined if it was not. */
   rejectedAtMs: number | undefined;
+  /** The number of rejections that have not been sent yet. */
+  delayedRejections = 0;
   private isCounted = false;
 
   constructor(

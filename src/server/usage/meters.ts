@@ -8,6 +8,7 @@ import { type Origin, originOf } from '../auth/origin.js';
 import { type ConnectionUse, ConnectionUsers } from './connection-use.js';
 import { PlaceMeters } from './place-meters.js';
 import { rateWindowMs } from './rate.js';
+import { RejectionDelays } from './rejection-delays.js';
 import { Rejections } from './rejections.js';
 import { StoredUsage } from './stored-usage.js';
 import { UserMeter } from './user-meter.js';
@@ -20,6 +21,7 @@ export class Meters {
   readonly places = new PlaceMeters();
   readonly stored = new StoredUsage();
   readonly rejections: Rejections;
+  readonly delays = new RejectionDelays();
   /** Connections whose latest request was rejected for the connections quota. */
   readonly surplus = new Set<ConnectionUse>();
   private readonly connections = new WeakMap<Origin, ConnectionUsers>();
@@ -67,6 +69,7 @@ export class Meters {
   private closeSurplus(busy: ReadonlySet<Origin>, nowMs: number): void {
     for (const use of this.surplus) {
       const { rejectedAtMs, isOverQuota, connection } = use;
+      if (use.delayedRejections > 0) continue;
       if (rejectedAtMs !== undefined && nowMs - rejectedAtMs < lingerMs) continue;
       this.surplus.delete(use);
       const isIdle = rejectedAtMs !== undefined && connection.last === use && !busy.has(originOf(connection.socket));

@@ -1,5 +1,8 @@
+import type { QuorateError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
 import { ThrottledLog } from '../../base/throttled-log.js';
+import { asError } from '../../core/machine/failure.js';
+import type { ErrorResult } from '../../core/machine/types.js';
 import type { Failure } from '../call/status.js';
 
 /** Further quotas share the scope `other`, which bounds the metric's series and the log. */
@@ -10,6 +13,15 @@ export interface Rejected {
   readonly name: string;
   readonly resource: string;
   count: number;
+}
+
+/** Like asError, but without a stack trace, which costs more than the rest of a rejection. */
+export function rejectionError(result: ErrorResult): QuorateError {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  const error = asError(result);
+  Error.stackTraceLimit = stackTraceLimit;
+  return error;
 }
 
 /** Counts and logs the requests that this member has rejected for a tenant quota. */

@@ -10,6 +10,11 @@ export class UserMeter {
   readonly requests = new Rate();
   readonly writes = new Rate();
   readonly bucket = new TokenBucket();
+  /** When a quota last rejected one of the user's requests. */
+  rejectedAtMs = Number.NEGATIVE_INFINITY;
+  /** Rejections are delayed until this time, and `delayedBytes` is the memory that they hold (see RejectionDelays). */
+  nextRejectionAtMs = Number.NEGATIVE_INFINITY;
+  delayedBytes = 0;
 
   /** @param user a user's ID, or ANONYMOUS */
   constructor(readonly user: Principal) {}

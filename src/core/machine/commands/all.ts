@@ -9,7 +9,7 @@ import { need, type RequiredPermission } from '../../model/grant.js';
 import type { Rights } from '../../model/rights.js';
 import { type Growth, plainGrowth } from '../growth.js';
 import type { Parts } from '../parts.js';
-import type { DeleteRangeCommand, PutCommand, Result, TxnCommand } from '../types.js';
+import type { DeleteRangeCommand, ErrorResult, PutCommand, Result, TxnCommand } from '../types.js';
 import { type AuditHeadsCommand, auditHeads } from './audit-heads.js';
 import type { BulkCommand } from './bulk.js';
 import { type ChangeAuthCommand, changeAuth } from './change-auth.js';
@@ -117,6 +117,11 @@ type Of<K extends SingleKind> = Commands[K] & { readonly kind: K };
 /** See CommandType.apply. */
 export function applyCommand<K extends SingleKind>(parts: Parts, command: Of<K>, detail: boolean): Result {
   return types[command.kind].apply(parts, command, detail);
+}
+
+/** See CommandType.check. */
+export function checkCommand<K extends SingleKind>(parts: Parts, command: Of<K>): ErrorResult | undefined {
+  return types[command.kind].check?.(parts, command);
 }
 
 /**

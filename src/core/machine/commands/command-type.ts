@@ -5,7 +5,7 @@ import type { Rights } from '../../model/rights.js';
 import type { Growth, GrowthKind } from '../growth.js';
 import type { KeySpace } from '../kv/key-space.js';
 import type { Parts } from '../parts.js';
-import type { Result } from '../types.js';
+import type { ErrorResult, Result } from '../types.js';
 
 /** Command kinds, named after the fields of the Command message in proto/quorate/internal/command.proto. */
 export type Kind = NonNullable<CommandOut['kind']>;
@@ -23,6 +23,11 @@ export interface CommandType<K extends Kind, C> {
    * @param detail true if the full result is needed, including previous values and range results
    */
   apply(parts: Parts, command: C, detail: boolean): Result;
+  /**
+   * Runs the checks of `apply` up to that of the tenant quotas, and changes nothing. Without it, a command over a quota
+   * is always rejected through the log.
+   */
+  check?(parts: Parts, command: C): ErrorResult | undefined;
   /** Estimates how much the command grows the state, before it is proposed. A GrowthKind alone means one short key. */
   growth(parts: Parts, command: C): Growth | GrowthKind;
 }

@@ -2,7 +2,9 @@ import { type Publication, requiredPermissions, type VersionLabel } from '../../
 import { withCurrentTypes } from '../config/kept-types.js';
 import { checkPublication, growthOfPublication, writePublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
+import type { Parts } from '../parts.js';
 import { checkPublicationQuota } from '../quotas/publication-quota.js';
+import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 
 export interface ConfigPublishCommand extends Publication, VersionLabel {
@@ -15,12 +17,17 @@ export const configPublish: CommandType<'configPublish', ConfigPublishCommand> =
   /** Applies all changes atomically. */
   apply(parts, given) {
     const command = withCurrentTypes(parts, given);
-    const error = checkPublication(parts, command) ?? checkPublicationQuota(parts, command);
+    const error = check(parts, command);
     if (error !== undefined) return error;
     const versions = writePublication(parts, command, command);
     parts.keys.commit();
     return { kind: 'configPublish', versions };
   },
+  check: (parts, given) => check(parts, withCurrentTypes(parts, given)),
   missingPermission: (rights, command) => requiredPermissions(command).find((each) => !rights.allows(each)),
   growth: growthOfPublication,
 };
+
+function check(parts: Parts, command: ConfigPublishCommand): ErrorResult | undefined {
+  return checkPublication(parts, command) ?? checkPublicationQuota(parts, command);
+}

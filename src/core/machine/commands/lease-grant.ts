@@ -20,6 +20,7 @@ export const leaseGrant: CommandType<'leaseGrant', LeaseGrantCommand> = {
       ? granted
       : { kind: 'leaseGrant', id: granted.lease.id, ttlMs: granted.lease.ttlMs };
   },
+  check: (parts) => checkUserQuota(parts, 'leases'),
   missingPermission: (rights) => rights.missing(need.lease),
   growth: () => 'new',
 };

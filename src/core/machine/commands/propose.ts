@@ -51,16 +51,18 @@ export const propose: CommandType<'propose', ProposeCommand> = {
       ...permissionsFor(command.terms.override ? 'override' : 'write', command),
       ...permissionsFor('write', proposals.get(command.replaces)),
     ].find((each) => !rights.allows(each)),
+  check(parts, command) {
+    const superseded = parts.proposals.get(command.replaces);
+    const invalid = checkChanges(parts, command) ?? checkSuperseded(command.replaces, superseded);
+    return invalid ?? checkProposal(parts, proposalOf(parts, command, superseded), command, superseded);
+  },
   apply(parts, command) {
     if (parts.level < since.proposals) return failure('LEVEL_NOT_KNOWN', 'proposals need all members to know them');
     const superseded = parts.proposals.get(command.replaces);
     const invalid = checkChanges(parts, command) ?? checkSuperseded(command.replaces, superseded);
     if (invalid) return invalid;
     const proposal = proposalOf(parts, command, superseded);
-    const error =
-      checkAuthors(parts, proposal) ??
-      checkOpenLimit(parts, proposal, superseded) ??
-      checkProposalQuota(parts, proposal, command, superseded);
+    const error = checkProposal(parts, proposal, command, superseded);
     if (error) return error;
     // The reason is stored in replicated state and must stay byte for byte.
     if (superseded)
@@ -78,6 +80,19 @@ export const propose: CommandType<'propose', ProposeCommand> = {
     return growth.kind === 'none' ? growth : { ...growth, kind: 'new' };
   },
 };
+
+function checkProposal(
+  parts: Parts,
+  proposal: Proposal,
+  command: ProposeCommand,
+  superseded: Proposal | undefined,
+): ErrorResult | undefined {
+  return (
+    checkAuthors(parts, proposal) ??
+    checkOpenLimit(parts, proposal, superseded) ??
+    checkProposalQuota(parts, proposal, command, superseded)
+  );
+}
 
 function checkChanges(parts: Parts, command: ProposeCommand): ErrorResult | undefined {
   const { plan, untilMs } = command.terms;

@@ -18,12 +18,13 @@ export const put: CommandType<'put', PutCommand> = {
   toMessage: putToMessage,
   fromMessage: putFromMessage,
   apply(parts, command, detail) {
-    const error = isReserved(command.key) ? reservedKey() : checkPut(parts, command);
+    const error = checkPut(parts, command);
     if (error !== undefined) return error;
     const result = runPut(parts, command, detail);
     parts.keys.commit();
     return result;
   },
+  check: checkPut,
   missingPermission: missingForPut,
   growth: (parts, { key, value, lease }) => growthOfPut(parts, key, value, lease),
 };
@@ -47,6 +48,7 @@ const DONE: PutResult = { kind: 'put', previous: undefined };
 
 /** Validates a standalone put. The lease is checked first, as in etcd. */
 function checkPut(parts: Parts, command: PutCommand): ErrorResult | undefined {
+  if (isReserved(command.key)) return reservedKey();
   const error = checkPutLease(parts, command) ?? checkPutIgnoreFlags(parts, command);
   if (error !== undefined || !parts.quotas.limitsStorage) return error;
   return checkPutQuota(parts, command.key, valueBytesOf(parts, command));

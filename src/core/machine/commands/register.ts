@@ -14,6 +14,7 @@ import { formerLeases, registered } from '../registry/instance-json.js';
 import { type JsonObject, parseObject } from '../registry/json-object.js';
 import { leaseMismatch, removeIfIdle } from '../registry/ownership.js';
 import { overrideOf } from '../registry/status-overrides.js';
+import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 
 export interface RegisterCommand {
@@ -48,9 +49,7 @@ export const register: CommandType<'register', RegisterCommand> = {
     const replaced = replacedAt(parts, key);
     const { before, older } = replaced;
     const leaseError = command.lease === NO_LEASE ? checkUserQuota(parts, 'leases') : undefined;
-    const error = keys.index.get(key)?.live
-      ? checkReplacementQuota(parts, [{ key, json: command.json }])
-      : (checkPutQuota(parts, key, command.json.length) ?? leaseError);
+    const error = checkQuotas(parts, command);
     if (error) return error;
     let lease = leases.getClientLease(command.lease);
     if (lease === undefined) {
@@ -67,6 +66,7 @@ export const register: CommandType<'register', RegisterCommand> = {
     keys.commit();
     return { kind: 'register', lease: lease.id, ttlMs: lease.ttlMs };
   },
+  check: checkQuotas,
   missingPermission: (rights, { namespace, service, lease }, parts, principal) =>
     rights.missing(need.service('register', namespace, service)) ?? missingForLease(rights, lease, parts, principal),
   growth(parts, { namespace, service, instance, json, lease }) {
@@ -74,6 +74,14 @@ export const register: CommandType<'register', RegisterCommand> = {
     return lease === NO_LEASE ? { ...growth, bytes: growth.bytes + LEASE_BYTES } : growth;
   },
 };
+
+function checkQuotas(parts: Parts, command: RegisterCommand): ErrorResult | undefined {
+  if (parts.quotas.size === 0) return undefined;
+  const key = instanceKey(command.namespace, command.service, command.instance);
+  if (parts.keys.index.get(key)?.live) return checkReplacementQuota(parts, [{ key, json: command.json }]);
+  const leaseError = command.lease === NO_LEASE ? checkUserQuota(parts, 'leases') : undefined;
+  return checkPutQuota(parts, key, command.json.length) ?? leaseError;
+}
 
 /** The registration that a new one replaces. */
 interface Replaced {

@@ -3,6 +3,7 @@
 import { assert, unreachable } from '../../../base/assert.js';
 import type { Key, LeaseId } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
+import { ttlRoot } from '../../model/consul-keys.js';
 import { need } from '../../model/grant.js';
 import { missingForKeys, restrictTxn } from '../auth/key-rights.js';
 import { LEASE_BYTES, memoryOfKey } from '../footprint.js';
@@ -25,10 +26,17 @@ export const txn: CommandType<'txn', TxnCommand> = {
   toMessage: txnToMessage,
   fromMessage: txnFromMessage,
   apply(parts, command, detail) {
-    const mayWriteAll = command.ownsRecords && parts.level >= since.ownedRecords;
-    if (!mayWriteAll && touchesReserved(parts.keys, command)) return reservedKey();
+    if (isForbidden(parts, command)) return reservedKey();
     const rights = parts.auth.enabled && parts.auth.rightsOf(parts.principal, parts.wallMs);
     return runTxn(parts, rights ? restrictTxn(rights, command) : command, detail);
+  },
+  check(parts, command) {
+    const invalid = isForbidden(parts, command) ? reservedKey() : validateTxn(command, parts.level);
+    if (invalid) return invalid;
+    const path = new Path();
+    decide(parts.keys, command, path);
+    const registry = registryOn(parts, command, path);
+    return checkTxnQuota(parts, operationsOn(parts, command, path), registry);
   },
   missingPermission(rights, command, parts, principal) {
     if (!command.ownsRecords) return missingForKeys(rights, command, parts, principal);
@@ -41,6 +49,15 @@ export const txn: CommandType<'txn', TxnCommand> = {
   },
 };
 
+function isForbidden(parts: Parts, txn: TxnCommand): boolean {
+  const mayWriteAll = txn.ownsRecords && parts.level >= since.ownedRecords;
+  return !mayWriteAll && touchesReserved(parts.keys, txn);
+}
+
+function registryOn(parts: Parts, txn: TxnCommand, path: Path): TxnCommand['registry'] {
+  return txn.ownsRecords && parts.level >= since.registryTxn && path.next() ? txn.registry : undefined;
+}
+
 /**
  * Applies a txn. As in etcd, all compares, including nested ones, are evaluated against the state before the txn. The
  * execution path is therefore known up front, and every operation on it is validated before any is applied. A txn fails
@@ -51,7 +68,7 @@ function runTxn(parts: Parts, txn: TxnCommand, detail: boolean): TxnResult | Err
   if (invalid !== undefined) return invalid;
   const path = new Path();
   decide(parts.keys, txn, path);
-  const registry = txn.ownsRecords && parts.level >= since.registryTxn && path.next() ? txn.registry : undefined;
+  const registry = registryOn(parts, txn, path);
   const quotaError = parts.quotas.size > 0 && checkTxnQuota(parts, operationsOn(parts, txn, path), registry);
   if (quotaError) return quotaError;
   const leaseError = registry && grantLeases(parts, registry);
@@ -209,7 +226,8 @@ class GrowthEstimate {
 
   private put(key: Key, value: Uint8Array, lease?: LeaseId): void {
     const { kind, bytes, surcharge } = growthOfPut(this.parts, key, value, lease);
-    if (kind === 'new') this.created++;
+    // Renewing an expired Consul TTL check restores its timer record. A new check also creates other records.
+    if (kind === 'new' && !key.startsWith(ttlRoot)) this.created++;
     else this.replaced++;
     this.bytes += bytes;
     this.surcharge += surcharge;
