@@ -9,6 +9,7 @@ import { RejectionDelays } from '../../../src/server/usage/rejection-delays.js';
 import { UserMeter } from '../../../src/server/usage/user-meter.js';
 import { kvService, leaseService, watchService } from '../../../src/wire/proto/gen/etcd.js';
 import { configService } from '../../../src/wire/proto/gen/quorate.js';
+import { runChecks } from '../../protocols/consul/run-checks.js';
 import { until } from '../../support/until.js';
 import { startAll } from './member.js';
 
@@ -150,7 +151,9 @@ test('an expired Consul TTL check can pass again at the memory quota', async () 
     send('PUT', '/v1/agent/service/register', { Name, Check: { CheckID: Name, TTL: '10s', Status: 'passing' } });
   await register('db');
   replica.advance(60_000);
-  expect(replica.machine.leaseIds()).toEqual([]);
+  const checks = runChecks(replica);
+  onTestFinished(() => checks.stop());
+  await until('the check expires', async () => (await send('GET', '/v1/agent/checks')).text.includes('"critical"'));
   replica.quotaBytes = replica.machine.memoryBytes - 1;
   expect((await send('PUT', '/v1/agent/check/pass/db')).status).toBe(200);
   expect((await register('web')).status).toBe(500);
