@@ -29,8 +29,6 @@ interface Watch {
 export class EtcdProgram extends Program {
   protected readonly keepAlivePath = leaseKeepAlive.path;
   protected readonly firstRenewalMs = 0;
-  /** The Go client's round robin spreads over both other members. */
-  protected readonly failoverStep = 1 + (this.plan.number % 2);
 
   protected async register(instance: PlannedInstance): Promise<Uint8Array> {
     const granted = await this.call(leaseGrant.path, leaseGrant.request.encode({ TTL: ttlMs / 1_000, ID: 0 }));

@@ -52,8 +52,6 @@ export abstract class Program {
   protected abstract readonly keepAlivePath: string;
   /** The delay before a new lease's first keep-alive. */
   protected abstract readonly firstRenewalMs: number;
-  /** How far along the list of members the program moves when its connection breaks. */
-  protected abstract readonly failoverStep: number;
   /** Registers an instance, and returns the encoded keep-alive request for its lease. */
   protected abstract register(instance: PlannedInstance): Promise<Uint8Array>;
   protected abstract startWatches(): Promise<void>;
@@ -135,7 +133,8 @@ export abstract class Program {
 
   private async connect(): Promise<Connection> {
     const { addresses } = this;
-    if (this.connection) this.position += this.failoverStep;
+    // With both clients, a failed member's programs spread over the two other members.
+    if (this.connection) this.position += 1 + (this.plan.number % 2);
     for (; ; this.position++) {
       if (++this.attempts > addresses.length) await pause(this.backoff.next());
       const connection = await Connection.open(addresses[this.position % addresses.length] ?? '').catch(() => {});

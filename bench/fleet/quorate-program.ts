@@ -30,7 +30,6 @@ interface WatchKind {
 export class QuorateProgram extends Program {
   protected readonly keepAlivePath = keepAlive.path;
   protected readonly firstRenewalMs = ttlMs / 3;
-  protected readonly failoverStep = 1;
   private readonly name = subscriberPrefix();
   private pings: NodeJS.Timeout | undefined;
 

@@ -20,6 +20,8 @@ export class Ring {
   /** Endpoints that receive no new calls. Their calls in flight may still finish. */
   private readonly retired: Endpoint[] = [];
   private position: number;
+  /** The direction of failover, which differs between clients so that a failed member's clients do not all move to one. */
+  private readonly step: 1 | -1;
   /** The hash of the membership that the endpoints came from, or 0 before the first refresh. */
   private membersHash = 0;
 
@@ -38,7 +40,9 @@ export class Ring {
     this.endpoints = addresses.map((address, position) => new Endpoint(address, position, open));
     this.configured = new Set(addresses);
     // Start at a random endpoint, so that clients spread across the members.
-    this.position = Math.floor(random() * addresses.length);
+    const start = random() * addresses.length;
+    this.position = Math.floor(start);
+    this.step = start % 1 > 0.5 ? -1 : 1;
   }
 
   get size(): number {
@@ -73,7 +77,7 @@ export class Ring {
 
   /** Returns the next endpoint in the ring. */
   after(endpoint: Endpoint): Endpoint {
-    return this.at(endpoint.position + 1);
+    return this.at(endpoint.position + this.size + this.step);
   }
 
   find(address: string): Endpoint | undefined {

@@ -16,6 +16,20 @@ describe('connect', () => {
   });
 });
 
+test("a failed member's clients spread over both other members", async ({ onTestFinished }) => {
+  const cluster = await FakeCluster.start(3);
+  onTestFinished(() => cluster.stop());
+  const served: number[] = [];
+  for (const [position, member] of cluster.members.entries())
+    member.onUnary(configService.get, (_request, call) => {
+      if (position > 0) served.push(position);
+      call.reject(position > 0 ? 'CONFIG_NOT_FOUND' : 'MEMBER_STOPPING');
+    });
+  // All four values select the first member.
+  for (const random of [0, 0.1, 0.2, 0.3]) await cluster.client({ random: () => random }).config.get('prod/a');
+  expect(served).toEqual([1, 1, 2, 2]);
+});
+
 describe('a client', () => {
   let cluster: FakeCluster;
 
