@@ -32,7 +32,8 @@ describe.skipIf(!mountable)('a full disk', () => {
   let cluster: TestCluster;
   let mounted = false;
   beforeEach(async () => {
-    cluster = await TestCluster.prepare();
+    // With a reserve, the cluster would reject the writes before the disk fills.
+    cluster = await TestCluster.prepare({ settings: 'disk: { reserve: off, warning: off }' });
     await mkdir(cluster.dataDirectory(victim), { recursive: true });
     await tmpfs(cluster.dataDirectory(victim));
     mounted = true;
