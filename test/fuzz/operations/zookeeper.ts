@@ -44,8 +44,8 @@ function message(fields: Fields, valid: Fields = fields): Buffer {
 /** Returns the error code of the request, or undefined if the member closed the connection without a reply to it. */
 async function converse(address: string, messages: readonly Buffer[], mayStall: boolean): Promise<number | undefined> {
   const socket = dial(address);
-  const frames = new Frames();
-  socket.on('data', (chunk: Buffer) => frames.add(chunk));
+  const chunks: Buffer[] = [];
+  socket.on('data', (chunk: Buffer) => chunks.push(chunk));
   let hangs = false;
   socket.setTimeout(mayStall ? lingerMs : hangMs, () => {
     hangs = !mayStall;
@@ -54,6 +54,11 @@ async function converse(address: string, messages: readonly Buffer[], mayStall: 
   socket.write(Buffer.concat([...messages, message({ xid: requestXid + 1, op: Op.closeSession })]));
   await once(socket, 'close').catch(() => {});
   if (hangs) throw new Failure(`ZooKeeper's protocol: no reply within ${hangMs} ms`);
+  const received = Buffer.concat(chunks);
+  // The port tells protocols apart by their first bytes, so it takes some corrupted handshakes for HTTP.
+  if (mayStall && received.toString('latin1', 0, 5) === 'HTTP/') return undefined;
+  const frames = new Frames();
+  frames.add(received);
   for (let reply = frames.next(2 ** 30); reply; reply = frames.next(2 ** 30)) {
     if (reply.remaining < 16) continue;
     const [xid, _zxid, code] = [reply.int(), reply.long(), reply.int()];
