@@ -68,27 +68,22 @@ it("Nacos' Node.js SDK reads, writes and follows documents, and registers and di
 
 it("Nacos' Node.js SDK follows a document and discovers instances without credentials", async () => {
   const { address, native } = await startMember();
-  const config = new nacos.NacosConfigClient({ serverAddr: address, cacheDir: await temporaryDirectory() });
-  const naming = new nacos.NacosNamingClient({ logger: { ...console, debug() {}, info() {} }, serverList: address });
+  // In a process of its own, because a closed client throws an uncaught error when its last long poll ends.
+  const driver = new Driver(node, { home: await temporaryDirectory(), env: { SERVERS: address, APP: 'web' } });
   onTestFinished(async () => {
-    config.close();
-    // The package's types omit close().
-    if ('close' in naming && typeof naming.close === 'function') await naming.close();
+    await stop(driver.child, 'SIGKILL');
   });
 
-  await config.publishSingle('web', 'DEFAULT_GROUP', 'first');
-  const received: string[] = [];
-  config.subscribe({ dataId: 'web', group: 'DEFAULT_GROUP' }, (content: string) => received.push(content));
-  await expect.poll(() => received, patiently).toEqual(['first']);
+  await driver.call('publish', 'web', { content: 'first' });
+  await driver.call('listen', 'web');
+  await expect.poll(() => driver.received('web'), patiently).toEqual(['first']);
   await native.config.put('default/web', '\ufeffsecond\r\n');
-  await expect.poll(() => received, patiently).toEqual(['first', '\ufeffsecond\r\n']);
+  await expect.poll(() => driver.received('web'), patiently).toEqual(['first', '\ufeffsecond\r\n']);
 
-  await naming.ready();
-  const instance = { instanceId: '', ip: '127.0.0.1', port: 1, healthy: true, enabled: true };
-  await naming.registerInstance('web', instance);
+  await driver.call('register', 'web', { port: 1 });
   await native.registry.grant({ namespace: 'default', service: 'web', id: 'native', address: '127.0.0.1', port: 2 });
-  expect(await naming.getAllInstances('web')).toMatchObject([{ port: 1 }, { port: 2 }]);
-  await naming.deregisterInstance('web', instance);
+  expect(await driver.call('instances', 'web')).toMatchObject([{ port: 1 }, { port: 2 }]);
+  await driver.call('deregister', 'web', { port: 1 });
   expect(await native.registry.listInstances('default', 'web')).toMatchObject([{ id: 'native' }]);
 });
 
