@@ -36,10 +36,11 @@ const alone = [
   'test/base/{throttled-log,host-lookup,platform,timers}.test.ts',
   'test/client/{client,long-timeouts}.test.ts',
   'test/protocols/etcd/watch-leader.test.ts',
-  'test/protocols/quorate/watch-*.test.ts',
+  'test/protocols/quorate/{keep-alive,mass-start,watch-*}.test.ts',
   'test/protocols/zookeeper/loading.test.ts',
   'test/replica/transport/{grpc,commit-notices}.test.ts',
   'test/server/registry/checks/hanging-lookups.test.ts',
+  'test/server/usage/backpressure.test.ts',
   'test/storage/leveldb-files/sync-marker.test.ts',
 ];
 
