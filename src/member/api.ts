@@ -34,11 +34,11 @@ import { addEtcdMetrics } from '../protocols/etcd/metrics.js';
 import { addPeerMetrics, type TrafficByPeer } from '../protocols/etcd/peer-metrics.js';
 import type { EurekaSettings } from '../protocols/eureka/eureka.js';
 import { lazyEureka } from '../protocols/eureka/lazy.js';
-import { type LazyNacos, lazyNacos } from '../protocols/nacos/lazy.js';
+import { lazyNacos } from '../protocols/nacos/lazy.js';
 import type { NacosSettings } from '../protocols/nacos/namespaces.js';
 import { prometheusPath, servePrometheus } from '../protocols/prometheus/prometheus.js';
 import { nativeServices, serveQuorate } from '../protocols/quorate/quorate.js';
-import { type LazyXds, lazyXds } from '../protocols/xds/lazy.js';
+import { lazyXds } from '../protocols/xds/lazy.js';
 import { lazyZooKeeper } from '../protocols/zookeeper/lazy.js';
 import type { Alarms } from '../replica/monitor/alarms.js';
 import type { Replica } from '../replica/types.js';
@@ -53,6 +53,7 @@ import { Readiness } from '../server/grpc/readiness.js';
 import { addReflection } from '../server/grpc/reflection.js';
 import type { HttpServer } from '../server/http/http-server.js';
 import { type SnapshotReport, serveMetrics } from '../server/http/metrics.js';
+import type { ProtocolPort } from '../server/lazy-port.js';
 import { Listener } from '../server/listener.js';
 import { ClusterSurvey } from '../server/peer-query/cluster-survey.js';
 import { servePeerQueries } from '../server/peer-query/handlers.js';
@@ -248,7 +249,7 @@ function mountZooKeeper(mount: Mount): ReturnType<typeof lazyZooKeeper> {
   return zookeeper;
 }
 
-function mountNacos(mount: Mount): LazyNacos | undefined {
+function mountNacos(mount: Mount): ProtocolPort | undefined {
   const { port, readiness, nacosAddress: address, nacos: settings = { namespace: 'default', namespaces: {} } } = mount;
   if (address === undefined) return undefined;
   const nacos = lazyNacos({ ...mount, address, settings, isReady: readiness.isReady });
@@ -256,7 +257,7 @@ function mountNacos(mount: Mount): LazyNacos | undefined {
   return nacos;
 }
 
-function mountXds(mount: Mount): LazyXds | undefined {
+function mountXds(mount: Mount): ProtocolPort | undefined {
   const { xds, dns } = mount;
   if (!xds) return undefined;
   const port = lazyXds({ ...mount, address: xds.bound, tls: xds.tls, namespace: dns?.namespace ?? 'default' });
@@ -265,7 +266,7 @@ function mountXds(mount: Mount): LazyXds | undefined {
 }
 
 /** Health endpoints, metrics, and Prometheus' service discovery. */
-function mountMonitoring(mount: Mount, nacos: LazyNacos | undefined, xds: LazyXds | undefined): Component {
+function mountMonitoring(mount: Mount, nacos: ProtocolPort | undefined, xds: ProtocolPort | undefined): Component {
   const { port, calls, replica, connections, readiness, enabled, probes } = mount;
   const metrics = (side: HttpServer): void =>
     serveMetrics(side, calls, {
