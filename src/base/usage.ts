@@ -29,7 +29,7 @@ export interface UsageRow {
   readonly amounts: UsageAmounts;
 }
 
-/** What one namespace, key prefix or user uses. */
+/** The resource usage of one namespace, key prefix or user. */
 export interface OwnerUsage {
   /** `namespace`, `prefix`, `other` (raw keys without a listed prefix), `user` or `anonymous`. */
   readonly scope: string;

@@ -38,7 +38,7 @@ export interface UsageQuery {
   readonly limit?: number | undefined;
 }
 
-/** What each namespace, key prefix and user uses. */
+/** The resource usage of each namespace, key prefix and user. */
 export interface UsageReport {
   /** Namespaces, then prefixes, then users, each with the largest first. */
   readonly owners: readonly OwnerUsage[];

@@ -25,7 +25,7 @@ export interface Attachment {
   onTick?(): void;
 }
 
-/** What a client says about itself when it opens its stream. */
+/** The attributes that a client reports when it opens its stream. */
 export interface Setup {
   readonly clientVersion: string;
   /** The address that the client reports, or else that of its socket. */

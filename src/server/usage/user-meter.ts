@@ -2,7 +2,7 @@ import type { Principal } from '../../base/ids.js';
 import { Rate } from './rate.js';
 import { TokenBucket } from './token-bucket.js';
 
-/** What one user, or all anonymous callers together, use of this member. */
+/** The usage of this member by one user, or by all anonymous callers together. */
 export class UserMeter {
   watches = 0;
   /** The connections that count toward the quota. */

@@ -11,7 +11,7 @@ import { documentOf, type NacosName } from './names.js';
 export interface Listened {
   readonly name: NacosName;
   readonly document: DocumentName;
-  /** Of the content that the client has. Empty if it has none. */
+  /** The MD5 of the content that the client has. Empty if it has none. */
   readonly md5: string;
 }
 

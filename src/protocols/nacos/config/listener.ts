@@ -11,7 +11,7 @@ import type { ConfigContext } from './context.js';
 import type { NacosName } from './names.js';
 import { notText, type Served } from './served.js';
 
-/** What the listeners of one connection share. */
+/** The state that the listeners of one connection share. */
 export interface ListenerHost {
   readonly context: ConfigContext;
   readonly connection: NacosConnection;

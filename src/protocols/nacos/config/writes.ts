@@ -18,7 +18,7 @@ import { failOnSecret } from './reads.js';
 
 export interface Write {
   readonly name: NacosName;
-  /** Who to record as the author if the request names none. */
+  /** The author to record if the request names none. */
   readonly client: string;
   /** Returns an optional field, such as `type`, or undefined if it is absent or empty. */
   option(name: string): string | undefined;

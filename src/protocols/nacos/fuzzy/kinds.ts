@@ -1,4 +1,4 @@
-/** What differs between a fuzzy watch of documents and one of services. */
+/** The differences between a fuzzy watch of documents and one of services. */
 import { type Key, revision } from '../../../base/ids.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { CONFIG_ROOT, configKey, configPrefix, parseConfigKey } from '../../../core/model/config-keys.js';

@@ -24,7 +24,7 @@ const metadata = z.record(z.string(), z.string());
 const storedRecord = z.object({
   /** The service's original name (see originalName). */
   service: z.string(),
-  /** What keeps the instance registered. */
+  /** The mechanism that keeps the instance registered. */
   kind: z.enum(['connection', 'heartbeats', 'persistent']),
   /** The program that registered the instance, for linking it to a configuration consumer. */
   client: z.object({ ip: z.string(), app: z.string() }).optional(),
