@@ -93,6 +93,8 @@ export const since = {
   serviceRouting: 13,
   /** A learner can be marked as a read replica, and members exchange their client counts to rebalance clients. */
   readReplicas: 13,
+  /** A logout ends its session on every member. */
+  logout: 14,
 } as const;
 
 /** The highest feature level that this version supports. */
