@@ -213,7 +213,7 @@ export const limits = {
   /** The longest interval that a client may ask for instead. */
   watchMaxProgressMs: 60_000,
   /** During a mass start, how long a new instance may wait to share a socket write with others. */
-  massStartHoldMs: 500,
+  massStartHoldMs: 2_000,
   /** A watcher that lags for longer than this receives only the latest value per key instead of every change. */
   watchSlowMs: 1_000,
   /**
@@ -329,6 +329,8 @@ export const limits = {
   rebalanceMovesPerRound: 20,
   /** The listen backlog, which the OS may cap. A larger burst of new connections loses some of them. */
   listenBacklog: 4_096,
+  /** A member is overloaded while new connections wait this long to be accepted. */
+  slowAcceptMs: 500,
   /** Timeouts for the first bytes on a client connection, for HTTP/1.1 request headers, and for the request body. */
   firstBytesMs: 10_000,
   httpHeadMs: 10_000,

@@ -186,6 +186,7 @@ async function openReplica(
     onUnrecoverable: (others) => fail(unrecoverable(self.dataDirectory, stored.loss, others)),
     onRemoved: context.onRemoved,
   });
+  connections.onSlowAccepts = () => replica.reportOverload();
   return { replica, transport };
 }
 

@@ -8,6 +8,7 @@ import type { StateMachine } from '../core/machine/state-machine.js';
 import type { EntriesWanted, RaftMessage, Ready, SnapshotMeta } from '../core/raft/types.js';
 import { replicaBounds } from './bounds.js';
 import { DiskCleanup } from './monitor/disk-cleanup.js';
+import { Overload } from './monitor/overload.js';
 import { SlowDisk } from './monitor/slow-disk.js';
 import { WallClocks } from './monitor/wall-clocks.js';
 import type { ReplicaOptions } from './options.js';
@@ -20,6 +21,7 @@ import { Forwarding } from './writes/forwarding.js';
 export class MemberReplica extends ServingReplica {
   private readonly forwarding: Forwarding;
   private readonly slowDisk: SlowDisk;
+  private readonly overload: Overload;
   private readonly diskCleanup: DiskCleanup;
   private readonly clocks: WallClocks | undefined;
 
@@ -33,6 +35,7 @@ export class MemberReplica extends ServingReplica {
     super(options, machine);
     this.forwarding = new Forwarding(options, this.pendingWrites, this.leadership, this.persister);
     this.slowDisk = new SlowDisk(options, this.persister, this.leadership);
+    this.overload = new Overload(this.memberId, options, this.peers, this.warnings);
     this.diskCleanup = new DiskCleanup(this.diskSpace, options.store, () => this.now());
     if (options.comparesClocks) this.clocks = new WallClocks(this.memberId, options, this.peers, this.warnings);
   }
@@ -83,6 +86,12 @@ export class MemberReplica extends ServingReplica {
     this.loop.attempt(() => this.onTick());
   }
 
+  /** Call repeatedly while new connections wait long to be accepted. */
+  reportOverload(): void {
+    this.loop.attempt(() => this.overload.report());
+    this.schedule();
+  }
+
   private onTick(): void {
     const now = this.now();
     this.raft.tick();
@@ -99,6 +108,7 @@ export class MemberReplica extends ServingReplica {
       this.transfers.failAll('no other member can be reached');
     if (this.pendingWrites.isOverdue(now, this.electionMs)) this.pendingWrites.resendAll();
     if (this.persister.busy) this.slowDisk.onTick(this.raft, this.raftStatus, this.machine, now);
+    this.overload.tick(now);
     if (this.raftStatus.role === 'leader') this.leaderTick(now);
     this.clocks?.tick(now);
     this.quota.update(this.members, this.machine);
@@ -114,6 +124,7 @@ export class MemberReplica extends ServingReplica {
   private leaderTick(now: number): void {
     if (this.differsFromMajority) this.raft.transferLeadership(undefined);
     this.peers.bootstrap(this.raft);
+    this.leadership.clock.speed = this.overload.clockSpeed;
     if (!this.persister.busy) this.leadership.proposeUpkeep(this.raft, this.machine, now);
   }
 
@@ -139,6 +150,7 @@ export class MemberReplica extends ServingReplica {
     else if (message.kind === 'change') this.peers.onMessage(this.raft, this.machine, message, this.now());
     else if (message.kind === 'clock') this.clocks?.onMessage(message);
     else if (message.kind === 'disk') this.diskSpace.onMessage(message);
+    else if (message.kind === 'overload') this.overload.onReport(message.from);
     else if (message.kind !== 'forward') {
       if (this.raftStatus.recovering) this.recovery.onMessage(message);
       this.raft.step(message);

@@ -3,6 +3,7 @@ import { isLoopback } from '../base/address.js';
 import { limits } from '../base/limits.js';
 import { portError } from '../base/port-error.js';
 import type { Connections, Slot } from '../net/connections/connections.js';
+import { ListenBacklog } from '../net/connections/listen-backlog.js';
 
 /** Total bytes across all connections since startup. */
 export type Traffic = Readonly<Record<'received' | 'sent', number>>;
@@ -22,7 +23,12 @@ export class Listener {
     private readonly all: Connections,
     onConnection: (socket: Socket, slot: Slot) => void,
   ) {
+    const backlog = new ListenBacklog(
+      () => (this.server.listening ? (this.server.address() as AddressInfo) : undefined),
+      () => all.onSlowAccepts?.(),
+    );
     this.server = createServer((socket) => {
+      backlog.onConnection();
       this.sockets.set(socket, { received: 0, sent: 0 });
       socket.on('close', () => {
         this.count(socket);

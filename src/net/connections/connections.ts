@@ -43,6 +43,8 @@ export interface ConnectionsOptions {
 
 export class Connections {
   readonly capacity: number;
+  /** Called repeatedly while new connections wait long to be accepted on any port. */
+  onSlowAccepts: (() => void) | undefined;
   /** Counts of closed connections: never sent a request, idle for longest, or rejected because all others were busy. */
   readonly closed = { silent: 0, resting: 0, refused: 0 };
   private readonly inactive = new Map<Socket, 'silent' | 'leaving'>();

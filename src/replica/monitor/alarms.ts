@@ -9,6 +9,7 @@ export const alarmKinds = [
   'disk',
   'diskfull',
   'clock',
+  'overload',
   'snapshot',
   'fault',
   'record',

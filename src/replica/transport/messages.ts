@@ -35,6 +35,7 @@ const Kind = {
   clock: 17,
   inquiry: 18,
   disk: 19,
+  overload: 20,
 } as const satisfies Record<PeerMessage['kind'], number>;
 
 /** The request/response kinds, which share one shape: a token, a response flag and a payload. */
@@ -45,6 +46,7 @@ const queryKinds: Readonly<Record<number, QueryMessage['kind']>> = {
   [Kind.contents]: 'contents',
   [Kind.inquiry]: 'inquiry',
   [Kind.disk]: 'disk',
+  [Kind.overload]: 'overload',
 };
 const newestKind = Math.max(...Object.values(Kind));
 
@@ -218,6 +220,7 @@ function numbersOf(m: PeerMessage): Numbers {
     case 'contents':
     case 'inquiry':
     case 'disk':
+    case 'overload':
       return numbers.set(m.token, Number(m.answer), 0, 0, 0);
     default:
       return unreachable(m);

@@ -42,6 +42,10 @@ export interface ClockMessage extends Omit<ChangeMessage, 'kind'> {
 export interface DiskMessage extends Omit<ChangeMessage, 'kind'> {
   readonly kind: 'disk';
 }
+/** Reports that the sender is overloaded. It has no response, and its token and data are unused. */
+export interface OverloadMessage extends Omit<ChangeMessage, 'kind'> {
+  readonly kind: 'overload';
+}
 /** The leader's query for a member's data hashes, or its response. */
 export interface ContentsMessage {
   readonly kind: 'contents';
@@ -62,6 +66,7 @@ export type QueryMessage =
   | ChangeMessage
   | ClockMessage
   | DiskMessage
+  | OverloadMessage
   | SubscribersMessage
   | ContentsMessage
   | PeerQueryMessage;

@@ -16,7 +16,7 @@ interface Proposed {
 
 export class Leadership {
   private readonly intake = new Intake();
-  private readonly clock: ClusterClock;
+  readonly clock: ClusterClock;
   /** Encoded entries that Raft has not accepted yet, because a leadership transfer is in progress. */
   private unproposed: Uint8Array[] = [];
   private lastProposalAt = 0;

@@ -126,6 +126,10 @@ const samples: readonly [PeerMessage, PeerMessageIn][] = [
     { kind: 'disk', ...addressed, token: 0, answer: false, data: Buffer.from('report') },
     { disk: { data: Buffer.from('report') } },
   ],
+  [
+    { kind: 'overload', ...addressed, token: 0, answer: false, data: Buffer.alloc(0) },
+    { overload: { data: Buffer.alloc(0) } },
+  ],
 ];
 const ours = samples.map(([message]) => message);
 const envelope: EnvelopeIn = { messages: samples.map(([, wire]) => wire) };
