@@ -39,6 +39,7 @@ const alone = [
   'test/protocols/quorate/{keep-alive,mass-start,watch-*}.test.ts',
   'test/protocols/zookeeper/loading.test.ts',
   'test/replica/transport/{grpc,commit-notices}.test.ts',
+  'test/server/grpc/watch-progress.test.ts',
   'test/server/registry/checks/hanging-lookups.test.ts',
   'test/server/usage/backpressure.test.ts',
   'test/storage/leveldb-files/sync-marker.test.ts',

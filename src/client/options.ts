@@ -90,7 +90,10 @@ export interface Tuning {
   readonly deniedMs: number;
   /** A watch fails over if it receives nothing, not even a progress message, for this long. */
   readonly watchQuietMs: number;
-  /** The interval between progress messages that a watch asks for. It must be well below `watchQuietMs`. */
+  /**
+   * The interval between progress messages that a watch asks for. It must be well below `watchQuietMs`. If it is just
+   * above `pingMs`, the member sends them along with its replies to pings.
+   */
   readonly progressMs: number;
   /** A watch fails over if its member has not heard from the leader for this long. */
   readonly leaderContactLimitMs: number;
@@ -121,7 +124,7 @@ export const defaultTuning: Tuning = {
   backoffCapMs: 500,
   deniedMs: 2_000,
   watchQuietMs: 6_000,
-  progressMs: 4_000,
+  progressMs: 4_500,
   leaderContactLimitMs: 5_000,
   aheadLimitMs: 10_000,
   keepAliveTimeoutMs: 2_500,
@@ -130,6 +133,6 @@ export const defaultTuning: Tuning = {
   closeMs: 2_000,
   reconnectStartMs: 50,
   reconnectCapMs: 500,
-  pingMs: 5_000,
+  pingMs: 4_000,
   pingTimeoutMs: 3_000,
 };

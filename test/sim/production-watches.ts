@@ -2,11 +2,11 @@
 
 import { limits } from '../../src/base/limits.js';
 import { watchConfig } from '../../src/protocols/quorate/config/watch.js';
-import { progressClock } from '../../src/protocols/quorate/watch-progress.js';
 import { watchRegistry } from '../../src/protocols/quorate/watch-registry.js';
 import type { MemberReplica } from '../../src/replica/replica.js';
 import type { Replica } from '../../src/replica/types.js';
 import type { MessageStream, Running } from '../../src/server/call/message-stream.js';
+import { progressClock } from '../../src/server/grpc/watch-progress.js';
 import {
   WatchConfigRequest,
   type WatchConfigRequestIn,

@@ -12,8 +12,8 @@ import type { Watcher, WatchSink } from '../../replica/watch/types.js';
 import { headerOf } from '../../server/call/header.js';
 import type { Running } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
+import { type IdleListener, progressClock } from '../../server/grpc/watch-progress.js';
 import { Backlog, updatesOf } from './watch-backlog.js';
-import { type IdleListener, progressClock } from './watch-progress.js';
 import type { StateReader, WatchView } from './watch-view.js';
 
 /**

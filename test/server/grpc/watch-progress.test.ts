@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { ProgressClock } from '../../../src/protocols/quorate/watch-progress.js';
-import { freezeClock } from './watch-fixture.js';
+import { ProgressClock } from '../../../src/server/grpc/watch-progress.js';
+import { freezeClock } from '../../protocols/quorate/watch-fixture.js';
 
 beforeEach(freezeClock);
 afterEach(() => vi.useRealTimers());
@@ -18,4 +18,19 @@ test('aligns the streams of one connection, and keeps none waiting longer than i
   expect(new Set(streams.map((times) => times.at(-1))).size).toBe(1);
   const gaps = streams.flatMap((times) => times.slice(1).map((at, i) => at - (times[i] ?? 0)));
   expect(Math.max(...gaps)).toBe(2_000);
+});
+
+test('sends progress with the replies to pings, and by itself once they stop', () => {
+  const clock = new ProgressClock();
+  const connection = {};
+  const start = performance.now();
+  const times: number[] = [];
+  const onIdle = () => times.push(performance.now() - start);
+  clock.touch({ connection, progressMs: 4_500, leaderContactAgeMs: 0, onIdle });
+  for (const afterMs of [1_000, 3_000, 4_000, 0, 0]) {
+    vi.advanceTimersByTime(afterMs);
+    clock.sendEarly(connection);
+  }
+  vi.advanceTimersByTime(5_000);
+  expect(times).toEqual([4_000, 8_000, 12_500]);
 });
