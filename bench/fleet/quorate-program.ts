@@ -1,7 +1,7 @@
 /** Sends what Quorate's client sends for `registry.register`, five `registry.view`s and one `config.view`. */
 import { randomBytes } from 'node:crypto';
-import { pacedDelays } from '../../src/client/acknowledger.js';
 import { defaultTuning } from '../../src/client/options.js';
+import { Pacer } from '../../src/client/pacer.js';
 import { subscriberPrefix } from '../../src/client/subscriber-prefix.js';
 import { clusterService, configService, registryService } from '../../src/wire/proto/gen/quorate.js';
 import type { Connection } from '../driver/connection.js';
@@ -23,14 +23,15 @@ interface WatchKind {
   /** The acknowledgment or report that follows a snapshot, a change or a failover. */
   readonly feedbackPath: string;
   feedback(revision: number): Uint8Array;
-  /** @param sinceMs the time since the previous feedback to this member */
-  feedbackDelayMs(sinceMs: number): number;
+  /** @param isFirst true if this member has had no feedback yet */
+  schedule(send: () => void, isFirst: boolean): void;
 }
 
 export class QuorateProgram extends Program {
   protected readonly keepAlivePath = keepAlive.path;
   protected readonly firstRenewalMs = ttlMs / 3;
   private readonly name = subscriberPrefix();
+  private readonly pacer = new Pacer(acknowledgeMs);
   private pings: NodeJS.Timeout | undefined;
 
   protected override onConnected(connection: Connection): void {
@@ -60,7 +61,7 @@ export class QuorateProgram extends Program {
         request.encode({ namespace, services: [service], subscriber, afterRevision, progressMs }),
       feedbackPath: acknowledge.path,
       feedback: (revision) => acknowledge.request.encode({ subscriber, revision }),
-      feedbackDelayMs: (sinceMs) => Math.max(acknowledgeMs, pacedDelays * acknowledgeMs - sinceMs),
+      schedule: (send, isFirst) => (isFirst ? setTimeout(send, acknowledgeMs) : this.pacer.add(send)),
     };
   }
 
@@ -88,25 +89,22 @@ export class QuorateProgram extends Program {
       },
       feedbackPath: report.path,
       feedback: (revision) => report.request.encode({ subscriber, revision, instances: [instance] }),
-      feedbackDelayMs: () => acknowledgeMs + Math.random() * spreadMs,
+      schedule: (send) => setTimeout(send, acknowledgeMs + Math.random() * spreadMs),
     };
   }
 
   private watch(kind: WatchKind): void {
     let revision: number | undefined;
     let isFeedbackDue = false;
-    let sentAt = 0;
+    let isFirst = true;
     const sendFeedbackSoon = () => {
       if (isFeedbackDue) return;
       isFeedbackDue = true;
-      setTimeout(
-        () => {
-          isFeedbackDue = false;
-          sentAt = hostNow();
-          void this.call(kind.feedbackPath, kind.feedback(revision ?? 0));
-        },
-        kind.feedbackDelayMs(hostNow() - sentAt),
-      );
+      kind.schedule(() => {
+        isFeedbackDue = false;
+        isFirst = false;
+        void this.call(kind.feedbackPath, kind.feedback(revision ?? 0));
+      }, isFirst);
     };
     const onMessage = (bytes: Buffer, start: number, end: number) => {
       revision = Math.max(revision ?? 0, headerField(bytes, start, end, revisionField));
@@ -119,7 +117,7 @@ export class QuorateProgram extends Program {
     void this.keepOpen((connection, onEnd) => {
       this.unconfirmed.add(kind);
       connection.call(kind.path, prefixed(kind.request(revision)), { onMessage, onEnd });
-      sentAt = 0;
+      isFirst = true;
       if (revision !== undefined) sendFeedbackSoon();
     });
   }

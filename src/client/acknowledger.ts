@@ -10,9 +10,6 @@ const procedure = {
   convert: ({ known }: AcknowledgeResponse): boolean => known,
 };
 
-/** Acknowledgments that no drain waits for are this many batching delays apart: 5 s by default. */
-export const pacedDelays = 20;
-
 export class Acknowledger implements Feedback {
   /** The member that serves the watch, or undefined while disconnected. */
   private endpoint: Endpoint | undefined;
@@ -24,7 +21,6 @@ export class Acknowledger implements Feedback {
   private call = 0;
   private calls = 0;
   private timer: NodeJS.Timeout | undefined;
-  private sentAt = Number.NEGATIVE_INFINITY;
 
   /**
    * @param hasSelector A drain of an instance that the watch does not select waits for the watch's latest change,
@@ -53,10 +49,9 @@ export class Acknowledger implements Feedback {
   /** @param urgent Sends immediately, because a drain may be waiting. Otherwise acknowledgments are batched. */
   onApplied(revision: number, urgent: boolean): void {
     if (revision > this.appliedRevision) this.appliedRevision = revision;
-    const { acknowledgeMs } = this.connection.ring.tuning;
     if (urgent) this.send();
     else if (this.hasSelector || this.acknowledgedRevision === 0) this.sendSoon();
-    else this.sendSoon(Math.max(acknowledgeMs, this.sentAt + pacedDelays * acknowledgeMs - performance.now()));
+    else if (this.mustSend) this.connection.pacer.add(this.send);
   }
 
   /** Reports a clean shutdown. This is best effort, because members also expire subscribers that disappear. */
@@ -67,18 +62,20 @@ export class Acknowledger implements Feedback {
     this.onLost();
   }
 
-  private sendSoon(delayMs = this.connection.ring.tuning.acknowledgeMs): void {
-    if (this.timer || this.call !== 0 || !this.endpoint || this.appliedRevision <= this.acknowledgedRevision) return;
-    this.timer = setTimeout(() => this.send(), delayMs).unref();
+  private get mustSend(): boolean {
+    return this.call === 0 && this.endpoint !== undefined && this.appliedRevision > this.acknowledgedRevision;
   }
 
-  private send(): void {
+  private sendSoon(): void {
+    if (this.mustSend) this.timer ??= setTimeout(this.send, this.connection.ring.tuning.acknowledgeMs).unref();
+  }
+
+  private readonly send = (): void => {
     const { endpoint, appliedRevision } = this;
     this.stopTimer();
-    if (this.call !== 0 || !endpoint || appliedRevision <= this.acknowledgedRevision) return;
+    if (!endpoint || !this.mustSend) return;
     const call = ++this.calls;
     this.call = call;
-    this.sentAt = performance.now();
     const request = { subscriber: this.subscriber, revision: appliedRevision };
     this.connection.unary(procedure, request, {}, endpoint).then(
       (known) => this.onResponse(call, known ? appliedRevision : this.acknowledgedRevision),
@@ -89,7 +86,7 @@ export class Acknowledger implements Feedback {
         this.onResponse(call, acknowledged);
       },
     );
-  }
+  };
 
   private onResponse(call: number, acknowledgedRevision: number): void {
     if (call !== this.call) return;
@@ -104,5 +101,6 @@ export class Acknowledger implements Feedback {
   private stopTimer(): void {
     clearTimeout(this.timer);
     this.timer = undefined;
+    this.connection.pacer.delete(this.send);
   }
 }

@@ -22,6 +22,7 @@ import { cancelled, messageOf, reasonOf } from './errors.js';
 import { Identity } from './identity.js';
 import { opaque } from './opaque.js';
 import { type CallOptions, type ConnectOptions, defaultTuning, type Tuning } from './options.js';
+import { Pacer } from './pacer.js';
 import { Rebalancer } from './rebalancer.js';
 import { encodeRequest } from './request.js';
 import { Ring, type RpcResponse } from './ring.js';
@@ -52,6 +53,8 @@ export class Connection {
   readonly identity: Identity;
   readonly consumer: ConsumerIdentity;
   readonly rebalancer = opaque(new Rebalancer(this));
+  /** Sends the acknowledgments that no drain waits for. */
+  readonly pacer: Pacer;
   /** The default timeout of a request. */
   readonly timeoutMs: number;
   /** Called before each unary write. */
@@ -80,6 +83,7 @@ export class Connection {
     const rebalances = flag(options.rebalance ?? true, 'rebalance') && Number.isFinite(fullTuning.membersMs);
     // Fail fast on invalid TLS options.
     secureContext(tls);
+    this.pacer = opaque(new Pacer(fullTuning.acknowledgeMs));
     this.ring = new Ring(
       addresses,
       (address) => open(address, tls, fullTuning),
