@@ -44,10 +44,12 @@ interface Row {
 
 const rows: readonly Row[] = [
   { figure: 'startCpuMs', name: 'CPU to start one program, ms', digits: 2, goal: () => 1 / 3 },
+  { figure: 'netStartCpuMs', name: '  without idle CPU', digits: 2 },
   { figure: 'startSeconds', name: 'time to start all programs, s', digits: 1 },
   { figure: 'idleCores', name: 'idle CPU, cores', digits: 3, goal: (programs) => (programs < 10_000 ? 1 : 0.5) },
   { figure: 'changeMs', name: 'one change reaches everyone, ms', digits: 0 },
   { figure: 'takeoverCpuSeconds', name: "CPU to take back a killed leader's clients, s", digits: 2, goal: () => 1 / 3 },
+  { figure: 'netTakeoverCpuSeconds', name: '  without idle CPU', digits: 2 },
   { figure: 'takeoverSeconds', name: 'time to take them back, s', digits: 1 },
   { figure: 'restartCpuSeconds', name: 'CPU to restart the cluster, s', digits: 2 },
   { figure: 'restartSeconds', name: 'time to restart the cluster, s', digits: 1 },

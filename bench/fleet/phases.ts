@@ -24,11 +24,14 @@ export interface FleetOptions {
 
 export interface Figures {
   readonly startCpuMs: number;
+  /** The net figures exclude what the running programs would have cost in the same time anyway. */
+  readonly netStartCpuMs: number;
   readonly startSeconds: number;
   readonly idleCores: number;
   readonly memoryMiB: number;
   readonly changeMs: number;
   readonly takeoverCpuSeconds: number;
+  readonly netTakeoverCpuSeconds: number;
   readonly takeoverSeconds: number;
   readonly restartCpuSeconds: number | undefined;
   readonly restartSeconds: number | undefined;
@@ -53,6 +56,10 @@ export async function runFleet(cluster: Cluster, options: FleetOptions): Promise
     await pause(thenMs);
     return { seconds, cpuSeconds: (await cpuSeconds()) - before };
   };
+  const finish = async (phase: string, seconds: number) => {
+    const lost = sum((await load.until({ kind: 'renewed', since: 0 })).map(({ lostLeases }) => lostLeases));
+    console.error(`  ${phase}: ${seconds.toFixed(1)} s, ${lost} leases lost so far`);
+  };
   const untilServed = async () => {
     await cluster.leader();
     await load.until({ kind: 'served' });
@@ -63,6 +70,7 @@ export async function runFleet(cluster: Cluster, options: FleetOptions): Promise
     const start = await around('start', () => measure(() => load.start('programs', programs)));
     // The first keep-alive opens a stream, which is not part of idling.
     await load.until({ kind: 'renewed', since: 1 });
+    await finish('start', start.seconds);
     const idle = await around('idle', () => measure(() => pause(idleMs), 0));
     const used = await Promise.all(cluster.running.map((member) => usage(cluster.pid(member))));
 
@@ -82,6 +90,7 @@ export async function runFleet(cluster: Cluster, options: FleetOptions): Promise
       return measure(untilServed);
     });
     let replies = await load.until({ kind: 'renewed', since: hostNow() });
+    await finish('takeover', takeover.seconds);
 
     let restart: typeof takeover | undefined;
     if (options.restarts) {
@@ -91,17 +100,23 @@ export async function runFleet(cluster: Cluster, options: FleetOptions): Promise
       // Outlast the TTL that the restart granted.
       await pause(ttlMs);
       replies = await load.until({ kind: 'renewed', since: hostNow() - ttlMs / 3 });
+      await finish('restart', restart.seconds);
     }
 
     const missing = programs + instances - (await countInstances(cluster));
     for (const { lastError } of replies) if (lastError) console.error(`the last request to be retried: ${lastError}`);
+    const idleCores = idle.cpuSeconds / idle.seconds;
+    // On average, half of the programs are running during the start.
+    const idleInStart = idleCores * (start.seconds / 2 + settleMs / 1_000);
     return {
       startCpuMs: (1_000 * start.cpuSeconds) / programs,
+      netStartCpuMs: (1_000 * (start.cpuSeconds - idleInStart)) / programs,
       startSeconds: start.seconds,
-      idleCores: idle.cpuSeconds / idle.seconds,
+      idleCores,
       memoryMiB: Math.max(...used.map(({ residentMiB }) => residentMiB)),
       changeMs: changeTimes.sort((a, b) => a - b)[changes >> 1] ?? Number.NaN,
       takeoverCpuSeconds: takeover.cpuSeconds,
+      netTakeoverCpuSeconds: takeover.cpuSeconds - idleCores * (takeover.seconds + settleMs / 1_000),
       takeoverSeconds: takeover.seconds,
       restartCpuSeconds: restart?.cpuSeconds,
       restartSeconds: restart?.seconds,
