@@ -26,7 +26,7 @@ export function streamingCall(
     onClose() {},
   };
   const output: MessageStream & { close(): void } = {
-    write: (message) => stream.write(message),
+    write: (message, holdMs) => stream.write(message, holdMs),
     onDrain: (callback) => stream.onDrain(callback),
     end: (error) => stream.end(error),
     close() {},

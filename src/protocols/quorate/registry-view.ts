@@ -92,9 +92,16 @@ export class RegistryView implements WatchView<KeyVersion, Content> {
     return true;
   }
 
-  /** Only new instances may wait. A consumer that misses any other change may call an instance that is gone. */
+  /**
+   * Only additional instances may wait. A consumer that misses any other change may call an instance that is gone, or
+   * have none to call.
+   */
   holdMs(revision: Revision, changes: readonly Change[]): number {
-    return changes.some(({ current }) => existedBefore(current)) ? 0 : massStart.holdMs(revision, performance.now());
+    if (changes.some(({ current }) => existedBefore(current))) return 0;
+    const wasEmpty = this.tracksClientState
+      ? this.shown.size <= changes.length
+      : this.checksum === checksumDelta(changes);
+    return wasEmpty ? 0 : massStart.holdMs(revision, performance.now());
   }
 
   contentOf(updates: Iterable<KeyUpdate>): Content | undefined {

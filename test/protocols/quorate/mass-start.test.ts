@@ -4,8 +4,10 @@ import type { Revision } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import { frameHeadBytes } from '../../../src/net/grpc/frames.js';
 import { Output } from '../../../src/net/grpc/output.js';
-import { MassStart } from '../../../src/protocols/quorate/mass-start.js';
-import { freezeClock, turns } from './watch-fixture.js';
+import { MassStart, massStart } from '../../../src/protocols/quorate/mass-start.js';
+import { InstanceStatus } from '../../../src/wire/proto/gen/quorate/v1/InstanceStatus.js';
+import { FakeReplica } from '../../support/fake-replica.js';
+import { deregister, freezeClock, openRegistry, register, TestStream, turns } from './watch-fixture.js';
 
 beforeEach(freezeClock);
 afterEach(() => vi.useRealTimers());
@@ -25,6 +27,24 @@ test('holds messages back only while many instances go to many watchers', () => 
   expect(send(detector, 20, 50, 0)).toBe(limits.massStartHoldMs);
   expect(send(detector, 1, 10_000, 1_000)).toBe(0);
 });
+
+test.each([{}, { selector: { statuses: [InstanceStatus.UP] } }])(
+  'holds back only additional instances of the watch %j',
+  async (request) => {
+    vi.spyOn(massStart, 'holdMs').mockReturnValue(7);
+    const replica = new FakeReplica();
+    const stream = new TestStream();
+    const watch = openRegistry(replica, { namespace: 'ns', ...request }, stream);
+    await turns();
+    const write = vi.spyOn(stream, 'write');
+    for (const id of ['first', 'second']) register(replica, 'web', id);
+    deregister(replica, 'web', 'first');
+    await turns();
+    expect(write.mock.calls.map((call) => call.at(1))).toEqual([0, 7, 0]);
+    watch.cancel();
+    replica.hub.close();
+  },
+);
 
 test('sends held frames together, when their time is up or with the next frame', async () => {
   const socket = new Socket();
