@@ -262,7 +262,7 @@ export const limits = {
   xdsLookupMs: 30_000,
   xdsLookupRetryMs: 5_000,
   xdsLookupWaitMs: 1_000,
-  /** Watches that start or resume per event loop turn. */
+  /** Watches that start or resume per event loop turn, unless turns are long. */
   watchStartsPerTurn: 32,
   /** How long, and how many, watches may wait while the member accepts a burst of connections. */
   watchDeferralMs: 2_000,

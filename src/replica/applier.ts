@@ -4,6 +4,7 @@ import { ExitCode, FatalError } from '../base/errors.js';
 import type { Boundary, Faults } from '../base/faults.js';
 import type { Index, MemberId, Revision } from '../base/ids.js';
 import { KNOWN_LEVEL } from '../base/levels.js';
+import { TimeSlice } from '../base/time-slice.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import type { StateMachineMeta } from '../core/machine/types.js';
 import type { ZnodeEvent } from '../core/model/znode.js';
@@ -23,8 +24,8 @@ import type { ZnodeListener } from './types.js';
 import type { Hub } from './watch/hub.js';
 import type { PendingWrites } from './writes/pending-writes.js';
 
-/** Applying yields to the event loop after this long, so that heartbeats and requests are not starved. */
-const applySliceMs = 5;
+/** Applying yields to the event loop after a slice, so that heartbeats and requests are not starved. */
+const applySlice = { minMs: 5, maxMs: 50, share: 1 };
 
 /** The components that are notified of applied entries. */
 export interface ApplierParts {
@@ -46,6 +47,7 @@ export class Applier {
   /** Metadata of the persisted state machine. Undefined if nothing has been persisted yet. */
   private meta: StateMachineMeta | undefined;
   private committed: Entry[] = [];
+  private readonly slice = new TimeSlice(applySlice);
   private replacing = false;
   /** Sorted by index. */
   private readonly awaitingStore: { readonly index: Index; readonly resolve: () => void }[] = [];
@@ -92,13 +94,15 @@ export class Applier {
   run(turnStart: number): boolean {
     if (this.replacing || this.committed.length === 0) return false;
     const { scheduler } = this.options;
+    const sliceEnd = this.slice.start(turnStart);
     let applied = 0;
     for (const entry of this.committed) {
       this.apply(entry, turnStart);
       applied++;
-      if (scheduler.now() - turnStart > applySliceMs) break;
+      if (scheduler.now() > sliceEnd) break;
     }
     this.committed = this.committed.slice(applied);
+    if (this.committed.length > 0) this.slice.yieldAt(scheduler.now());
     return true;
   }
 

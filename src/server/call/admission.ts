@@ -7,6 +7,7 @@
 import { FairShare } from '../../base/fair-share.js';
 import { ANONYMOUS } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
+import { TimeSlice } from '../../base/time-slice.js';
 import type { Waiting } from '../../replica/types.js';
 
 /** After this many consecutive turns with a new connection, more are probably waiting in the listen backlog. */
@@ -20,6 +21,8 @@ export class Admission {
   private hasAcceptedInTurn = false;
   private acceptingTurns = 0;
   private isScheduled = false;
+  /** Lets more watches start in a long turn. */
+  private readonly slice = new TimeSlice({ minMs: 0, maxMs: 25, share: 0.25 });
 
   constructor(private readonly now: () => number = () => performance.now()) {}
 
@@ -47,6 +50,7 @@ export class Admission {
   private schedule(): void {
     if (this.isScheduled) return;
     this.isScheduled = true;
+    this.slice.yieldAt(this.now());
     setImmediate(this.endTurn);
   }
 
@@ -54,9 +58,9 @@ export class Admission {
     this.isScheduled = false;
     this.acceptingTurns = this.hasAcceptedInTurn ? this.acceptingTurns + 1 : 0;
     this.hasAcceptedInTurn = false;
-    if (!this.givesWay())
-      for (; this.waiting.size > 0 && this.startedInTurn < limits.watchStartsPerTurn; this.startedInTurn++)
-        this.waiting.shift()?.();
+    const sliceEnd = this.slice.start(this.now());
+    const hasRoom = () => this.startedInTurn < limits.watchStartsPerTurn || this.now() < sliceEnd;
+    if (!this.givesWay()) for (; this.waiting.size > 0 && hasRoom(); this.startedInTurn++) this.waiting.shift()?.();
     this.startedInTurn = 0;
     if (this.waiting.size > 0 || this.acceptingTurns > 0) this.schedule();
   };

@@ -7,7 +7,7 @@ import { Admission } from '../../../src/server/call/admission.js';
 const perTurn = limits.watchStartsPerTurn;
 
 test('starts a bounded number of watches per turn, in order, and skips canceled ones', async () => {
-  const admission = new Admission();
+  const admission = new Admission(() => 0);
   const started: number[] = [];
   const all = Array.from({ length: 3 * perTurn }, (_, i) => i);
   const waits = all.map((i) => admission.add(() => started.push(i)));
@@ -18,6 +18,18 @@ test('starts a bounded number of watches per turn, in order, and skips canceled 
   expect(started).toHaveLength(2 * perTurn);
   await nextTurn();
   expect(started).toEqual(all.slice(0, -1));
+});
+
+test.each([
+  { turnMs: 60, started: 60 },
+  { turnMs: 1_000, started: 100 },
+])('starts $started watches of 0.25 ms after a turn of $turnMs ms', async ({ turnMs, started }) => {
+  let now = 0;
+  const admission = new Admission(() => now);
+  for (let i = 0; i < 10 * perTurn; i++) admission.add(() => (now += 0.25));
+  now = turnMs;
+  await nextTurn();
+  expect((now - turnMs) / 0.25).toBe(started);
 });
 
 test("one user's watches do not delay those of another", async () => {
