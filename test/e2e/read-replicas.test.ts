@@ -8,6 +8,7 @@ import { until } from '../support/until.js';
 const programs = 24;
 const checkedIds = Array.from({ length: 16 }, (_, i) => `c${i}`);
 const document = 'prod/counter';
+const password = 'a long enough password';
 
 let cluster: TestCluster;
 let admin: QuorateClient;
@@ -21,8 +22,13 @@ beforeAll(async () => {
   cluster = await TestCluster.start({ members: 1, limits: { balanceRoundMs: 200, replicaLagMs: 2_000 } });
   await cluster.prepareJoiner('r1');
   cluster.boot('r1', { flags: ['--stay-learner'] });
-  admin = cluster.pinned('n1');
   await cluster.leader();
+  const endpoints = cluster.member('n1').client;
+  await cluster.pinned('n1').auth.enable('root', password);
+  admin = connectWith({ endpoints, user: 'root', password }, { membersMs: Number.POSITIVE_INFINITY });
+  await admin.auth.grant('anonymous', ['config read prod/counter', 'service read prod/checked']);
+  await admin.auth.addRole('web', ['service register prod/web', 'config read prod/flag']);
+  await admin.auth.addUser('web', { password, roles: ['web'] });
   const address = '127.0.0.1';
   const port = Number(cluster.member('n1').client.split(':')[1]);
   for (const id of checkedIds) {
@@ -34,7 +40,7 @@ beforeAll(async () => {
   }
   await admin.config.put(document, '0');
   for (let i = 0; i < programs; i++) {
-    const options = { endpoints: cluster.member('n1').client, consumer: { name: `p${i}` } };
+    const options = { endpoints, user: 'web', password, consumer: { name: `p${i}` } };
     const client = connectWith(options, { rebalanceMs: 500 });
     clients.push(client);
     const onStateChange = (state: string) => state === 'lost' && lost.push(`p${i}`);
@@ -48,7 +54,7 @@ beforeAll(async () => {
 }, 60_000);
 
 afterAll(async () => {
-  await Promise.all(clients.map((client) => client.close()));
+  await Promise.all([admin, ...clients].map((client) => client.close()));
   await cluster.stop();
 });
 
@@ -135,9 +141,19 @@ it('a replica that is cut off ends its streams and rejects even stale reads', { 
   await expectNothingLost();
 });
 
-it('clients and checks leave a learner that is unmarked', { timeout: 60_000 }, async () => {
+it('clients and checks leave a learner that is unmarked, also during a release', { timeout: 60_000 }, async () => {
+  await admin.config.put('prod/flag', 'old');
+  const views = clients.map(({ config }) => config.view({ namespace: 'prod', key: 'flag' }));
+  await Promise.all(views.map((view) => view.ready()));
+  const flags = () => views.map(({ current }) => current.get('flag')?.text());
+  const release = await admin.config.release('prod/flag', 'new', { steps: [{ count: programs / 2, forMs: 600_000 }] });
+  await until('the canaries have it', () => flags().filter((flag) => flag === 'new').length === programs / 2);
+  const before = flags();
+
   await admin.cluster.setReadReplica('r1', false);
   await until('the learner has no clients', async () => (await subscribersOnLearner()) === 0, 60_000, 50);
   await untilCheckers('n1');
   await expectNothingLost();
+  expect(flags()).toEqual(before);
+  expect(await admin.config.releases.get(release)).toMatchObject({ state: 'RUNNING' });
 });
