@@ -148,6 +148,16 @@ dns:
 #   # Ports and port ranges that health checks may connect to. Default: all
 #   ports: [443, 8000-8999]
 
+# Restricts the receivers of webhooks (docs/guides/webhooks.md). Version 0.2.0 rejects this section.
+# Default: no restrictions
+# webhooks:
+#   # Addresses and networks that webhooks may connect to. Default: all
+#   allow: [10.0.0.0/8]
+#   # Addresses and networks that webhooks must not connect to. Takes precedence over `allow`. Default: none
+#   deny: [10.0.0.1]
+#   # Ports and port ranges that webhooks may connect to. Default: all
+#   ports: [443]
+
 etcd:
   # Serve the etcd API. Version 0.2.0 rejects this field. Default: true
   # enabled: true

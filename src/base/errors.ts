@@ -368,6 +368,23 @@ export const reasons = {
    */
   TOO_MANY_QUOTAS: Code.FAILED_PRECONDITION,
   /**
+   * No webhook has this name.
+   * @action Run `quorate webhook list`.
+   * @metadata `name`
+   */
+  WEBHOOK_NOT_FOUND: Code.NOT_FOUND,
+  /**
+   * A webhook with this name already exists.
+   * @action Choose another name, or change the webhook with `quorate webhook set`.
+   * @metadata `name`
+   */
+  WEBHOOK_EXISTS: Code.FAILED_PRECONDITION,
+  /**
+   * The cluster has 32 webhooks.
+   * @action Remove some, or combine those with the same receiver.
+   */
+  TOO_MANY_WEBHOOKS: Code.FAILED_PRECONDITION,
+  /**
    * A majority of the members did not respond in time. A write may still be applied.
    * @action Try another member. Retry a write with the same `request_id`, which makes it idempotent.
    */

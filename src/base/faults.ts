@@ -33,6 +33,7 @@ export const taskNames = [
   'record-scan',
   'master-keys',
   'rebalancing',
+  'webhooks',
 ] as const;
 export type TaskName = (typeof taskNames)[number];
 

@@ -95,6 +95,8 @@ export const since = {
   readReplicas: 13,
   /** A logout ends its session on every member. */
   logout: 14,
+  /** Webhooks: their settings and backlogs, and the peer query for alarms. */
+  webhooks: 14,
 } as const;
 
 /** The highest feature level that this version supports. */

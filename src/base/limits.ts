@@ -137,6 +137,23 @@ export const limits = {
   tenantHistoryMs: 60_000,
   /** Maximum tenant quotas. The state machine enforces it. */
   quotas: 10_000,
+  /** Maximum webhooks, and the number and size of the undelivered events of each. The state machine enforces them. */
+  webhooks: 32,
+  webhookBacklogEvents: 10_000,
+  webhookBacklogBytes: 4 * MiB,
+  /** How many services without a healthy instance the state machine remembers, to report their recovery. */
+  webhookOutages: 10_000,
+  webhookUrlLength: 2_048,
+  /** Maximum event types, and maximum namespaces, in a webhook's filter. */
+  webhookFilterEntries: 100,
+  /** How long a receiver has to send its response headers. */
+  webhookTimeoutMs: 15_000,
+  /** The limit on a receiver's headers and on its body, and how long the body is read. */
+  webhookResponseBytes: 64 * KiB,
+  webhookDrainMs: 1_000,
+  /** The longest backoff between delivery attempts, and the longest `Retry-After` that is honored. */
+  webhookBackoffMs: 60_000,
+  webhookRetryAfterMs: 900_000,
   /** Maximum members in a cluster, and maximum voting members. */
   members: 32,
   voters: 7,

@@ -29,6 +29,7 @@ const commands: Subcommands = {
   whoami: async () => (await import('./commands/auth/whoami.js')).whoamiCommand,
   usage: async () => (await import('./commands/usage.js')).usageCommand,
   quota: async () => (await import('./commands/quota/index.js')).quotaCommands,
+  webhook: async () => (await import('./commands/webhook/index.js')).webhookCommands,
   secrets: async () => (await import('./commands/secrets/index.js')).secretsCommands,
   certs: async () => (await import('./commands/certs/index.js')).certificateCommands,
   invite: async () => (await import('./commands/invite.js')).inviteCommand,

@@ -8,6 +8,7 @@ export type { MergeRules } from '../base/merge-rules.js';
 export type { QuotaLimits, QuotaResource, QuotaScope } from '../base/quotas.js';
 export type { RetryCode, VersionShare } from '../base/traffic.js';
 export type { OwnerUsage, UsageAmounts, UsageGroup, UsageMeasure } from '../base/usage.js';
+export type { WebhookFormat } from '../base/webhooks.js';
 export type {
   ConsumerCounts,
   Judgement,
@@ -156,3 +157,4 @@ export type { TlsOptions } from './tls.js';
 export type { ConsumerState, Uptake, WaitOptions } from './uptake.js';
 export type { LiveView, ViewChange, ViewOptions } from './view.js';
 export type { Watch } from './watch.js';
+export type { Webhook, WebhookChange, WebhookOptions, WebhooksClient, WebhookTest } from './webhooks.js';

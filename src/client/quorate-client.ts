@@ -10,6 +10,7 @@ import type { Connection } from './connection.js';
 import { QuotasClient } from './quotas.js';
 import { RegistryClient } from './registry.js';
 import { SecretsClient } from './secrets.js';
+import { WebhooksClient } from './webhooks.js';
 
 /** A client for a Quorate cluster. Create it with `connect`, and call `close` when you are done. */
 export class QuorateClient {
@@ -23,6 +24,8 @@ export class QuorateClient {
   readonly secrets: SecretsClient;
   /** Manages the quotas of namespaces, key prefixes and users. */
   readonly quotas: QuotasClient;
+  /** Manages webhooks. */
+  readonly webhooks: WebhooksClient;
   /** Manages users, roles and tokens. */
   readonly auth: AuthClient;
   /** Reads and verifies the members' audit logs. */
@@ -36,6 +39,7 @@ export class QuorateClient {
     this.cluster = new ClusterClient(connection);
     this.secrets = new SecretsClient(connection);
     this.quotas = new QuotasClient(connection);
+    this.webhooks = new WebhooksClient(connection);
     this.audit = new AuditClient(connection);
     this.auth = new AuthClient(connection);
   }

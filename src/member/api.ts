@@ -59,9 +59,11 @@ import { ClusterSurvey } from '../server/peer-query/cluster-survey.js';
 import { servePeerQueries } from '../server/peer-query/handlers.js';
 import { MasterKeyMonitor } from '../server/peer-query/master-key-monitor.js';
 import type { HealthChecks } from '../server/registry/checks/health-checks.js';
+import type { TargetRules } from '../server/registry/checks/target-policy.js';
 import type { InstanceMirror } from '../server/registry/mirror.js';
 import { Keyring } from '../server/secrets/keyring.js';
 import { QuotaMonitor } from '../server/usage/quota-monitor.js';
+import { LazyWebhooks } from '../server/webhooks/lazy.js';
 import { ClientPort } from './client-port.js';
 import { ProbePort } from './probe-port.js';
 
@@ -110,6 +112,8 @@ export interface ApiOptions {
   /** host:port of a port without TLS for liveness probes and metrics. */
   readonly probes?: string | undefined;
   readonly checks?: Pick<HealthChecks, 'lastProbes'>;
+  /** Where webhooks may connect. */
+  readonly webhookTargets?: TargetRules | undefined;
   /** The audit log to write to. If this option is omitted, requests are not audited. */
   readonly audit?: Audit;
   /** Path of the master key file. */
@@ -125,6 +129,8 @@ export interface ApiOptions {
 export interface Api {
   readonly calls: Calls;
   readonly port: ClientPort;
+  /** Delivers events only if its `tick` is called. */
+  readonly webhooks: LazyWebhooks;
   /** The components, in startup order. */
   readonly components: readonly Component[];
 }
@@ -159,8 +165,9 @@ export function assembleApi(options: ApiOptions): Api {
   });
   const mount = { ...options, calls, port, security, readiness: new Readiness(calls) };
   const records = new RecordScan(calls, consulRecordRules, log, options.alarms);
+  const webhooks = new LazyWebhooks({ ...options, targets: options.webhookTargets });
 
-  serveQuorate(port.grpc, port.http, calls, { ...options, tls, records });
+  serveQuorate(port.grpc, port.http, calls, { ...options, tls, records, webhooks });
   servePeerQueries(calls, options.checks, enabled?.consul === false);
   mountEtcd(mount);
   mountConsole(mount);
@@ -174,7 +181,8 @@ export function assembleApi(options: ApiOptions): Api {
   const mounts = new MountKeeper(replica, options.consul?.mounts ?? [], options.alarms, log);
 
   const monitors = options.alarms ? [records, new MasterKeyMonitor(replica, options.alarms, log)] : [];
-  return { calls, port, components: [consul, eureka, port, health, mounts, new QuotaMonitor(calls, log), ...monitors] };
+  const components = [webhooks, consul, eureka, port, health, mounts, new QuotaMonitor(calls, log), ...monitors];
+  return { calls, port, webhooks, components };
 }
 
 function mountEtcd({ port, calls, etcd, enabled }: Mount): void {

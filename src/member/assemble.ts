@@ -221,12 +221,13 @@ function apiSettings(context: MemberContext) {
     dns: dnsSettings(context),
     eureka,
     apollo: settings.apollo,
+    webhookTargets: settings.webhooks,
     keyFile,
   };
 }
 
 /** Drives Raft's timers and the leader's periodic tasks. */
-function ticks(context: MemberContext, replica: MemberReplica, audit: Audit, { calls }: Api): Component {
+function ticks(context: MemberContext, replica: MemberReplica, audit: Audit, { calls, webhooks }: Api): Component {
   const { settings, self, log, start, fail } = context;
   const queryClocks = async () => (await new PeerQuerier(replica, 'wallClock').queryAll(null)).answers;
   const onMoved = (release: Release) => noteMove(release, log, audit);
@@ -240,6 +241,7 @@ function ticks(context: MemberContext, replica: MemberReplica, audit: Audit, { c
   return every(tickMs, () => {
     for (let due = ticker.due(performance.now(), replica.status().role === 'leader'); due > 0; due--) replica.tick();
     for (const task of tasks) if (task.isDue && !calls.stopping) void task.round();
+    if (!calls.stopping) webhooks.tick();
     const latest = replica.machine.originState(start.identity.memberId)?.incarnation ?? 0;
     if (latest > start.stored.incarnation) fail(supersededError(self, latest));
   });

@@ -228,6 +228,8 @@ const commandNumbers: Readonly<Record<Command['kind'], number>> = {
   znodeSession: 40,
   znodeWrite: 41,
   putQuota: 47,
+  changeWebhook: 48,
+  webhookReport: 49,
 };
 const commandKinds = new Map(
   (Object.keys(commandNumbers) as Command['kind'][]).map((kind) => [commandNumbers[kind], kind]),

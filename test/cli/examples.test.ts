@@ -2,6 +2,7 @@
  * Runs the first help example of every command against a real cluster, replacing only addresses, ports and one path.
  * test/docs parses the remaining examples.
  */
+
 import { mkdirSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { run } from '../../src/cli/program.js';
@@ -10,6 +11,7 @@ import { TestCluster } from '../support/cluster.js';
 import { start } from '../support/command.js';
 import { freePorts } from '../support/ports.js';
 import { until } from '../support/until.js';
+import { WebhookReceiver } from '../support/webhook-receiver.js';
 import { FakeTerminal } from './fake-terminal.js';
 import { helpExamples } from './help-examples.js';
 import { save } from './workplace.js';
@@ -18,6 +20,7 @@ const examples = await helpExamples();
 const home = process.cwd();
 const replaced = new Map<string, string>();
 let cluster: TestCluster;
+let receiver: WebhookReceiver;
 let up: ReturnType<typeof startCommand> | undefined;
 
 function startCommand(words: readonly string[]) {
@@ -93,7 +96,7 @@ const firstCommands: Record<string, Runner> = {
   export: async (words) => save('everything.jsonl', await runToCompletion(words)),
   ...inOrder('snapshot save', 'certs ca', 'role add', 'grant', 'user add'),
   'quota remove': after('quota set prefix /jobs/ --bytes 1MiB'),
-  ...inOrder('secrets keygen', 'secrets use'),
+  ...inOrder('webhook add', 'secrets keygen', 'secrets use'),
   'secrets rotate': after('config put prod/db/password --secret x'),
   'token create': after('user add ci --role web --no-password'),
   'snapshot restore': after('init --cluster new --members 1 --settings new/new.yml'),
@@ -102,7 +105,7 @@ const firstCommands: Record<string, Runner> = {
 const lastCommands: Record<string, Runner> = {
   // Runs after the import, which does not overwrite layered documents.
   'config layers': after('config put base/defaults.yaml {}', 'config put env/eu.yaml {}'),
-  ...inOrder('config delete', 'service deregister'),
+  ...inOrder('webhook remove', 'config delete', 'service deregister'),
   'auth reset': (words) => runToCompletion(['auth', 'enable']).then(() => whenReady(words)),
   async 'config approve'(words) {
     await runToCompletion(wordsOf('user add author --role root --user root'));
@@ -142,6 +145,7 @@ const others = [...examples.keys()].filter((name) => !(name in firstCommands || 
 
 beforeAll(async () => {
   cluster = await TestCluster.prepare();
+  receiver = await WebhookReceiver.start();
   process.chdir(cluster.directory);
   save('server.js', '// Ends at once.');
   for (const file of ['web.schema.json', 'limits.json']) save(file, '{}');
@@ -154,6 +158,7 @@ beforeAll(async () => {
     .set('10.0.0.5:8080', `127.0.0.1:${port}`)
     .set('127.0.0.1:8500', `127.0.0.1:${http}`)
     .set('127.0.0.1:8600', `127.0.0.1:${dns}`)
+    .set('https://ci.example.com/hooks/quorate', receiver.url())
     .set('5000', `${port}`)
     .set('new.yml', 'new/new.yml');
 });
@@ -163,6 +168,7 @@ afterAll(async () => {
   await up?.ended;
   process.chdir(home);
   await cluster.stop();
+  await receiver.close();
 });
 
 it.each(Object.entries({ ...firstCommands, ...inOrder(...others), ...lastCommands }))(

@@ -26,6 +26,7 @@ const background = {
   'history-retention': 'server/config/history-retention#HistoryRetention.purgeExpired',
   'master-keys': 'server/peer-query/master-key-monitor#MasterKeyMonitor.check',
   rebalancing: 'server/balance/client-balancer#ClientBalancer.checkLag',
+  webhooks: 'server/webhooks/webhooks#Webhooks.ownAlarms',
   'grpc-health': 'server/grpc/health-service#HealthService.check',
   authorization: 'server/call/calls#Calls.expireTokens',
 };
@@ -103,6 +104,7 @@ describe('an exception inside a fault boundary', () => {
     await client.config.put('prod/a', '1');
     await client.config.release('prod/a', '2', { steps: [{ count: 1, forMs: 600_000 }] });
     await client.config.proposals.propose([{ name: 'prod/b', put: '1' }], { at: '+1h' });
+    await client.webhooks.create('idle', `http://${address}/livez`, { namespaces: ['unused'] });
     const session = await Client.openWithRetry(address, { timeoutMs: 120_000 });
     await cluster.injectFaults(Object.values(background));
     const ads = new AdsClient(cluster.member('n1').xds ?? '').request('endpoints', 'web');

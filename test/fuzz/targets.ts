@@ -1,5 +1,5 @@
 /**
- * Restricts health checks to the fuzzer's own mocks. Targets are drawn from a safe set, and TargetGuard checks every
+ * Restricts health checks and webhooks to the fuzzer's own mocks. Targets are drawn from a safe set, and TargetGuard checks every
  * request and redirect again before it is sent. fence.mjs, inside the members, is the last line of defense.
  */
 import fc from 'fast-check';
@@ -12,9 +12,9 @@ const loopback = '127.0.0.1';
 /** Strings that no parser reads as a host. */
 const invalidTargets = ['', ' ', ':', '[', '[::', 'a b:1', 'http://', 'http://[', 'http://a b/', `${loopback}:99999`];
 
-/** Fields of a Consul check that name what to connect to. Consul ignores case and underscores. */
+/** Fields of a Consul check or a webhook that name what to connect to. Consul ignores case and underscores. */
 export function isTargetField(name: string): boolean {
-  return /^(?:HTTP|TCP|UDP|GRPC|H2PING)$/i.test(name.replaceAll('_', ''));
+  return /^(?:HTTP|TCP|UDP|GRPC|H2PING|URL)$/i.test(name.replaceAll('_', ''));
 }
 
 /** The values of the placeholders by which requests name the mocks. */

@@ -4,6 +4,7 @@ import { drawConsulHosts } from './consul-hosts.js';
 import { drawProposers } from './proposers.js';
 import { Simulation } from './simulation.js';
 import { drawTenants } from './tenants.js';
+import { drawWebhooks } from './webhooks.js';
 import { World } from './world.js';
 
 /** Use `npm run sim` to run more seeds. */
@@ -55,6 +56,17 @@ test('a tenant runs into its quotas, and its usage matches a recount', async () 
     rejections = simulation.usage.rejections;
   }
   expect(rejections).toBeGreaterThan(0);
+});
+
+test('a webhook gets its events in order, and the same from every leader', async () => {
+  let accepted = 0;
+  for (let seed = 1; seed < 500 && accepted === 0; seed++) {
+    if (!drawWebhooks(new World(seed).random('webhooks'))) continue;
+    const simulation = new Simulation(seed, { users: false });
+    expect((await simulation.run()).violation, `seed ${seed}`).toBeUndefined();
+    accepted = simulation.webhooks?.accepted.length ?? 0;
+  }
+  expect(accepted).toBeGreaterThan(0);
 });
 
 test('the same seed gives the same run', async () => {

@@ -64,6 +64,7 @@ import { type Judged, Population } from './users/population.js';
 import { inSimulatedProcess } from './users/process.js';
 import { drawVersionMix, Versions } from './versions.js';
 import { WatchClient } from './watches.js';
+import { drawWebhooks, Webhooks } from './webhooks.js';
 import { type Scope, type Violation, World } from './world.js';
 
 export interface Report {
@@ -112,6 +113,7 @@ export class Simulation {
   readonly locks: Locks;
   readonly judgements: CanaryAnalysisChecker;
   readonly proposals: Proposals;
+  readonly webhooks: Webhooks | undefined;
   readonly usage: UsageChecker;
   readonly consulRegistry: ConsulRegistry;
   readonly consulHosts: readonly ConsulHost[];
@@ -261,6 +263,7 @@ export class Simulation {
     if (!users && drawCanaryReleases(world.random('guarded'))) new CanaryReleases(around);
     if (!users && drawProposers(world.random('proposers'))) new Proposers(around, this.proposals);
     if (!users && drawTenants(world.random('tenants'))) new Tenants(around);
+    this.webhooks = !users && drawWebhooks(world.random('webhooks')) ? new Webhooks(around) : undefined;
     this.population = users ? new Population(world, members, swarm.electionTicks * tickMs) : undefined;
     this.faults = new Faults(world, swarm, network, fleet, calls, reshaping !== undefined);
     this.slowDisks = new SlowDisks(world, swarm, fleet, this.faults);

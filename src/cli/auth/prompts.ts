@@ -23,8 +23,7 @@ export async function newPassword(
   { newPasswordFile: file }: NewPasswordOptions,
   terminal: Terminal,
 ): Promise<string> {
-  if (file === '-') return pipedPassword(terminal);
-  if (file !== undefined) return asUsage(() => readSecretFile(file).secret);
+  if (file !== undefined) return secretFrom(file, terminal);
   const password = await terminal.ask(`New password for ${escapeControls(user)}: `, 'hidden');
   if (password === undefined)
     throw new CommandError(
@@ -37,7 +36,9 @@ export async function newPassword(
   return password;
 }
 
-async function pipedPassword(terminal: Terminal): Promise<string> {
+/** Reads a credential from a file, or from standard input for `-`. */
+export async function secretFrom(file: string, terminal: Terminal): Promise<string> {
+  if (file !== '-') return asUsage(() => readSecretFile(file).secret);
   let bytes = Buffer.alloc(0);
   for await (const chunk of terminal.openInput()) {
     bytes = Buffer.concat([bytes, chunk]);

@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
+import { localAlarmKinds } from '../../replica/monitor/alarms.js';
 import { callCommand, callSettings, eventText, type Format, printResult, type Servers } from '../call.js';
 import { type Color, paint, paintRows } from '../colors.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
@@ -156,9 +157,6 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
   return table(header, rows);
 }
 
-/** Kinds of alarm that a member raises locally, so the leader may not know of them. */
-const localAlarms = new Set(['snapshot', 'fault', 'record', 'masterkey', 'mount']);
-
 /** Returns the leader's alarms, which are the most current, plus local alarms. Without a leader, returns all alarms. */
 export function alarmsOf(members: readonly MemberView[]): AlarmView[] {
   const statuses = members.flatMap(({ status }) => status ?? []);
@@ -166,7 +164,7 @@ export function alarmsOf(members: readonly MemberView[]): AlarmView[] {
   const alarms = new Map<string, AlarmView>();
   for (const status of statuses)
     for (const { kind, member, sinceMs, message } of status.alarms)
-      if (!leader || status === leader || localAlarms.has(kind))
+      if (!leader || status === leader || localAlarmKinds.has(kind))
         alarms.set(`${kind} ${member}`, { kind, member, since: new Date(sinceMs).toISOString(), message });
   return [...alarms.values()];
 }

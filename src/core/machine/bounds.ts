@@ -16,6 +16,10 @@ export interface Bounds {
   readonly bulkPackets: number;
   readonly bulkStreamsKept: number;
   readonly bulkResultBytes: number;
+  readonly webhooks: number;
+  readonly webhookBacklogEvents: number;
+  readonly webhookBacklogBytes: number;
+  readonly webhookOutages: number;
 }
 
 /** Returns the limits for a feature level. */
@@ -33,6 +37,10 @@ const first: Bounds = {
   bulkPackets: limits.bulkPackets,
   bulkStreamsKept: limits.bulkStreamsKept,
   bulkResultBytes: limits.bulkResultBytes,
+  webhooks: limits.webhooks,
+  webhookBacklogEvents: limits.webhookBacklogEvents,
+  webhookBacklogBytes: limits.webhookBacklogBytes,
+  webhookOutages: limits.webhookOutages,
 };
 
 export const boundsAt: BoundsAt = () => first;
@@ -59,3 +67,5 @@ export const MAX_INCONCLUSIVE_MS = 900_000;
  * recipes.
  */
 export const EMPTY_CONTAINER_MS = 60_000;
+/** How long requests are also signed with a webhook's previous secret. */
+export const PREVIOUS_WEBHOOK_SECRET_MS = 86_400_000;

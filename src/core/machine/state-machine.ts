@@ -83,6 +83,7 @@ import type {
   VersionRef,
   Write,
 } from './types.js';
+import { WebhookTable, type WebhookView } from './webhooks/table.js';
 import { ZnodeTree } from './znodes/tree.js';
 
 /** A record in a snapshot of the state machine. */
@@ -134,6 +135,7 @@ export class StateMachine {
       proposals,
       auth: this.auth,
       quotas: new QuotaTable(this.journal, this.auth, this.keys.usage, leases, proposals),
+      webhooks: new WebhookTable(this.journal, bounds, () => this.parts),
       rules: new ConfigRules(this.keys),
       principal: ANONYMOUS,
       level: since.first,
@@ -189,6 +191,9 @@ export class StateMachine {
   get quotas(): Omit<QuotaTable, 'set' | 'delete' | 'load'> {
     return this.parts.quotas;
   }
+  get webhooks(): Readonly<WebhookView> {
+    return this.parts.webhooks;
+  }
   /** Storage usage by namespace and by first path segment. Read-only outside the state machine. */
   get usage(): Pick<UsageTable, 'namespaces' | 'segments'> {
     return this.keys.usage;
@@ -242,6 +247,7 @@ export class StateMachine {
         if (record.json === undefined) return;
         this.auth.load(record.name, record.json);
         this.parts.quotas.load(record.name, record.json);
+        this.parts.webhooks.load(record.name, record.json);
         return;
       case 'bulk':
         if (record.state !== undefined) this.bulk.load(record.stream, record.state);
@@ -259,6 +265,7 @@ export class StateMachine {
     this.parts.documents.finishLoad();
     this.bulk.finishLoad();
     this.parts.services.finishLoad();
+    this.parts.webhooks.finishLoad();
     if (meta === undefined) return;
     this.keys.revision = meta.revision;
     this.keys.compactedRevision = meta.compactedRevision;

@@ -142,7 +142,10 @@ export function keepBaseline(last: KeptBaseline | undefined, reported: Baseline,
   return { ...reported, calls: largest.calls, errors: largest.errors, step, earlier: { calls, errors } };
 }
 
-/** Strips the consumer's error text from an analysis result, because it may quote any document in the release. */
+/**
+ * Strips the consumer's error text from an analysis result, because it may quote any document in the release. Webhook
+ * events store the result, so changing it requires a feature level.
+ */
 export function withoutQuote(why: string): string {
   return why.replace(/ \(.*/s, '');
 }

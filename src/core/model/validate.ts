@@ -71,6 +71,11 @@ export function checkNodeName(value: string): void {
 }
 
 /** @throws QuorateError INVALID_NAME */
+export function checkWebhookName(value: string): void {
+  checkName(value, 'name');
+}
+
+/** @throws QuorateError INVALID_NAME */
 export function checkServiceName(value: string, field = 'service'): void {
   checkName(value, field);
 }

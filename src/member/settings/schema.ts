@@ -204,8 +204,8 @@ const portRange = z.union([z.int(), z.string()], { error: portsHelp }).transform
   return z.NEVER;
 });
 
-/** Where health checks may connect. */
-const checks = section({
+/** Where health checks or webhooks may connect. */
+const targets = section({
   allow: addressList.optional(),
   deny: addressList.optional(),
   ports: z.array(portRange, { error: 'must be a list of ports' }).optional(),
@@ -388,7 +388,8 @@ export const settingsSchema = section({
   raft: raft.prefault({}),
   retention: retention.prefault({}),
   http: http.prefault({}),
-  checks: checks.optional(),
+  checks: targets.optional(),
+  webhooks: targets.optional(),
   dns: dns.prefault({}),
   etcd: etcd.prefault({}),
   consul: consul.prefault({}),

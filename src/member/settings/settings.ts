@@ -114,6 +114,8 @@ export interface Settings {
   };
   /** Allowed targets of health checks. Undefined allows any target. */
   readonly checks?: SettingsFile['checks'];
+  /** Allowed targets of webhooks. Undefined allows any target. */
+  readonly webhooks?: SettingsFile['webhooks'];
   readonly eureka: Omit<SettingsFile['eureka'], 'enabled'>;
   /** "host:port" under which xDS clients reach all members, if any. */
   readonly xdsAdvertised?: string | undefined;
@@ -312,6 +314,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
     },
     http: settings.http,
     checks: settings.checks,
+    webhooks: settings.webhooks,
     dns: { namespace: settings.dns.namespace, ttlSeconds: settings.dns.ttl / 1_000 },
     enabled: {
       etcd: settings.etcd.enabled,

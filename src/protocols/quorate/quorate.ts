@@ -19,6 +19,7 @@ import { serveSecrets } from './config/secrets.js';
 import { serveInvalidRecords } from './invalid-records.js';
 import { serveQuotas } from './quotas.js';
 import { serveRegistry } from './registry.js';
+import { serveWebhooks, type WebhookTester } from './webhooks.js';
 
 export const nativeServices = [
   'quorate.v1.ConfigService',
@@ -31,6 +32,7 @@ export const nativeServices = [
   'quorate.v1.AuthService',
   'quorate.v1.AuditService',
   'quorate.v1.QuotaService',
+  'quorate.v1.WebhookService',
 ];
 
 interface NativeOptions {
@@ -38,11 +40,12 @@ interface NativeOptions {
   readonly tls: PortTls | undefined;
   readonly instances: InstanceMirror;
   readonly records: RecordScan;
+  readonly webhooks: WebhookTester;
   readonly xds?: XdsAddresses | undefined;
 }
 
 export function serveQuorate(grpc: GrpcServer, http: HttpServer, calls: Calls, options: NativeOptions): void {
-  const { clusterName, tls, instances, records } = options;
+  const { clusterName, tls, instances, records, webhooks } = options;
   const table = new HandlerTable(grpc, calls);
   serveConfigRules(table);
   serveConfig(table);
@@ -54,10 +57,11 @@ export function serveQuorate(grpc: GrpcServer, http: HttpServer, calls: Calls, o
   serveBulk(table);
   serveSecrets(table);
   serveQuotas(table);
+  serveWebhooks(table, webhooks);
   serveAudit(table, calls.audit);
   serveUsers(table, calls.anonymous);
   http.routeLazily('/api/v1/', async () => {
     const { serveHttpApi } = await import('./http/http-api.js');
-    serveHttpApi(http, calls, instances, clusterName);
+    serveHttpApi(http, calls, instances, clusterName, webhooks);
   });
 }

@@ -16,8 +16,18 @@ export const alarmKinds = [
   'undo',
   'masterkey',
   'mount',
+  'webhook',
 ] as const;
 export type AlarmKind = (typeof alarmKinds)[number];
+
+/** Kinds of alarm that a member raises locally, so the leader may not know of them. */
+export const localAlarmKinds: ReadonlySet<string> = new Set<AlarmKind>([
+  'snapshot',
+  'fault',
+  'record',
+  'masterkey',
+  'mount',
+]);
 
 export interface Alarm {
   readonly kind: AlarmKind;

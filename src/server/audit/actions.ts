@@ -9,11 +9,13 @@ import { limits } from '../../base/limits.js';
 import { RESERVED_ROOT } from '../../base/ranges.js';
 import type { SingleCommand } from '../../core/machine/commands/all.js';
 import type { AuthChange } from '../../core/machine/commands/change-auth.js';
+import type { ChangeWebhookCommand } from '../../core/machine/commands/change-webhook.js';
 import type { PutQuotaCommand } from '../../core/machine/commands/put-quota.js';
 import type { ReleaseMoveCommand } from '../../core/machine/commands/release-move.js';
 import type { SecretKeysCommand } from '../../core/machine/commands/secret-keys.js';
 import { parseObject } from '../../core/machine/registry/json-object.js';
 import type { Operation, Result, TxnCommand } from '../../core/machine/types.js';
+import { hiddenValue } from '../../core/model/check-secrets.js';
 import { type Grant, type Names, type RequiredPermission, truncateNames } from '../../core/model/grant.js';
 import { grantText, namesText } from '../../core/model/grant-text.js';
 import type { ZnodeOperation } from '../../core/model/znode.js';
@@ -93,6 +95,9 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
       return secretKeyActions(command);
     case 'putQuota':
       return [onQuota(command)];
+    case 'changeWebhook':
+      return [onWebhook(command)];
+    case 'webhookReport':
     case 'releaseJudge':
     case 'auditHeads':
       return [];
@@ -214,6 +219,19 @@ function onQuota({ scope, name, limits, unset }: PutQuotaCommand): Action {
   if (!limits) return on('quota remove', owner);
   const changes = [...Object.entries(limits), ...unset.map((resource) => [resource, 'none'])];
   return on('quota set', owner, changes.map((change) => change.join('=')).join(' '));
+}
+
+/** The URL and the secret are credentials, so the record says only that they were set. */
+function onWebhook(command: ChangeWebhookCommand): Action {
+  const { name } = command;
+  if (command.action === 'delete') return on('webhook remove', name);
+  if (command.action === 'skip') return on('webhook skip', name, command.all ? 'all events' : 'the oldest event');
+  const { url, secret, format, events, namespaces, paused } = command.settings;
+  const settings = { url: url && hiddenValue, secret: secret && hiddenValue, format, events, namespaces, paused };
+  const changes = Object.entries(settings).flatMap(([field, value]) =>
+    value === undefined ? [] : `${field}=${value}`,
+  );
+  return on(command.action === 'create' ? 'webhook add' : 'webhook set', name, changes.join(' '));
 }
 
 function secretKeyActions(command: SecretKeysCommand): readonly Action[] {

@@ -223,7 +223,7 @@ export abstract class Access implements Suspendable {
   }
 
   /** Audits the outcome of an operation that is not a command, and returns the same promise. */
-  protected audited<T>(promise: Promise<T>, what: (value: T | undefined) => Action): Promise<T> {
+  audited<T>(promise: Promise<T>, what: (value: T | undefined) => Action): Promise<T> {
     this.caller.audit?.followPromise(promise, what);
     return promise;
   }

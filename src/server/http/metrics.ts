@@ -9,6 +9,7 @@ import type { Connections } from '../../net/connections/connections.js';
 import type { Credentials } from '../../net/tls/credentials.js';
 import type { ReplicaLoad } from '../../replica/types.js';
 import type { Calls } from '../call/calls.js';
+import { addWebhookMetrics } from '../webhooks/metrics.js';
 import { addGrpcCalls } from './grpc-metrics.js';
 import { type HttpCall, HttpHandlers } from './http-call.js';
 import type { HttpServer } from './http-server.js';
@@ -54,6 +55,7 @@ function pageOf(calls: Calls, sources: MetricSources, diskBytes: number, openFil
   addAudit(page, calls);
   addLoad(page, calls.replica.load());
   addUsage(page, calls);
+  addWebhookMetrics(page, calls.replica.machine.webhooks);
   addGrpcCalls(page, calls.counts);
   addOthers(page);
   return page.toString();

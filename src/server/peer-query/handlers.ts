@@ -5,7 +5,7 @@ import { listedScopes, pollerCandidates, pollerWatches } from '../config/polling
 import type { HealthChecks } from '../registry/checks/health-checks.js';
 import { localUsage } from '../usage/local-usage.js';
 import { holdUntilAdoptionChanges } from './adoption-changes.js';
-import { LocalStatus } from './local-status.js';
+import { LocalStatus, localAlarms } from './local-status.js';
 import { localSubscriberCounts, localSubscribers, localUptake } from './local-subscribers.js';
 import { encodeJson, type PeerQueries, type PeerQuery, type PeerQueryResults, type Topic } from './queries.js';
 
@@ -37,6 +37,7 @@ export function servePeerQueries(
     },
     probes: (key) => checks?.lastProbes(key).map((probe) => probe ?? null) ?? [],
     usage: () => localUsage(calls.meters, replica.machine),
+    alarms: () => localAlarms(replica),
     wallClock: () => Date.now(),
     masterKeys() {
       const { keys, problem } = calls.keyring.readFile();

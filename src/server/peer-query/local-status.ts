@@ -20,15 +20,9 @@ export class LocalStatus {
   async read(): Promise<PeerQueryResults['status']> {
     const { replica } = this.calls;
     const report = this.report(await replica.diskBytes());
-    const alarms = replica.alarms.map(({ kind, member, since, message }) => ({
-      kind,
-      member: memberName(replica, member),
-      sinceMs: since,
-      message,
-    }));
     return {
       report,
-      alarms,
+      alarms: localAlarms(replica),
       subscribersTags: {
         services: localSubscribersTag(replica, 'services'),
         documents: `${localSubscribersTag(replica, 'documents')} ${localPollersTag(this.calls.pollers)}`,
@@ -81,6 +75,16 @@ export class LocalStatus {
     if (total > 0) this.syncMs = boundsMs[upTo.findIndex((count) => count >= total * 0.99)] ?? boundsMs.at(-1);
     return this.syncMs;
   }
+}
+
+/** Returns the alarms that this member knows of. */
+export function localAlarms(replica: Member): PeerQueryResults['alarms'] {
+  return replica.alarms.map(({ kind, member, since, message }) => ({
+    kind,
+    member: memberName(replica, member),
+    sinceMs: since,
+    message,
+  }));
 }
 
 /** Returns an empty string for an unknown member. */

@@ -44,6 +44,8 @@ export interface PeerQueries {
   wallClock: null;
   /** Requires feature level `quotas`. */
   usage: null;
+  /** Requires feature level `webhooks`. */
+  alarms: null;
   audit: { request: ListAuditRequest; scanBytes?: number };
 }
 
@@ -73,6 +75,7 @@ export interface PeerQueryResults {
   /** Unix time in milliseconds. */
   wallClock: number;
   usage: UsageRow[];
+  alarms: Cluster['alarms'];
   audit: Page & { recording: boolean };
 }
 

@@ -46,6 +46,8 @@ export function writeCostOf(command: Command): number {
     case 'proposalMove':
     // Only administrators and members send the rest.
     case 'putQuota':
+    case 'changeWebhook':
+    case 'webhookReport':
     case 'secretKeys':
     case 'releaseJudge':
     case 'setHealth':

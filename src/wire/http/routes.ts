@@ -45,6 +45,7 @@ import {
   Status,
 } from './services.js';
 import { Subscribers, Uptake } from './subscribers.js';
+import { Webhook, WebhookDetails, WebhookTest, webhookSettings, webhookUrl } from './webhooks.js';
 
 export interface Route {
   readonly summary: string;
@@ -404,6 +405,29 @@ export const routes = {
     Quota,
   ),
   'DELETE /quotas/{scope}': route('Remove a quota', { name: quotaName, ...writeParams }, Quota),
+  'GET /webhooks': route('List the webhooks and their backlogs', readParams, z.object({ webhooks: z.array(Webhook) })),
+  'POST /webhooks': route(
+    'Create a webhook',
+    { name: z.string(), url: webhookUrl, ...webhookSettings, ...writeParams },
+    WebhookDetails,
+  ),
+  'GET /webhooks/{name}': route(
+    'Get a webhook',
+    { reveal: flag.describe('Include the URL and the signing secret. This is audited.'), ...readParams },
+    WebhookDetails,
+  ),
+  'PUT /webhooks/{name}': route(
+    'Change some settings of a webhook, and retry a failed delivery at once',
+    { url: webhookUrl.optional(), ...webhookSettings, rotateSecret: flag, paused: flag, ...writeParams },
+    WebhookDetails,
+  ),
+  'DELETE /webhooks/{name}': route('Delete a webhook and its backlog', writeParams, z.object({})),
+  'POST /webhooks/{name}/skip': route(
+    'Drop the oldest undelivered event of a webhook',
+    { all: flag.describe('Drop the whole backlog.'), ...writeParams },
+    WebhookDetails,
+  ),
+  'POST /webhooks/{name}/test': route('Send a test message to a webhook', {}, WebhookTest),
   'GET /audit': route(
     'Read the audit log of all members, newest first',
     {

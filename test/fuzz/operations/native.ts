@@ -61,6 +61,16 @@ export const setQuota = rpc('QuotaService/Set', {
   limits: { bytes: 1_000_000, documents: 5 },
   unset: ['instances'],
 });
+export const webhook = { name: 'hook-$n' };
+export const webhookSettings = {
+  url: 'http://$mock/hook',
+  format: 'text',
+  events: ['config', 'service.down'],
+  namespaces: [namespace],
+  secret: 'whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw',
+};
+const createWebhook = rpc('WebhookService/Create', { ...webhook, ...webhookSettings });
+export const ofWebhook = { needs: [createWebhook, put] };
 const putSecret = rpc('ConfigService/Put', { namespace, key: 'db.toml', value: 'a = 1', secret: true });
 export const putSchema = rpc('SchemaService/Put', { namespace, pattern: 'app*', text: schemaText }, ofDocument);
 export const begin = rpc(
@@ -171,6 +181,13 @@ export const nativeOperations: readonly Operation[] = [
   rpc('QuotaService/Remove', { scope: 'namespace', name: namespace }, { needs: [setQuota] }),
   rpc('QuotaService/List', { read }),
   rpc('QuotaService/Usage', { read, by: 'user', sort: 'leases', limit: 5 }),
+  createWebhook,
+  rpc('WebhookService/Update', { ...webhook, ...webhookSettings, namespaces: ['*'], paused: false }, ofWebhook),
+  rpc('WebhookService/Skip', { ...webhook, all: true }, ofWebhook),
+  rpc('WebhookService/Delete', webhook, ofWebhook),
+  rpc('WebhookService/Get', { ...webhook, reveal: true, read }, ofWebhook),
+  rpc('WebhookService/List', { read }),
+  rpc('WebhookService/Test', webhook, ofWebhook),
   rpc('SecretService/RotateDataKey', { namespace }, { needs: [putSecret] }),
   useMasterKey,
   rpc('BulkService/Write', {

@@ -54,6 +54,11 @@ test.each(levels)('the limits of feature level %i are unchanged', (level) => {
     bulkPackets: 20,
     bulkStreamsKept: 10_000,
     bulkResultBytes: 16 * 1024 * 1024,
+    // These have no effect below feature level 14.
+    webhooks: 32,
+    webhookBacklogEvents: 10_000,
+    webhookBacklogBytes: 4 * 1024 * 1024,
+    webhookOutages: 10_000,
   });
   expect(KNOWN_LEVEL).toBeGreaterThanOrEqual(level);
 });

@@ -1,7 +1,7 @@
 import type { Journal } from '../kv/journal.js';
 import { surchargeOfAuth } from '../surcharge.js';
 
-/** Auth or quota records of one kind, indexed by name and stored as JSON. */
+/** Auth, quota or webhook records of one kind, indexed by name and stored as JSON. */
 export class RecordMap<Value> {
   surchargeBytes = 0;
   private readonly values = new Map<string, Value>();

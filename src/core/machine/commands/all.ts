@@ -13,6 +13,7 @@ import type { DeleteRangeCommand, ErrorResult, PutCommand, Result, TxnCommand } 
 import { type AuditHeadsCommand, auditHeads } from './audit-heads.js';
 import type { BulkCommand } from './bulk.js';
 import { type ChangeAuthCommand, changeAuth } from './change-auth.js';
+import { type ChangeWebhookCommand, changeWebhook } from './change-webhook.js';
 import type { CommandType, Kind } from './command-type.js';
 import { type CompactCommand, compact } from './compact.js';
 import { type ConfigForgetCommand, configForget } from './config-forget.js';
@@ -39,6 +40,7 @@ import { type SecretKeysCommand, secretKeys } from './secret-keys.js';
 import { type SetHealthCommand, setHealth } from './set-health.js';
 import { type SetStatusCommand, setStatus } from './set-status.js';
 import { txn } from './txn.js';
+import { type WebhookReportCommand, webhookReport } from './webhook-report.js';
 import { type ZnodeSessionCommand, znodeSession } from './znode-session.js';
 import { type ZnodeWriteCommand, znodeWrite } from './znode-write.js';
 
@@ -72,6 +74,8 @@ interface Commands {
   readonly changeAuth: ChangeAuthCommand;
   readonly auditHeads: AuditHeadsCommand;
   readonly putQuota: PutQuotaCommand;
+  readonly changeWebhook: ChangeWebhookCommand;
+  readonly webhookReport: WebhookReportCommand;
 }
 
 /** Any command except a bulk packet. */
@@ -110,6 +114,8 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   changeAuth,
   auditHeads,
   putQuota,
+  changeWebhook,
+  webhookReport,
 };
 
 type Of<K extends SingleKind> = Commands[K] & { readonly kind: K };

@@ -25,6 +25,8 @@ export class KeySpace {
   compactedRevision = revisionOf(0);
   /** Called for each change, after the index is updated. */
   observer: ((current: KeyVersion) => void) | undefined;
+  /** Called with the changes of each revision once it is committed. It must not write keys. */
+  onCommit: ((changes: readonly Change[]) => void) | undefined;
   private readonly values: ValueCache;
   /** The changes in the open revision. */
   private open: Change[] = [];
@@ -104,6 +106,7 @@ export class KeySpace {
     if (this.open.length === 0) return;
     this.revision = revisionOf(this.revision + 1);
     this.journal.changed(this.revision, this.open);
+    this.onCommit?.(this.open);
     this.open = [];
   }
 

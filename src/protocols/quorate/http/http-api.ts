@@ -5,6 +5,7 @@ import type { HttpServer } from '../../../server/http/http-server.js';
 import { ClusterSurvey } from '../../../server/peer-query/cluster-survey.js';
 import type { InstanceMirror } from '../../../server/registry/mirror.js';
 import { openApi } from '../../../wire/http/openapi.js';
+import type { WebhookTester } from '../webhooks.js';
 import { auditRoutes } from './audit.js';
 import { SharedCatalog } from './catalog.js';
 import { clusterRoutes } from './cluster.js';
@@ -27,8 +28,15 @@ import { serviceRoutes } from './services.js';
 import { sessionRoutes } from './session.js';
 import { subscriberRoutes } from './subscribers.js';
 import { userRoutes } from './users.js';
+import { webhookRoutes } from './webhooks.js';
 
-export function serveHttpApi(side: HttpServer, calls: Calls, instances: InstanceMirror, clusterName: string): void {
+export function serveHttpApi(
+  side: HttpServer,
+  calls: Calls,
+  instances: InstanceMirror,
+  clusterName: string,
+  webhooks: WebhookTester,
+): void {
   const catalogs = new SharedCatalog(calls.replica, instances);
   const survey = new ClusterSurvey(calls.replica, clusterName);
   let description: ReturnType<typeof openApi> | undefined;
@@ -51,6 +59,7 @@ export function serveHttpApi(side: HttpServer, calls: Calls, instances: Instance
     ...userRoutes,
     ...secretRoutes,
     ...quotaRoutes,
+    ...webhookRoutes(webhooks),
     ...auditRoutes(calls),
     'GET /openapi.json': json((_input, call) => {
       call.require();

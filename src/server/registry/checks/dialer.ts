@@ -1,4 +1,4 @@
-/** Opens a check's connections. Every probe connects through it, so the target policy cannot be bypassed. */
+/** Opens the connections of health checks and webhooks. All go through it, so the target policy cannot be bypassed. */
 import { ADDRCONFIG, type LookupAddress } from 'node:dns';
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import { hostname } from 'node:os';
@@ -60,7 +60,7 @@ export class Dialer {
       if (outcome instanceof Error) return done(outcome);
       const denials = outcome.map((address) => this.policy.denial(address, port));
       const allowed = outcome.filter((_address, at) => denials[at] === undefined);
-      done(allowed.length > 0 ? allowed : Object.assign(new Error(denials[0]), { code: denied }));
+      done(allowed.length > 0 ? allowed : Object.assign(new Error(denials[0]), { code: targetDenied }));
     };
     this.replaced = undefined;
     addressesOf(host, this.owner, (outcome) => {
@@ -83,7 +83,7 @@ export class Dialer {
   /** Converts an error on the latest connection to a probe result. */
   resultOf(error: unknown): ProbeResult {
     const result = resultOf(error);
-    const isDenied = error instanceof Error && 'code' in error && error.code === denied;
+    const isDenied = error instanceof Error && 'code' in error && error.code === targetDenied;
     return result.kind === 'failed' && !isDenied ? { ...result, why: this.explain(result.why) } : result;
   }
 
@@ -98,7 +98,8 @@ export class Dialer {
   }
 }
 
-const denied = 'ECHECKDENIED';
+/** The error code of a connection that the target policy does not allow. */
+export const targetDenied = 'ECHECKDENIED';
 
 function addressesOf(host: string, owner: OwnerPath | undefined, done: Resolved): void {
   const literal = canonicalHost(host);

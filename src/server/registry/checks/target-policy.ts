@@ -1,4 +1,4 @@
-/** Restricts where health checks may connect: the `checks` section of the settings. */
+/** Restricts where health checks or webhooks may connect: the `checks` and `webhooks` sections of the settings. */
 import { BlockList, isIP } from 'node:net';
 import { formatAddress } from '../../../base/address.js';
 import { canonicalHost } from './this-host.js';

@@ -83,6 +83,13 @@ export const httpRows: readonly Row[] = [
   row('GET /usage', 'a name', {}),
   row('PUT /quotas/{scope}', ['admin'], { scope: 'prefix', name: 'unused/', limits: { bytes: 1 } }),
   row('DELETE /quotas/{scope}', ['admin'], { scope: 'anonymous' }, { fails: /no quota is set/ }),
+  row('GET /webhooks', ['admin'], {}),
+  row('POST /webhooks', ['admin'], { name: 'hook', url: 'http://127.0.0.1:1/' }),
+  row('GET /webhooks/{name}', ['admin'], { name: 'missing', reveal: true }, { fails: /no webhook/ }),
+  row('PUT /webhooks/{name}', ['admin'], { name: 'missing', paused: true }, { fails: /no webhook/ }),
+  row('DELETE /webhooks/{name}', ['admin'], { name: 'missing' }, { fails: /no webhook/ }),
+  row('POST /webhooks/{name}/skip', ['admin'], { name: 'missing' }, { fails: /no webhook/ }),
+  row('POST /webhooks/{name}/test', ['admin'], { name: 'missing' }, { fails: /no webhook/ }),
   row('GET /audit', ['audit'], {}),
   row('GET /openapi.json', 'nothing', {}),
 ];

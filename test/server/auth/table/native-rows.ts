@@ -12,6 +12,7 @@ import {
   releaseService,
   schemaService,
   secretService,
+  webhookService,
 } from '../../../../src/wire/proto/gen/quorate.js';
 import { grpc, http, type Row } from './row.js';
 
@@ -148,6 +149,11 @@ export const nativeRows: readonly Row[] = [
   grpc(quotaService.remove, ['admin'], { scope: 'anonymous' }, { fails: /no quota is set/ }),
   grpc(quotaService.list, ['admin'], {}),
   grpc(quotaService.usage, 'a name', {}),
+  grpc(webhookService.create, ['admin'], { name: 'hook', url: 'http://127.0.0.1:1/' }),
+  grpc(webhookService.list, ['admin'], {}),
+  ...(['update', 'skip', 'delete', 'get', 'test'] as const).map((method) =>
+    grpc(webhookService[method], ['admin'], { name: 'missing' }, { fails: /no webhook/ }),
+  ),
   grpc(auditService.list, ['audit'], {}),
   grpc(auditService.verify, ['audit'], {}),
   grpc(authService.whoCan, ['audit'], { grant: 'admin' }),

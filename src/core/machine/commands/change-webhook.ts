@@ -1,0 +1,71 @@
+/** The command with which an administrator creates, changes or deletes a webhook. */
+import { since } from '../../../base/levels.js';
+import { need } from '../../model/grant.js';
+import type { Webhook, WebhookSettings } from '../../model/webhook.js';
+import { PREVIOUS_WEBHOOK_SECRET_MS } from '../bounds.js';
+import { failure } from '../failure.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import { asJson, type CommandType } from './command-type.js';
+
+/** Omitted settings keep their values. */
+export type WebhookUpdate = { readonly [Name in keyof WebhookSettings]?: WebhookSettings[Name] | undefined };
+
+export type WebhookChange =
+  | { readonly action: 'create'; readonly settings: WebhookSettings }
+  | { readonly action: 'update'; readonly settings: WebhookUpdate }
+  /** Drops the oldest undelivered event, or all of them. */
+  | { readonly action: 'skip'; readonly all: boolean }
+  | { readonly action: 'delete' };
+
+/** Stored in the log as JSON, so the field names are part of the log format. */
+export type ChangeWebhookCommand = WebhookChange & { readonly kind: 'changeWebhook'; readonly name: string };
+
+export const changeWebhook: CommandType<'changeWebhook', ChangeWebhookCommand> = {
+  ...asJson,
+  missingPermission: () => need.admin,
+  apply: (parts, command) => applyChange(parts, command) ?? { kind: 'changeAuth' },
+  // The number of webhooks is bounded, and a full cluster is when an operator needs them most.
+  growth: () => 'none',
+};
+
+export function webhookNotFound(name: string): ErrorResult {
+  return failure('WEBHOOK_NOT_FOUND', `there is no webhook ${name}; "quorate webhook list" shows them`, { name });
+}
+
+function applyChange(parts: Parts, command: ChangeWebhookCommand): ErrorResult | undefined {
+  const { webhooks, level, wallMs } = parts;
+  if (level < since.webhooks) return failure('LEVEL_NOT_KNOWN', 'webhooks need feature level 14');
+  if (command.action === 'create') return create(parts, command.name, command.settings);
+  const webhook = webhooks.get(command.name);
+  if (!webhook) return webhookNotFound(command.name);
+  if (command.action === 'delete') {
+    webhooks.delete(webhook);
+    return undefined;
+  }
+  if (command.action === 'skip')
+    webhooks.backlogs.remove(webhook.id, command.all ? Number.POSITIVE_INFINITY : 1, 'dropped');
+  webhooks.set(updated(webhook, command.action === 'update' ? command.settings : {}, wallMs));
+  // A change acknowledges past problems. If the receiver still fails, the next attempts report that again.
+  webhooks.backlogs.update(webhook.id, { failure: undefined, overflowedAtMs: undefined });
+  return undefined;
+}
+
+function create({ webhooks, bounds, wallMs }: Parts, name: string, settings: WebhookSettings): ErrorResult | undefined {
+  if (webhooks.get(name))
+    return failure('WEBHOOK_EXISTS', `webhook ${name} already exists; "quorate webhook set" changes it`, { name });
+  if (webhooks.all.length >= bounds.webhooks)
+    return failure('TOO_MANY_WEBHOOKS', `a cluster has at most ${bounds.webhooks} webhooks: remove or combine some`);
+  webhooks.create({ ...settings, name, version: 1, createdAtMs: wallMs });
+  return undefined;
+}
+
+function updated(webhook: Webhook, update: WebhookUpdate, wallMs: number): Webhook {
+  const { url = webhook.url, format = webhook.format, secret = webhook.secret, paused = webhook.paused } = update;
+  const { events = webhook.events, namespaces = webhook.namespaces } = update;
+  const previous =
+    secret === webhook.secret
+      ? webhook.previous
+      : { secret: webhook.secret, untilMs: wallMs + PREVIOUS_WEBHOOK_SECRET_MS };
+  return { ...webhook, url, format, events, namespaces, secret, paused, version: webhook.version + 1, previous };
+}

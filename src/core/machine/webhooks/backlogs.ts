@@ -1,0 +1,149 @@
+/**
+ * The undelivered events of all webhooks: a transactional outbox. An event is written by the log entry that causes it,
+ * and stored once, until the last webhook that wants it has passed it.
+ */
+import { Fifo } from '../../../base/fifo.js';
+import type { QueuedEvent } from '../../model/webhook-event.js';
+import { RecordMap } from '../auth/record-map.js';
+import type { Bounds } from '../bounds.js';
+import type { Journal } from '../kv/journal.js';
+
+/** Stored as JSON, so the field names are part of the storage format. */
+export interface Progress {
+  readonly id: number;
+  /** The sequence number of the last event that left the backlog. */
+  readonly through: number;
+  readonly delivered: number;
+  /** The events that left the backlog unconfirmed, because it was full or an administrator skipped them. */
+  readonly dropped: number;
+  readonly failedAttempts: number;
+  readonly deliveredAtMs?: number | undefined;
+  /** When a full backlog last dropped an event. */
+  readonly overflowedAtMs?: number | undefined;
+  /** Set while the latest attempt has failed. `isGone` means that the receiver responded with 410. */
+  readonly failure?:
+    | { readonly sinceMs: number; readonly attempts: number; readonly error: string; readonly isGone: boolean }
+    | undefined;
+}
+
+interface Entry {
+  readonly event: QueuedEvent;
+  readonly bytes: number;
+  /** The number of backlogs that contain the event. */
+  holders: number;
+}
+
+interface Backlog {
+  progress: Progress;
+  readonly entries: Fifo<Entry>;
+  bytes: number;
+}
+
+export interface BacklogView {
+  readonly progress: Progress;
+  readonly length: number;
+  /** The oldest undelivered event. */
+  readonly head: QueuedEvent | undefined;
+}
+
+export class Backlogs {
+  private readonly events: RecordMap<QueuedEvent>;
+  private readonly progress: RecordMap<Progress>;
+  private readonly byId = new Map<number, Backlog>();
+
+  constructor(
+    journal: Journal,
+    private readonly bounds: Bounds,
+  ) {
+    this.events = new RecordMap(journal, 'webhook/event/');
+    this.progress = new RecordMap(journal, 'webhook/progress/');
+  }
+
+  of(id: number): BacklogView | undefined {
+    const backlog = this.byId.get(id);
+    return (
+      backlog && { progress: backlog.progress, length: backlog.entries.length, head: backlog.entries.at(0)?.event }
+    );
+  }
+
+  create(id: number): void {
+    this.open(id);
+    this.update(id, {});
+  }
+
+  delete(id: number): void {
+    this.remove(id, Number.POSITIVE_INFINITY, 'dropped');
+    this.byId.delete(id);
+    this.progress.delete(String(id));
+  }
+
+  update(id: number, change: Partial<Progress>): void {
+    const backlog = this.byId.get(id);
+    if (!backlog) return;
+    // The fields are listed, so that their order does not depend on whether the record was loaded from a snapshot.
+    const { through, delivered, dropped, failedAttempts, deliveredAtMs, overflowedAtMs, failure } = {
+      ...backlog.progress,
+      ...change,
+    };
+    backlog.progress = { id, through, delivered, dropped, failedAttempts, deliveredAtMs, overflowedAtMs, failure };
+    this.progress.set(String(id), backlog.progress);
+  }
+
+  /** Adds an event to the backlogs of its webhooks. A full backlog drops its oldest events. */
+  append(event: QueuedEvent): void {
+    const { webhookBacklogEvents, webhookBacklogBytes } = this.bounds;
+    this.events.set(String(event.sequence), event);
+    // Share the record's copy, so that the event is in memory only once.
+    this.enqueue(this.events.get(String(event.sequence)) ?? event);
+    for (const id of event.to) {
+      const backlog = this.byId.get(id);
+      while (backlog && (backlog.entries.length > webhookBacklogEvents || backlog.bytes > webhookBacklogBytes))
+        this.remove(id, 1, 'dropped', { overflowedAtMs: event.atMs });
+    }
+  }
+
+  /** Removes up to `max` of the oldest events from a backlog, and counts them. */
+  remove(id: number, max: number, counter: 'delivered' | 'dropped', change: Partial<Progress> = {}): void {
+    const backlog = this.byId.get(id);
+    if (!backlog) return;
+    let { through } = backlog.progress;
+    let count = 0;
+    for (; count < max; count++) {
+      const entry = backlog.entries.shift();
+      if (!entry) break;
+      through = entry.event.sequence;
+      backlog.bytes -= entry.bytes;
+      if (--entry.holders === 0) this.events.delete(String(through));
+    }
+    this.update(id, { ...change, through, [counter]: backlog.progress[counter] + count });
+  }
+
+  load(name: string, json: string): void {
+    this.events.load(name, json);
+    this.progress.load(name, json);
+  }
+
+  /** Returns the highest sequence number in the loaded records. */
+  finishLoad(ids: readonly number[]): number {
+    const events = this.events.all().sort((a, b) => a.sequence - b.sequence);
+    for (const id of ids) this.open(id);
+    for (const event of events) this.enqueue(event);
+    return Math.max(events.at(-1)?.sequence ?? 0, ...this.progress.all().map(({ through }) => through));
+  }
+
+  private open(id: number): void {
+    const progress = this.progress.get(String(id)) ?? { id, through: 0, delivered: 0, dropped: 0, failedAttempts: 0 };
+    this.byId.set(id, { progress, entries: new Fifo(), bytes: 0 });
+  }
+
+  private enqueue(event: QueuedEvent): void {
+    const entry = { event, bytes: Buffer.byteLength(JSON.stringify(event)), holders: 0 };
+    for (const id of event.to) {
+      const backlog = this.byId.get(id);
+      if (!backlog || event.sequence <= backlog.progress.through) continue;
+      backlog.entries.push(entry);
+      backlog.bytes += entry.bytes;
+      entry.holders++;
+    }
+  }
+}

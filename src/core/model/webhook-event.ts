@@ -1,0 +1,93 @@
+/**
+ * The events that webhooks receive. They are stored as JSON until they are delivered, so their fields are part of the
+ * storage format. They name documents, but never contain a value, a hash, or an error message that could quote one.
+ */
+import type { WebhookEventType } from '../../base/webhooks.js';
+
+type TypesOf<Group extends string> = Extract<WebhookEventType, `${Group}.${string}`>;
+
+interface InNamespace {
+  readonly namespace: string;
+  /** The revision that caused the event. */
+  readonly revision: number;
+}
+
+export interface PublicationData extends InNamespace {
+  readonly documents: readonly {
+    readonly key: string;
+    readonly version: number;
+    readonly deleted: boolean;
+    readonly secret: boolean;
+  }[];
+  readonly author: string;
+  readonly comment: string;
+}
+
+export interface ReleaseData extends InNamespace {
+  readonly id: number;
+  readonly documents: readonly { readonly key: string; readonly version: number }[];
+  readonly author: string;
+  readonly comment: string;
+  /** The current step, counted from 1. */
+  readonly step: number;
+  readonly steps: number;
+  /** True if canary analysis caused the event. Otherwise `actor` did. */
+  readonly automatic: boolean;
+  readonly actor: string;
+  readonly reason: string;
+}
+
+export interface ProposalData extends InNamespace {
+  readonly id: number;
+  readonly documents: readonly { readonly key: string; readonly deleted: boolean }[];
+  readonly author: string;
+  readonly comment: string;
+  readonly approvers: readonly string[];
+  readonly requiredApprovals: number;
+  /** When the changes are to be published and reverted, in Unix milliseconds. 0 means not scheduled. */
+  readonly publishAtMs: number;
+  readonly revertAtMs: number;
+  /** The reason for bypassing review, or empty. */
+  readonly override: string;
+  /** Why the proposal was withdrawn or reverted, or empty. */
+  readonly reason: string;
+}
+
+export interface ServiceData extends InNamespace {
+  readonly service: string;
+  /** The number of listed instances, healthy or not. */
+  readonly instances: number;
+  /** When the service lost its last healthy instance, in Unix milliseconds. */
+  readonly downSinceMs: number;
+}
+
+export interface AlarmData {
+  readonly kind: string;
+  /** The name of the affected member. */
+  readonly member: string;
+  readonly message: string;
+  readonly sinceMs: number;
+}
+
+export type WebhookEvent =
+  | { readonly type: TypesOf<'config'>; readonly data: PublicationData }
+  | { readonly type: TypesOf<'release'>; readonly data: ReleaseData }
+  | { readonly type: TypesOf<'proposal'>; readonly data: ProposalData }
+  | { readonly type: TypesOf<'service'>; readonly data: ServiceData }
+  | { readonly type: TypesOf<'alarm'>; readonly data: AlarmData };
+
+export type EventOf<Group extends string> = Extract<WebhookEvent, { readonly type: `${Group}.${string}` }>;
+
+/** An event in the backlog of at least one webhook. */
+export type QueuedEvent = WebhookEvent & {
+  /** Increases with every event in the cluster. */
+  readonly sequence: number;
+  /** The leader's wall-clock time when the event happened. */
+  readonly atMs: number;
+  /** The IDs of the webhooks that the event was queued for. */
+  readonly to: readonly number[];
+};
+
+export function alarmName({ kind, member }: Pick<AlarmData, 'kind' | 'member'>): string {
+  return `${kind}/${member}`;
+}

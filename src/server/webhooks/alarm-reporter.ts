@@ -1,0 +1,54 @@
+/** Alarms are not replicated state. The leader collects them from all members, and reports the changes as events. */
+import { type AlarmData, alarmName } from '../../core/model/webhook-event.js';
+import { localAlarmKinds } from '../../replica/monitor/alarms.js';
+import type { Replica } from '../../replica/types.js';
+import { submitReport } from './report.js';
+
+export interface AlarmReporterOptions {
+  readonly replica: Pick<Replica, 'machine' | 'submit' | 'members' | 'memberName'>;
+  /** Returns the alarms that each responding member knows of, by member name. */
+  readonly queryAlarms: () => Promise<ReadonlyMap<string, readonly AlarmData[]>>;
+  readonly now: () => number;
+}
+
+/** How long an alarm must be absent to count as cleared. */
+const clearAfterMs = 3_000;
+/** The same for an alarm that an earlier leader reported. A new leader needs time to detect the problem itself. */
+const inheritedClearAfterMs = 60_000;
+
+export class AlarmReporter {
+  /** When each alarm counts as cleared, unless it is seen again. */
+  private clearAt = new Map<string, number>();
+
+  constructor(private readonly options: AlarmReporterOptions) {}
+
+  /** Call this while the member is not the leader. */
+  reset(): void {
+    this.clearAt.clear();
+  }
+
+  async round(): Promise<void> {
+    const { replica, queryAlarms, now } = this.options;
+    const answers = await queryAlarms();
+    const current = new Map<string, AlarmData>();
+    // The alarm about failing webhooks is not an event, or one broken receiver would affect the others.
+    for (const [name, alarms] of answers)
+      for (const alarm of alarms)
+        if (alarm.kind !== 'webhook' && (name === replica.memberName || localAlarmKinds.has(alarm.kind)))
+          current.set(alarmName(alarm), alarm);
+    const isUnknown = ({ kind, member }: AlarmData) =>
+      localAlarmKinds.has(kind) && !answers.has(member) && replica.members.some(({ name }) => name === member);
+
+    const reported = replica.machine.webhooks.activeAlarms();
+    const clearAt = new Map([...current.keys()].map((name) => [name, now() + clearAfterMs]));
+    for (const alarm of reported) {
+      const name = alarmName(alarm);
+      const known = isUnknown(alarm) ? undefined : this.clearAt.get(name);
+      if (!current.delete(name)) clearAt.set(name, known ?? now() + inheritedClearAfterMs);
+    }
+    this.clearAt = clearAt;
+    const raised = [...current.values()];
+    const cleared = [...clearAt].flatMap(([name, at]) => (at <= now() ? name : []));
+    if (raised.length + cleared.length > 0) await submitReport(replica, { report: 'alarms', raised, cleared }, now());
+  }
+}

@@ -1,0 +1,42 @@
+/** Builds the ID and body of a webhook's request. */
+import { createHash, randomBytes } from 'node:crypto';
+import { displayText } from '../../core/model/stored-text.js';
+import type { Webhook } from '../../core/model/webhook.js';
+import type { QueuedEvent, WebhookEvent } from '../../core/model/webhook-event.js';
+import { chatBody } from './chat.js';
+import type { Message } from './signature.js';
+import { summaryOf, type TestEvent } from './summary.js';
+
+interface Envelope {
+  readonly atMs: number;
+  readonly cluster: string;
+  /** The event's number among those of its webhook, from 1. A gap shows that events were dropped. */
+  readonly sequence?: number;
+}
+
+/** The ID depends only on replicated state. It includes the time, because a restored cluster repeats sequence numbers. */
+export function eventMessage(webhook: Webhook, event: QueuedEvent, sequence: number, cluster: string): Message {
+  const identity = [webhook.name, webhook.createdAtMs, event.sequence, event.atMs].join(' ');
+  return {
+    id: `msg_${createHash('sha256').update(identity).digest('hex').slice(0, 32)}`,
+    body: bodyOf(webhook, forDisplay(event), { atMs: event.atMs, cluster, sequence }),
+  };
+}
+
+export function testMessage(webhook: Webhook, cluster: string): Message {
+  const event = { type: 'webhook.test', data: { webhook: webhook.name } } as const;
+  return { id: `msg_${randomBytes(16).toString('hex')}`, body: bodyOf(webhook, event, { atMs: Date.now(), cluster }) };
+}
+
+function bodyOf({ format }: Webhook, event: WebhookEvent | TestEvent, { atMs, cluster, sequence }: Envelope): string {
+  const { type, data } = event;
+  if (format === 'json')
+    return JSON.stringify({ type, timestamp: new Date(atMs).toISOString(), cluster, sequence, data });
+  return JSON.stringify(chatBody(format, [...(cluster ? [{ quoted: cluster }, ': '] : []), ...summaryOf(event)]));
+}
+
+/** Rewords a reason that the state machine wrote, as the API does. */
+function forDisplay<Event extends WebhookEvent>(event: Event): Event {
+  const { data } = event;
+  return 'reason' in data ? { ...event, data: { ...data, reason: displayText(data.reason) } } : event;
+}

@@ -1,0 +1,140 @@
+/** Real members deliver to a receiver on loopback. The tests share one cluster, and each has its own webhook. */
+import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import type { QuorateClient } from '../../src/client/index.js';
+import { TestCluster } from '../support/cluster.js';
+import { quorate } from '../support/command.js';
+import { until } from '../support/until.js';
+import { isSignedWith, WebhookReceiver } from '../support/webhook-receiver.js';
+
+const brokenRoute = 'server/http/http-server#HttpServer.sendNotFound';
+let cluster: TestCluster;
+let client: QuorateClient;
+let receiver: WebhookReceiver;
+beforeAll(async () => {
+  receiver = await WebhookReceiver.start();
+  cluster = await TestCluster.start({ settings: 'quota: 2MiB\naudit: { mode: always }', faults: [brokenRoute] });
+  client = cluster.client();
+});
+afterEach(async () => {
+  for (const { name } of await client.webhooks.list()) await client.webhooks.delete(name);
+  receiver.requests.length = 0;
+  receiver.respond = (response) => response.end();
+});
+afterAll(async () => {
+  await cluster?.stop();
+  await receiver?.close();
+});
+
+const http = (route: string, init?: RequestInit, member = 'n1') =>
+  fetch(`http://${cluster.member(member).client}${route}`, init);
+const drained = (name: string) =>
+  until('the backlog is empty', async () => (await client.webhooks.get(name)).backlog === 0);
+const received = (type: string) =>
+  until(`${type} arrives`, () => receiver.payloads().find((each) => each.type === type));
+
+it('delivers every event in order through a killed leader, a restarted receiver and a restarted cluster', async () => {
+  const { secret } = await client.webhooks.create('all', receiver.url(), { events: ['config'] });
+  let published = 0;
+  const publish = async (count: number) => {
+    for (let i = 0; i < count; i++) await client.config.put('prod/a', 'x', { comment: String(++published) });
+  };
+
+  // The leader dies while the receiver has event 6, but has not confirmed it.
+  receiver.respond = (response) => receiver.requests.length !== 6 && response.end();
+  await publish(10);
+  await until('the sixth event is in flight', () => receiver.requests.length === 6);
+  const leader = await cluster.leader();
+  await cluster.kill(leader);
+  await publish(10);
+  await drained('all');
+  expect(receiver.requests[6]?.headers['webhook-id']).toBe(receiver.requests[5]?.headers['webhook-id']);
+  cluster.boot(leader);
+
+  await receiver.close();
+  await publish(10);
+  await until('a delivery has failed', async () => (await client.webhooks.get('all')).failure);
+  expect((await quorate(cluster, 'cluster', 'compact')).code).toBe(0);
+  await Promise.all(cluster.members.map(({ name }) => cluster.kill(name)));
+  for (const { name } of cluster.members) cluster.boot(name);
+  await cluster.leader();
+  await publish(10);
+  await receiver.listen();
+  await drained('all');
+
+  // Only an immediate repetition is allowed, and it must be identical.
+  const messages = receiver.requests.map(({ headers, body }) => `${headers['webhook-id']} ${body}`);
+  const distinct = receiver.payloads().filter((_payload, at) => messages[at] !== messages[at - 1]);
+  expect(distinct.map(({ sequence, data }) => [sequence, data.comment])).toEqual(
+    Array.from({ length: published }, (_none, at) => [at + 1, String(at + 1)]),
+  );
+  expect(receiver.requests.filter((request) => !isSignedWith(secret, request))).toEqual([]);
+  expect(await client.webhooks.get('all')).toMatchObject({ state: 'ok', delivered: published, dropped: 0 });
+});
+
+it('isolates and reports a broken and a hanging receiver, without disclosing their URLs', async () => {
+  receiver.respond = (response, request) => {
+    if (request.path === '/hook') response.end();
+    else if (request.path.startsWith('/gone')) response.writeHead(410).end(request.path);
+  };
+  await client.webhooks.create('hangs', receiver.url('/hangs/TOKEN'));
+  const added = await quorate(cluster, 'webhook', 'add', 'gone', receiver.url('/gone/TOKEN'), '--format', 'text');
+  await client.webhooks.create('works', receiver.url());
+  for (const name of ['prod/b', 'prod/c']) await client.config.put(name, 'x');
+  await drained('works');
+  const status = await until('the status has the alarm', async () => {
+    const { output } = await quorate(cluster, 'status');
+    return output.includes('alarm: webhook gone was paused: the receiver returned HTTP 410') && output;
+  });
+  const test = await quorate(cluster, 'webhook', 'test', 'gone');
+  expect([test.code, test.errors]).toEqual([1, expect.stringContaining('HTTP 410')]);
+  expect(await client.webhooks.reveal('gone')).toMatchObject({ secret: added.output.trim(), backlog: 2 });
+  const metrics = await (await http('/metrics')).text();
+  expect(metrics).toContain('quorate_webhook_backlog_events{webhook="hangs"} 2');
+
+  const auditFiles = readdirSync(cluster.directory, { recursive: true, encoding: 'utf8' }).filter((file) =>
+    /audit.*\.jsonl$/.test(file),
+  );
+  const audit = () => auditFiles.map((file) => readFileSync(path.join(cluster.directory, file), 'utf8')).join();
+  await until('all is audited', () => ['add', 'test', 'reveal'].every((verb) => audit().includes(`webhook ${verb}`)));
+  const allKeys = await http('/v3/kv/range', { method: 'POST', body: '{"key":"AA==","range_end":"AA=="}' });
+  const { kvs } = (await allKeys.json()) as { kvs: { value?: string }[] };
+  const texts = [status, test.errors, metrics, audit(), (await quorate(cluster, 'webhook', 'list')).output];
+  texts.push(...kvs.map(({ value = '' }) => atob(value)), ...cluster.started.map((name) => cluster.output(name)));
+  expect(texts.filter((text) => /TOKEN|whsec_/.test(text))).toEqual([]);
+
+  await client.webhooks.update('gone', { url: receiver.url(), paused: false });
+  await drained('gone');
+  expect(receiver.payloads().map(({ type }) => type)).toEqual([
+    'config.published',
+    'config.published',
+    undefined,
+    undefined,
+  ]);
+});
+
+it("reports an outage that came through Consul's API, and a follower's local alarm", async () => {
+  await client.webhooks.create('oncall', receiver.url(), { events: ['service', 'alarm'] });
+  const service = { Name: 'shop', Check: { TTL: '1h', Status: 'passing' } };
+  await http('/v1/agent/service/register', { method: 'PUT', body: JSON.stringify(service) });
+  for (const result of ['fail', 'pass']) await http(`/v1/agent/check/${result}/service:shop`, { method: 'PUT' });
+  await received('service.recovered');
+  expect(receiver.payloads()[0]).toMatchObject({ type: 'service.down', data: { service: 'shop', instances: 1 } });
+
+  const [follower] = cluster.others(await cluster.leader());
+  await cluster.injectFaults([brokenRoute]);
+  await until('the request fails', async () => (await http('/no-such-page', {}, follower)).status === 500);
+  expect((await received('alarm.raised')).data).toMatchObject({ kind: 'fault', member: follower });
+});
+
+it('keeps delivering while the cluster is full', async () => {
+  await client.webhooks.create('oncall', receiver.url(), { events: ['alarm'] });
+  let isFull = false;
+  const bulk = client.bulk({ onRefused: () => (isFull = true) });
+  for (let key = 0; !isFull; await bulk.flush())
+    for (let i = 0; i < 500; i++) await bulk.put(Buffer.from(`key ${key++}`), Buffer.from('v'));
+  await bulk.close();
+  await until('the alarm arrives', () => receiver.payloads().some(({ data }) => data.kind === 'nospace'));
+  await drained('oncall');
+});
