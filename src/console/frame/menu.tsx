@@ -57,6 +57,11 @@ export function Menu() {
             Users and audit log
           </a>
         )}
+        {may.admin && (
+          <a class="button bare" href="/webhooks">
+            Webhooks
+          </a>
+        )}
         <LoginLink kind="bare" />
         {user && (
           <Button kind="bare" onClick={() => logout.run(() => api('DELETE /session', {}).then(sessionChanged))}>

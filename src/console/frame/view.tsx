@@ -13,6 +13,7 @@ import { lazy } from '../ui/lazy.js';
 import { href, navigate, usePlace } from './router.js';
 
 const Usage = lazy(async () => (await import('../usage/usage.js')).Usage);
+const Webhooks = lazy(async () => (await import('../webhooks/webhooks.js')).Webhooks);
 
 /**
  * Renders the view for the current URL. protocols/console/console.ts lists the paths at which members serve the
@@ -33,6 +34,7 @@ export function View() {
   if (area === 'config') return <Configuration path={rest} />;
   if (area === 'keys') return <Keys />;
   if (area === 'usage') return <Usage />;
+  if (area === 'webhooks') return <Webhooks />;
   if (area === 'access') return <Access />;
   if (area === undefined) return <Overview />;
   if (area === 'services' && rest.length <= 3) return <ServiceArea key={rest.join('/')} names={rest} />;

@@ -95,9 +95,9 @@ export function catchUpText({ behind }: Member, gain: number | undefined): strin
 }
 
 /** Groups alarms that have the same message into one. */
-export function alarmsOf({ alarms }: Cluster): { key: string; title: string; message: string }[] {
+export function alarmsOf({ alarms }: Cluster): { key: string; kind: string; title: string; message: string }[] {
   return [...new Map(alarms.map((alarm) => [alarm.message, alarm])).values()].map(({ kind, message }) => {
     const members = list(alarms.filter((alarm) => alarm.message === message).map(({ member }) => member));
-    return { key: `alarm ${kind} ${members}`, title: `Alarm “${kind}” on ${members}`, message };
+    return { key: `alarm ${kind} ${members}`, kind, title: `Alarm “${kind}” on ${members}`, message };
   });
 }

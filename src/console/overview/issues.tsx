@@ -64,8 +64,10 @@ function* ofCluster(known: Cluster): Generator<Issue> {
       title: 'The cluster has no quorum',
       text: quorumText(known),
     };
-  for (const { key, title, message } of alarmsOf(known))
-    yield { ...where, subject: key, tone: 'bad', title, text: sentence(message) };
+  for (const { key, kind, title, message } of alarmsOf(known)) {
+    const link = kind === 'webhook' && { href: '/webhooks', action: 'View webhooks' };
+    yield { ...where, ...link, subject: key, tone: 'bad', title, text: sentence(message) };
+  }
   for (const member of known.members.filter(isUnhealthy)) yield ofMember(member, known);
 
   const used = known.members.find(({ name }) => name === known.servedBy)?.report?.dataBytes ?? 0;

@@ -14,7 +14,10 @@ const page = 'index.html';
 
 export const consolePaths = [
   '/',
-  ...['/services', '/config', '/keys', '/members', '/usage', '/access', '/login'].flatMap((area) => [area, `${area}/`]),
+  ...['/services', '/config', '/keys', '/members', '/usage', '/webhooks', '/access', '/login'].flatMap((area) => [
+    area,
+    `${area}/`,
+  ]),
   ...['/services', '/config', '/members'].map((area) => `${area}/{rest...}`),
   '/assets/{file}',
 ];
