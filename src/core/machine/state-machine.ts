@@ -459,6 +459,10 @@ export class StateMachine {
     return lease && { ttlMs: lease.ttlMs, remainingMs: Math.max(0, lease.deadline - this.clock) };
   }
 
+  leaseHasKeys(id: LeaseId): boolean {
+    return (this.parts.leases.get(id)?.keys.size ?? 0) > 0;
+  }
+
   /** Returns undefined if the lease does not exist or is not a ZooKeeper session. */
   sessionOf(id: LeaseId): SessionState | undefined {
     return this.parts.leases.get(id)?.session;

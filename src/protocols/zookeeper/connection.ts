@@ -88,7 +88,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
 
   /**
    * Whether backpressure applies. Watch events that are held until the session is renewed do not count: the renewal
-   * needs a request from the client, so the socket must still be read.
+   * may need a request from the client, so the socket must still be read.
    */
   private get isFull(): boolean {
     return this.socket.writableLength >= windowBytes || (this.owesReply && this.out.length >= windowBytes);
@@ -106,7 +106,11 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   check(now: number): void {
     const session = this.client?.session;
     if (session?.isStalled(now)) this.fail(new QuorateError('NO_QUORUM', 'could not renew the session: no quorum'));
-    else if (session ? session.isLost(now) : now - this.openedAt > limits.firstBytesMs) this.evict();
+    else if (session?.isAbandoned(now)) {
+      // If this fails, the session has moved to another connection, or its lease will expire.
+      session.end().catch(() => {});
+      this.evict();
+    } else if (session ? session.isLost(now) : now - this.openedAt > limits.firstBytesMs) this.evict();
   }
 
   checkPermissions(): void {
@@ -233,12 +237,16 @@ export class Connection implements Link, OpenCall, ActiveConnection {
       this.evict();
       return;
     }
-    if (out.length > 0 && session?.maySend(now) !== false) socket.write(out.take());
+    if (out.length > 0 && (!session || (this.owesReply ? session.maySendReply(now) : session.maySendEvents(now)))) {
+      socket.write(out.take());
+      session?.onSent(now);
+    }
     if (out.length === 0) this.owesReply = false;
     // If a reply is still unsent, the session's last renewal is too old to allow sending, for example after a leader
     // election. Renew the session first.
     if (this.owesReply) this.renew(now);
     else if (this.isFinishing && !this.isSuspended) socket.destroySoon();
+    else if (out.length > 0) session?.extend(now)?.then(this.run, this.fail);
   }
 
   private takeHandshake(): boolean {

@@ -14,6 +14,9 @@ import { PASSWORD_BYTES } from './jute/records.js';
  * A client assumes that it holds its locks until it has heard nothing for two thirds of its session timeout. So the
  * server may only send to it during the first third after a confirmed renewal, measured from when the renewal was
  * requested. The client then always gives up before its lease can expire.
+ *
+ * A watch event restarts the client's timer too, so an event for a quiet client may need a renewal of its own. See
+ * extend().
  */
 export class Session {
   readonly timeoutMs: number;
@@ -27,6 +30,10 @@ export class Session {
   private renewedAt = performance.now();
   /** When the renewal in flight was requested. */
   private renewingSince: number | undefined;
+  private heardAt = this.renewedAt;
+  private sentAt = this.renewedAt;
+  /** True if the lease was renewed for a watch event, and the client has sent nothing since. */
+  private isExtended = false;
   /**
    * The amount by which the lease TTL exceeds the session timeout. Half of this time lets several requests share one
    * lease renewal, and the other half is a safety margin.
@@ -62,14 +69,54 @@ export class Session {
     return now - (this.renewingSince ?? now) > this.timeoutMs / 3;
   }
 
-  maySend(now: number): boolean {
+  /**
+   * Whether only extend() keeps the session alive, although its client has been silent for the timeout and has had the
+   * time to give up its locks since the last event. The caller should end it.
+   */
+  isAbandoned(now: number): boolean {
+    const { heardAt, sentAt, timeoutMs, slackMs } = this;
+    return this.isExtended && now > Math.max(heardAt + timeoutMs, sentAt + (2 * timeoutMs) / 3) + slackMs;
+  }
+
+  maySendReply(now: number): boolean {
     return now - this.renewedAt < this.timeoutMs / 3 + this.slackMs / 2;
+  }
+
+  /**
+   * A session without ephemeral nodes holds no lock, so its events need no renewal. Its client can only come to believe
+   * in a lock through a reply.
+   */
+  maySendEvents(now: number): boolean {
+    return !this.replica.machine.leaseHasKeys(this.id) || (this.maySendReply(now) && !this.isSilent(now));
+  }
+
+  onSent(now: number): void {
+    this.sentAt = now;
   }
 
   /** Records activity from the client. Returns the renewal's promise if this call starts one. */
   touch(now: number): Promise<void> | undefined {
+    this.heardAt = now;
+    this.isExtended = false;
     if (this.isLocal) this.renewedAt = now;
-    if (this.renewingSince !== undefined || now - this.renewedAt < this.slackMs / 2) return undefined;
+    return this.renewingSince !== undefined || now - this.renewedAt < this.slackMs / 2 ? undefined : this.renew(now);
+  }
+
+  /**
+   * Renews the lease so that events can be sent, unless the client has been silent for its timeout: events must not
+   * keep a dead client's locks forever. Returns the renewal's promise if this call starts one.
+   */
+  extend(now: number): Promise<void> | undefined {
+    if (this.renewingSince !== undefined || this.isSilent(now)) return undefined;
+    this.isExtended = true;
+    return this.renew(now);
+  }
+
+  private isSilent(now: number): boolean {
+    return now - this.heardAt >= this.timeoutMs;
+  }
+
+  private renew(now: number): Promise<void> {
     this.renewingSince = now;
     return this.renewals.renew(this.id, MEMBER).then((isAlive) => {
       this.renewingSince = undefined;

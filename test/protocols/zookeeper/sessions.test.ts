@@ -1,5 +1,6 @@
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
+import type { Key } from '../../../src/base/ids.js';
 import { put } from '../../core/machine/builders.js';
 import { until } from '../../support/until.js';
 import { Mode } from './calls.js';
@@ -103,6 +104,123 @@ test('an event is not delayed before the next ping is due', async () => {
   replica.apply(put('/a', ''));
   await until('it is reported', () => client.events.length > 0);
   expect(client.events).toEqual(['created /a']);
+});
+
+describe('events for a quiet client', () => {
+  /** Starts a member whose clocks the test advances, with clients that watch /a and then stay quiet. */
+  async function startQuiet({ timeoutMs = 30_000, holdsLock = true, count = 1 } = {}) {
+    const { open, replica, warnings, address } = await startMember();
+    const clients = await Promise.all(Array.from({ length: count }, () => open({ timeoutMs })));
+    let now = performance.now();
+    vi.spyOn(performance, 'now').mockImplementation(() => now);
+    const pass = (ms: number): void => {
+      now += ms;
+      replica.advance(ms);
+    };
+    const renewals = () => replica.submitted.filter(({ kind }) => kind === 'leaseKeepAlive').length;
+    // Renew every session at the same instant, however long they took to open.
+    pass(1_000);
+    await Promise.all(
+      clients.map(async (client, at) => {
+        if (holdsLock) await client.must('create', `/lock${at}`, { mode: Mode.ephemeral });
+        await client.must('addWatch', '/a');
+      }),
+    );
+    await until('they are renewed', () => renewals() > 0);
+    await Promise.all(clients.map((client) => client.must('sync')));
+    await until('no renewal is queued', () =>
+      clients.every(({ terms }) => (replica.machine.leaseTimes(terms.id)?.remainingMs ?? 0) > timeoutMs),
+    );
+    replica.submitted.length = 0;
+    const client = present(clients[0], 'there is a client');
+    const change = async (): Promise<void> => {
+      const before = client.events.length;
+      replica.apply(put('/a', ''));
+      await until('every client has the event', () => clients.every(({ events }) => events.length > before));
+    };
+    const hasLock = () => replica.machine.znodes.get('/lock0' as Key) !== undefined;
+    return { replica, warnings, address, client, pass, change, renewals, hasLock };
+  }
+
+  test.each([
+    [4_000, 2_000],
+    [4_000, 3_999],
+    [30_000, 12_000],
+    [30_000, 29_999],
+    [300_000, 200_000],
+  ])('with a timeout of %i ms, after %i ms: its lock outlasts a partition right after', async (timeoutMs, quietMs) => {
+    const { replica, pass, change, hasLock } = await startQuiet({ timeoutMs });
+    pass(quietMs);
+    await change();
+    replica.quorum = false;
+    pass(Math.ceil((2 * timeoutMs) / 3));
+    expect(hasLock()).toBe(true);
+  });
+
+  test('are withheld by a member that cannot renew the session, and arrive after the reconnect', async () => {
+    const { replica, client, pass, address, warnings } = await startQuiet();
+    pass(12_000);
+    replica.quorum = false;
+    replica.apply(put('/a', ''));
+    await until('the renewal waits', () => replica.waiting > 0);
+    pass(10_001);
+    await client.closed;
+    expect(client.events).toEqual([]);
+    expect(warnings).toEqual([expect.stringContaining('could not renew the session')]);
+    replica.quorum = true;
+    const moved = await client.moveTo(address);
+    await moved.send({ op: 'setWatches', since: client.zxid, lists: [[], ['/a'], []] });
+    expect(moved.events).toEqual(['created /a']);
+  });
+
+  test('need no renewal if it has no ephemeral node, and do not keep it alive', async () => {
+    const { replica, client, pass, change } = await startQuiet({ holdsLock: false });
+    for (let round = 0; round < 3; round++) {
+      pass(10_000);
+      await change();
+    }
+    expect(replica.submitted).toEqual([]);
+    pass(1_001);
+    expect(replica.machine.sessionOf(client.terms.id)).toBeUndefined();
+  });
+
+  test("keep a silent client's lock only until it must have given up", async () => {
+    const { replica, client, pass, change, renewals, hasLock } = await startQuiet();
+    for (let second = 1; second < 30; second++) {
+      pass(1_000);
+      await change();
+    }
+    for (let second = 30; second <= 50; second++) {
+      pass(1_000);
+      replica.apply(put('/a', ''));
+      await new Promise(setImmediate);
+    }
+    expect([renewals(), hasLock()]).toEqual([2, true]);
+    pass(1);
+    await client.closed;
+    await until('the session ends', () => !hasLock());
+    expect(client.events).toHaveLength(29);
+  });
+
+  test('resume when it pings late', async () => {
+    const { replica, client, pass, change, hasLock } = await startQuiet();
+    pass(25_000);
+    await change();
+    pass(10_000);
+    replica.apply(put('/a', ''));
+    await client.must('ping');
+    expect(client.events).toEqual(['created /a', 'changed /a']);
+    pass(29_000);
+    await change();
+    expect(hasLock()).toBe(true);
+  });
+
+  test('share one renewal with the other watchers', async () => {
+    const { replica, pass, change } = await startQuiet({ count: 100 });
+    pass(12_000);
+    await change();
+    expect(replica.submitted).toMatchObject([{ kind: 'leaseKeepAlive', ids: { length: 100 } }]);
+  });
 });
 
 test('a write that waits through a long election gets its reply', async () => {
