@@ -98,6 +98,11 @@ quota: auto
 #   connectionsPerAddress: auto
 #   # Maximum size of a Consul service or node record. Default: 128KiB
 #   consulRecord: 128KiB
+#   # Maximum size of a ZooKeeper request, and so of a znode, like jute.maxbuffer. From 1MiB to 3MiB.
+#   # Default: 1MiB less one byte, as in ZooKeeper
+#   zookeeperRequest: 1MiB
+#   # Maximum size of a ZooKeeper reply, such as a list of children. From 8MiB to 64MiB. Default: 8MiB
+#   zookeeperReply: 8MiB
 
 raft:
   # The leader's heartbeat interval. Must be less than a third of `election`. Default: 200ms

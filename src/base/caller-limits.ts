@@ -1,5 +1,6 @@
 /** Limits on the memory that clients can make a member use: the `limits` section of cluster.yml. */
 import { getHeapStatistics } from 'node:v8';
+import { limits } from './limits.js';
 
 const KiB = 1024;
 const MiB = 1024 * KiB;
@@ -21,6 +22,13 @@ export interface CallerLimits {
   readonly watchMemoryBytes: number;
   /** The largest Consul service or node record. */
   readonly consulRecordBytes: number;
+  /**
+   * The largest ZooKeeper request. Only the member that receives a request checks it, never the state machine, so
+   * members with different settings cannot diverge.
+   */
+  readonly zookeeperRequestBytes: number;
+  /** The largest ZooKeeper reply. A connection may have twice as much output that its client has not read. */
+  readonly zookeeperReplyBytes: number;
 }
 
 /** Limits from the settings. An undefined limit takes its default. */
@@ -39,5 +47,7 @@ export function callerLimits(
     requestElements: configured.requestElements ?? 50_000,
     watchMemoryBytes: configured.watchMemoryBytes ?? heapShare(4),
     consulRecordBytes: configured.consulRecordBytes ?? 128 * KiB,
+    zookeeperRequestBytes: configured.zookeeperRequestBytes ?? limits.zookeeperRequestBytes,
+    zookeeperReplyBytes: configured.zookeeperReplyBytes ?? limits.zookeeperReplyBytes,
   };
 }

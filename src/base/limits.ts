@@ -14,7 +14,7 @@ export const limits = {
   configKeyLength: 512,
   /** Maximum size of a document value. */
   configValueBytes: 1 * MiB,
-  /** Maximum size of an encoded command. This matches etcd's 1.5 MiB request limit. */
+  /** Maximum size of an encoded command, unless it writes a large znode. This matches etcd's 1.5 MiB request limit. */
   commandBytes: 1.5 * MiB,
   /** Maximum changes per publish request, and operations in each list of a txn (as in etcd). */
   changesPerPublish: 128,
@@ -483,12 +483,14 @@ export const limits = {
   /** Maximum entries in a znode's ACL, and characters per entry. */
   znodeAclEntries: 64,
   znodeIdentityLength: 512,
-  /** ZooKeeper protocol: maximum request size (`jute.maxbuffer`), reply size and operations per multi. */
+  /** Default and ceiling of `limits.zookeeperRequest`, which is ZooKeeper's `jute.maxbuffer`. */
   zookeeperRequestBytes: 1 * MiB - 1,
+  zookeeperMaxRequestBytes: 3 * MiB,
+  /** Default and minimum of `limits.zookeeperReply`, and its ceiling. */
   zookeeperReplyBytes: 8 * MiB,
+  zookeeperMaxReplyBytes: 64 * MiB,
   zookeeperMultiOperations: 10_000,
-  /** Per ZooKeeper connection: maximum reply bytes that the client has not read, and maximum digest credentials. */
-  zookeeperUnsentBytes: 16 * MiB,
+  /** Maximum digest credentials per ZooKeeper connection. */
   zookeeperDigests: 16,
   /** Allowed range of ZooKeeper session timeouts. */
   zookeeperMinTimeoutMs: 4_000,
@@ -682,17 +684,23 @@ assert(
   limits.bulkBytes + 3 * (limits.commentLength + limits.labelLength + limits.requestIdLength) < limits.commandBytes,
   'a command must hold the operations of a bulk write message and its labels',
 );
-assert(limits.commandBytes < limits.clientMessageBytes, 'a client message must hold the largest command');
+/** The largest ZooKeeper request, with room for the encoding of a multi's operations. */
+const largestCommandBytes = Math.max(limits.commandBytes, limits.zookeeperMaxRequestBytes + 512 * KiB);
+assert(
+  largestCommandBytes + limits.snapshotChunkBytes < limits.clientMessageBytes,
+  'a client message must hold the largest command, and a snapshot chunk that ends with the largest value',
+);
+assert(largestCommandBytes < limits.zookeeperReplyBytes, 'every member must be able to serve the largest znode');
 assert(
   Math.max(limits.watchPartBytes, limits.watchMessageBytes) + limits.commandBytes < limits.clientMessageBytes,
   'a client message must hold a watch message that exceeds its limit by one revision',
 );
 assert(
-  limits.appendBytes + limits.commandBytes + limits.entryBytes < limits.peerMessageBytes,
+  limits.appendBytes + largestCommandBytes + limits.entryBytes < limits.peerMessageBytes,
   'a peer message must hold an append and one oversized entry',
 );
 assert(
-  2 * (limits.forwardBytes + limits.appendBytes + limits.commandBytes) < limits.peerQueueBytes,
+  2 * (limits.forwardBytes + limits.appendBytes + largestCommandBytes) < limits.peerQueueBytes,
   'forwarded commands must leave room for Raft messages in the peer queue, even when they are resent',
 );
 assert(

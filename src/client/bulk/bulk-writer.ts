@@ -167,7 +167,7 @@ export class BulkWriter implements Closable {
   private add(key: Bytes, value: Bytes, labels: OperationLabels): Promise<void> {
     const { packet } = this;
     const bytes = byteLength(key) + byteLength(value);
-    if (bytes > limits.commandBytes) return Promise.reject(tooLarge(bytes));
+    if (bytes > limits.commandBytes && !mayBeLargeZnode(key, labels, bytes)) return Promise.reject(tooLarge(bytes));
     if (packet.count > 0 && !packet.hasRoomFor(PacketWriter.bytesOf(key, value, labels))) this.seal();
     packet.add(key, value, labels);
     this.last++;
@@ -257,6 +257,12 @@ function isReason(text: string): text is Reason {
 
 function rejectInvalidName(name: DocumentName): Promise<never> {
   return Promise.reject(new QuorateError('INVALID_KEY', `document name '${String(name)}' is not namespace/key`));
+}
+
+/** Only the member knows whether its `limits.zookeeperRequest` allows such a put. */
+function mayBeLargeZnode(key: Bytes, labels: OperationLabels, bytes: number): boolean {
+  const isPath = typeof key === 'string' ? key.startsWith('/') : key[0] === '/'.charCodeAt(0);
+  return labels === plainPut && isPath && bytes <= limits.zookeeperMaxRequestBytes;
 }
 
 function tooLarge(bytes: number): QuorateError {

@@ -9,6 +9,8 @@ import { nacosGrpcAddress, nacosGrpcOffset } from '../../base/nacos-ports.js';
 import { memberPlaceholder } from '../../net/tls/member-names.js';
 import { parseSize, sizeHelp } from './size.js';
 
+const MiB = 1024 ** 2;
+
 type Issues = Pick<z.RefinementCtx, 'addIssue'>;
 
 /** A section with exactly these fields. */
@@ -359,6 +361,11 @@ const callerLimits = section({
     .union([z.literal('auto'), count(1)], { error: 'must be auto, or a whole number of at least 1' })
     .default('auto'),
   consulRecord: size('4KiB', '512KiB').optional(),
+  zookeeperRequest: size('1MiB', `${limits.zookeeperMaxRequestBytes / MiB}MiB`).optional(),
+  zookeeperReply: size(
+    `${limits.zookeeperReplyBytes / MiB}MiB`,
+    `${limits.zookeeperMaxReplyBytes / MiB}MiB`,
+  ).optional(),
 });
 
 export const defaultKeyFile = 'secrets.keys';

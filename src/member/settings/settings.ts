@@ -304,6 +304,8 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
       watchMemoryBytes: unlessAuto(limits.watchMemory),
       connectionsPerAddress: unlessAuto(limits.connectionsPerAddress),
       consulRecordBytes: limits.consulRecord,
+      zookeeperRequestBytes: limits.zookeeperRequest,
+      zookeeperReplyBytes: limits.zookeeperReply,
     },
     raft: { heartbeatMs: settings.raft.heartbeat, electionMs: settings.raft.election },
     retention: {

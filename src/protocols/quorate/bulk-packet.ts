@@ -10,6 +10,7 @@ import type { ConfigPublishCommand } from '../../core/machine/commands/config-pu
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import type { ConfigChange, Publication } from '../../core/model/publication.js';
 import { checkComment, checkLabel, checkLease, checkStream, invalidField } from '../../core/model/validate.js';
+import { isZnode } from '../../core/model/znode-path.js';
 import { encodeOperation, packBulk, publicationToWire, rejectionToWire } from '../../replica/codec/bulk-codec.js';
 import { BulkFields, bulkActions, operationsTag } from '../../wire/proto/bulk-fields.js';
 import { reading } from '../../wire/proto/reader.js';
@@ -39,6 +40,7 @@ export type LeaseCheck = (lease: LeaseId) => void;
  * Parses a BulkWriteRequest. Invalid operations are reported in the command's outcome, like operations that the state
  * machine rejects.
  * @param publishedAtMs the timestamp to record in document history
+ * @param maxZnodeBytes the size allowed for a put of a znode, so that every exported znode can be imported again
  * @throws DecodeError, QuorateError INVALID_FIELD, TOO_MANY_CHANGES, REQUEST_TOO_LARGE if the whole request is invalid
  */
 export function readPacket(
@@ -46,9 +48,10 @@ export function readPacket(
   publishedAtMs: number,
   substitute?: Substitute,
   checkLeaseUse?: LeaseCheck,
+  maxZnodeBytes = 0,
 ): BulkPacket {
   return reading('quorate.v1.BulkWriteRequest', () =>
-    new PacketReader(request, substitute, checkLeaseUse).read(publishedAtMs),
+    new PacketReader(request, substitute, checkLeaseUse, maxZnodeBytes).read(publishedAtMs),
   );
 }
 
@@ -61,12 +64,14 @@ class PacketReader {
   private to = 0;
   private count = 0;
   private bytes = 0;
+  private maxBytes: number = limits.bulkBytes;
   private subject: RequiredPermission | undefined;
 
   constructor(
     private readonly request: Buffer,
     private readonly substitute: Substitute | undefined,
     private readonly checkLeaseUse: LeaseCheck | undefined,
+    private readonly maxZnodeBytes: number,
   ) {
     this.fields = new BulkFields(request);
   }
@@ -161,16 +166,24 @@ class PacketReader {
     if (plain && lease === '' && keyEnd > keyStart && bytes <= limits.bulkBytes && refusedStart === undefined)
       return undefined;
     try {
-      if (bytes > limits.bulkBytes)
-        throw new QuorateError(
-          'REQUEST_TOO_LARGE',
-          `operation size is ${bytes} bytes; the limit is ${limits.bulkBytes}`,
-        );
+      if (bytes > limits.bulkBytes) this.admitLargeZnode(bytes);
       return plain ? this.raw() : this.change();
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
       return encodeOperation({ refused: rejectionToWire(error) });
     }
+  }
+
+  /** @throws QuorateError REQUEST_TOO_LARGE unless the operation puts a znode that a ZooKeeper client could write */
+  private admitLargeZnode(bytes: number): void {
+    const { action, keyStart, keyEnd } = this.fields;
+    const putsZnode = action === bulkActions.put && isZnode(keyOf(this.request.subarray(keyStart, keyEnd)));
+    const limit = Math.max(limits.bulkBytes, putsZnode ? this.maxZnodeBytes : 0);
+    if (bytes > limit) {
+      const advice = putsZnode ? ' (for a znode, raise limits.zookeeperRequest)' : '';
+      throw new QuorateError('REQUEST_TOO_LARGE', `operation size is ${bytes} bytes; the limit is ${limit}${advice}`);
+    }
+    this.maxBytes = limit;
   }
 
   private raw(): Buffer {
@@ -206,10 +219,10 @@ class PacketReader {
         `request has ${this.count} operations; the limit is ${limits.bulkOperations}`,
         { field: 'operations' },
       );
-    if (this.bytes > limits.bulkBytes)
+    if (this.bytes > this.maxBytes)
       throw new QuorateError(
         'REQUEST_TOO_LARGE',
-        `operations total ${this.bytes} bytes; the limit is ${limits.bulkBytes}`,
+        `operations total ${this.bytes} bytes; the limit is ${this.maxBytes}`,
         { field: 'operations' },
       );
   }

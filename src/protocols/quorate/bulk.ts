@@ -19,7 +19,10 @@ import { needsPreparing } from '../../server/config/prepare.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
 import { type BulkRefusalIn, BulkWriteResponse, bulkService } from '../../wire/proto/gen/quorate.js';
 import type { Message } from '../../wire/proto/schema.js';
-import { type BulkPacket, readPacket, type Substitute } from './bulk-packet.js';
+import { type BulkPacket, type LeaseCheck, readPacket, type Substitute } from './bulk-packet.js';
+
+/** Packets with large znodes would overflow the connection's queue before `bulkPackets` of them are in flight. */
+const maxWaitingBytes = limits.bulkPackets * limits.bulkBytes - limits.zookeeperMaxRequestBytes;
 
 /** Skips protobuf decoding: `readPacket` parses the raw request bytes. */
 const asBytes: Message<object, Buffer> = {
@@ -36,6 +39,7 @@ export function serveBulk(table: Handlers): void {
 class BulkStreamHandler implements BidiHandler<Buffer> {
   /** Packets in flight, oldest first. */
   private readonly waiting: Waiting[] = [];
+  private waitingBytes = 0;
   private halfClosed = false;
   private closed = false;
   private paused = false;
@@ -64,11 +68,12 @@ class BulkStreamHandler implements BidiHandler<Buffer> {
   }
 
   private read(request: Buffer, substitute: Substitute): BulkPacket {
-    return readPacket(request, Date.now(), substitute, (lease) => {
+    const checkLease: LeaseCheck = (lease) => {
       const { machine } = this.call;
       const { principal } = this.call.caller;
       if (mustRejectLease(machine, lease, principal)) throw asError(denied(machine.auth, principal, need.admin));
-    });
+    };
+    return readPacket(request, Date.now(), substitute, checkLease, this.call.limits.zookeeperRequestBytes);
   }
 
   private prepareAndSend(request: Buffer, changes: ReadonlyMap<number, ConfigChange>): void {
@@ -91,6 +96,7 @@ class BulkStreamHandler implements BidiHandler<Buffer> {
     const waiting = this.call.replicatePacked(packet.command, deadline, onOutcome);
     if (this.closed) return;
     this.waiting.push(waiting);
+    this.waitingBytes += packet.command.length;
     this.applyBackpressure();
   }
 
@@ -106,8 +112,9 @@ class BulkStreamHandler implements BidiHandler<Buffer> {
     this.waiting.length = 0;
   }
 
-  private onOutcome({ first, last }: BulkPacket, { result }: Outcome): void {
+  private onOutcome({ first, last, command }: BulkPacket, { result }: Outcome): void {
     this.waiting.shift();
+    this.waitingBytes -= command.length;
     if (result.kind === 'error') {
       this.call.fail(asError(result));
       return;
@@ -129,7 +136,8 @@ class BulkStreamHandler implements BidiHandler<Buffer> {
 
   /** Backpressure: pauses input while too many packets are in flight or the client is not reading responses. */
   private applyBackpressure(): void {
-    const shouldPause = !this.writable || this.waiting.length >= limits.bulkPackets;
+    const shouldPause =
+      !this.writable || this.waiting.length >= limits.bulkPackets || this.waitingBytes >= maxWaitingBytes;
     if (shouldPause === this.paused || this.closed) return;
     this.paused = shouldPause;
     if (shouldPause) this.call.pause();

@@ -145,7 +145,9 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   }
 
   nextMessage(): JuteReader | undefined {
-    const message = this.frames.next(this.client ? limits.zookeeperRequestBytes : handshakeBytes);
+    const message = this.client
+      ? this.frames.next(this.client.limits.zookeeperRequestBytes, 'limits.zookeeperRequest')
+      : this.frames.next(handshakeBytes);
     if (!message) return undefined;
     this.input.noteProgress();
     this.received++;
@@ -268,7 +270,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
       if (!session) return this.finish();
       const memory = shared.calls.budgets.calls.accountOf(this.socket);
       const watcher = new Watcher(shared.watches, memory, credentials, this.sendEvent);
-      this.client = { credentials, session, out, mayImport, watcher };
+      this.client = { credentials, session, out, mayImport, watcher, limits: shared.calls.limits };
       this.pipeline = new Pipeline(shared, this.client, this);
       this.checkPermissions();
     });
@@ -280,7 +282,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     if (!sees(caller, path) || !permits(acl, Permission.read, identities)) return;
     this.out.begin().int(EVENT_XID).long(-1).int(ZnodeCode.ok).int(type).int(SYNC_CONNECTED).path(path).end();
     this.shared.traffic.events++;
-    if (this.out.length + this.socket.writableLength <= limits.zookeeperUnsentBytes) this.schedule();
+    if (this.out.length + this.socket.writableLength <= 2 * this.client.limits.zookeeperReplyBytes) this.schedule();
     else this.fail(new QuorateError('OVERLOADED', 'the client is not reading its watch events'));
   };
 

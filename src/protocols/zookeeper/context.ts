@@ -1,3 +1,4 @@
+import type { CallerLimits } from '../../base/caller-limits.js';
 import type { ThrottledLog } from '../../base/throttled-log.js';
 import type { Calls } from '../../server/call/calls.js';
 import type { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
@@ -22,6 +23,7 @@ export interface Client {
   readonly session: Session;
   readonly watcher: Watcher;
   readonly out: JuteWriter;
+  readonly limits: CallerLimits;
   /**
    * Whether the connection may import znodes, which bypasses ACLs. This is allowed only on the client port, where the
    * etcd API bypasses them anyway.

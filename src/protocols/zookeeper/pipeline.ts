@@ -134,9 +134,9 @@ export class Pipeline {
     read.before?.();
     const out = this.beginReply(request);
     const code = this.writeReply(read);
-    const isTooLong = out.messageBytes > limits.zookeeperReplyBytes;
+    const isTooLong = out.messageBytes > calls.limits.zookeeperReplyBytes;
     if (isTooLong) {
-      const message = `rejected a ZooKeeper read: the reply would have more than ${limits.zookeeperReplyBytes} bytes`;
+      const message = `rejected a ZooKeeper read: the reply would have more than ${calls.limits.zookeeperReplyBytes} bytes (limits.zookeeperReply)`;
       throttledLog.warn('reply', { caller: this.caller.origin.address }, message);
     }
     this.endReply(request, isTooLong ? ZnodeCode.marshallingError : code);

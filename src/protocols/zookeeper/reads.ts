@@ -37,6 +37,8 @@ export function decodeRead(op: number, input: JuteReader, client: Client): Read 
       return ephemerals(input.path(), client);
     case Op.whoAmI:
       return whoAmI(client);
+    case Op.getRequestLimit:
+      return client.mayImport ? requestLimit(client) : undefined;
     default:
       return undefined;
   }
@@ -118,7 +120,7 @@ class NodeRead implements Read {
     const children = listed?.get(path) ?? this.visibleChildren(prefix);
     listed?.set(path, children);
     out.list(children, (child) => {
-      if (out.messageBytes <= limits.zookeeperReplyBytes) out.path(child, prefix.length);
+      if (out.messageBytes <= this.client.limits.zookeeperReplyBytes) out.path(child, prefix.length);
     });
   }
 
@@ -153,7 +155,7 @@ function multiRead(input: JuteReader, client: Client): Read {
     kind: 'read',
     needs: (caller) => [need.status, ...parts.flatMap((part) => part.needs(caller))],
     writeReply() {
-      for (const part of parts) if (out.messageBytes <= limits.zookeeperReplyBytes) part.writeReplyPart();
+      for (const part of parts) if (out.messageBytes <= client.limits.zookeeperReplyBytes) part.writeReplyPart();
       endParts(out);
       return ZnodeCode.ok;
     },
@@ -170,6 +172,17 @@ function ephemerals(prefix: Key, { credentials, session, out }: Client): Read {
       const keys = machine.lease(session.id)?.keys ?? [];
       const paths = keys.filter((key) => key.startsWith(prefix) && machine.znodes.get(key) && sees(caller, key));
       out.list(paths, (path) => out.path(path));
+      return ZnodeCode.ok;
+    },
+  };
+}
+
+function requestLimit(client: Client): Read {
+  return {
+    kind: 'read',
+    needs: () => [need.status],
+    writeReply() {
+      client.out.int(client.limits.zookeeperRequestBytes);
       return ZnodeCode.ok;
     },
   };

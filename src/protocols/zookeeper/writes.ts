@@ -30,12 +30,17 @@ export function decodeWrite(op: number, input: JuteReader, client: Client): Body
 
 function decodeMulti(input: JuteReader, client: Client): Body {
   const ops: number[] = [];
+  // An `auth` entry in an ACL expands to all of the client's identities, so a multi can outgrow its request.
+  const maxBytes = Math.max(
+    limits.bulkBytes,
+    client.limits.zookeeperRequestBytes + limits.zookeeperMultiOperations * overheadBytes,
+  );
   let bytes = 0;
   const operations = readParts(input, (op) => {
     const operation = decodePart(op, input, client);
     if (!operation) throw new JuteError('a multi may contain only writes');
     bytes += bytesOf(operation);
-    if (ops.push(op) > limits.zookeeperMultiOperations || bytes > limits.bulkBytes)
+    if (ops.push(op) > limits.zookeeperMultiOperations || bytes > maxBytes)
       throw new JuteError('the multi request is too large');
     return operation;
   });

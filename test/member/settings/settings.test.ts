@@ -104,7 +104,14 @@ describe('values', () => {
     });
   });
 
+  it('reads the limits for ZooKeeper clients', () => {
+    const { limits } = parseSettings(`${minimal}limits: { zookeeperRequest: 3MiB, zookeeperReply: 64MiB }\n`, 'c.yml');
+    expect(limits).toEqual({ zookeeperRequestBytes: 3 * 1024 ** 2, zookeeperReplyBytes: 64 * 1024 ** 2 });
+  });
+
   it.each([
+    ['zookeeperRequest: 4MiB', 'limits.zookeeperRequest must be between 1MiB and 3MiB'],
+    ['zookeeperReply: 1MiB', 'limits.zookeeperReply must be between 8MiB and 64MiB'],
     ['requestBuffers: 1MiB', 'limits.requestBuffers must be'],
     ['requestElements: 10', 'limits.requestElements must be at least 5000'],
     ['watchMemory: 12', 'limits.watchMemory must be auto or a size between 1MiB and'],

@@ -111,7 +111,7 @@ describe('events for a quiet client', () => {
   async function startQuiet({ timeoutMs = 30_000, holdsLock = true, count = 1 } = {}) {
     const { open, replica, warnings, address } = await startMember();
     const clients = await Promise.all(Array.from({ length: count }, () => open({ timeoutMs })));
-    let now = performance.now();
+    let now = Math.ceil(performance.now());
     vi.spyOn(performance, 'now').mockImplementation(() => now);
     const pass = (ms: number): void => {
       now += ms;

@@ -92,7 +92,7 @@ test('a client that does not read its events, or has too many watches, is discon
   await nonReader.must('addWatch', '/', { mode: 1 });
   nonReader.wire.socket.pause();
   const change = put(long(0), '');
-  for (let at = 0; at < limits.zookeeperUnsentBytes / limits.znodePathBytes; at++) replica.apply(change);
+  for (let at = 0; at < (2 * limits.zookeeperReplyBytes) / limits.znodePathBytes; at++) replica.apply(change);
   expect(warnings).toEqual([expect.stringContaining('is not reading its watch events')]);
   nonReader.wire.socket.destroy();
   const watchAll = async () => {

@@ -58,7 +58,8 @@ async function report(copy: TreeCopy, keepExtra: boolean, { format }: CallSettin
   const { differing, hidden, extra, others } = await copy.check();
   const { nodes, ephemeral, foreignAcls, unfit, quotas } = copy;
   const problems = [
-    unfit.count > 0 && `skipped with their subtrees, because they are reserved or exceed a limit: ${examplesOf(unfit)}`,
+    unfit.count > 0 &&
+      `skipped with their subtrees, because they are reserved or exceed a limit: ${examplesOf(unfit)}; for a large node, raise limits.zookeeperRequest`,
     differing.count > 0 &&
       `changed during the import: ${examplesOf(differing)}; stop the clients and run the command again`,
     hidden.count > 0 &&

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Key, NO_LEASE } from '../../../base/ids.js';
-import { limits } from '../../../base/limits.js';
 import type { Stat } from '../../../core/model/znode.js';
 import { fitsLimits, isKnownIdentity } from '../../../core/model/znode-acl.js';
 import { isBuiltIn, isPath, isReservedPath, parentOf, ROOT } from '../../../core/model/znode-path.js';
@@ -124,7 +123,7 @@ export class TreeCopy {
       this.ephemeral.add(shownPath(path));
       return [];
     }
-    if (!fits(node)) {
+    if (!isValid(node) || !(await this.cluster.accepts(requestBytesOf(node)))) {
       this.unfit.add(shownPath(path));
       return [];
     }
@@ -139,10 +138,13 @@ export class TreeCopy {
   }
 }
 
-function fits({ path, data, acl }: CopiedNode): boolean {
+function isValid({ path, acl }: CopiedNode): boolean {
+  return isPath(path) && !isReservedPath(path) && fitsLimits(acl);
+}
+
+function requestBytesOf({ path, data, acl }: CopiedNode): number {
   const aclBytes = acl.reduce((sum, { scheme, id }) => sum + entryBytes + Buffer.byteLength(scheme + id), 0);
-  const bytes = requestBytes + path.length + (data?.length ?? 0) + aclBytes;
-  return isPath(path) && !isReservedPath(path) && fitsLimits(acl) && bytes <= limits.zookeeperRequestBytes;
+  return requestBytes + path.length + (data?.length ?? 0) + aclBytes;
 }
 
 function isEqual(source: CopiedNode, copy: CopiedNode | StatOnly): boolean {

@@ -2,6 +2,7 @@
 import { connect, type Socket } from 'node:net';
 import { connect as connectSecurely } from 'node:tls';
 import { type Key, keyBytes } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
 import { Secret } from '../../../client/credentials.js';
 import { hostOf, secureContext } from '../../../client/tls.js';
 import { type Stat, ZnodeCode } from '../../../core/model/znode.js';
@@ -29,6 +30,7 @@ export interface CopiedNode {
 export class ZooKeeperServer {
   private connecting: Promise<JuteClient> | undefined;
   private isClosed = false;
+  private requestLimit: Promise<number> | undefined;
   private readonly secret: Secret | undefined;
 
   /** @param timeoutMs how long to keep trying to connect */
@@ -70,6 +72,16 @@ export class ZooKeeperServer {
   async restore({ path, data, acl, stat }: CopiedNode): Promise<void> {
     const body = await this.call(Op.restore, path, (out) => writeStat(writeAcl(out.bytes(data), acl), stat));
     if (!body) throw new CommandError(`the parent of ${shownPath(path)} was deleted in ${this.role} during the import`);
+  }
+
+  /** Whether the cluster accepts a request of this size. A member would close the connection on a larger one. */
+  async accepts(requestBytes: number): Promise<boolean> {
+    if (requestBytes <= limits.zookeeperRequestBytes) return true;
+    // Version 0.2.0 has a fixed limit, and does not know the operation.
+    this.requestLimit ??= this.callWithRetry(Op.getRequestLimit, () => {}).then(({ code, body }) =>
+      code === ZnodeCode.ok ? body.int() : limits.zookeeperRequestBytes,
+    );
+    return requestBytes <= (await this.requestLimit);
   }
 
   async close(): Promise<void> {

@@ -42,6 +42,8 @@ export const Op = {
   whoAmI: 107,
   /** A Quorate extension for imports. The request has a path, data, ACL and Stat, and the reply has the Stat. */
   restore: 7100,
+  /** A Quorate extension for imports. The reply has the member's `limits.zookeeperRequest`. */
+  getRequestLimit: 7110,
 } as const;
 
 export const EVENT_XID = -1;
