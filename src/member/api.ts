@@ -241,7 +241,7 @@ function mountZooKeeper(mount: Mount): ReturnType<typeof lazyZooKeeper> {
     const throttledLog = new ThrottledLog(log);
     return { accept: (socket: Socket) => rejectZooKeeper(socket, throttledLog) };
   }
-  const zookeeper = lazyZooKeeper(calls, log, readiness.isReady);
+  const zookeeper = lazyZooKeeper(calls, log, readiness.isReady, connections.perAddress);
   if (address === undefined) return zookeeper;
   const listener = new Listener(address, connections, (accepted, slot) =>
     security.accept(accepted, (socket, protocol) => {

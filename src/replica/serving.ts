@@ -11,7 +11,7 @@ import type { Command } from '../core/machine/commands/all.js';
 import { largestConsumerText } from '../core/machine/quotas/consumers.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import type { Raft } from '../core/raft/raft.js';
-import type { HardState, RaftMessage, RaftStatus } from '../core/raft/types.js';
+import type { FollowerStatus, HardState, RaftMessage, RaftStatus } from '../core/raft/types.js';
 import type { Snapshot } from '../storage/store.js';
 import { Applier } from './applier.js';
 import { replicaBounds } from './bounds.js';
@@ -322,6 +322,10 @@ export abstract class ServingReplica implements Replica {
 
   status(): ReplicaStatus {
     return statusOf(this.raft.status(), this.machine, this.options.tickMs);
+  }
+
+  followers(): readonly FollowerStatus[] {
+    return this.raft.followers();
   }
 
   get alarms(): readonly Alarm[] {

@@ -7,7 +7,7 @@ import type { Command } from '../core/machine/commands/all.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import type { Outcome } from '../core/machine/types.js';
 import type { ZnodeEvent } from '../core/model/znode.js';
-import type { Role } from '../core/raft/types.js';
+import type { FollowerStatus, Role } from '../core/raft/types.js';
 import type { Snapshot } from '../storage/store.js';
 import type { Alarm } from './monitor/alarms.js';
 import type { DiskStatus } from './monitor/disk-thresholds.js';
@@ -190,6 +190,8 @@ export interface Replica {
   /** When this member became leader, by the wall clock. Undefined if it is not the leader. */
   readonly leadsSinceMs?: number;
   status(): ReplicaStatus;
+  /** The voters and learners that respond to this member. Empty unless it is the leader. */
+  followers(): readonly FollowerStatus[];
   /** The alarms of all members, as far as this member knows. */
   readonly alarms: readonly Alarm[];
   /** Error boundaries for the code that runs around the replica. */

@@ -1,7 +1,9 @@
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { Mode } from '../protocols/zookeeper/calls.js';
-import { Client } from '../protocols/zookeeper/client.js';
+import { Client, monitor } from '../protocols/zookeeper/client.js';
+import { solrProblems } from '../protocols/zookeeper/solr-status.js';
 import { TestCluster } from '../support/cluster.js';
+import { until } from '../support/until.js';
 
 test('a killed leader ends no session, moves no lock, and loses or reorders no write', async () => {
   // On a busy host the election may take so long that the follower would disconnect its client.
@@ -33,4 +35,32 @@ test('a killed leader ends no session, moves no lock, and loses or reorders no w
   expect(await rival.takeEvents()).toEqual([]);
   await back.wire.close();
   expect(await rival.takeEvents()).toEqual(['deleted /lock']);
+});
+
+test("Solr's status page is green, also with a learner, and mntr follows a follower's death", async () => {
+  const cluster = await TestCluster.start({ timers: 'patient' });
+  onTestFinished(() => cluster.stop());
+  const voters = cluster.endpoints;
+  const leader = await cluster.leader();
+  const leaderReports = (figures: Record<string, string>) =>
+    expect.poll(() => monitor(cluster.member(leader).client), { timeout: 60_000 }).toMatchObject(figures);
+  await expect.poll(() => solrProblems(voters), { timeout: 60_000 }).toEqual([]);
+
+  const learner = await cluster.prepareJoiner('n4');
+  cluster.boot('n4', { flags: ['--stay-learner'] });
+  await leaderReports({
+    learners: '3',
+    followers: '2',
+    synced_followers: '2',
+    synced_observers: '1',
+    quorum_size: '3',
+  });
+  await until(
+    'it serves',
+    async () => (await monitor(learner.client).catch(() => undefined))?.server_state === 'observer',
+  );
+  expect(await solrProblems(voters)).toEqual([]);
+
+  await cluster.kill(cluster.others(leader)[0] ?? '');
+  await leaderReports({ learners: '2', followers: '1', synced_followers: '1', synced_observers: '1' });
 });

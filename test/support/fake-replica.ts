@@ -24,6 +24,7 @@ import type { Command } from '../../src/core/machine/commands/all.js';
 import { StateMachine } from '../../src/core/machine/state-machine.js';
 import type { Outcome, VersionRef, Write } from '../../src/core/machine/types.js';
 import type { KeyVersion } from '../../src/core/model/key-version.js';
+import type { FollowerStatus } from '../../src/core/raft/types.js';
 import { decodeCommand } from '../../src/replica/codec/command-codec.js';
 import { Drains } from '../../src/replica/drains.js';
 import { createFaults } from '../../src/replica/faults-setup.js';
@@ -323,6 +324,11 @@ export class FakeReplica implements Replica {
       recovering: this.recovering,
       level: this.machine.level,
     };
+  }
+
+  followers(): readonly FollowerStatus[] {
+    const others = this.leader === this.memberId ? this.members.filter(({ id }) => id !== this.memberId) : [];
+    return others.map(({ id }) => ({ id, isSynced: true, pendingReads: 0 }));
   }
 
   transferLeadership(to: MemberId | undefined): Promise<MemberId> {

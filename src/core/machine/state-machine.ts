@@ -195,7 +195,7 @@ export class StateMachine {
     return this.parts.webhooks;
   }
   /** Storage usage by namespace and by first path segment. Read-only outside the state machine. */
-  get usage(): Pick<UsageTable, 'namespaces' | 'segments'> {
+  get usage(): Pick<UsageTable, 'namespaces' | 'segments' | 'pathBytes'> {
     return this.keys.usage;
   }
 

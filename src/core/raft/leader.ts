@@ -10,7 +10,7 @@ import { advanceCommit, sendCommit } from './replication.js';
 import { becomeFollower } from './roles.js';
 import type { RaftState } from './state.js';
 import { onTransferTick, sendTimeoutNow } from './transfer.js';
-import type { AppendReply, HeartbeatReply, SnapshotMeta } from './types.js';
+import type { AppendReply, FollowerStatus, HeartbeatReply, SnapshotMeta } from './types.js';
 
 export function onAppendReply(raft: RaftState, message: AppendReply): void {
   const progress = raft.progress.get(message.from);
@@ -105,6 +105,18 @@ function isQuorumActive(raft: RaftState): boolean {
     return progress !== undefined && progress.heardAt > oldest && progress.recovering !== true;
   };
   return isQuorum(voters, outgoing, heard);
+}
+
+/** Returns the followers that have responded within an election timeout. */
+export function activeFollowers(raft: RaftState): FollowerStatus[] {
+  const reads = [...raft.roundReads, ...raft.waitingReads];
+  return [...raft.progress]
+    .filter(([, { hasResponded, heardAt }]) => hasResponded && heardAt > raft.now - raft.options.electionTicks)
+    .map(([id, { state, recovering }]) => ({
+      id,
+      isSynced: state === 'replicate' && recovering !== true,
+      pendingReads: reads.filter(({ from }) => from === id).length,
+    }));
 }
 
 export function broadcastHeartbeat(raft: RaftState): void {

@@ -26,7 +26,14 @@ import {
   onTimeoutNow,
   sendTerm,
 } from './follower.js';
-import { onAppendReply, onHeartbeatReply, onLeaderTick, onPeerConnected, onSnapshotSent } from './leader.js';
+import {
+  activeFollowers,
+  onAppendReply,
+  onHeartbeatReply,
+  onLeaderTick,
+  onPeerConnected,
+  onSnapshotSent,
+} from './leader.js';
 import { hasUnknownVoters, onEarlierLeader } from './missing-voters.js';
 import { expireForwardedReads, onReadIndexReply, onReadIndexRequest, requestReadIndex } from './read-index.js';
 import { hasReady, takeReady } from './ready.js';
@@ -38,6 +45,7 @@ import type {
   ChangeResult,
   EntriesWanted,
   Entry,
+  FollowerStatus,
   MembershipChange,
   RaftMessage,
   RaftOptions,
@@ -250,6 +258,11 @@ export class Raft {
   /** Returns all pending work. Each item is returned only once. */
   ready(): Ready {
     return takeReady(this.state);
+  }
+
+  /** Returns the followers that respond to this member. Empty unless it is the leader. */
+  followers(): FollowerStatus[] {
+    return this.state.role === 'leader' ? activeFollowers(this.state) : [];
   }
 
   status(): RaftStatus {

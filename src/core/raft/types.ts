@@ -290,6 +290,15 @@ export interface Ready {
   readonly persistToken: number | undefined;
 }
 
+/** A voter or learner that responds to the leader. */
+export interface FollowerStatus {
+  readonly id: MemberId;
+  /** False while the leader probes the follower's log or sends it a snapshot, and while it recovers from data loss. */
+  readonly isSynced: boolean;
+  /** The follower's read index requests that the leader has not answered yet. */
+  readonly pendingReads: number;
+}
+
 export interface RaftStatus {
   readonly id: MemberId;
   readonly role: Role;

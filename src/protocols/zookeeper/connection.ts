@@ -25,6 +25,8 @@ import { EVENT_XID } from './jute/records.js';
 import { JuteWriter } from './jute/writer.js';
 import { callPath, sees } from './permissions.js';
 import { type Link, Pipeline } from './pipeline.js';
+import type { Session } from './session.js';
+import { Traffic } from './traffic.js';
 import { Watcher } from './watches.js';
 
 const handshakeBytes = 256;
@@ -43,10 +45,10 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   readonly endsAtStop = true;
   readonly origin: Origin;
   place = 0;
-  received = 0;
+  readonly traffic: Traffic;
+  readonly openedAt = performance.now();
   private readonly frames = new Frames();
   private readonly out = new JuteWriter();
-  private readonly openedAt = performance.now();
   private readonly input: Reservation;
   private readonly output: Reservation;
   private client: Client | undefined;
@@ -65,6 +67,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     private readonly mayImport: boolean,
   ) {
     this.origin = originOf(socket);
+    this.traffic = new Traffic(shared.traffic);
     const { requests, streams } = shared.calls.budgets;
     this.input = requests.reserve(() => this.fail(requestBuffersFull(requests.maxBytes)));
     this.output = streams.reserve(() => this.fail(responseBuffersFull(streams.maxBytes)));
@@ -80,6 +83,14 @@ export class Connection implements Link, OpenCall, ActiveConnection {
 
   get caller(): OpenCall['caller'] {
     return this.client?.credentials.caller ?? { origin: this.origin, isAnonymous: true };
+  }
+
+  get session(): Session | undefined {
+    return this.client?.session;
+  }
+
+  get watcher(): Watcher | undefined {
+    return this.client?.watcher;
   }
 
   get outstanding(): number {
@@ -104,7 +115,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
    * Called periodically to close the connection if its session has stalled or expired, or its handshake has timed out.
    */
   check(now: number): void {
-    const session = this.client?.session;
+    const { session } = this;
     if (session?.isStalled(now)) this.fail(new QuorateError('NO_QUORUM', 'could not renew the session: no quorum'));
     else if (session?.isAbandoned(now)) {
       // If this fails, the session has moved to another connection, or its lease will expire.
@@ -150,8 +161,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
       : this.frames.next(handshakeBytes);
     if (!message) return undefined;
     this.input.noteProgress();
-    this.received++;
-    this.shared.traffic.received++;
+    this.traffic.onReceived();
     return message;
   }
 
@@ -232,8 +242,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   }
 
   private flush(): void {
-    const { out, socket } = this;
-    const session = this.client?.session;
+    const { out, socket, session } = this;
     const now = performance.now();
     if (session?.isLost(now)) {
       this.evict();
@@ -263,14 +272,15 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   }
 
   private open(handshake: Handshake): void {
-    const { shared, out, mayImport } = this;
+    const { shared, out, mayImport, traffic } = this;
     const credentials = new Credentials(shared.calls, this.socket);
     this.after(openSession(shared, handshake, credentials.caller), (session) => {
       writeHandshakeResponse(out, handshake, session);
+      traffic.onSent();
       if (!session) return this.finish();
       const memory = shared.calls.budgets.calls.accountOf(this.socket);
       const watcher = new Watcher(shared.watches, memory, credentials, this.sendEvent);
-      this.client = { credentials, session, out, mayImport, watcher, limits: shared.calls.limits };
+      this.client = { credentials, session, out, mayImport, watcher, traffic, limits: shared.calls.limits };
       this.pipeline = new Pipeline(shared, this.client, this);
       this.checkPermissions();
     });
@@ -281,7 +291,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     const { caller, identities } = this.client.credentials;
     if (!sees(caller, path) || !permits(acl, Permission.read, identities)) return;
     this.out.begin().int(EVENT_XID).long(-1).int(ZnodeCode.ok).int(type).int(SYNC_CONNECTED).path(path).end();
-    this.shared.traffic.events++;
+    this.traffic.onSent();
     if (this.out.length + this.socket.writableLength <= 2 * this.client.limits.zookeeperReplyBytes) this.schedule();
     else this.fail(new QuorateError('OVERLOADED', 'the client is not reading its watch events'));
   };

@@ -24,6 +24,7 @@ export interface Client {
   readonly watcher: Watcher;
   readonly out: JuteWriter;
   readonly limits: CallerLimits;
+  readonly traffic: Traffic;
   /**
    * Whether the connection may import znodes, which bypasses ACLs. This is allowed only on the client port, where the
    * etcd API bypasses them anyway.

@@ -18,7 +18,7 @@ export function decodeRequest(input: JuteReader, client: Client, receivedAt: num
     if (!(thrown instanceof JuteError)) throw thrown;
     body = { kind: 'settled', code: ZnodeCode.marshallingError };
   }
-  return { xid, body, receivedAt, hasCaughtUp: false };
+  return { xid, op, body, receivedAt, hasCaughtUp: false };
 }
 
 function decodeBody(op: number, input: JuteReader, client: Client): Body {

@@ -255,14 +255,14 @@ export class Pipeline {
   }
 
   /** Finishes a reply. An error code replaces any body that was already written. */
-  private endReply(request: Request, code: ZnodeCode, zxid?: number): void {
-    const { out } = this.client;
+  private endReply(request: Request, code: ZnodeCode, zxid: number = this.caller.machine.revision): void {
+    const { out, traffic } = this.client;
     if (code !== ZnodeCode.ok) {
       out.discard();
       this.beginReply(request, zxid, code);
     }
+    traffic.onReply(request, zxid, out.messageBytes - 4, performance.now());
     out.end();
-    this.shared.traffic.onReply(performance.now() - request.receivedAt);
   }
 }
 

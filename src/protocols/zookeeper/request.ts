@@ -36,6 +36,7 @@ export type Body =
 
 export interface Request<Of extends Body = Body> {
   readonly xid: number;
+  readonly op: number;
   readonly body: Of;
   readonly receivedAt: number;
   /** True once the member has caught up for this request, after which a denial is final. */

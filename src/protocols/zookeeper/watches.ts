@@ -31,6 +31,10 @@ function memoryOf(path: Key): number {
   return 256 + path.length;
 }
 
+function countKinds(kinds: number): number {
+  return kinds === 0 ? 0 : (kinds & 1) + countKinds(kinds >> 1);
+}
+
 /** The watches of one connection. */
 export class Watcher {
   /**
@@ -49,6 +53,11 @@ export class Watcher {
     private readonly credentials: { readonly caller: Caller },
     readonly notify: (type: EventType, path: Key, acl?: Acl) => void,
   ) {}
+
+  /** The kinds of watches on each path. */
+  get paths(): ReadonlyMap<Key, number> {
+    return this.kinds;
+  }
 
   has(path: Key, kinds: number): boolean {
     return ((this.kinds.get(path) ?? 0) & kinds) !== 0;
@@ -109,6 +118,7 @@ export class Watcher {
     else if (after === 0) this.held.delete(path);
     if (after === 0) this.kinds.delete(path);
     else this.kinds.set(path, after);
+    this.all.count += countKinds(after) - countKinds(before);
     this.all.byPath.set(path, this, after !== 0);
     this.all.recursive.set(path, this, (after & Watch.recursive) !== 0);
   }
@@ -117,6 +127,10 @@ export class Watcher {
 class WatcherIndex {
   size = 0;
   private readonly watchers = new Map<Key, Set<Watcher>>();
+
+  get all(): ReadonlyMap<Key, ReadonlySet<Watcher>> {
+    return this.watchers;
+  }
 
   of(path: Key): Iterable<Watcher> {
     return this.watchers.get(path) ?? [];
@@ -134,6 +148,8 @@ class WatcherIndex {
 export class Watches {
   readonly byPath = new WatcherIndex();
   readonly recursive = new WatcherIndex();
+  /** As in ZooKeeper, a data watch and a child watch on the same path count as two. */
+  count = 0;
   private events = 0;
 
   publish(events: readonly ZnodeEvent[]): void {

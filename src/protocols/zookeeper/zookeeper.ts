@@ -26,7 +26,7 @@ export class ZooKeeper implements ZnodeListener {
   private readonly boundary: Boundary;
   private timer: NodeJS.Timeout | undefined;
 
-  constructor(calls: Calls, log: Log, isServing: () => boolean) {
+  constructor(calls: Calls, log: Log, isServing: () => boolean, perAddress: number) {
     this.shared = {
       calls,
       renewals: new KeepAliveBatcher(calls.replica),
@@ -35,7 +35,7 @@ export class ZooKeeper implements ZnodeListener {
       throttledLog: new ThrottledLog(log),
     };
     this.boundary = calls.replica.faults.boundary('zookeeper-sessions', log);
-    this.words = new FourLetterWords(this.shared, this.connections, isServing);
+    this.words = new FourLetterWords(this.shared, this.connections, isServing, perAddress);
     calls.replica.znodeListeners.add(this);
   }
 
@@ -51,9 +51,10 @@ export class ZooKeeper implements ZnodeListener {
     const first = socket.read() as Buffer | null;
     if (!first || socket.destroyed) return;
     if (first[0] !== 0) {
-      socket.resume().end(this.words.respond(first.toString('latin1', 0, 4), socket));
-      const timer = setTimeout(() => socket.destroy(), limits.firstBytesMs).unref();
-      socket.on('close', () => clearTimeout(timer));
+      this.serveWord(first.toString('latin1', 0, 4), socket).catch((thrown) => {
+        this.boundary.report('a four-letter word', thrown);
+        socket.destroy();
+      });
       return;
     }
     const connection = new Connection(this.shared, socket, slot, isClientPort);
@@ -61,6 +62,21 @@ export class ZooKeeper implements ZnodeListener {
     socket.on('close', () => this.connections.delete(connection));
     this.timer ??= setInterval(() => void this.boundary.round('all connections', () => this.check()), checkMs).unref();
     connection.onData(first);
+  }
+
+  private async serveWord(word: string, socket: Socket): Promise<void> {
+    // Tools such as nc close their side as soon as they have sent the word.
+    socket.allowHalfOpen = true;
+    const output = this.shared.calls.budgets.streams.reserve(() => socket.destroy());
+    const timer = setTimeout(() => socket.destroy(), limits.firstBytesMs).unref();
+    socket.resume().on('close', () => {
+      clearTimeout(timer);
+      output.release();
+    });
+    const response = await this.words.respond(word, socket);
+    if (socket.destroyed) return;
+    output.resize(response.length);
+    socket.end(response, () => output.release());
   }
 
   onEvents(events: readonly ZnodeEvent[]): void {

@@ -20,6 +20,12 @@ export function sendFourLetterWord(address: string, word: string): Promise<strin
   return text(socket);
 }
 
+/** Returns the figures of `mntr`, by their names without `zk_`. */
+export async function monitor(address: string): Promise<Record<string, string>> {
+  const lines = (await sendFourLetterWord(address, 'mntr')).matchAll(/^zk_(\w+)\t(.*)$/gm);
+  return Object.fromEntries([...lines].map(([, name, value]) => [name, value]));
+}
+
 /**
  * One connection of a session. Every request checks that its reply arrives in order, is fully parsed, and has no lower
  * zxid than earlier replies.

@@ -85,7 +85,9 @@ test('a backup restores them to a cluster with the default limit', async () => {
 
 test('an export can be imported by a cluster with the setting, and another one names the setting', async () => {
   const file = `${cluster.directory}/export.jsonl`;
-  expect(await quorate(cluster, 'export', file)).toMatchObject({ code: 0 });
+  const { code, output } = await quorate(cluster, 'export');
+  expect(code).toBe(0);
+  await writeFile(file, output);
   const [usual, generous] = await Promise.all([
     TestCluster.start({ members: 1 }),
     TestCluster.start({ members: 1, settings: setting }),
@@ -93,7 +95,7 @@ test('an export can be imported by a cluster with the setting, and another one n
   onTestFinished(() => usual.stop());
   onTestFinished(() => generous.stop());
   const rejected = await quorate(usual, 'import', file);
-  expect(rejected).toMatchObject({ code: 1, stderr: expect.stringContaining('limits.zookeeperRequest') });
+  expect(rejected).toMatchObject({ code: 1, errors: expect.stringContaining('limits.zookeeperRequest') });
   expect(await quorate(generous, 'import', file)).toMatchObject({ code: 0 });
   await expectAllAt(generous.endpoints[0]);
 });

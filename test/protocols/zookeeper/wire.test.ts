@@ -128,7 +128,7 @@ test('four-letter words work on the dedicated port', async () => {
     stat: /Clients:\n \/127.0.0.1:\d+\[1\]\(queued=0,recved=2,sent=2\)/,
     mntr: /^zk_ephemerals_count\t1$/m,
     conf: /^minSessionTimeout=4000$/m,
-    dump: /not in the whitelist/,
+    dump: /^Sessions with Ephemerals \(1\):\n0x[0-9a-f]+:\n\t\/a$/m,
   };
   for (const [word, answer] of Object.entries(answers))
     expect(await sendFourLetterWord(zookeeper, word)).toMatch(answer);

@@ -28,6 +28,8 @@ export class UsageTable {
   /** Every namespace that has a retained record. */
   readonly namespaces = new Map<string, StorageUsage>();
   readonly segments = new SegmentUsage((segment) => this.scan(RAW_KEYS, segment));
+  /** The total size of the live raw keys that start with a slash, and of their values: roughly that of the znodes. */
+  pathBytes = 0;
   private readonly tracked = new Map<string, Tracked>();
   /** The size of each znode's ACL, unless it is 0. */
   private readonly aclBytes = new SortedMap<Key, number>();
@@ -42,6 +44,8 @@ export class UsageTable {
     const bytes = bytesOfVersion(key, value.length);
     const replaced = replacedBytes === undefined ? 0 : bytesOfVersion(key, replacedBytes);
     const wasLive = replacedBytes === undefined ? 0 : 1;
+    if (key.startsWith('/') && !isReserved(key))
+      this.pathBytes += (deleted ? 0 : key.length + value.length) - wasLive * (key.length + (replacedBytes ?? 0));
     if (deleted) this.count(key, -wasLive, -replaced, replaced + bytes);
     else this.count(key, 1 - wasLive, bytes - replaced, replaced);
   }
