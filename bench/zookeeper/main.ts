@@ -2,7 +2,7 @@
  * Compares three members with three ZooKeeper servers, using one client with 64 connections. Runs alternate between the
  * two, and each row shows the medians.
  *
- *    npm run bench -- zookeeper [--runs 3] [--seconds 3] [--warm-up 15] [--only setData] [--profile]
+ *    npm run bench -- zookeeper [--runs 3] [--seconds 3] [--warm-up 15] [--only setData|stale] [--profile]
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { parseArgs } from 'node:util';
@@ -19,6 +19,7 @@ import { summarize } from '../profile/cpu-profile.js';
 import { report } from '../profile/report.js';
 import { aligned, quantity } from '../table.js';
 import { secondsSinceStart } from '../usage.js';
+import { countStaleReads } from './stale-reads.js';
 
 const { values } = parseArgs({
   options: {
@@ -33,6 +34,7 @@ const seconds = Number(values.seconds);
 const connections = 64;
 /** Requests in flight per connection. */
 const depths = [1, 16];
+const staleTries = 600;
 const value = Buffer.alloc(256, 'v');
 
 interface Load {
@@ -116,9 +118,23 @@ async function profileOf(cluster: TestCluster, run: () => Promise<unknown>): Pro
   return report(summarize(JSON.parse(readFileSync(`${file}.cpuprofile`, 'utf8'))), 25);
 }
 
+async function staleRowOf(stores: readonly { readonly endpoints: string[] }[], burst: number): Promise<string[]> {
+  const samples = stores.map((): number[] => []);
+  // The first run is the warm-up.
+  for (let run = 0; run <= Number(values.runs); run++)
+    for (const [at, { endpoints }] of stores.entries())
+      samples[at]?.push(await countStaleReads(endpoints, staleTries, burst));
+  return [
+    burst === 1 ? 'after one write' : `after ${burst} writes in a row`,
+    ...samples.map((counts) => `${median(counts.slice(1))} of ${staleTries}`),
+  ];
+}
+
 if (missingZooKeeper) throw new Error(missingZooKeeper);
 const chosen = loads.filter(({ op }) => op === (values.only ?? op));
-if (chosen.length === 0) throw new Error(`--only must be one of ${loads.map(({ op }) => op).join(', ')}`);
+const countsStale = (values.only ?? 'stale') === 'stale';
+if (chosen.length === 0 && !countsStale)
+  throw new Error(`--only must be one of ${loads.map(({ op }) => op).join(', ')}, stale`);
 
 // Setting `limits` makes members run unbundled, so that the profile shows file names.
 const cluster = await TestCluster.prepare({ timers: 'default', ...(values.profile && { limits: {} }) });
@@ -142,7 +158,12 @@ try {
       if (values.profile) console.log(await profileOf(cluster, () => measure(ours, load, depth)));
     }
   }
-  console.log(aligned(rows));
+  if (chosen.length > 0) console.log(aligned(rows));
+  if (countsStale) {
+    const stale = [['stale reads at a follower', 'ZooKeeper', 'Quorate']];
+    for (const burst of [1, 10]) stale.push(await staleRowOf([real, cluster], burst));
+    console.log(aligned(stale));
+  }
 } catch (error) {
   console.error(cluster.started.map((name) => cluster.output(name)).join('\n'));
   throw error;
