@@ -262,6 +262,10 @@ export abstract class ServingReplica implements Replica {
     return this.propose(bytes, deadlineMs, done, queue, maxGrowthOf(this.machine, command.kind, bytes));
   }
 
+  announceCommit(): void {
+    if (this.raftStatus.role === 'leader') this.options.transport.flush(true);
+  }
+
   get isFull(): boolean {
     return this.quota.isFull || this.diskSpace.headroom <= 0;
   }

@@ -164,6 +164,11 @@ export interface Replica {
     queue?: CommandQueue,
     principal?: Principal,
   ): Waiting;
+  /**
+   * On the leader, sends the commit index to the followers now, instead of after the responses to clients. A protocol
+   * whose reads are local calls this before it acknowledges a write, at the cost of one system call per follower.
+   */
+  announceCommit(): void;
   /** True if the memory quota is exhausted or a member's disk is almost full, so new records are rejected. */
   readonly isFull: boolean;
   /** Like submit(), for an encoded bulk command (bulk-codec.ts). The outcome reports rejections per operation. */

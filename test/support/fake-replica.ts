@@ -255,6 +255,9 @@ export class FakeReplica implements Replica {
     return caller;
   }
 
+  /** There are no other members to notify. */
+  announceCommit(): void {}
+
   submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback): Waiting {
     const verdict = new QuotaGate(this.quota, () => this.machine).check(command, 0);
     return this.take(decodeCommand(verdict.kind === 'admit' ? verdict.bytes : command), deadlineMs, done);

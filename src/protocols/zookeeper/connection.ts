@@ -108,6 +108,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   onData(chunk: Buffer): void {
     if (this.isFinishing) return;
     this.frames.add(chunk);
+    this.pipeline?.onInput();
     this.run();
   }
 

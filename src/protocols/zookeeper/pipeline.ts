@@ -40,6 +40,7 @@ export class Pipeline {
   /** The next request, already decoded. */
   private head: Request | undefined;
   private waiting: Waiting | undefined;
+  private hasNewInput = false;
 
   constructor(
     private readonly shared: Shared,
@@ -62,7 +63,8 @@ export class Pipeline {
       // Catch up and check again, because the permission may just have been granted on another member.
       request.hasCaughtUp = true;
       link.after(this.shared.calls.authenticator.catchUp());
-    } else if (session.isLocal ? !hasNoPermissions(caller) : session.hasNewOwner(caller.userId))
+    } else if (request.body.kind === 'read' && this.mustAwaitApply()) link.after(new Promise(setImmediate));
+    else if (session.isLocal ? !hasNoPermissions(caller) : session.hasNewOwner(caller.userId))
       link.after(session.establish(caller.userId));
     else {
       this.head = undefined;
@@ -72,6 +74,22 @@ export class Pipeline {
       } else this.serve(request);
     }
     return true;
+  }
+
+  onInput(): void {
+    this.hasNewInput = true;
+  }
+
+  /**
+   * A commit notice is applied at the end of the event loop turn that received it. A read from the same turn waits for
+   * that, or it would often miss a write that the leader has acknowledged. Reads wait only once per chunk of input, so
+   * that a member that is far behind still serves them.
+   */
+  private mustAwaitApply(): boolean {
+    if (!this.hasNewInput) return false;
+    this.hasNewInput = false;
+    const { commitIndex, appliedIndex } = this.shared.calls.replica.status();
+    return appliedIndex < commitIndex;
   }
 
   cancel(): void {
@@ -215,6 +233,7 @@ export class Pipeline {
   private onWritten(writes: readonly Request<Write>[], result: Result): void {
     if (result.kind === 'error') throw asError(result);
     assert(result.kind === 'znodeWrite', 'a znode write has a znodeWrite result');
+    this.shared.calls.replica.announceCommit();
     writes.forEach((write, at) => {
       this.replyToWrite(write, present(result.outcomes[at], 'each write has an outcome'));
     });

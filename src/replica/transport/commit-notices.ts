@@ -69,7 +69,8 @@ export class CommitNotices {
     this.timer = this.timer?.refresh() ?? setTimeout(() => this.release(), maxHoldMs);
   }
 
-  private release(): void {
+  /** Sends the delayed notice, if there is one. */
+  release(): void {
     const { held } = this;
     this.held = undefined;
     if (held) this.sendNow(held);

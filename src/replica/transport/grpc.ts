@@ -150,8 +150,8 @@ export class GrpcTransport implements Transport {
     this.links.get(message.to)?.send(message);
   }
 
-  flush(): void {
-    for (const link of this.links.values()) link.flush();
+  flush(isUrgent = false): void {
+    for (const link of this.links.values()) link.flush(isUrgent);
   }
 
   async sendSnapshot(

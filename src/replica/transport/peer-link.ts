@@ -125,7 +125,8 @@ export class PeerLink {
   }
 
   /** Writes the queued messages to the socket. */
-  flush(): void {
+  flush(isUrgent: boolean): void {
+    if (isUrgent) this.notices.release();
     this.outbox?.flush();
   }
 

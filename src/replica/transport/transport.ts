@@ -135,8 +135,9 @@ export interface Transport {
   /**
    * Synchronously writes the queued messages to the sockets, as far as flow control allows, so that they travel while
    * the caller continues.
+   * @param isUrgent also sends the commit notices that are being delayed (commit-notices.ts)
    */
-  flush(): void;
+  flush(isUrgent?: boolean): void;
   /**
    * Streams a Raft snapshot with backpressure. Resolves to true once the peer has installed it, or to false if the peer
    * rejected it or the stream broke. Rejects only with an error from `chunks` or `sha256`, which is called after the

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
-import type { Key } from '../../../src/base/ids.js';
+import { index, type Key } from '../../../src/base/ids.js';
+import { Session } from '../../../src/protocols/zookeeper/session.js';
 import { put } from '../../core/machine/builders.js';
 import { until } from '../../support/until.js';
 import { Mode } from './calls.js';
@@ -221,6 +222,28 @@ describe('events for a quiet client', () => {
     await change();
     expect(replica.submitted).toMatchObject([{ kind: 'leaseKeepAlive', ids: { length: 100 } }]);
   });
+});
+
+test('the followers learn of a write before its client does', async () => {
+  const { open, replica } = await startMember();
+  const client = await open();
+  const sent = vi.spyOn(Session.prototype, 'onSent');
+  const announced = vi.spyOn(replica, 'announceCommit');
+  await client.must('setData');
+  expect(announced).toHaveBeenCalledBefore(sent);
+});
+
+test('a read waits for an entry that was committed in the same turn, but not for a backlog', async () => {
+  const { open, replica } = await startMember();
+  const client = await open();
+  const status = replica.status();
+  vi.spyOn(replica, 'status')
+    .mockReturnValue({ ...status, commitIndex: index(status.appliedIndex + 1_000) })
+    .mockImplementationOnce(() => {
+      setImmediate(() => replica.apply(put('/a', '')));
+      return { ...status, commitIndex: index(status.appliedIndex + 1) };
+    });
+  expect([await client.code('exists', '/a'), await client.code('exists', '/b')]).toEqual(['ok', 'noNode']);
 });
 
 test('a write that waits through a long election gets its reply', async () => {

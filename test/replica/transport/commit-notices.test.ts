@@ -57,3 +57,12 @@ test('notifies a follower immediately if it forwards writes', () => {
   notices.send(notice);
   expect(passed).toEqual([notice]);
 });
+
+test('an urgent flush sends the delayed notice, and only once', () => {
+  const { notices, passed } = afterWrites(0);
+  notices.send(notice);
+  notices.release();
+  expect(passed).toEqual([notice]);
+  vi.advanceTimersByTime(2);
+  expect(passed).toEqual([notice]);
+});
