@@ -54,15 +54,17 @@ export class Listings {
   /** Lists the whole cluster's sessions and their ephemeral nodes, and this member's connections. */
   *sessions(socket: Socket): Generator<string> {
     const isListable = this.listableBy(socket);
-    const sessions = [...this.shared.calls.replica.machine.allLeases].filter(({ session }) => session);
+    const { allLeases, znodes } = this.shared.calls.replica.machine;
+    const sessions = [...allLeases].filter(({ session }) => session);
     yield* ['SessionTracker dump:', `Global Sessions(${sessions.length}):`];
     for (const { id, ttlMs } of sessions) yield `0x${id}\t${ttlMs}ms`;
-    const owners = sessions.filter(({ keys }) => keys.size > 0);
+    const owners = sessions
+      .map(({ id, keys }) => ({ id, paths: [...keys].filter((key) => znodes.get(key)) }))
+      .filter(({ paths }) => paths.length > 0);
     yield* ['ephemeral nodes dump:', `Sessions with Ephemerals (${owners.length}):`];
-    for (const { id, keys } of owners) {
+    for (const { id, paths } of owners) {
       yield `0x${id}:`;
-      for (const key of keys)
-        if (isListable(key) && this.shared.calls.replica.machine.znodes.get(key)) yield `\t${key}`;
+      for (const path of paths) if (isListable(path)) yield `\t${path}`;
     }
     yield 'Connections dump:';
     for (const connection of this.connections)

@@ -211,6 +211,7 @@ describe('events for a quiet client', () => {
     replica.apply(put('/a', ''));
     await client.must('ping');
     expect(client.events).toEqual(['created /a', 'changed /a']);
+    await until('the ping renews it', () => replica.machine.leaseTimes(client.terms.id)?.remainingMs === 31_000);
     pass(29_000);
     await change();
     expect(hasLock()).toBe(true);

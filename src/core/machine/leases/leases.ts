@@ -2,6 +2,7 @@
 import { assert } from '../../../base/assert.js';
 import { ANONYMOUS, type ClusterTime, clusterTime, type Key, type LeaseId, type Principal } from '../../../base/ids.js';
 import { sessionRoot } from '../../model/consul-keys.js';
+import { isZnode } from '../../model/znode-path.js';
 import { type LeasedKeys, onKeyLeased } from '../auth/leased-keys.js';
 import type { Journal } from '../kv/journal.js';
 import type { LeaseState, SessionState } from '../types.js';
@@ -76,7 +77,8 @@ export class LeaseTable {
 
   countSessions(): { sessions: number; ephemerals: number } {
     const sessions = [...this.leases.values()].filter(({ session }) => session);
-    return { sessions: sessions.length, ephemerals: sessions.reduce((sum, { keys }) => sum + keys.size, 0) };
+    const ephemerals = sessions.reduce((sum, { keys }) => sum + [...keys].filter(isZnode).length, 0);
+    return { sessions: sessions.length, ephemerals };
   }
 
   /** @param user a user's id, or ANONYMOUS for the leases whose user is unknown */
