@@ -406,6 +406,12 @@ export const limits = {
   /** Maximum keys scanned for one page of `/api/v1/keys`, and for a search. */
   keysCounted: 50_000,
   keysSearched: 200_000,
+  /** How long one page of a content search or a namespace comparison may take, including waits for its turn. */
+  scanPageMs: 500,
+  /** Maximum length of the text of a content search. V8's string search can take quadratic time above 250. */
+  searchTextLength: 200,
+  /** Maximum matching lines returned for one document. */
+  searchLines: 10,
   /** Bytes of each member's audit log that are scanned to find who wrote a key. */
   writersScanBytes: 2 * MiB,
   /**

@@ -16,11 +16,14 @@ import {
   type PutConfigResponse,
   type RollbackResponse,
 } from '../wire/proto/gen/quorate.js';
+import type { Comparison } from '../wire/proto/plain-comparison.js';
+import type { SearchPage } from '../wire/proto/plain-search.js';
 import { type BindOptions, ConfigBinding } from './binding/binding.js';
 import type { BindingScope } from './binding/document-tree.js';
 import { SecretReferences } from './binding/secret-references.js';
 import type { SchemaOutput, StandardSchema } from './binding/standard-schema.js';
 import { type Content, content, invalidArgument, jsonContent, list, text } from './checks.js';
+import { type CompareOptions, type Copied, type CopiedDocument, type CopyOptions, compare, copy } from './compare.js';
 import {
   bytesOf,
   type ConditionalOptions,
@@ -58,6 +61,7 @@ import { type Purged, type PurgeOptions, purge } from './purge.js';
 import { readMessage } from './read.js';
 import { type BegunRelease, type CanaryOptions, ReleaseClient } from './releases.js';
 import { SchemaClient } from './schemas.js';
+import { type SearchOptions, search } from './search.js';
 import { type Uptake, uptakeOf, type WaitOptions, waitingCall } from './uptake.js';
 import { LiveView, type ViewOptions } from './view.js';
 import { Watch } from './watch.js';
@@ -89,6 +93,8 @@ export interface ListOptions extends ReadOptions, ForAllOption {
   readonly prefix?: string;
   /** Omits the values. */
   readonly keysOnly?: boolean;
+  /** Omits the documents that the caller may not read, instead of failing with PERMISSION_DENIED. */
+  readonly readableOnly?: boolean;
   /** The number of documents per page, at most 1,000. Default: 100. */
   readonly pageSize?: number;
 }
@@ -326,11 +332,43 @@ export class ConfigClient {
       pageSize: options?.pageSize,
       pageToken: options?.pageToken,
       keysOnly: options?.keysOnly,
+      readableOnly: options?.readableOnly,
       read: readMessage(options),
     };
     const page = await this.connection.unary(procedures.list, request, options);
     if (consumer) this.connection.consumer.holds.note(page.documents);
     return page;
+  }
+
+  /**
+   * Finds literal text in the documents that the caller may read, except secrets and binary values. Returns one page,
+   * which ends after half a second and can be empty. The search is complete once there is no `nextPageToken`.
+   */
+  search(text: string, options?: SearchOptions): Promise<SearchPage> {
+    return search(this.connection, text, options);
+  }
+
+  /**
+   * Lists the documents that differ between two namespaces, as of one revision. Only keys that the caller may read in
+   * both are compared, and the values of secrets only with the `config secrets` permission.
+   */
+  compare(source: string, target: string, options?: CompareOptions): Promise<Comparison> {
+    return compare(this.connection, source, target, options);
+  }
+
+  /**
+   * Copies up to 128 documents to another namespace, as one publication, canary release or proposal. A secret stays a
+   * secret, and copying it requires the `config secrets` permission in the source.
+   * @param documents keys, optionally with the versions that were compared
+   * @throws QuorateError CONFIG_NOT_FOUND, VERSION_MISMATCH, REVIEW_NEEDED, or any error of `publish`
+   */
+  copy(
+    source: string,
+    target: string,
+    documents: readonly (string | CopiedDocument)[],
+    options?: CopyOptions,
+  ): Promise<Copied> {
+    return copy(this.connection, source, target, documents, options);
   }
 
   /** Lists the consumers that watch a document on any member, and the version that each one uses. */

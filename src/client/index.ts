@@ -3,12 +3,19 @@ import './bundler-support.js';
 
 export type { PolicyName } from '../base/balancing-policy.js';
 export { Code, QuorateError, type Reason } from '../base/errors.js';
+export type { LayerMode } from '../base/layer-modes.js';
 export type { Log } from '../base/log.js';
 export type { MergeRules } from '../base/merge-rules.js';
 export type { QuotaLimits, QuotaResource, QuotaScope } from '../base/quotas.js';
 export type { RetryCode, VersionShare } from '../base/traffic.js';
 export type { OwnerUsage, UsageAmounts, UsageGroup, UsageMeasure } from '../base/usage.js';
 export type { WebhookFormat } from '../base/webhooks.js';
+export type {
+  ComparedDocument,
+  ComparedProperty,
+  ComparedVersion,
+  Comparison,
+} from '../wire/proto/plain-comparison.js';
 export type {
   ConsumerCounts,
   Judgement,
@@ -19,6 +26,7 @@ export type {
   RolloutOptions,
   StepPreview,
 } from '../wire/proto/plain-release.js';
+export type { FoundDocument, FoundLine, SearchPage } from '../wire/proto/plain-search.js';
 export type {
   AuditClient,
   AuditEntry,
@@ -59,6 +67,7 @@ export type {
 } from './bulk/options.js';
 export { connect } from './client.js';
 export type { ClusterClient, ClusterMember, MemberStatus, NewMember, StatusOptions } from './cluster.js';
+export type { CompareOptions, Copied, CopiedDocument, CopyOptions } from './compare.js';
 export type {
   ConfigClient,
   ConfigPage,
@@ -150,6 +159,7 @@ export type {
 } from './releases.js';
 export type { ResolvedRouting, RetryPolicy, Routing } from './routing.js';
 export type { ConfigSchema, PutSchemaOptions, SchemaClient, SchemaSummary } from './schemas.js';
+export type { SearchOptions } from './search.js';
 export type { MasterKeyStatus, SecretsClient, SecretsStatus } from './secrets.js';
 export type { BalancingPolicy, GuardSettings, ServiceInfo, ServiceSettings } from './service.js';
 export type { ServiceSubscriber, ServiceSubscribers } from './service-subscribers.js';

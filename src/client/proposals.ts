@@ -112,13 +112,13 @@ export class ProposalClient {
 }
 
 /** Rejects an empty string, so that an unset variable is not taken to mean "now" or "forever". */
-function timeText(time: Date | string | undefined, field: string): string | undefined {
+export function timeText(time: Date | string | undefined, field: string): string | undefined {
   if (time === undefined || (typeof time === 'string' && time !== '')) return time;
   if (time instanceof Date && !Number.isNaN(time.getTime())) return time.toISOString();
   throw invalidArgument(field, 'a valid Date or a time string', time);
 }
 
-function proposalOf(message: ProposalMessage | null): Proposal {
+export function proposalOf(message: ProposalMessage | null): Proposal {
   return plainProposal(message, (document) => new ConfigDocument(document));
 }
 

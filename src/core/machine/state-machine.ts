@@ -492,10 +492,15 @@ export class StateMachine {
     return checkPublication(this.parts, publication) ?? checkRelease(this.parts, publication);
   }
 
+  /** Returns the error that the command would cause now, apart from authorization (see CommandType.check). */
+  check(command: SingleCommand, principal: Principal, wallMs: number): ErrorResult | undefined {
+    return checkCommand({ ...this.parts, principal, wallMs }, command);
+  }
+
   /** Returns the error that the command would cause now, if that is known to be QUOTA_EXCEEDED. */
   checkQuota(command: Command, principal: Principal, wallMs: number): ErrorResult | undefined {
     if (command.kind === 'bulk' || this.authorize(command, principal, wallMs)) return undefined;
-    const error = checkCommand({ ...this.parts, principal, wallMs }, command);
+    const error = this.check(command, principal, wallMs);
     return error?.reason === 'QUOTA_EXCEEDED' ? error : undefined;
   }
 

@@ -20,6 +20,8 @@ export interface ConfigChange {
   readonly derived?: true | undefined;
   /** If set, an existing document keeps its content type, and a new document gets this one. */
   readonly defaultType?: string | undefined;
+  /** The origin of a change that was copied from another namespace. It is audited, but not replicated. */
+  readonly copiedFrom?: string | undefined;
 }
 
 interface Documents {

@@ -11,6 +11,7 @@ import { serveAudit } from './audit.js';
 import { serveUsers } from './auth.js';
 import { serveBulk } from './bulk.js';
 import { serveCluster, type XdsAddresses } from './cluster.js';
+import { serveCompare } from './config/compare/compare.js';
 import { serveConfig } from './config/config.js';
 import { serveProposals } from './config/proposals/proposals.js';
 import { serveReleases } from './config/releases/releases.js';
@@ -26,6 +27,7 @@ export const nativeServices = [
   'quorate.v1.RegistryService',
   'quorate.v1.ReleaseService',
   'quorate.v1.ProposalService',
+  'quorate.v1.CompareService',
   'quorate.v1.ClusterService',
   'quorate.v1.BulkService',
   'quorate.v1.SecretService',
@@ -51,6 +53,7 @@ export function serveQuorate(grpc: GrpcServer, http: HttpServer, calls: Calls, o
   serveConfig(table);
   serveReleases(table);
   serveProposals(table);
+  serveCompare(table);
   serveRegistry(table, calls.replica);
   serveCluster(table, calls.replica, clusterName, tls?.credentials, options.xds);
   serveInvalidRecords(table, records);

@@ -18,6 +18,7 @@ import type { Operation, Result, TxnCommand } from '../../core/machine/types.js'
 import { hiddenValue } from '../../core/model/check-secrets.js';
 import { type Grant, type Names, type RequiredPermission, truncateNames } from '../../core/model/grant.js';
 import { grantText, namesText } from '../../core/model/grant-text.js';
+import type { ConfigChange } from '../../core/model/publication.js';
 import type { ZnodeOperation } from '../../core/model/znode.js';
 import type { MemberChange, MemberInfo } from '../../replica/types.js';
 import type { Action } from './entry.js';
@@ -44,9 +45,7 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
     case 'leaseKeepAlive':
       return command.ids.map((id) => onLease('lease renew', id));
     case 'configPublish':
-      return command.changes.map(({ namespace, key, content }) =>
-        on(content === 'delete' ? 'config delete' : 'config put', `${namespace}/${key}`),
-      );
+      return command.changes.map((each) => onChange(each.content === 'delete' ? 'config delete' : 'config put', each));
     case 'configRollback':
       return [on('config rollback', `${command.namespace}/${command.key}`, `to version ${command.toVersion}`)];
     case 'putSchema':
@@ -59,14 +58,12 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
     case 'putNamespace':
       return [on('config namespace', command.namespace, JSON.stringify(command.change))];
     case 'releaseBegin':
-      return command.changes.map(({ namespace, key }) => on('config release', `${namespace}/${key}`));
+      return command.changes.map((each) => onChange('config release', each));
     case 'releaseMove':
       return [onRelease(command)];
     case 'propose': {
       const { override } = command.terms;
-      return command.changes.map(({ namespace, key }) =>
-        on(override ? 'config override' : 'config propose', `${namespace}/${key}`, override || undefined),
-      );
+      return command.changes.map((each) => onChange(override ? 'config override' : 'config propose', each, override));
     }
     case 'proposalMove':
       return command.names.map((name) => on(`config ${command.move}`, name, `proposal ${command.id}`));
@@ -104,6 +101,11 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
     default:
       return unreachable(command);
   }
+}
+
+function onChange(action: string, { namespace, key, copiedFrom }: ConfigChange, reason = ''): Action {
+  const origin = copiedFrom && `copied from ${copiedFrom}`;
+  return on(action, `${namespace}/${key}`, (reason && origin ? `${reason}; ${origin}` : reason) || origin);
 }
 
 export function actionOfNeed(need: RequiredPermission): Action {

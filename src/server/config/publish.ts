@@ -19,8 +19,10 @@ import type { Merged } from './merge-and-check.js';
 import { needsPreparing, type Prepared, prepare } from './prepare.js';
 import { asRequested, levelToMerge, type RequestedChange } from './publish-request.js';
 
+/** A command that lists its changes. */
+export type ChangeCommand = ConfigPublishCommand | ReleaseBeginCommand | ProposeCommand;
 /** A command whose changes have not been prepared yet. */
-export type PublishCommand = ConfigPublishCommand | ConfigRollbackCommand | ReleaseBeginCommand | ProposeCommand;
+export type PublishCommand = ChangeCommand | ConfigRollbackCommand;
 
 interface Applied {
   readonly revision: Revision;

@@ -47,3 +47,17 @@ export const DocumentChange = z
   })
   .meta({ id: 'DocumentChange' });
 export type DocumentChange = z.infer<typeof DocumentChange>;
+
+export const FoundDocument = z
+  .object({
+    namespace: z.string(),
+    key: z.string(),
+    version: count,
+    layered: z.boolean().describe('The document has layers, and the lines are those of its merged value.'),
+    lines: z
+      .array(z.object({ line: count, before: z.string(), match: z.string(), after: z.string() }))
+      .describe('The first 10 matching lines, each split around its first match. Long lines are shortened.'),
+    moreLines: z.boolean().describe('Further lines match.'),
+  })
+  .meta({ id: 'FoundDocument' });
+export type FoundDocument = z.infer<typeof FoundDocument>;

@@ -22,8 +22,9 @@ import {
   Written,
   writeParams,
 } from './common.js';
+import { ComparedDocument, Copied, copying, layerMode } from './compare.js';
 import { layering, NamespaceSettings, SchemaSummary, Source } from './config-rules.js';
-import { Document, DocumentChange, DocumentSummary } from './documents.js';
+import { Document, DocumentChange, DocumentSummary, FoundDocument } from './documents.js';
 import { KeyDetails, KeyValue } from './keys.js';
 import { Change, Hit, Namespace } from './overview.js';
 import { Proposal, proposing } from './proposals.js';
@@ -97,6 +98,23 @@ export const routes = {
     'Search for up to 20 names that contain a string',
     { q: z.string().min(1).max(512), ...readParams },
     z.object({ hits: z.array(Hit), more: z.boolean().describe('There may be more matches.') }),
+  ),
+  'GET /search/contents': route(
+    'Search the values of documents for a string; secrets and binary values are never searched',
+    {
+      q: z.string().min(1).max(200),
+      caseSensitive: flag,
+      namespace: text,
+      prefix: text.describe('Only keys that start with this. Requires `namespace`.'),
+      ...pageParams,
+      ...readParams,
+    },
+    z.object({
+      documents: z.array(FoundDocument),
+      searched: count.describe('The number of documents that this page searched.'),
+      skipped: count.describe('The number of secrets and binary documents that this page passed over.'),
+      nextPageToken: text.describe('Present if the search is incomplete. Pass it as `pageToken` to continue.'),
+    }),
   ),
   'GET /events': route(
     'Stream changes as server-sent events',
@@ -259,6 +277,23 @@ export const routes = {
     'Roll back a document by republishing an older version',
     { toVersion: count, ...publishing },
     Published,
+  ),
+
+  'GET /compare/{source}/{target}': route(
+    'List the documents that differ between two namespaces',
+    { prefix: text.describe('Only keys that start with this.'), layers: layerMode, ...pageParams, ...readParams },
+    z.object({
+      revision,
+      documents: z.array(ComparedDocument),
+      identical: count.describe('The number of identical documents that this page passed over.'),
+      restricted: z.boolean().describe('Only the keys that the caller may read in both namespaces are compared.'),
+      nextPageToken,
+    }),
+  ),
+  'POST /copy/{source}/{target}': route(
+    'Copy documents to another namespace as one publication, canary release or proposal',
+    { ...copying, comment: text, author, ...writeParams },
+    Copied,
   ),
 
   'GET /releases': route(

@@ -87,6 +87,30 @@ export const httpApiOperations: readonly Operation[] = [
   call('GET /documents/{namespace}/{key}', { ...name, query: { version: 1, reveal: true } }, ofDocument),
   call('GET /config/{namespace}/{key}', name, ofDocument),
   call('GET /documents', { query: { namespace, limit: 1, pageToken: '' } }),
+  call(
+    'GET /search/contents',
+    { query: { q: 'a', caseSensitive: true, namespace, prefix: 'a', limit: 1 } },
+    ofDocument,
+  ),
+  call(
+    'GET /compare/{source}/{target}',
+    { source: namespace, target: 'copy-$n', query: { prefix: 'a', layers: 'flatten', limit: 1 } },
+    ofDocument,
+  ),
+  call(
+    'POST /copy/{source}/{target}',
+    {
+      source: namespace,
+      target: 'copy-$n',
+      body: {
+        documents: [{ key: 'app.json', sourceVersion: 1, targetVersion: 0, delete: false }],
+        rollout: { steps: [step] },
+        proposal: { at: '+90m' },
+        dryRun: false,
+      },
+    },
+    ofDocument,
+  ),
   call('PUT /namespaces/{namespace}/settings', { namespace, body: { checkForm: true, approvals: 0 } }),
   call('PUT /schemas/{namespace}/{key}', { ...name, body: { text: native.schemaText, fromNowOn: false } }, ofDocument),
   call('DELETE /schemas/{namespace}/{key}', { namespace, key: 'app*', body: {} }, { needs: [native.putSchema] }),

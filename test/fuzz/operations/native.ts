@@ -151,6 +151,22 @@ export const nativeOperations: readonly Operation[] = [
   rpc('ConfigService/Get', { ...name, consumer }, { needs: [begin] }),
   rpc('ConfigService/GetSource', { namespace, key: 'top.yaml', origins: true }, { needs: [putLayered] }),
   rpc('ConfigService/List', { namespace, prefix: 'a', pageSize: 1 }, ofDocument),
+  rpc('ConfigService/Search', { text: 'a', caseSensitive: false, namespace, prefix: 'a', pageSize: 1 }, ofDocument),
+  rpc(
+    'CompareService/Compare',
+    { source: namespace, target: 'copy-$n', patterns: ['app.json', 't*'], layers: 'keep', pageSize: 1 },
+    { needs: [putLayered] },
+  ),
+  rpc(
+    'CompareService/Copy',
+    {
+      source: namespace,
+      target: 'copy-$n',
+      documents: [{ key: 'app.json', sourceVersion: 1, targetVersion: 0 }, { key: 'top.yaml' }],
+      layers: 'copy',
+    },
+    { needs: [putLayered] },
+  ),
   rpc('ConfigService/History', name, ofDocument),
   rpc('ConfigService/Watch', { ...name, afterRevision: 1, subscriber: 's-$n', consumer, reports: true }, ofDocument),
   rpc('ConfigService/Report', { subscriber: 's-$n', heldBack: [{ key: 'app.json', version: 1, reason: 'r' }] }),

@@ -75,6 +75,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
       'quorate.v1.AuthService',
       'quorate.v1.BulkService',
       'quorate.v1.ClusterService',
+      'quorate.v1.CompareService',
       'quorate.v1.ConfigService',
       'quorate.v1.ProposalService',
       'quorate.v1.QuotaService',
@@ -99,6 +100,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
     expect(config?.method.map(({ name }) => name)).toEqual([
       'Get',
       'List',
+      'Search',
       'ListNamespaces',
       'GetNamespace',
       'PutNamespace',

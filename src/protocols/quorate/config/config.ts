@@ -25,11 +25,13 @@ import { onForget } from './forget.js';
 import { onList } from './list.js';
 import { onDelete, onPublish, onPut, onRollback } from './publish.js';
 import { onPurge } from './purge.js';
+import { onSearch } from './search.js';
 import { watchConfig } from './watch.js';
 
 export function serveConfig(table: Handlers): void {
   table.unary(configService.get, onGet);
   table.unary(configService.list, onList);
+  table.unary(configService.search, onSearch);
   table.unary(configService.listNamespaces, onListNamespaces);
   table.unary(configService.put, onPut);
   table.unary(configService.delete, onDelete);

@@ -1,7 +1,6 @@
 import { present } from '../../../base/assert.js';
-import type { Key, Revision } from '../../../base/ids.js';
+import type { Revision } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
-import { prefixEnd } from '../../../base/ranges.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { KeysResult } from '../../../core/machine/types.js';
 import { configKey, configPrefix, parseConfigKey } from '../../../core/model/config-keys.js';
@@ -12,6 +11,8 @@ import type { Access } from '../../../server/call/access.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { type DocumentReadScope, versionFor, withReleased } from '../../../server/config/canary/served-version.js';
+import { KeyCursor } from '../../../server/paging/key-cursor.js';
+import { keysBelow } from '../../../server/paging/walk.js';
 import type { DocumentIn, ListConfigRequest, ListConfigResponseIn } from '../../../wire/proto/gen/quorate.js';
 import { type PagePosition, pageToken, parsePageToken, readOfPage } from '../page-token.js';
 import { documentOf, documentSize } from './document.js';
@@ -24,13 +25,15 @@ export function onList(request: ListConfigRequest, call: UnaryCall<ListConfigRes
   checkConfigPrefix(prefix);
   const pageSize = checkLimit(request.pageSize, 'page_size', defaultPageSize, limits.pageItems);
   const consumer = checkConsumer(request.consumer);
-  const reading = { namespace, consumer, selects: (key: string) => key.startsWith(prefix) };
+  const mayRead = (key: string) => call.rights.allows(need.document('read', namespace, key));
+  const reading = { namespace, consumer, selects: (key: string) => key.startsWith(prefix) && mayRead(key) };
   const list = `${namespace}/${prefix}`;
   const after = request.pageToken === '' ? undefined : parsePageToken(list, request.pageToken, prefix);
-  call.require(need.documents('read', namespace, prefix));
+  const all = need.documents('read', namespace, prefix);
+  call.require(request.readableOnly ? need.some(all) : all);
   call.read(readOfPage(after, request.read), (machine) => {
     const revision = after?.revision ?? machine.revision;
-    const keys = readKeys(machine, reading, prefix, after, revision, pageSize);
+    const keys = readKeys(call, reading, prefix, after, revision, pageSize);
     const page = new Page(keys, reading, revision, !request.keysOnly, call);
     call.inTurns((current) => {
       if (!page.add(current)) return false;
@@ -43,7 +46,7 @@ export function onList(request: ListConfigRequest, call: UnaryCall<ListConfigRes
 }
 
 function readKeys(
-  machine: StateMachine,
+  { machine, rights }: Access,
   reading: DocumentReadScope,
   prefix: string,
   after: PagePosition | undefined,
@@ -51,10 +54,9 @@ function readKeys(
   limit: number,
 ): KeysResult {
   const { namespace } = reading;
-  const selected = configPrefix(namespace, prefix);
   const last = after ? configKey(namespace, after.key) : '';
-  const start = after ? (`${last}\0` as Key) : selected;
-  const stable = machine.keysAt({ key: start, end: prefixEnd(selected), revision, limit });
+  const selected = keysBelow(configPrefix(namespace, prefix), after && `${last}\0`);
+  const stable = new KeyCursor(rights.readableKeys.intersection(selected), revision).takeMany(machine, limit);
   const keys = withReleased(machine, reading, revision, { ...stable, after: last });
   return { keys: keys.slice(0, limit), more: stable.more || keys.length > limit };
 }
@@ -83,6 +85,11 @@ class Page {
       return true;
     }
     const { key } = present(parseConfigKey(name), 'every key in the range is a document key');
+    // The caller may have lost a permission since the keys were read.
+    if (!this.reading.selects(key)) {
+      this.last = key;
+      return false;
+    }
     const found = versionFor(machine, this.reading, key, this.revision);
     const version = present(found, 'a key listed at a revision has a document at that revision');
     this.bytes += documentSize(version, this.withValues);

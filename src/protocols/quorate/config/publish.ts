@@ -5,12 +5,8 @@ import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import type { ConfigPublishCommand } from '../../../core/machine/commands/config-publish.js';
 import type { ConfigRollbackCommand } from '../../../core/machine/commands/config-rollback.js';
-import {
-  type ConfigChange,
-  type ForceFlags,
-  forceFlagsOf,
-  type VersionLabel,
-} from '../../../core/model/publication.js';
+import type { DocumentName } from '../../../core/model/config-keys.js';
+import { type ForceFlags, forceFlagsOf, type VersionLabel } from '../../../core/model/publication.js';
 import {
   checkComment,
   checkConfigKey,
@@ -100,7 +96,7 @@ export function publishRequestOf(request: Pick<wire.PublishRequest, 'changes' | 
   if (request.changes.length === 0)
     throw new QuorateError('INVALID_FIELD', 'changes is empty: there is nothing to publish', { field: 'changes' });
   const changes = request.changes.map(checkedChange);
-  checkDistinct(changes);
+  checkDistinct(changes, 'changes');
   checkSize(changes);
   request.preconditions.forEach(({ namespace, key, version }, i) => {
     const field = `preconditions[${i}]`;
@@ -166,7 +162,7 @@ function checkedChange(change: wire.ConfigChange, i: number): RequestedChange {
   return changeOf(change.namespace, change.key, content, change.ifVersion, at, put?.keepContentType);
 }
 
-function checkCount(count: number, field: string): void {
+export function checkCount(count: number, field: string): void {
   if (count > limits.changesPerPublish)
     throw new QuorateError(
       'TOO_MANY_CHANGES',
@@ -175,12 +171,12 @@ function checkCount(count: number, field: string): void {
     );
 }
 
-function checkDistinct(changes: readonly ConfigChange[]): void {
+export function checkDistinct(names: readonly DocumentName[], field: string): void {
   const seen = new Set<string>();
-  for (const { namespace, key } of changes) {
+  for (const { namespace, key } of names) {
     const name = `${namespace}/${key}`;
     if (seen.has(name))
-      throw new QuorateError('DUPLICATE_KEY', `changes contains ${name} more than once`, { namespace, key });
+      throw new QuorateError('DUPLICATE_KEY', `${field} contains ${name} more than once`, { namespace, key });
     seen.add(name);
   }
 }

@@ -90,9 +90,14 @@ export function onCheck({ changes }: wire.CheckConfigRequest, call: UnaryCall<wi
 
 function checkName({ namespace, pattern }: SchemaName): void {
   checkNamespace(namespace);
+  checkPattern(pattern, 'pattern');
+}
+
+/** Validates a key, or a key prefix followed by `*`. */
+export function checkPattern(pattern: string, field: string): void {
   const prefix = prefixOf(pattern);
   if ((prefix ?? pattern).includes('*'))
-    throw new QuorateError('INVALID_KEY', 'pattern may contain * only at the end, as in web/*', { field: 'pattern' });
-  if (prefix === undefined) checkConfigKey(pattern, 'pattern');
-  else checkConfigPrefix(prefix, 'pattern');
+    throw new QuorateError('INVALID_KEY', `${field} may contain * only at the end, as in web/*`, { field });
+  if (prefix === undefined) checkConfigKey(pattern, field);
+  else checkConfigPrefix(prefix, field);
 }

@@ -9,6 +9,7 @@ import type { WebhookTester } from '../webhooks.js';
 import { auditRoutes } from './audit.js';
 import { SharedCatalog } from './catalog.js';
 import { clusterRoutes } from './cluster.js';
+import { compareRoutes } from './compare.js';
 import { configRuleRoutes } from './config-rules.js';
 import { documentRoutes } from './documents.js';
 import { EventFeed } from './event-feed.js';
@@ -53,6 +54,7 @@ export function serveHttpApi(
     ...documentRoutes,
     ...releaseRoutes,
     ...proposalRoutes,
+    ...compareRoutes,
     ...subscriberRoutes(calls, catalogs),
     ...keyRoutes(calls),
     ...sessionRoutes(clusterName),

@@ -14,8 +14,8 @@ import { queryOf } from '../../../server/http/target.js';
 import { type Input, type Route, type RouteName, routes } from '../../../wire/http/routes.js';
 import { flagOf } from './conditional-read.js';
 
-/** The fields that carry documents or schemas. Only routes with one of them accept a large body. */
-const contentFields = ['value', 'changes', 'text'];
+/** The fields that carry or list documents or schemas. Only routes with one of them accept a large body. */
+const contentFields = ['value', 'changes', 'documents', 'text'];
 
 /** @throws QuorateError INVALID_FIELD, REQUEST_TOO_LARGE */
 export async function readInput<Name extends RouteName>(

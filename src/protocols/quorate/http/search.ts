@@ -6,10 +6,13 @@ import { unreserved } from '../../../core/model/rights.js';
 import { keysBelow, readEach, walkKeys } from '../../../server/paging/walk.js';
 import type { Hit } from '../../../wire/http/overview.js';
 import type { Output } from '../../../wire/http/routes.js';
+import { configService } from '../../../wire/proto/gen/quorate.js';
+import { plainSearchPage } from '../../../wire/proto/plain-search.js';
+import { onSearch } from '../config/search.js';
 import type { SharedCatalog } from './catalog.js';
-import { bytesJson } from './fields.js';
+import { bytesJson, readOf } from './fields.js';
 import type { ListedService } from './listed-service.js';
-import { json, type RouteHandlers } from './router.js';
+import { json, native, type RouteHandlers } from './router.js';
 
 const maxHits = 20;
 /** Longer keys are skipped because they would not fit in a URL. */
@@ -30,6 +33,12 @@ export function searchRoutes(catalogs: SharedCatalog) {
         readEach(call, catalog.visibleTo(call.rights), search.inService, inDocuments);
       });
     }),
+    'GET /search/contents': native(
+      configService.search,
+      onSearch,
+      (input) => ({ ...input, text: input.q, pageSize: input.limit, read: readOf(input) }),
+      plainSearchPage,
+    ),
   } satisfies Partial<RouteHandlers>;
 }
 

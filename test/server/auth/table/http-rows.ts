@@ -1,6 +1,16 @@
 import { type Input, partsOf, type RouteName } from '../../../../src/wire/http/routes.js';
 import { requestOf } from '../../../support/http-request.js';
-import { approves, document, noProposal, noRelease, registration, schema } from './native-rows.js';
+import {
+  approves,
+  compares,
+  copies,
+  copy,
+  document,
+  noProposal,
+  noRelease,
+  registration,
+  schema,
+} from './native-rows.js';
 import { http, type Needs, type Options, type Row } from './row.js';
 
 function row<Name extends RouteName>(name: Name, needs: Needs, input: Input<Name>, options?: Options): Row {
@@ -46,6 +56,9 @@ export const httpRows: readonly Row[] = [
   row('DELETE /documents/{namespace}/{key...}', writes, document),
   row('GET /history/{namespace}/{key...}', reads, document),
   row('POST /rollback/{namespace}/{key...}', writes, { ...document, toVersion: 1 }),
+  row('GET /search/contents', reads, { q: '1' }, lists),
+  row('GET /compare/{source}/{target}', compares, { source: copy.source, target: copy.target }, lists),
+  row('POST /copy/{source}/{target}', copies, copy),
   row('GET /releases', reads, {}, lists),
   row('GET /releases/{namespace}', reads, document),
   row('POST /releases/{namespace}', writes, { namespace: 'prod', changes: [{ key: document.key, delete: true }] }),

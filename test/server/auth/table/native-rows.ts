@@ -5,6 +5,7 @@ import {
   authService,
   bulkService,
   clusterService,
+  compareService,
   configService,
   proposalService,
   quotaService,
@@ -24,6 +25,9 @@ export const noProposal = { fails: /proposal \d+ does not exist/, lists: true } 
 export const approves = ['config approve prod'];
 export const document = { namespace: 'prod', key: 'web/a' };
 export const schema = { namespace: 'prod', pattern: 'web/*' };
+export const copy = { source: 'prod', target: 'test', documents: [{ key: document.key }] };
+export const compares = ['config read prod/web/a', 'config read test/web/a'];
+export const copies = ['config read prod/web/a', 'config write test/web/a'];
 const instance = { namespace: 'prod', service: 'web', id: 'w1' };
 export const registration = { instance: { ...instance, address: '127.0.0.1', port: 80 }, ttlMs: 60_000 };
 const member = { name: 'n4', clientAddress: '127.0.0.1:1', peerAddress: '127.0.0.1:2' };
@@ -73,6 +77,10 @@ export const nativeRows: readonly Row[] = [
     { namespace: 'prod', keys: [document.key, 'b'] },
     { streams: true },
   ),
+  grpc(configService.search, reads, { text: '1' }, { lists: true }),
+  grpc(configService.list, reads, { namespace: 'prod', readableOnly: true }, { lists: true, variant: 'readable only' }),
+  grpc(compareService.compare, compares, copy, { lists: true }),
+  grpc(compareService.copy, copies, copy),
   grpc(configService.put, writes, { ...document, value }),
   grpc(configService.delete, writes, document),
   grpc(configService.rollback, writes, { ...document, toVersion: 1 }),

@@ -12,6 +12,7 @@ import type { Publication } from '../../../../core/model/publication.js';
 import { NO_PLACE } from '../../../../core/model/release.js';
 import { isSecret } from '../../../../core/model/secret.js';
 import { checkLabel, checkRange, checkRequestId, invalidField, shown } from '../../../../core/model/validate.js';
+import type { Access } from '../../../../server/call/access.js';
 import { readBarrier, runAsync, waitForLevel } from '../../../../server/call/async-call.js';
 import { planRelease } from '../../../../server/config/canary/plan.js';
 import { publish, tryApply } from '../../../../server/config/publish.js';
@@ -23,7 +24,7 @@ import { checkProvenance, labelOf, publishRequestOf } from '../publish.js';
 import { rolloutOf } from '../releases/rollout.js';
 import { type ProposalCall, proposalOf, replyWith } from './reads.js';
 
-const noTerms: Terms = { atMs: 0, untilMs: 0, approvals: 0, override: '' };
+export const noTerms: Terms = { atMs: 0, untilMs: 0, approvals: 0, override: '' };
 
 export function onPropose(request: ProposeRequest, call: ProposalCall): void {
   checkProvenance(request);
@@ -36,7 +37,10 @@ export function onPropose(request: ProposeRequest, call: ProposalCall): void {
     await waitForLevel(call, since.proposals);
     await readBarrier(call);
     if (call.machine.hasCachedOutcome(request.requestId, call.caller.principal)) replyToDuplicate(request, call);
-    else replyWith(call, await propose(request, requested?.changes, call));
+    else {
+      const command = await proposalCommand(request, requested?.changes, call);
+      replyWith(call, (await publish(call, command, request.requestId)).revision);
+    }
   });
 }
 
@@ -50,12 +54,12 @@ function replyToDuplicate(request: ProposeRequest, call: ProposalCall): void {
   call.apply(command, request.requestId, 'configPublish', (_result, id) => replyWith(call, id));
 }
 
-/** Resolves to the ID of the new proposal. */
-async function propose(
-  request: ProposeRequest,
+/** @param given undefined to renew the proposal that the request replaces */
+export async function proposalCommand(
+  request: Omit<ProposeRequest, 'changes'>,
   given: readonly RequestedChange[] | undefined,
-  call: ProposalCall,
-): Promise<number> {
+  call: Access,
+): Promise<ProposeCommand> {
   const { replaces, requestId } = request;
   const former = replaces === 0 ? undefined : proposalOf(call, replaces, 'write');
   if (former && !isUnpublished(former)) throw asError(proposalEnded(former));
@@ -66,7 +70,7 @@ async function propose(
   // Store the plan without a canary selection. The leader selects the canaries when the release starts, from the
   // consumers that exist then.
   const plan = planned && { ...planned.plan, limit: NO_PLACE, pins: undefined };
-  const command: ProposeCommand = {
+  return {
     kind: 'propose',
     changes,
     preconditions: [],
@@ -75,7 +79,6 @@ async function propose(
     terms: { ...terms, plan },
     replaces,
   };
-  return (await publish(call, command, requestId)).revision;
 }
 
 /**
@@ -83,7 +86,7 @@ async function propose(
  * @param former the terms of the proposal being replaced
  * @throws QuorateError INVALID_FIELD
  */
-function termsOf(request: ProposeRequest, nowMs: number, former = noTerms): Terms {
+function termsOf(request: Omit<ProposeRequest, 'changes'>, nowMs: number, former = noTerms): Terms {
   const { at, until, approvals, override, rollout } = request;
   checkRange(approvals, 'approvals', 1, limits.approvals);
   checkLabel(override, 'override');

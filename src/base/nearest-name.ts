@@ -1,0 +1,48 @@
+/** Finds the name that a misspelled word was probably meant to be. */
+
+/** Names that differ over a longer stretch are not compared, because that takes quadratic time. */
+const maxComparedLength = 64;
+
+/** Returns the closest known name, ignoring case, or undefined if none is within one or two typos. */
+export function nearestName(word: string, known: Iterable<string>): string | undefined {
+  let nearest: string | undefined;
+  let bestDistance = Math.min(word.length, word.length < 4 ? 2 : 3);
+  for (const each of known) {
+    if (Math.abs(each.length - word.length) >= bestDistance) continue;
+    const distance = editDistance(...differingParts(word.toLowerCase(), each.toLowerCase()));
+    if (distance < bestDistance) [nearest, bestDistance] = [each, distance];
+  }
+  return nearest;
+}
+
+/** Returns a "did you mean" suffix for an error message if the word looks like a typo of a known word, or ''. */
+export function didYouMean(word: string, known: Iterable<string>): string {
+  const nearest = nearestName(word, known);
+  return nearest === undefined ? '' : `: did you mean ${JSON.stringify(nearest)}?`;
+}
+
+function differingParts(a: string, b: string): [string, string] {
+  const shorter = Math.min(a.length, b.length);
+  let start = 0;
+  while (start < shorter && a[start] === b[start]) start++;
+  let end = 0;
+  while (end < shorter - start && a.at(-1 - end) === b.at(-1 - end)) end++;
+  return [a.slice(start, a.length - end), b.slice(start, b.length - end)];
+}
+
+/** The Levenshtein distance, in which swapping two neighbors also counts as one edit. */
+function editDistance(a: string, b: string): number {
+  if (b.length > maxComparedLength) return Number.POSITIVE_INFINITY;
+  let previous: number[] = [];
+  let row = Array.from({ length: b.length + 1 }, (_, j) => j);
+  for (let i = 0; i < a.length; i++) {
+    const next = [i + 1];
+    for (let j = 0; j < b.length; j++) {
+      const edited = Math.min((next[j] ?? 0) + 1, (row[j + 1] ?? 0) + 1, (row[j] ?? 0) + (a[i] === b[j] ? 0 : 1));
+      const isSwap = a[i] === b[j - 1] && a[i - 1] === b[j];
+      next.push(isSwap ? Math.min(edited, (previous[j - 1] ?? 0) + 1) : edited);
+    }
+    [previous, row] = [row, next];
+  }
+  return row[b.length] ?? 0;
+}

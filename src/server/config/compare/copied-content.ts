@@ -1,0 +1,77 @@
+/** Decides what a copy writes. A comparison uses the same decision to predict the copy's effect. */
+import { hash } from 'node:crypto';
+import type { LayerMode } from '../../../base/layer-modes.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
+import { type ConfigVersion, type DocumentName, fullName } from '../../../core/model/config-keys.js';
+import { need, type RequiredPermission } from '../../../core/model/grant.js';
+import { isSecret } from '../../../core/model/secret.js';
+import type { RequestedContent } from '../publish-request.js';
+
+export interface Direction {
+  readonly source: string;
+  readonly target: string;
+  readonly layers: LayerMode;
+}
+
+/** The parts of a document that a copy writes: its whole value, its overrides, or its overrides and layers. */
+export type CopiedPart = 'value' | 'overrides' | 'layers';
+
+export function copiedPart({ layers }: Direction, from: ConfigVersion, to: ConfigVersion | undefined): CopiedPart {
+  if (!from.source || layers === 'flatten') return 'value';
+  if (!to || layers === 'copy') return 'layers';
+  // Layers often hold what is specific to an environment, so they are replaced only on request.
+  return to.source ? 'overrides' : 'value';
+}
+
+/** Returns why a document cannot be copied without changing the target's layers, or undefined if it can. */
+export function layerConflict(
+  { rules }: StateMachine,
+  { layers }: Direction,
+  from: ConfigVersion,
+  to: ConfigVersion | undefined,
+): string | undefined {
+  if (layers !== 'keep' || !to?.source) return undefined;
+  const [source, target] = [fullName(from), fullName(to)];
+  const advice = 'to replace the document and remove its layers, set the layer mode to flatten';
+  if (!from.source) return `${target} has layers and ${source} has none; ${advice}`;
+  const inherited = new Map(from.source.layers.map((layer) => [fullName(layer), layer]));
+  for (const name of inherited.values())
+    for (const each of rules.layersOf(name) ?? []) inherited.set(fullName(each), each);
+  if (!inherited.has(target)) return undefined;
+  return `${source} inherits from ${target}, whose own overrides the copy would discard; ${advice}`;
+}
+
+/** Returns a source document's layers as the target needs them: layers in the source namespace move along. */
+export function movedLayers({ source, target }: Direction, from: ConfigVersion): DocumentName[] {
+  const moved = from.source?.layers.map(({ namespace, key }) => ({
+    namespace: namespace === source ? target : namespace,
+    key,
+  }));
+  return [...new Map(moved?.map((layer) => [fullName(layer), layer])).values()];
+}
+
+/** @param value the source's value, decrypted if it is a secret */
+export function copiedContent(
+  direction: Direction,
+  from: ConfigVersion,
+  to: ConfigVersion | undefined,
+  value: Uint8Array,
+): RequestedContent {
+  const { contentType, sha256, source } = from;
+  if (isSecret(from)) return { value, contentType, sha256: '', secret: true, part: 'whole' };
+  const part = copiedPart(direction, from, to);
+  if (!source || part === 'value') return { value, contentType, sha256, part: 'whole' };
+  const own = Buffer.from(source.own);
+  const overrides = { value: own, contentType, sha256: hash('sha256', own), part: 'own' } as const;
+  if (part === 'overrides') return overrides;
+  return { ...overrides, layers: movedLayers(direction, from), merge: source.merge ?? 'patch' };
+}
+
+/** @param from the source document, if it is known and exists */
+export function permissionsToCopy(
+  { source, target }: Direction,
+  key: string,
+  from?: ConfigVersion,
+): RequiredPermission[] {
+  return [need.document(isSecret(from) ? 'secrets' : 'read', source, key), need.document('write', target, key)];
+}

@@ -1,0 +1,71 @@
+/** Finds literal text in a value, in linear time. Regular expressions could take exponential time. */
+import { asBuffer } from '../../base/bytes.js';
+import { detectUtf16 } from '../../base/encodings.js';
+import { limits } from '../../base/limits.js';
+import { bomEncoding } from '../../base/text-file.js';
+import type { FoundDocument, FoundLine } from '../../wire/proto/plain-search.js';
+
+export interface TextQuery {
+  readonly text: string;
+  readonly caseSensitive: boolean;
+}
+
+/** The characters shown on each side of a match. Minified JSON is one long line. */
+const contextLength = 80;
+const lineFeed = 0x0a;
+
+/** Returns undefined for binary data. In text of an unknown encoding, the ASCII characters can still be found. */
+export function searchableText(value: Uint8Array): string | undefined {
+  const marked = bomEncoding(value);
+  const encoding = marked ?? detectUtf16(value) ?? 'utf-8';
+  const text = marked || encoding !== 'utf-8' ? new TextDecoder(encoding).decode(value) : asBuffer(value).toString();
+  return text.includes('\0') ? undefined : text;
+}
+
+/** Returns the first lines that contain the query, each with its first match. */
+export function matchingLines(text: string, query: TextQuery): Pick<FoundDocument, 'lines' | 'moreLines'> {
+  const [haystack, needle] = query.caseSensitive ? [text, query.text] : caseFolded(text, query.text);
+  const lines: FoundLine[] = [];
+  let line = 1;
+  let lineStart = 0;
+  let at = haystack.indexOf(needle);
+  while (at >= 0 && lines.length < limits.searchLines) {
+    for (let each = lineStart; each < at; each++) {
+      if (text.charCodeAt(each) !== lineFeed) continue;
+      line++;
+      lineStart = each + 1;
+    }
+    const end = at + needle.length;
+    const lineBreak = text.indexOf('\n', end);
+    const lineEnd = lineBreak < 0 ? text.length : lineBreak;
+    lines.push({
+      line,
+      before: shortenStart(text.slice(lineStart, at)),
+      match: text.slice(at, end),
+      after: shortenEnd(text.slice(end, text[lineEnd - 1] === '\r' ? lineEnd - 1 : lineEnd)),
+    });
+    line++;
+    lineStart = lineEnd + 1;
+    at = haystack.indexOf(needle, lineStart);
+  }
+  return { lines, moreLines: at >= 0 };
+}
+
+/** Lowercases a text and a query so that every character keeps its position. */
+function caseFolded(text: string, query: string): [string, string] {
+  const hasSigma = /[Σσς]/.test(query);
+  const fold = (original: string): string => {
+    // İ is the only character whose lowercase form is longer, and Σ the only one with two lowercase forms.
+    const lower = original.replaceAll('İ', 'i').toLowerCase();
+    return hasSigma ? lower.replaceAll('ς', 'σ') : lower;
+  };
+  return [fold(text), fold(query)];
+}
+
+function shortenStart(text: string): string {
+  return text.length > contextLength ? `…${text.slice(-contextLength).replace(/^\p{Cs}/u, '')}` : text;
+}
+
+function shortenEnd(text: string): string {
+  return text.length > contextLength ? `${text.slice(0, contextLength).replace(/\p{Cs}$/u, '')}…` : text;
+}
