@@ -92,12 +92,21 @@ const nextSteps = new Map([
   ],
   ['UNREACHABLE', '"quorate up" starts a cluster in this directory; "quorate doctor" diagnoses problems'],
   ['NO_QUORUM', '"quorate status" shows which members are unreachable'],
-  ['CONFIG_NOT_FOUND', '"quorate config namespaces" and "quorate config ls NAMESPACE" list the existing documents'],
+  ['CONFIG_NOT_FOUND', '"quorate config list" lists the existing documents'],
   ['VERSION_NOT_FOUND', '"quorate config history DOCUMENT" shows the versions'],
   ['VERSION_MISMATCH', '"quorate config diff DOCUMENT" shows the last change'],
   ['PROPOSAL_NOT_FOUND', '"quorate config proposals --all" lists the proposal IDs'],
   ['INSTANCE_NOT_FOUND', '"quorate service instances NAMESPACE/SERVICE" lists the instance IDs'],
 ]);
+
+/** A misspelled name is not found, or is denied if the user's permissions cover only the correct one. */
+export function mayBeTypo(error: unknown): error is Error {
+  const isDenied = error instanceof QuorateError && error.reason === 'PERMISSION_DENIED';
+  return isDenied || exitCodeOf(error) === CommandExit.NOT_FOUND;
+}
+
+/** The "did you mean" line for an error. It is looked up while the command is still connected, and printed later. */
+export const suggestions = new WeakMap<Error, string | undefined>();
 
 /** Suggests a command to run after an error. */
 export function nextStep(error: unknown): string | undefined {

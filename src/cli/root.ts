@@ -2,7 +2,7 @@
 import { Command, CommanderError, Help, type HelpConfiguration } from 'commander';
 import { packageVersion } from '../base/package.js';
 import { addCallOptions, globalOptionsGroup, prepareCall } from './call.js';
-import { CommandExit, errorLine, exitCodeHelp, exitCodeOf, nextStep, ProgramExit } from './exit-codes.js';
+import { CommandExit, errorLine, exitCodeHelp, exitCodeOf, nextStep, ProgramExit, suggestions } from './exit-codes.js';
 import { withHints } from './hints.js';
 import { addOldFlags } from './renamed-option.js';
 import {
@@ -56,6 +56,8 @@ export async function runWith(root: Command, line: readonly string[], terminal: 
     }
     terminal.writeError(errorLine(error));
     const next = nextStep(error);
+    const suggestion = error instanceof Error && suggestions.get(error);
+    if (suggestion) terminal.writeError(suggestion);
     if (next) hint(terminal, next);
     return exitCodeOf(error);
   }

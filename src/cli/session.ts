@@ -7,6 +7,7 @@ import { reasonOf } from '../client/errors.js';
 import { type CallSettings, callSettings, type Format, printResult, type Servers } from './call.js';
 import { connect } from './connect/connect.js';
 import { consumerOfCommand } from './consumer-option.js';
+import { mayBeTypo, suggestions } from './exit-codes.js';
 import { escapeControls } from './table.js';
 import type { Terminal } from './terminal.js';
 
@@ -20,6 +21,8 @@ export interface Session extends Pick<Terminal, 'writeError'> {
    * prompt or a bulk write.
    */
   announceCluster(): Promise<void>;
+  /** Call after an empty result. Prints a suggestion if one of the command's arguments looks misspelled. */
+  suggestName(): Promise<void>;
   /** Prints the result as JSON or YAML if requested, and otherwise as text. */
   printResult(document: object, text: () => string): void;
 }
@@ -36,8 +39,17 @@ export async function withClient<T>(
   const announceOnce = (): Promise<void> => (announced ??= announceCluster(client, settings, terminal));
   // Identify the cluster before the first write, because the write may invalidate the login.
   const client = connect({ ...settings, consumer: consumerOfCommand(command, terminal) }, () => void announceOnce());
+  const suggestion = async (error?: unknown): Promise<string | undefined> => {
+    const name = format ? undefined : await (await import('./suggestions.js')).intendedName(client, command, error);
+    // Unlike a hint, this is also printed in scripts, as is the suggestion for a misspelled command.
+    return name && `(Did you mean ${escapeControls(name)}?)`;
+  };
   try {
     return await work({
+      async suggestName() {
+        const line = await suggestion();
+        if (line) terminal.writeError(line);
+      },
       announceCluster: announceOnce,
       writeError: (line) => terminal.writeError(line),
       client,
@@ -46,6 +58,7 @@ export async function withClient<T>(
       printResult: (document, text) => printResult(terminal, format, document, text),
     });
   } catch (error) {
+    if (mayBeTypo(error)) suggestions.set(error, await suggestion(error));
     throw error instanceof QuorateError && error.reason === 'UNREACHABLE'
       ? unreachable(error.message, endpoints)
       : error;

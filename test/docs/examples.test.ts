@@ -51,6 +51,7 @@ describe('examples', () => {
     'docs/start/quick-start.md',
     'docs/guides/service-discovery.md',
     'docs/guides/configuration.md',
+    'docs/guides/promotion.md',
   ].map((file) => new Page(file));
   let cluster: TestCluster;
   let project: UserProject;

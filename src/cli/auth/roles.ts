@@ -16,7 +16,7 @@ export async function allRoles(client: QuorateClient): Promise<RoleInfo[]> {
 /** @throws QuorateError ROLE_NOT_FOUND */
 export async function roleNamed(client: QuorateClient, name: string): Promise<RoleInfo> {
   const [role = builtIn.find((each) => each.name === name)] = await client.auth.roles({ name });
-  if (!role) throw new QuorateError('ROLE_NOT_FOUND', `role ${JSON.stringify(name)} does not exist`);
+  if (!role) throw new QuorateError('ROLE_NOT_FOUND', `role ${JSON.stringify(name)} does not exist`, { role: name });
   return role;
 }
 

@@ -4,57 +4,86 @@ import type { QuorateClient } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
 import { difference, diffText } from '../../diff-text.js';
 import { documentJson, placeholderFor } from '../../document-format.js';
+import { CommandError, CommandExit } from '../../exit-codes.js';
 import { notFound } from '../../not-found.js';
-import { type DocumentName, documentName, positive } from '../../parse.js';
+import { type DocumentName, documentPrefix, positive } from '../../parse.js';
 import { writeContent } from '../../printable.js';
 import { withClient } from '../../session.js';
 import { escapeControls, time } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
+import { diffNamespaces } from './compare/diff-namespaces.js';
+import { keysArgument, selectionOf } from './compare/selection.js';
 
 interface DiffOptions {
   readonly from?: number;
   readonly to?: number;
+  readonly summary?: boolean;
 }
 
 /** One side of a diff. Undefined represents the state before the first version. */
 type Side = ConfigDocument | undefined;
 
 export function diffCommand(terminal: Terminal): Command {
-  return callCommand('diff', 'compare two versions of a document, line by line')
-    .addArgument(new Argument('<document>', 'document name (namespace/key)').argParser(documentName))
+  return callCommand('diff', 'compare two versions of a document, or two namespaces, line by line')
+    .addArgument(
+      new Argument('<source>', 'a document (namespace/key), or the first namespace').argParser(documentPrefix),
+    )
+    .addArgument(new Argument('[target]', 'the second namespace').argParser(documentPrefix))
+    .addArgument(keysArgument())
     .option('--from <version>', 'old version (default: the version before --to)', positive)
     .option('--to <version>', 'new version (default: the latest version)', positive)
+    .option('--summary', 'with two namespaces: list the documents that differ, without diffs')
     .addHelpText(
       'after',
       `
-The exit code does not indicate whether the versions differ.
+With two namespaces, the stable versions are compared by key. Secrets are never printed, and are compared only if
+you have "config secrets" for them. "quorate config copy" applies the differences.
+The exit code does not indicate whether anything differs.
 
 Examples:
   quorate config diff prod/app.json
-  quorate config diff prod/app.json --from 3 --to 7`,
+  quorate config diff prod/app.json --from 3 --to 7
+  quorate config diff staging prod
+  quorate config diff staging prod web --summary`,
     )
-    .action((name: DocumentName, options: DiffOptions, command: Command) =>
-      withClient(command, terminal, async ({ client, format, printResult }) => {
-        const [from, to] = await sides(client, name, options);
-        const hidden = placeholderFor(to) ?? placeholderFor(from);
-        const found = hidden
-          ? { differ: !from?.sha256 || from.sha256 !== to?.sha256, binary: false, lines: [] }
-          : difference(from?.value, to?.value);
-        if (!format) {
-          const body = hidden ?? diffText(found, terminal);
-          return writeContent(terminal, `--- ${title(name, from)}\n+++ ${title(name, to)}\n${body}\n`);
-        }
-        printResult(
-          {
-            from: from ? documentJson(from) : null,
-            to: to ? documentJson(to) : null,
-            ...found,
-            lines: found.lines.map(({ kind, line }) => ({ kind, line })),
-          },
-          String,
-        );
-      }),
+    .action(
+      (name: DocumentName, target: DocumentName | undefined, keys: string[], options: DiffOptions, self: Command) => {
+        const problem = usageError(name, target, options);
+        if (problem) throw new CommandError(problem, CommandExit.USAGE);
+        if (!target) return diffVersions(name, options, self, terminal);
+        const selection = selectionOf(name, target, keys);
+        return withClient(self, terminal, (session) => diffNamespaces(selection, options, session, terminal));
+      },
     );
+}
+
+function usageError(name: DocumentName, target: DocumentName | undefined, options: DiffOptions): string | undefined {
+  if (target) return (options.from ?? options.to) ? '--from and --to apply only to a single document' : undefined;
+  if (name.key === '') return 'specify a document, such as prod/db/url, or two namespaces, such as staging prod';
+  return options.summary ? '--summary applies only to two namespaces' : undefined;
+}
+
+function diffVersions(name: DocumentName, options: DiffOptions, command: Command, terminal: Terminal): Promise<void> {
+  return withClient(command, terminal, async ({ client, format, printResult }) => {
+    const [from, to] = await sides(client, name, options);
+    const hidden = placeholderFor(to) ?? placeholderFor(from);
+    const found = hidden
+      ? { differ: !from?.sha256 || from.sha256 !== to?.sha256, binary: false, lines: [] }
+      : difference(from?.value, to?.value);
+    if (!format) {
+      const body = hidden ?? diffText(found, terminal);
+      return writeContent(terminal, `--- ${title(name, from)}\n+++ ${title(name, to)}\n${body}\n`);
+    }
+    printResult(
+      {
+        from: from ? documentJson(from) : null,
+        to: to ? documentJson(to) : null,
+        ...found,
+        lines: found.lines.map(({ kind, line }) => ({ kind, line })),
+      },
+      String,
+    );
+  });
 }
 
 async function sides(client: QuorateClient, name: DocumentName, options: DiffOptions): Promise<[Side, Side]> {

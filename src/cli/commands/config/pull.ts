@@ -29,7 +29,7 @@ Examples:
   quorate config pull everything --delete`,
     )
     .action((directory: string, prefix: DocumentName | undefined, options: PullOptions, self: Command) =>
-      withClient(self, terminal, async ({ client, format, printResult }) => {
+      withClient(self, terminal, async ({ client, format, printResult, suggestName }) => {
         const comparison = await compare(client, directory, prefix);
         warn([...comparison.folder.errors, ...comparison.warnings], terminal);
         const changes = comparison.differing.map((each) => ({ ...each, ...decide(each, options) }));
@@ -50,6 +50,7 @@ Examples:
             terminal,
             `${directory} was taken as the directory, and receives all namespaces; to pull one namespace: quorate config pull DIRECTORY ${shellWord(directory)}`,
           );
+        if (changes.length === 0 && comparison.folder.files.size === 0) await suggestName();
         const conflicts = changes.filter(({ action }) => action === 'conflict').length;
         if (conflicts > 0)
           throw new CommandError(

@@ -71,7 +71,9 @@ function getCommand(terminal: Terminal): Command {
     .action((name: string, _options: object, self: Command) =>
       withClient(self, terminal, async ({ client, printResult }) => {
         const schema = await client.config.schemas.get(name);
-        if (!schema) throw new QuorateError('SCHEMA_NOT_FOUND', `schema ${name} does not exist`);
+        const { namespace, key: pattern } = documentPrefix(name);
+        if (!schema)
+          throw new QuorateError('SCHEMA_NOT_FOUND', `schema ${name} does not exist`, { namespace, pattern });
         printResult(schema, () => schema.text.trimEnd());
       }),
     );
@@ -85,7 +87,7 @@ function listCommand(terminal: Terminal): Command {
       '\nExamples:\n  quorate config schema list prod\n  quorate config schema list prod/web/limits.json',
     )
     .action(({ namespace, key }: DocumentName, _options: object, self: Command) =>
-      withClient(self, terminal, async ({ client, printResult }) => {
+      withClient(self, terminal, async ({ client, printResult, suggestName }) => {
         const schemas = await client.config.schemas.list(namespace, { key });
         printResult({ schemas }, () =>
           table(
@@ -93,6 +95,7 @@ function listCommand(terminal: Terminal): Command {
             schemas.map(({ name, revision }) => [name, revision]),
           ),
         );
+        if (schemas.length === 0) await suggestName();
       }),
     );
 }

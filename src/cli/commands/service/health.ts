@@ -22,7 +22,8 @@ Example:
   quorate service health prod/compute`,
     )
     .action((name: ServiceName, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, printResult }) => {
+      withClient(command, terminal, async (session) => {
+        const { client, printResult } = session;
         const [instances, { checks }] = await Promise.all([
           client.registry.listInstances(name.namespace, name.service),
           client.registry.getService(name.namespace, name.service),
@@ -42,7 +43,7 @@ Example:
             ]),
           ),
         );
-        if (instances.length === 0) hintNoInstances(terminal, name);
+        if (instances.length === 0) await hintNoInstances(session, terminal, name);
         if (usable === 0)
           throw new CommandError(
             `no instance of ${name.namespace}/${name.service} can receive traffic`,

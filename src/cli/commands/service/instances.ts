@@ -22,11 +22,12 @@ Examples:
   quorate service instances prod/compute --version 2.1.0 --where "lane in (blue, green)"`,
     )
     .action((name: ServiceName, options: SelectorOptions, self: Command) =>
-      withClient(self, terminal, async ({ client, printResult }) => {
+      withClient(self, terminal, async (session) => {
+        const { client, printResult } = session;
         const selector = selectorOf(options);
         const instances = await client.registry.listInstances(name.namespace, name.service, selector);
         printResult({ instances }, () => table(instanceHeader, instances.map(instanceRow)));
-        if (instances.length === 0) hintNoInstances(terminal, name, Object.keys(selector).length > 0);
+        if (instances.length === 0) await hintNoInstances(session, terminal, name, Object.keys(selector).length > 0);
       }),
     );
 }

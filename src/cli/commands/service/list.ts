@@ -1,21 +1,27 @@
 import { Argument, type Command } from 'commander';
+import type { ServiceSummary } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
 import { namespaceName } from '../../parse.js';
-import { withClient } from '../../session.js';
+import { type Session, withClient } from '../../session.js';
 import { table } from '../../table.js';
 import { hint, type Terminal } from '../../terminal.js';
 
 export function listCommand(terminal: Terminal): Command {
-  return callCommand('list', 'list the services in a namespace that have instances')
-    .addArgument(new Argument('<namespace>', 'name of the namespace, such as prod').argParser(namespaceName))
+  return callCommand('list', 'list the services that have instances, in one namespace or in all')
+    .addArgument(
+      new Argument('[namespace]', 'name of the namespace, such as prod (default: all)').argParser(namespaceName),
+    )
     .addHelpText(
       'after',
       `
-Example:
+Examples:
+  quorate service list
   quorate service list prod`,
     )
-    .action((name: string, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, printResult }) => {
+    .action((name: string | undefined, _options: object, command: Command) =>
+      withClient(command, terminal, async (session) => {
+        if (name === undefined) return listAll(session, terminal);
+        const { client, printResult, suggestName } = session;
         const services = await client.registry.listServices(name);
         printResult({ namespace: name, services }, () =>
           table(
@@ -23,8 +29,24 @@ Example:
             services.map((service) => [service.name, service.instances, service.up]),
           ),
         );
-        if (services.length === 0)
-          hint(terminal, `${name} has no services with instances; "quorate config namespaces" lists the namespaces`);
+        if (services.length > 0) return;
+        await suggestName();
+        hint(terminal, `${name} has no services with instances; "quorate config namespaces" lists the namespaces`);
       }),
     );
+}
+
+async function listAll({ client, printResult }: Session, terminal: Terminal): Promise<void> {
+  const services: (ServiceSummary & { readonly namespace: string })[] = [];
+  for (const { name: namespace, services: count } of await client.config.namespaces())
+    for (const service of count > 0 ? await client.registry.listServices(namespace) : [])
+      services.push({ namespace, ...service });
+  printResult({ services }, () =>
+    table(
+      ['SERVICE', 'INSTANCES', 'UP'],
+      services.map(({ namespace, name, instances, up }) => [`${namespace}/${name}`, instances, up]),
+    ),
+  );
+  if (services.length === 0)
+    hint(terminal, 'there are no services that you may read; "quorate service register" registers an instance');
 }

@@ -40,7 +40,8 @@ Examples:
   quorate service status prod/compute/i1 UP`,
     )
     .action((name: ServiceName | InstanceName, to: InstanceStatus | undefined, { reason }: Options, command: Command) =>
-      withClient(command, terminal, async ({ client, currentUser, printResult }) => {
+      withClient(command, terminal, async (session) => {
+        const { client, currentUser, printResult } = session;
         if ('id' in name !== (to !== undefined))
           throw new CommandError(
             'id' in name
@@ -64,7 +65,8 @@ Examples:
         }
         const info = await client.registry.getService(name.namespace, name.service);
         printResult(info, () => serviceText(info));
-        if (info.version === 0 && !Object.values(info.statuses).some(Boolean)) hintNoInstances(terminal, name);
+        if (info.version === 0 && !Object.values(info.statuses).some(Boolean))
+          await hintNoInstances(session, terminal, name);
         await warnAboutRouting(terminal, client, info);
       }),
     );

@@ -19,9 +19,10 @@ Examples:
   quorate service subscribers prod/compute`,
     )
     .action((name: ServiceName, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, printResult }) => {
+      withClient(command, terminal, async ({ client, printResult, suggestName }) => {
         const list = await client.registry.listSubscribers(name.namespace, name.service);
         printResult({ ...name, ...list }, () => `${name.namespace}/${name.service}: ${linesOf(list).join('\n')}`);
+        if (list.total === 0) await suggestName();
       }),
     );
 }

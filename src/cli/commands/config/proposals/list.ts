@@ -21,10 +21,11 @@ Examples:
   quorate config proposals prod --all`,
     )
     .action((namespace: string | undefined, { all }: { all?: boolean }, self: Command) =>
-      withClient(self, terminal, async ({ client, printResult }) => {
+      withClient(self, terminal, async ({ client, printResult, suggestName }) => {
         const proposals: Proposal[] = [];
         for await (const proposal of client.config.proposals.list({ namespace, all })) proposals.push(proposal);
         printResult({ proposals }, () => table(header, proposals.map(rowOf)));
+        if (proposals.length === 0) await suggestName();
       }),
     );
 }

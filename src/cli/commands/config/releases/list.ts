@@ -24,13 +24,14 @@ Examples:
   quorate config releases prod/web/limits.json --limit 1 --json`,
     )
     .action(({ namespace, key }: DocumentName, { open, limit }: { open?: boolean; limit: number }, self: Command) =>
-      withClient(self, terminal, async ({ client, printResult }) => {
+      withClient(self, terminal, async ({ client, printResult, suggestName }) => {
         const releases: Release[] = [];
         for await (const release of client.config.releases.list(namespace, { key, open }))
           if (releases.push(release) === limit) break;
         printResult({ releases }, () =>
           table(['RELEASE', 'DOCUMENT', 'VERSION', 'STARTED', 'AUTHOR', 'STATE'], releases.flatMap(rowsOf)),
         );
+        if (releases.length === 0) await suggestName();
       }),
     );
 }

@@ -1,0 +1,183 @@
+import { Argument, type Command, Option } from 'commander';
+import { QuorateError } from '../../../../base/errors.js';
+import { layerModes } from '../../../../base/layer-modes.js';
+import { limits } from '../../../../base/limits.js';
+import type { Copied, CopyOptions, LayerMode } from '../../../../client/index.js';
+import { confirmed } from '../../../auth/prompts.js';
+import { callCommand } from '../../../call.js';
+import { CommandError, CommandExit } from '../../../exit-codes.js';
+import { changeJson, changeLine, takesEffect } from '../../../folder/changes.js';
+import { type DocumentName, documentPrefix, positive } from '../../../parse.js';
+import { writeContent } from '../../../printable.js';
+import { releaseLine } from '../../../release-text.js';
+import { type Session, withClient } from '../../../session.js';
+import { counted } from '../../../table.js';
+import type { Terminal } from '../../../terminal.js';
+import { reportAdoption, waitOption } from '../adoption-text.js';
+import { addPublishOptions, type ChangeOptions, changeOptions } from '../change-options.js';
+import { warnOfSpringDifferences } from '../layering.js';
+import { addProposingOptions, isProposal, type ProposalOptions } from '../proposals/proposal-options.js';
+import { proposalJson, proposalText } from '../proposals/text.js';
+import {
+  addRolloutOptions,
+  hasRollout,
+  rethrowWithFlagNames,
+  rolloutOptions,
+  type StepOptions,
+} from '../releases/rollout-options.js';
+import { copiedDocument, type PlannedCopy, type PlanOptions, planCopy } from './copy-plan.js';
+import { diffOf, inOrder, patchText } from './document-diffs.js';
+import {
+  compareSelected,
+  hasEmptySide,
+  keysArgument,
+  type Selection,
+  selectionOf,
+  warnIfRestricted,
+} from './selection.js';
+
+interface Options extends PlanOptions, ChangeOptions, ProposalOptions, StepOptions {
+  readonly layers?: LayerMode;
+  readonly release?: boolean;
+  readonly dryRun?: boolean;
+  readonly diff?: boolean;
+  readonly yes?: boolean;
+}
+
+export function copyCommand(terminal: Terminal): Command {
+  const command = callCommand('copy', 'copy the documents that differ to another namespace, as from staging to prod')
+    .addArgument(new Argument('<source>', 'namespace to copy from, or namespace/key').argParser(documentPrefix))
+    .addArgument(new Argument('<target>', 'namespace to copy to').argParser(documentPrefix))
+    .addArgument(keysArgument())
+    .option('--dry-run', 'show what would change and check it, without changing anything')
+    .option('--diff', 'show a diff (default in a terminal and with --dry-run)')
+    .option('--yes', 'skip the confirmation prompt')
+    .option('--delete', 'also delete the documents that exist only in the target')
+    .option('--secrets', 'also copy, replace or delete secrets whose keys you did not name')
+    .addOption(
+      new Option(
+        '--layers <mode>',
+        "whether an existing document keeps its layers, gets the source's, or gets the merged value (default: keep)",
+      ).choices(layerModes),
+    )
+    .option('--limit <n>', 'copy only the first n documents', positive)
+    .option('--release', 'start a canary release; implied by --to and the other step options');
+  return addProposingOptions(addPublishOptions(addRolloutOptions(command)))
+    .addOption(waitOption())
+    .addHelpText(
+      'after',
+      `
+The documents are copied atomically, as one publication, canary release or proposal, under the target's schemas
+and review rules. If one of them changes in either namespace after the command has shown it, nothing is copied
+and the exit code is 4. Copying a secret requires "config secrets" in the source, and it stays a secret.
+
+Examples:
+  quorate config copy staging prod --dry-run
+  quorate config copy staging prod web/limits.json web/flags.json --comment "raise limits"
+  quorate config copy staging prod web --to 1 --to 25%
+  quorate config copy staging prod --delete --propose`,
+    )
+    .action((source: DocumentName, target: DocumentName, keys: string[], options: Options, self: Command) => {
+      const selection = selectionOf(source, target, keys);
+      if (options.wait !== undefined && isRelease(options))
+        throw new CommandError('--wait cannot be combined with a canary release', CommandExit.USAGE);
+      return withClient(self, terminal, (session) => copy(selection, options, session, terminal))
+        .catch(rethrowWithFlagNames)
+        .catch(rethrowWithAdvice);
+    });
+}
+
+async function copy(selection: Selection, options: Options, session: Session, terminal: Terminal): Promise<void> {
+  const { source, target } = selection;
+  const { config } = session.client;
+  const comparison = await compareSelected(config, selection, options.layers);
+  const plan = planCopy(selection, comparison.documents, options);
+  const pending = plan.filter(takesEffect);
+  warnIfRestricted(comparison, terminal);
+  if (hasEmptySide(comparison)) await session.suggestName();
+  checkCount(pending);
+  await session.announceCluster();
+  if (!session.format) await show(plan, options, session, terminal);
+  const result = { source, target, changes: plan.map(changeJson), applied: !options.dryRun };
+  if (pending.length === 0) return session.printResult(result, () => 'nothing to copy');
+
+  const request = await requestOf(options, session);
+  const send = (dryRun: boolean) => config.copy(source, target, pending.map(copiedDocument), { ...request, dryRun });
+  const what = counted(pending.length, 'change');
+  // Check first, so that nobody confirms a copy that would be rejected, or without seeing the dependents.
+  const { merged = [] } = await send(true);
+  const dependents = merged.map(({ name }) => name).filter((name) => !pending.some((each) => each.name === name));
+  for (const name of session.format ? [] : dependents)
+    terminal.write(`${changeLine({ name, action: 'change', note: 'through a layer' }, terminal)}\n`);
+  warnOfSpringDifferences(merged, terminal);
+  const [verb, participle] = verbsOf(request);
+  if (options.dryRun) return session.printResult({ ...result, merged }, () => `${what} would be ${participle}`);
+  if (!options.yes) await confirmed(`${verb} ${what} in ${target}?`, terminal);
+  const copied = await send(false);
+  session.printResult({ ...result, ...copied, proposal: copied.proposal && proposalJson(copied.proposal) }, () =>
+    outcomeText(copied, what, pending[0]?.name ?? ''),
+  );
+  reportAdoption(copied.uptake, session.format, terminal);
+}
+
+/** A copy is never split, because consumers would see half of it. */
+function checkCount({ length }: readonly PlannedCopy[]): void {
+  const max = limits.changesPerPublish;
+  if (length > max)
+    throw new QuorateError(
+      'TOO_MANY_CHANGES',
+      `${length} documents would change, but one publication is limited to ${max}; name keys or folders, or repeat the command with --limit ${max}`,
+    );
+}
+
+/** Values may be sensitive, so non-interactive output such as a CI log includes diffs only on request. */
+async function show(plan: PlannedCopy[], options: Options, { client }: Session, terminal: Terminal): Promise<void> {
+  const showsDiffs = options.diff || options.dryRun || terminal.interactive;
+  const textOf = async (planned: PlannedCopy): Promise<string> => {
+    const { sides, action } = planned;
+    if (!showsDiffs || action !== 'change') return '';
+    const keepsOverrides = options.layers !== 'flatten' && sides.every(({ stored }) => stored?.layers.length);
+    const part = keepsOverrides ? 'overrides' : 'value';
+    const diff = await diffOf(client.config, sides, part);
+    return diff?.differ ? patchText(sides, diff, part, terminal) : '';
+  };
+  for await (const [planned, text] of inOrder(plan, async (each) => [each, await textOf(each)] as const)) {
+    terminal.write(`${changeLine(planned, terminal)}\n`);
+    writeContent(terminal, text);
+  }
+}
+
+function isRelease(options: Options): boolean {
+  return options.release || hasRollout(options);
+}
+
+async function requestOf(options: Options, { currentUser }: Session): Promise<CopyOptions> {
+  const { at, until, override, propose, layers } = options;
+  return {
+    ...(await changeOptions(options, currentUser)),
+    layers,
+    rollout: isRelease(options) ? rolloutOptions(options) : undefined,
+    proposal: isProposal(options) ? { at, until, override, approvals: propose ? 1 : undefined } : undefined,
+  };
+}
+
+function verbsOf({ proposal, rollout }: CopyOptions): [verb: string, participle: string] {
+  if (proposal) return ['Propose', 'proposed'];
+  return rollout ? ['Release', 'released'] : ['Publish', 'published'];
+}
+
+function outcomeText({ proposal, release, revision }: Copied, what: string, firstName: string): string {
+  if (proposal) return proposalText(proposal);
+  if (!release) return `${what} published in revision ${revision}`;
+  const advance = release.byHand ? `\nAdvance: quorate config advance ${firstName}` : '';
+  return `${releaseLine(release)}${advance}\nAbort:   quorate config abort ${firstName}`;
+}
+
+/** The cluster's messages name other commands, and the fields of the API. */
+function rethrowWithAdvice(error: unknown): never {
+  if (!(error instanceof QuorateError)) throw error;
+  const message = error.message
+    .replace('use "quorate config propose"', 'add --propose')
+    .replace('set the layer mode to flatten', 'use --layers flatten');
+  throw message === error.message ? error : new QuorateError(error.reason, message, error.metadata);
+}

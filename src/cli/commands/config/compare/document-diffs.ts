@@ -1,0 +1,71 @@
+/** Fetches and formats the contents of compared documents. */
+import { checkHasValue } from '../../../../client/document.js';
+import type { ComparedDocument, ComparedVersion, ConfigClient } from '../../../../client/index.js';
+import { type Difference, difference, diffText } from '../../../diff-text.js';
+import { notFound } from '../../../not-found.js';
+import type { DocumentName } from '../../../parse.js';
+import type { Terminal } from '../../../terminal.js';
+
+const concurrentDiffs = 16;
+
+export interface Side extends DocumentName {
+  /** Undefined if the document does not exist. */
+  readonly stored: ComparedVersion | undefined;
+}
+
+/** Diffs the versions that were compared. Returns undefined if one is a secret, which is then not even fetched. */
+export async function diffOf(
+  config: ConfigClient,
+  sides: readonly [Side, Side],
+  part: 'value' | 'overrides',
+): Promise<Difference | undefined> {
+  if (sides.some(({ stored }) => stored?.secret)) return undefined;
+  return difference(...(await Promise.all(sides.map((side) => contentOf(config, side, part)))));
+}
+
+async function contentOf(config: ConfigClient, { stored, ...name }: Side, part: 'value' | 'overrides') {
+  if (!stored) return undefined;
+  const { version, layers } = stored;
+  if (part === 'overrides' && layers.length > 0) return Buffer.from((await config.source(name, { version })).own);
+  const document = await config.get(name, { version });
+  if (!document) throw notFound(name, version);
+  checkHasValue(document);
+  return document.value;
+}
+
+export function patchText(
+  [before, after]: readonly [Side, Side],
+  found: Difference,
+  part: 'value' | 'overrides',
+  terminal: Terminal,
+): string {
+  const title = ({ namespace, key, stored }: Side) => {
+    const overrides = part === 'overrides' && stored?.layers.length ? ', overrides' : '';
+    return `${namespace}/${key} ${stored ? `version ${stored.version}${overrides}` : '(nothing)'}`;
+  };
+  return `--- ${title(before)}\n+++ ${title(after)}\n${diffText(found, terminal)}\n`;
+}
+
+/** Describes the differences that a diff of the values does not show. */
+export function notesOf({ state, differences }: ComparedDocument, [before, after]: readonly [Side, Side]): string[] {
+  const sides = [before, after];
+  const both = (of: (stored: ComparedVersion) => string) =>
+    sides.map(({ stored }) => (stored && of(stored)) || 'none').join(' -> ');
+  const secrets = sides.filter(({ stored }) => stored?.secret);
+  return [
+    state === 'UNKNOWN' && 'values not compared',
+    secrets.length > 0 && (differences.includes('secret') ? `secret only in ${secrets[0]?.namespace}` : 'secret'),
+    differences.includes('type') && `type ${both(({ contentType }) => contentType)}`,
+    differences.includes('overrides') && 'overrides differ',
+    differences.includes('layers') && `layers or merge rules differ: ${both(({ layers }) => layers.join(' '))}`,
+    ...sides.map(
+      ({ namespace, stored }) => stored?.openRelease && `release ${stored.openRelease} is open in ${namespace}`,
+    ),
+  ].filter((note) => typeof note === 'string');
+}
+
+/** Yields the result for each item in order, with a bounded number of lookups in flight. */
+export async function* inOrder<Item, Result>(items: readonly Item[], lookUp: (item: Item) => Promise<Result>) {
+  for (let at = 0; at < items.length; at += concurrentDiffs)
+    yield* await Promise.all(items.slice(at, at + concurrentDiffs).map(lookUp));
+}
