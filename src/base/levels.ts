@@ -97,6 +97,10 @@ export const since = {
   logout: 14,
   /** Webhooks: their settings and backlogs, and the peer query for alarms. */
   webhooks: 14,
+  /** Users can have a SASL password for ZooKeeper clients. */
+  sasl: 14,
+  /** Imported znodes keep their zxids, and the revision skips ahead of the source's. */
+  importedZxids: 14,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -25,6 +25,8 @@ export interface UserInfo {
   readonly name: string;
   readonly roles: readonly string[];
   readonly hasPassword: boolean;
+  /** True if ZooKeeper clients can log in as this user with SASL. Otherwise absent. */
+  readonly hasSaslPassword?: boolean;
   /** The person who owns the account, if an administrator has set one. */
   readonly person?: string;
 }
@@ -162,6 +164,15 @@ export class AuthClient {
     await this.change({ setPassword: { user: options?.user, password: secretText(password, 'password') } }, options);
   }
 
+  /**
+   * Sets the password for SASL logins of ZooKeeper clients, and closes the connections that used the previous one. It
+   * must differ from the login password. An empty password removes it.
+   * @throws QuorateError NO_MASTER_KEY
+   */
+  async setSaslPassword(user: string, password: string, options?: CallOptions): Promise<void> {
+    await this.change({ setSaslPassword: { user, password: secretText(password, 'password') } }, options);
+  }
+
   /** Deletes a user and the user's tokens. */
   async deleteUser(user: string, options?: CallOptions): Promise<void> {
     await this.change({ deleteUser: user }, options);
@@ -227,7 +238,13 @@ export class AuthClient {
   /** Lists all users, or only the user with the given `name`. */
   users(options?: CallOptions & { readonly name?: string }): Promise<UserInfo[]> {
     return this.all('users', options?.name, options, ({ users }) =>
-      users.map(({ name, roles, hasPassword, person }) => ({ name, roles, hasPassword, ...(person && { person }) })),
+      users.map(({ name, roles, hasPassword, hasSaslPassword, person }) => ({
+        name,
+        roles,
+        hasPassword,
+        ...(hasSaslPassword && { hasSaslPassword }),
+        ...(person && { person }),
+      })),
     );
   }
 

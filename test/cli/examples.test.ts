@@ -2,8 +2,7 @@
  * Runs the first help example of every command against a real cluster, replacing only addresses, ports and one path.
  * test/docs parses the remaining examples.
  */
-
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { run } from '../../src/cli/program.js';
 import { wordsOf } from '../compat/cli/command-line.js';
@@ -98,6 +97,10 @@ const firstCommands: Record<string, Runner> = {
   'quota remove': after('quota set prefix /jobs/ --bytes 1MiB'),
   ...inOrder('webhook add', 'secrets keygen', 'secrets use'),
   'secrets rotate': after('config put prod/db/password --secret x'),
+  async 'user sasl-password'(words) {
+    writeFileSync('sasl.password', 'another password', { mode: 0o600 });
+    await runToCompletion(words);
+  },
   'token create': after('user add ci --role web --no-password'),
   'snapshot restore': after('init --cluster new --members 1 --settings new/new.yml'),
 };

@@ -21,6 +21,8 @@ export interface User {
   readonly person?: string | undefined;
   /** Each password is a separate principal, so that changing it invalidates its sessions. */
   readonly password?: { readonly id: Principal; readonly hash: string } | undefined;
+  /** The SASL password for ZooKeeper clients, which is a principal too (server/secrets/sasl-passwords.ts). */
+  readonly sasl?: { readonly id: Principal; readonly encrypted: string } | undefined;
 }
 
 export interface Role {

@@ -70,7 +70,15 @@ export function isKnownIdentity({ scheme, id }: Identity): boolean {
   if (scheme === 'world') return id === 'anyone';
   if (scheme === 'digest') return /^[^:]*:[^:]+$/.test(id);
   if (scheme === 'ip') return subnetOf(id) !== undefined;
+  // ZooKeeper requires the syntax of a Kerberos principal.
+  if (scheme === 'sasl') return !id.includes('@') || /^[^/@]*(?:\/[^/@]*)?@[^/@]*$/.test(id);
   return scheme === 'user' && id !== '';
+}
+
+/** Returns true if the ACL keeps some clients from reading or changing the znode or its children. */
+export function isRestrictive(acl: Acl): boolean {
+  const granted = acl.reduce((all, { scheme, permissions }) => (scheme === 'world' ? all | permissions : all), 0);
+  return (Permission.all & ~Permission.admin & ~granted) !== 0;
 }
 
 function isOpen(acl: Acl): boolean {

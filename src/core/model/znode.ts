@@ -19,6 +19,7 @@ export const ZnodeCode = {
   authFailed: -115,
   noWatcher: -121,
   reconfigDisabled: -123,
+  saslRequired: -124,
   quotaExceeded: -125,
 } as const;
 export type ZnodeCode = (typeof ZnodeCode)[keyof typeof ZnodeCode];
@@ -43,6 +44,15 @@ export interface ZnodeHistory {
   aversion: number;
   /** The number of the next sequential child. */
   childrenEver: number;
+}
+
+/** The zxids of an imported znode at its source. */
+export interface SourceZxids {
+  readonly czxid: number;
+  readonly mzxid: number;
+  readonly pzxid: number;
+  /** A bound on all of the source's zxids. The revision skips to it, so that later zxids are higher. */
+  readonly floor: number;
 }
 
 export interface ZnodeRecord extends ZnodeHistory {
@@ -152,7 +162,11 @@ export type ZnodeOperation =
   | ({ readonly kind: 'setData'; readonly data: Uint8Array | null } & Versioned)
   | ({ readonly kind: 'setAcl'; readonly acl: Acl } & Versioned)
   /** Used by imports. Creates or overwrites the znode regardless of ACLs. */
-  | ({ readonly kind: 'restore'; readonly history: Readonly<ZnodeHistory> } & Content)
+  | ({
+      readonly kind: 'restore';
+      readonly history: Readonly<ZnodeHistory>;
+      readonly zxids?: SourceZxids | undefined;
+    } & Content)
   /**
    * An operation that failed validation on the member. It keeps its position, as an earlier one in the multi may fail
    * first.

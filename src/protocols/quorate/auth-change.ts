@@ -13,6 +13,7 @@ import { headerOf } from '../../server/call/header.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { AuthRole, ChangeAuthRequest, ChangeAuthResponseIn, NewToken } from '../../wire/proto/gen/quorate.js';
 import { tokenView } from './auth-reads.js';
+import { withEncryptedPassword } from './sasl-password.js';
 
 type ChangeCall = UnaryCall<ChangeAuthResponseIn>;
 
@@ -30,12 +31,15 @@ export function onChange(request: ChangeAuthRequest, call: ChangeCall): void {
   if (!isRepeat) call.require(...needs);
   const change = changeOf(request, user);
   const password = (enable ?? addUser ?? setPassword)?.password || undefined;
-  withPasswordHash(call, isRepeat ? undefined : password, (hash) =>
-    changeAuth(call, withHash(change, hash), requestId, (revision) => {
+  const submit = (prepared: AuthChange): void =>
+    changeAuth(call, prepared, requestId, (revision) => {
       const token = addToken && call.machine.auth.tokens.get(addToken.sha256);
       return { header: headerOf(call.replica, revision), token: token && tokenView(token) };
-    }),
-  );
+    });
+  const saslPassword = isRepeat ? undefined : request.setSaslPassword?.password;
+  if (change.action === 'setSaslPassword' && saslPassword)
+    withEncryptedPassword(call, change.user, saslPassword, (encrypted) => submit({ ...change, encrypted }));
+  else withPasswordHash(call, isRepeat ? undefined : password, (hash) => submit(withHash(change, hash)));
 }
 
 function withHash(change: AuthChange, passwordHash: string | undefined): AuthChange {
@@ -56,6 +60,8 @@ function changeOf(request: ChangeAuthRequest, user: string): AuthChange {
   if (request.disable) return { action: 'disable' };
   if (addUser) return { action: 'addUser', user: checkAuthName(addUser.user, 'user'), roles: rolesOf(addUser.roles) };
   if (request.setPassword) return { action: 'setPassword', user: checkAuthName(user, 'user'), byUser: true };
+  if (request.setSaslPassword)
+    return { action: 'setSaslPassword', user: checkAuthName(request.setSaslPassword.user, 'user') };
   if (deleteUser !== undefined) return { action: 'deleteUser', user: checkAuthName(deleteUser, 'user') };
   if (request.setPerson) {
     const { user: name, person } = request.setPerson;

@@ -52,11 +52,12 @@ export function onList({ kind, name, pageToken }: ListAuthRequest, call: UnaryCa
     if (kind === 'users')
       response.users = page.of(
         auth.users.all((user) => matchesName(user.name)),
-        ({ name, roles, password, person }) => ({
+        ({ name, roles, password, sasl, person }) => ({
           name,
           person,
           roles: [...roles],
           hasPassword: password !== undefined,
+          hasSaslPassword: sasl && true,
         }),
       );
     else if (kind === 'roles')

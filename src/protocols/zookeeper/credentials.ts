@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
+import type { ThrottledLog } from '../../base/throttled-log.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import { need } from '../../core/model/grant.js';
 import type { ZnodeOperation } from '../../core/model/znode.js';
@@ -9,6 +10,7 @@ import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 import type { Caller } from '../../server/call/caller.js';
 import type { Calls } from '../../server/call/calls.js';
 import { callerOf, hasNoPermissions, logIn } from './permissions.js';
+import { SaslServer } from './sasl.js';
 
 /**
  * A connection's credentials: at most one Quorate user, for permissions, and any number of ZooKeeper identities, for
@@ -21,7 +23,12 @@ export class Credentials {
   identities: readonly Identity[] = [];
   /** The identities that the `auth` scheme expands to in an ACL. */
   own: readonly Identity[] = [];
+  /** The identities that whoAmI reports. */
+  shown: readonly Identity[] = [];
   private readonly digests = new Set<string>();
+  private sasl: SaslServer | undefined;
+  /** The caller of the last SASL login. Its `sasl` identity remains after a later login by other means. */
+  private saslCaller: Caller | undefined;
   /** True if the client presented credentials that were not verified because authentication was disabled. */
   private isUnchecked: boolean;
 
@@ -36,7 +43,8 @@ export class Credentials {
 
   /** Whether the client must reconnect and authenticate again. */
   get areOutdated(): boolean {
-    const { caller } = this;
+    const { caller, saslCaller } = this;
+    if (saslCaller && !caller.machine.auth.holderOf(saslCaller.principal)) return true;
     return this.isAuthEnabled && (caller.isAnonymous ? this.isUnchecked : hasNoPermissions(caller));
   }
 
@@ -69,14 +77,35 @@ export class Credentials {
     return isAccepted;
   }
 
+  /**
+   * Handles a SASL request. Resolves to the reply's token, or null for AuthFailed. The password is verified even while
+   * authentication is disabled, because ACLs trust the name.
+   * @throws QuorateError if the password cannot be verified right now
+   */
+  async stepSasl(request: Buffer, log: ThrottledLog): Promise<Buffer | null> {
+    this.sasl ??= new SaslServer(this.calls, this.socket, log);
+    const { token, caller } = await this.sasl.step(this.caller, request);
+    if (!caller) return token;
+    this.caller = caller;
+    this.saslCaller = caller;
+    this.refresh();
+    return token;
+  }
+
   /** Recomputes the identities after a login or permission change. */
   refresh(): void {
     const { userName, origin, rights } = this.caller;
     const user = userName === undefined ? [] : [{ scheme: 'user', id: userName }];
     const digests = [...this.digests].map((id) => ({ scheme: 'digest', id }));
     const superuser = this.isAuthEnabled && rights.isAdmin ? [SUPER] : [];
-    this.own = [...user, ...digests.filter(({ id }) => nameIn(id) !== userName)];
-    this.identities = [{ scheme: 'ip', id: origin.address }, ...user, ...digests, ...superuser];
+    const saslName = this.saslCaller?.userName;
+    const sasl = saslName === undefined ? [] : [{ scheme: 'sasl', id: saslName }];
+    const ip = { scheme: 'ip', id: origin.address };
+    // A SASL client sees the same identities and ACLs as in ZooKeeper, although `user` entries match it too.
+    const ownUser = this.caller === this.saslCaller ? [] : user;
+    this.own = [...ownUser, ...sasl, ...digests.filter(({ id }) => nameIn(id) !== ownUser[0]?.id)];
+    this.shown = [ip, ...ownUser, ...sasl, ...digests];
+    this.identities = [ip, ...user, ...sasl, ...digests, ...superuser];
   }
 
   /**

@@ -35,6 +35,8 @@ function decodeBody(op: number, input: JuteReader, client: Client): Body {
       // Skip the auth type, which is always 0.
       input.int();
       return { kind: 'auth', scheme: input.text(), secret: input.bytes() ?? Buffer.alloc(0) };
+    case Op.sasl:
+      return { kind: 'sasl', token: input.bytes() ?? Buffer.alloc(0) };
     default:
       return (
         decodeRead(op, input, client) ??

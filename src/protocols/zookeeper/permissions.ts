@@ -1,6 +1,6 @@
 /** Identifies the user of a ZooKeeper connection, and the permissions that znodes require. */
 import type { Socket } from 'node:net';
-import type { Key } from '../../base/ids.js';
+import type { Key, Principal } from '../../base/ids.js';
 import { prefixEnd } from '../../base/ranges.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { childPrefix, systemPaths } from '../../core/model/znode-path.js';
@@ -13,6 +13,14 @@ export const callPath = 'zookeeper';
 /** Identifies a connection by its client certificate, if it has one. */
 export function callerOf(calls: Calls, socket: Socket): Caller {
   const caller = new Caller(calls, socket, callPath);
+  caller.admit(suspendable(calls), () => {});
+  return caller;
+}
+
+/** Identifies a connection as the principal that its SASL login has proved. */
+export function callerAs(calls: Calls, socket: Socket, principal: Principal): Caller {
+  const caller = new Caller(calls, socket, callPath);
+  caller.findSigner = () => principal;
   caller.admit(suspendable(calls), () => {});
   return caller;
 }

@@ -137,6 +137,11 @@ export class Pipeline {
           if (!isAccepted) link.finish();
         });
         return;
+      case 'sasl':
+        link.after(client.credentials.stepSasl(body.token, this.shared.throttledLog), (token) =>
+          this.replyToSasl(request, token),
+        );
+        return;
       case 'close':
         link.after(client.session.end(), () => this.replyLast(request, ZnodeCode.ok));
         return;
@@ -257,6 +262,17 @@ export class Pipeline {
     }
     const out = this.beginReply(write, outcome.revision);
     this.endReply(write, encodeWriteReply(out, write.body, outcome), outcome.revision);
+  }
+
+  /**
+   * Unlike other errors, AuthFailed has a body here. The Java client ignores the code and reads the token, and would
+   * reconnect forever without one.
+   */
+  private replyToSasl(request: Request, token: Buffer | null): void {
+    if (!this.caller.isAnonymous) this.client.watcher.onPermissionsChanged();
+    this.beginReply(request, 0, token ? ZnodeCode.ok : ZnodeCode.authFailed).bytes(token);
+    this.endReply(request, ZnodeCode.ok, 0);
+    if (!token) this.link.finish();
   }
 
   private replyLast(request: Request, code: ZnodeCode): void {

@@ -9,7 +9,7 @@ import { prefixEnd } from '../../base/ranges.js';
 import type { ZnodeTree } from '../../core/machine/znodes/tree.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { statOf, type Znode, ZnodeCode } from '../../core/model/znode.js';
-import { type AclEntry, Permission, permits, SUPER } from '../../core/model/znode-acl.js';
+import { type AclEntry, Permission, permits } from '../../core/model/znode-acl.js';
 import { childPrefix, ROOT } from '../../core/model/znode-path.js';
 import type { Caller } from '../../server/call/caller.js';
 import type { Client } from './context.js';
@@ -193,8 +193,7 @@ function whoAmI({ credentials, out }: Client): Read {
     kind: 'read',
     needs: () => [],
     writeReply() {
-      const shown = credentials.identities.filter((identity) => identity !== SUPER);
-      out.list(shown, ({ scheme, id }) => out.text(scheme).text(scheme === 'digest' ? nameIn(id) : id));
+      out.list(credentials.shown, ({ scheme, id }) => out.text(scheme).text(scheme === 'digest' ? nameIn(id) : id));
       return ZnodeCode.ok;
     },
   };

@@ -32,6 +32,7 @@ export type Body =
   | { readonly kind: 'settled'; readonly code: ZnodeCode }
   | { readonly kind: 'sync'; readonly path: string }
   | { readonly kind: 'auth'; readonly scheme: string; readonly secret: Buffer }
+  | { readonly kind: 'sasl'; readonly token: Buffer }
   | { readonly kind: 'close' | 'unknown' };
 
 export interface Request<Of extends Body = Body> {

@@ -255,6 +255,8 @@ function authActions(change: AuthChange): readonly Action[] {
       return [on('user add', change.user), ...(change.roles ?? []).map((role) => on('user grant', change.user, role))];
     case 'setPassword':
       return [on('user password', change.user)];
+    case 'setSaslPassword':
+      return [on('user sasl-password', change.user, change.encrypted === undefined ? 'removed' : undefined)];
     case 'setPerson':
       return [on('user person', change.user, change.person)];
     case 'deleteUser':

@@ -4,7 +4,16 @@ import type { Reason } from '../../base/errors.js';
 export interface Who {
   readonly user?: string | undefined;
   /** How the caller authenticated. `invalid`: the credentials were rejected. `local`: over the host's local socket. */
-  readonly via: 'password' | 'token' | 'certificate' | 'access-key' | 'anonymous' | 'invalid' | 'local' | 'member';
+  readonly via:
+    | 'password'
+    | 'token'
+    | 'certificate'
+    | 'access-key'
+    | 'sasl'
+    | 'anonymous'
+    | 'invalid'
+    | 'local'
+    | 'member';
   /** The token's name. */
   readonly token?: string | undefined;
   readonly from?: string | undefined;

@@ -12,7 +12,7 @@ import type { AuthTable } from '../../core/machine/auth/table.js';
 import type { Replica } from '../../replica/types.js';
 import type { Origin, VerifiedCredential } from './origin.js';
 import { PasswordHasher } from './password-hasher.js';
-import { type Attempt, Passwords } from './passwords.js';
+import { type Attempt, type Claimant, Passwords } from './passwords.js';
 import { newSigningKey, readSession, type Session, signSession } from './sessions.js';
 
 export class Authenticator {
@@ -84,6 +84,16 @@ export class Authenticator {
   async login(attempt: Attempt): Promise<Session & { readonly token: string }> {
     const session = sessionOf(await this.passwords.check(attempt));
     return { ...session, token: signSession(session, this.auth.signingKey ?? (await this.makeSigningKey())) };
+  }
+
+  /** See Passwords.checkProof. */
+  checkProof<T>(claimant: Claimant, verify: () => T | undefined): Promise<T> {
+    return this.passwords.checkProof(claimant, verify);
+  }
+
+  /** Compares a new password with a stored hash. This is not a login, so it queues with the password changes. */
+  isSamePassword(password: string, hash: string): Promise<boolean> {
+    return this.newPasswords.run(() => this.hasher.verify(password, hash));
   }
 
   /**

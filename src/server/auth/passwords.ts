@@ -8,10 +8,13 @@ import type { User } from '../../core/model/users.js';
 import { LoginThrottle } from './login-throttle.js';
 import type { PasswordHasher } from './password-hasher.js';
 
-export interface Attempt {
+export interface Claimant {
   readonly name: string;
-  readonly password: string;
   readonly address: string;
+}
+
+export interface Attempt extends Claimant {
+  readonly password: string;
 }
 
 export interface KnownUsers {
@@ -42,8 +45,7 @@ export class Passwords {
   /** @throws QuorateError LOGIN_FAILED, LOGIN_DELAYED, OVERLOADED */
   async check(attempt: Attempt): Promise<Principal> {
     if (attempt.name.length > limits.labelLength || attempt.password.length > limits.passwordLength) throw loginFailed;
-    const waitMs = this.waitMs(attempt);
-    if (waitMs > 0) await pause(Math.min(waitMs + 1, holdMs), undefined, { ref: false });
+    if (this.waitMs(attempt) > 0) await this.hold(attempt);
     const known = this.checkCached(attempt);
     const { name } = attempt;
     // Accept a cached password immediately only if no attempt for this user is queued. Queued guesses are not counted
@@ -66,18 +68,42 @@ export class Passwords {
     return this.accept(attempt, await checked);
   }
 
-  private accept({ address, name }: Attempt, principal: Principal): Principal {
-    this.throttle.onSuccess(address, name);
-    return principal;
+  /**
+   * Checks a challenge-response login, which counts toward the same throttling as a password.
+   * @param verify returns undefined if the proof is wrong
+   * @throws QuorateError LOGIN_FAILED, LOGIN_DELAYED
+   */
+  async checkProof<T>(claimant: Claimant, verify: () => T | undefined): Promise<T> {
+    if (claimant.name.length > limits.labelLength) throw loginFailed;
+    if (this.waitMs(claimant) > 0) await this.hold(claimant);
+    await this.users.catchUp();
+    this.checkThrottle(claimant);
+    const verified = verify();
+    if (verified !== undefined) return this.accept(claimant, verified);
+    this.throttle.onFailure(claimant.address, claimant.name, performance.now());
+    throw loginFailed;
   }
 
-  private waitMs({ address, name }: Attempt): number {
+  private accept<T>({ address, name }: Claimant, verified: T): T {
+    this.throttle.onSuccess(address, name);
+    return verified;
+  }
+
+  private hold(claimant: Claimant): Promise<void> {
+    return pause(Math.min(this.waitMs(claimant) + 1, holdMs), undefined, { ref: false });
+  }
+
+  private checkThrottle(claimant: Claimant): void {
+    const waitMs = this.waitMs(claimant);
+    if (waitMs > 0) throw delayed(Math.ceil(waitMs / 1_000));
+  }
+
+  private waitMs({ address, name }: Claimant): number {
     return Math.ceil(this.throttle.waitMs(address, name, performance.now()));
   }
 
   private checkCached(attempt: Attempt): Principal | undefined {
-    const waitMs = this.waitMs(attempt);
-    if (waitMs > 0) throw delayed(Math.ceil(waitMs / 1_000));
+    this.checkThrottle(attempt);
     const proof = this.verified.get(this.cacheKeyOf(attempt));
     if (!proof || proof.untilMs < performance.now() || proof.id !== this.users.user(attempt.name)?.password?.id)
       return undefined;

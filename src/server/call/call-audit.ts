@@ -85,15 +85,11 @@ export class CallAudit implements WriteListener {
   }
 
   /** @param name logged only if that user exists, because people sometimes type their password as the user name */
-  onLogin(name: string, outcome: 'ok' | Reason): void {
+  onLogin(name: string, outcome: 'ok' | Reason, via: 'password' | 'sasl' = 'password'): void {
     const user = this.calls.replica.machine.auth.users.get(name)?.name;
     const { user: _user, token: _token, ...where } = this.actor.who;
     this.isDenied = outcome !== 'ok';
-    this.calls.audit.note(
-      { user, ...where, via: this.isDenied ? 'invalid' : 'password' },
-      { action: 'login' },
-      outcome,
-    );
+    this.calls.audit.note({ user, ...where, via: this.isDenied ? 'invalid' : via }, { action: 'login' }, outcome);
   }
 
   onDeniedRenewal(lease: LeaseId, endsCall: boolean): void {
@@ -210,6 +206,7 @@ function outcomeOf(thrown: unknown): AuditOutcome {
 function identityOf(holder: Holder | undefined, principal: Principal, isSigned: boolean): Who {
   if (!holder) return { via: principal === ANONYMOUS ? 'anonymous' : 'invalid' };
   const { user, token } = holder;
+  if (principal === user.sasl?.id) return { user: user.name, via: 'sasl' };
   if (isSigned) return { user: user.name, via: 'access-key' };
   if (token) return { user: user.name, via: 'token', token: token.name };
   return { user: user.name, via: principal === user.id ? 'certificate' : 'password' };

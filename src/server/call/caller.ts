@@ -51,7 +51,7 @@ export class Caller {
   readonly origin: Origin;
   readonly usage: CallerUsage;
   /**
-   * Set before admit() if the `Authorization` header holds a signature that only the protocol can verify. Returns the
+   * Set before admit() if the request has a signature or a SASL proof, which only the protocol can verify. Returns the
    * signer, or undefined to treat the request as having no credentials.
    */
   findSigner: (() => Principal | undefined) | undefined;

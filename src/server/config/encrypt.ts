@@ -102,7 +102,11 @@ export function nextDataKey(
   return { kind: 'secretKeys', action: 'add', key: keyring.master(master).wrap({ namespace, number }, newKey()) };
 }
 
-async function dataKeyOf(call: Access, namespace: string): Promise<DataKey> {
+/**
+ * Returns the namespace's newest data key, and creates one if it has none.
+ * @throws QuorateError NO_MASTER_KEY, MASTER_KEY_MISSING
+ */
+export async function dataKeyOf(call: Access, namespace: string): Promise<DataKey> {
   if (!call.machine.secrets.areUsedIn(namespace)) await addDataKey(call, namespace);
   return call.keyring.dataKey(present(call.machine.secrets.newestDataKey(namespace), 'a data key was added'));
 }

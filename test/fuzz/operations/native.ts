@@ -223,6 +223,7 @@ export const nativeOperations: readonly Operation[] = [
   changeAuth({ revokeToken: token }, addToken),
   changeAuth({ addGrants: { name: 'role-$n', grants: ['session'] } }, addRole),
   changeAuth({ revokeGrants: role }, addRole),
+  changeAuth({ setSaslPassword: { user: 'user-$n', password: '' } }, addUser),
   changeAuth({ setPerson: { user: 'user-$n', person: 'ann' } }, addUser),
   changeAuth({ deleteRole: 'role-$n' }, addUser),
   changeAuth({ deleteUser: 'user-$n' }, addToken),

@@ -38,7 +38,7 @@ const rows: readonly (readonly [Call, string])[] = [
 test('every operation on a node has a row in the permission table', () => {
   const others = Object.keys(Op).filter((op) => !rows.some(([call]) => call.op === op));
   expect(others.sort().join(' ')).toBe(
-    'auth checkWatches closeSession error getEphemerals getRequestLimit ping reconfig removeWatches restore setWatches setWatches2 sync whoAmI',
+    'auth checkWatches closeSession error getEphemerals getRequestLimit ping reconfig removeWatches restore sasl setWatches setWatches2 sync whoAmI',
   );
 });
 

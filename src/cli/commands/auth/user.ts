@@ -18,6 +18,7 @@ export function userCommands(terminal: Terminal): Command {
     .addCommand(addCommand(terminal))
     .addCommand(listCommand(terminal))
     .addCommand(passwdCommand(terminal))
+    .addCommand(saslPasswordCommand(terminal))
     .addCommand(personCommand(terminal))
     .addCommand(deleteCommand(terminal))
     .addCommand(grantCommand(terminal))
@@ -64,9 +65,9 @@ Example:
         printResult({ users }, () =>
           table(
             ['USER', 'PASSWORD', 'ROLES', ...(users.some(({ person }) => person) ? ['PERSON'] : [])],
-            users.map(({ name, hasPassword, roles, person }) => [
+            users.map(({ name, hasPassword, hasSaslPassword, roles, person }) => [
               name,
-              hasPassword ? 'yes' : 'no',
+              (hasPassword ? 'yes' : 'no') + (hasSaslPassword ? ' (+SASL)' : ''),
               roles.join(', '),
               person,
             ]),
@@ -96,6 +97,32 @@ Examples:
         printResult(
           { user, hasPassword: options.password },
           lines(`user ${user}: has ${options.password ? 'a new' : 'no'} password`),
+        );
+      }),
+    );
+}
+
+function saslPasswordCommand(terminal: Terminal): Command {
+  return callCommand('sasl-password', "set or remove a user's password for SASL logins of ZooKeeper clients")
+    .argument('<name>', 'name of the user', authName)
+    .addOption(newPasswordOption())
+    .addOption(new Option('--remove', 'remove the SASL password').conflicts('newPasswordFile'))
+    .addHelpText(
+      'after',
+      `
+The password is for DIGEST-MD5 only, and must differ from the user's login password. It is stored encrypted, so
+the cluster needs a master key (see "quorate secrets"). Connections that used the previous password are closed.
+
+Examples:
+  quorate user sasl-password ann --new-password-file sasl.password
+  quorate user sasl-password ann --remove`,
+    )
+    .action((user: string, options: NewPasswordOptions & { remove?: true }, command: Command) =>
+      withClient(command, terminal, async ({ client, printResult }) => {
+        await client.auth.setSaslPassword(user, options.remove ? '' : await newPassword(user, options, terminal));
+        printResult(
+          { user, hasSaslPassword: !options.remove },
+          lines(`user ${user}: has ${options.remove ? 'no' : 'a new'} SASL password`),
         );
       }),
     );

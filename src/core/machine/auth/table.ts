@@ -163,5 +163,6 @@ export class AuthTable {
 }
 
 function principalsOf(record: User | Token): readonly Principal[] {
-  return 'roles' in record && record.password ? [record.id, record.password.id] : [record.id];
+  const credentials = 'roles' in record ? [record.password, record.sasl] : [];
+  return [record.id, ...credentials.flatMap((credential) => credential?.id ?? [])];
 }

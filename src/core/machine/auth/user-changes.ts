@@ -47,11 +47,18 @@ export function setPassword(auth: AuthTable, { user: name, passwordHash }: NewUs
   return undefined;
 }
 
+export function setSaslPassword(auth: AuthTable, name: string, encrypted: string | undefined): ErrorResult | undefined {
+  const user = auth.users.get(name);
+  if (!user) return userNotFound(name);
+  auth.users.set(name, { ...user, sasl: encrypted === undefined ? undefined : { id: auth.newPrincipal(), encrypted } });
+  return undefined;
+}
+
 export function setPerson(auth: AuthTable, name: string, person: string | undefined): ErrorResult | undefined {
   const user = auth.users.get(name);
   if (!user) return userNotFound(name);
-  // Keep `password` last, so the JSON matches that of a member that loaded the record without one and adds it later.
-  auth.users.set(name, { id: user.id, name, roles: user.roles, person, password: user.password });
+  // Keep the passwords last, so the JSON matches that of a member that loaded the record without one and adds it later.
+  auth.users.set(name, { id: user.id, name, roles: user.roles, person, password: user.password, sasl: user.sasl });
   return undefined;
 }
 

@@ -14,6 +14,7 @@ import {
   revokeRole,
   setPassword,
   setPerson,
+  setSaslPassword,
   type UserRole,
 } from '../auth/user-changes.js';
 import { failure } from '../failure.js';
@@ -32,6 +33,8 @@ export type AuthChange =
   | ({ readonly action: 'addUser'; readonly roles?: readonly string[] } & NewUser)
   /** With `byUser`, users may change their own password without admin permission. */
   | ({ readonly action: 'setPassword'; readonly byUser?: true } & NewUser)
+  /** Without `encrypted`, the SASL password is removed. */
+  | { readonly action: 'setSaslPassword'; readonly user: string; readonly encrypted?: string | undefined }
   | { readonly action: 'setPerson'; readonly user: string; readonly person?: string | undefined }
   | { readonly action: 'deleteUser'; readonly user: string }
   | ({ readonly action: 'grantRole' | 'revokeRole' } & UserRole)
@@ -103,6 +106,8 @@ function applyChange({ auth, quotas, wallMs }: Parts, change: AuthChange): Error
       return addUser(auth, change, change.roles);
     case 'setPassword':
       return setPassword(auth, change);
+    case 'setSaslPassword':
+      return setSaslPassword(auth, change.user, change.encrypted);
     case 'setPerson':
       return setPerson(auth, change.user, change.person);
     case 'deleteUser': {

@@ -35,12 +35,16 @@ export const Op = {
   multiRead: 22,
   auth: 100,
   setWatches: 101,
+  sasl: 102,
   getEphemerals: 103,
   getAllChildrenNumber: 104,
   setWatches2: 105,
   addWatch: 106,
   whoAmI: 107,
-  /** A Quorate extension for imports. The request has a path, data, ACL and Stat, and the reply has the Stat. */
+  /**
+   * A Quorate extension for imports. The request has a path, data, ACL, Stat and optionally a bound on the source's
+   * zxids (see SourceZxids). The reply has the Stat.
+   */
   restore: 7100,
   /** A Quorate extension for imports. The reply has the member's `limits.zookeeperRequest`. */
   getRequestLimit: 7110,
