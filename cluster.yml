@@ -14,7 +14,7 @@ cluster: quorate
 # - `probes`: host:port of a separate port for /livez, /readyz and /metrics that never requires a certificate, such as
 #   127.0.0.1:7401. Default: none
 # - `zookeeper`: host:port of a dedicated port for ZooKeeper clients, such as 127.0.0.1:2181. They can also use the
-#   client port. Default: none
+#   client port, where the etcd API bypasses ACLs. Default: none
 # - `nacos`: host:port for Nacos clients, such as 127.0.0.1:8848. The member also listens on that port plus 1000, for
 #   gRPC. Default: none
 # - `xds`: host:port for xDS clients (gRPC programs and Envoy), such as 127.0.0.1:7501. Default: none

@@ -498,6 +498,11 @@ export const limits = {
   zookeeperMultiOperations: 10_000,
   /** Maximum digest credentials per ZooKeeper connection. */
   zookeeperDigests: 16,
+  /**
+   * The highest revision that an import from ZooKeeper can skip to: the start of ZooKeeper's epoch 1,792. Apollo's
+   * notification IDs are exact only for revisions below 2^43, which leaves room for another 2^40 writes.
+   */
+  importedZxid: 2 ** 43 - 2 ** 40,
   /** Allowed range of ZooKeeper session timeouts. */
   zookeeperMinTimeoutMs: 4_000,
   zookeeperMaxTimeoutMs: 300_000,

@@ -256,6 +256,7 @@ const legacyStatusDefaults: Partial<StatusResponse> = {
   xdsAdvertised: '',
   diskFreeBytes: 0,
   diskReserveBytes: 0,
+  exposedZnodes: 0,
 };
 
 const procedures = {

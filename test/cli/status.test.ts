@@ -40,6 +40,7 @@ function member(name: string, leader: string, term = 3): MemberView {
     openFilesLimit: 0,
     diskFreeBytes: 0,
     diskReserveBytes: 0,
+    exposedZnodes: 0,
     memoryLimitBytes: 0,
     certificateEndMs: 0,
     caEndMs: 0,

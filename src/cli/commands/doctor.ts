@@ -20,7 +20,7 @@ const colorOf = { ok: undefined, warning: 'yellow', failure: 'red' } as const;
 export function doctorCommand(terminal: Terminal): Command {
   return callCommand(
     'doctor',
-    'diagnose problems with disks, clocks, ports, files, memory, versions, certificates and stored records',
+    'diagnose problems with disks, clocks, ports, files, memory, versions, certificates, znode ACLs and stored records',
   )
     .addHelpText(
       'after',

@@ -47,6 +47,8 @@ export function importCommand(terminal: Terminal): Command {
       'file containing name:password, for reading znodes protected by ACLs',
       filePath,
     )
+    .option('--zookeeper-sasl-file <file>', 'file containing name:password, for a SASL DIGEST-MD5 login', filePath)
+    .option('--new-zxids', "from ZooKeeper: renumber the znodes, and do not raise the cluster's revision")
     .option('--prefix <prefix>', 'import only keys with this prefix')
     .option('--follow', 'keep replicating changes until Ctrl-C, and keep leases alive while they exist in etcd')
     .option(
@@ -82,8 +84,9 @@ import. A copied service is replaced when its application registers with Quorate
 entries that were deleted in Consul. The exit code is 0 only if the cluster matches Consul and Consul's ACLs
 hide nothing. The token is read from CONSUL_HTTP_TOKEN or CONSUL_HTTP_TOKEN_FILE.
 
-From ZooKeeper: copies znodes with their ACLs, versions, timestamps and sequence counters, except ephemeral
-nodes. --prefix selects a subtree. Stop ZooKeeper's clients first, because later changes are not replicated.
+From ZooKeeper: copies znodes with their ACLs, versions, timestamps, zxids and sequence counters, except
+ephemeral nodes. The cluster's revision jumps above ZooKeeper's zxids, so that fencing tokens keep increasing.
+--prefix selects a subtree. Stop ZooKeeper's clients first, because later changes are not replicated.
 
 From Apollo or Nacos: shows what would change, then publishes up to 128 documents per revision. Documents are
 named ENV/APP/[CLUSTER/]NAMESPACE or NAMESPACE/[GROUP/]DATA-ID. --rename, --skip and --secret are repeatable,

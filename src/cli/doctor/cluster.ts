@@ -15,6 +15,7 @@ import {
   finding,
   stateOf,
 } from './findings.js';
+import { examineZnodes } from './znodes.js';
 
 /** Long enough to span many heartbeats, even with slow timers. */
 const silenceMs = 10_000;
@@ -36,6 +37,7 @@ export function examineCluster(members: readonly MemberView[]): Finding[] {
       .filter(({ kind }) => kind !== 'disk' && kind !== 'diskfull')
       .map(({ member, kind, message }) => finding('members', member, 'failure', `alarm ${kind}`, message)),
     ...checkVersions(members, responding),
+    ...examineZnodes(members),
     ...inOrder(members).flatMap((view) => (view.status ? examineMember(view, view.status) : [checkUnreachable(view)])),
   ];
 }

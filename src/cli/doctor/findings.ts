@@ -5,7 +5,17 @@ import { dayOf, warnBeforeMs } from '../../net/tls/credentials.js';
 import { size } from '../table.js';
 
 export interface Finding {
-  readonly check: 'members' | 'disk' | 'clock' | 'ports' | 'files' | 'memory' | 'versions' | 'certificates' | 'records';
+  readonly check:
+    | 'members'
+    | 'disk'
+    | 'clock'
+    | 'ports'
+    | 'files'
+    | 'memory'
+    | 'versions'
+    | 'certificates'
+    | 'records'
+    | 'acls';
   /** The subject of the finding: a member, the cluster or the local host. */
   readonly of: string;
   readonly state: 'ok' | 'warning' | 'failure';

@@ -28,6 +28,8 @@ const sourcesByFlag: Readonly<Record<string, readonly string[]>> = {
   '--consul-cert': [consul],
   '--consul-key': [consul],
   '--zookeeper-auth-file': [zooKeeper],
+  '--zookeeper-sasl-file': [zooKeeper],
+  '--new-zxids': [zooKeeper],
   '--author': [file, ...archives],
   '--comment': [file, ...archives],
   '--encoding': [file, consulExport, ...archives],

@@ -1,6 +1,8 @@
 /** Summarizes a data directory by visiting each readable record once. */
+import { asBuffer } from '../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import type { LeaseState } from '../../core/machine/types.js';
+import { SKIPPED_REVISIONS_RECORD } from '../../core/model/skipped-revisions.js';
 import type { Entry, HardState, SnapshotMeta } from '../../core/raft/types.js';
 import {
   checkedValue,
@@ -173,10 +175,12 @@ export class MachineContents {
         if (record.state) this.advanceTo(record.state.index, record.state.appliedAt);
         return;
       case 'version': {
-        const { key, modRevision, deleted, lease } = record.version;
+        const { key, value, modRevision, deleted, lease } = record.version;
         this.versions++;
         this.documents.add(record.version);
-        this.reached(modRevision);
+        // Revisions that an import skipped are not missing.
+        this.recordGapBefore(key === SKIPPED_REVISIONS_RECORD ? Number(asBuffer(value).toString()) + 1 : modRevision);
+        this.revision = modRevision;
         if (deleted) this.live.delete(key);
         else this.live.set(key, lease);
         return;
@@ -197,11 +201,6 @@ export class MachineContents {
   private advanceTo(index: number, clock: number): void {
     this.appliedIndex = Math.max(this.appliedIndex, index);
     this.clock = Math.max(this.clock, clock);
-  }
-
-  private reached(revision: number): void {
-    this.recordGapBefore(revision);
-    this.revision = revision;
   }
 
   private recordGapBefore(next: number): void {

@@ -88,6 +88,7 @@ async function statusOf(call: Access, hashed: SharedWork<StateHash> | undefined)
     leaderContactAgeMs: Math.round(status.leaderContactAgeMs),
     keys,
     leases,
+    exposedZnodes: machine.auth.enabled ? 0 : machine.znodes.records.restricted,
     watchers: replica.hub.size,
     memoryBytes: process.memoryUsage.rss(),
     diskBytes,

@@ -1,8 +1,9 @@
 /** Decodes ZooKeeper writes into state machine operations, and encodes their outcomes as replies. */
 import type { Key } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { ZnodeOutcome, ZnodeWritten } from '../../core/machine/types.js';
-import { CreateFlag, historyOf, ZnodeCode, type ZnodeOperation } from '../../core/model/znode.js';
+import { CreateFlag, historyOf, type SourceZxids, ZnodeCode, type ZnodeOperation } from '../../core/model/znode.js';
 import { fitsLimits, OPEN_ACL, resolvedAcl } from '../../core/model/znode-acl.js';
 import { isPath, namesParent } from '../../core/model/znode-path.js';
 import type { Client } from './context.js';
@@ -49,7 +50,7 @@ function decodeMulti(input: JuteReader, client: Client): Body {
 
 function decodeSingle(op: number, input: JuteReader, client: Client): ZnodeOperation | undefined {
   if (op === Op.setAcl) return decodeSetAcl(input, client);
-  return op === Op.restore && client.mayImport ? decodeRestore(input) : decodePart(op, input, client);
+  return op === Op.restore && client.mayImport ? decodeRestore(input, client) : decodePart(op, input, client);
 }
 
 function decodePart(op: number, input: JuteReader, client: Client): ZnodeOperation | undefined {
@@ -80,12 +81,25 @@ function decodeSetAcl(input: JuteReader, { credentials }: Client): ZnodeOperatio
   return acl ? { kind: 'setAcl', path, acl, version } : invalid(path, ZnodeCode.invalidAcl);
 }
 
-/** Decodes an imported znode. Unknown ACL schemes are kept. They match no one, so the znode stays protected. */
-function decodeRestore(input: JuteReader): ZnodeOperation {
-  const [path, data, acl, history] = [input.path(), input.bytes(), readAcl(input), historyOf(readStat(input))];
+/**
+ * Decodes an imported znode. Unknown ACL schemes are kept. They match no one, so the znode stays protected. Below the
+ * feature level for it, the znode gets new zxids, which the import notices.
+ */
+function decodeRestore(input: JuteReader, { credentials }: Client): ZnodeOperation {
+  const [path, data, acl, stat] = [input.path(), input.bytes(), readAcl(input), readStat(input)];
+  const history = historyOf(stat);
+  const keepsZxids = input.remaining > 0 && credentials.caller.machine.level >= since.importedZxids;
+  const zxids = keepsZxids
+    ? { czxid: stat.czxid, mzxid: stat.mzxid, pzxid: stat.pzxid, floor: input.long() }
+    : undefined;
+  if (zxids && !areValid(zxids)) return invalid(path, ZnodeCode.badArguments);
   if (![history.ctime, history.mtime].every((time) => time >= 0 && Number.isSafeInteger(time)))
     return invalid(path, ZnodeCode.badArguments);
-  return fitsLimits(acl) ? { kind: 'restore', path, data, acl, history } : invalid(path, ZnodeCode.invalidAcl);
+  return fitsLimits(acl) ? { kind: 'restore', path, data, acl, history, zxids } : invalid(path, ZnodeCode.invalidAcl);
+}
+
+function areValid({ czxid, mzxid, pzxid, floor }: SourceZxids): boolean {
+  return floor <= limits.importedZxid && [czxid, mzxid, pzxid].every((zxid) => zxid >= 0 && zxid <= floor);
 }
 
 function invalid(path: Key, code: ZnodeCode): ZnodeOperation {

@@ -32,6 +32,8 @@ function operationBy(dice: RandomCalls): ZnodeOperation {
   const path = key(dice.path());
   const data = dice.pick([null, Buffer.alloc(0), Buffer.from('v')]);
   const acl = dice.pick([OPEN_ACL, [...OPEN_ACL, { permissions: -1, scheme: 'user', id: 'é' }]]);
+  const history = { ctime: 1, mtime: 2, version: -3, aversion: 4, childrenEver: 5 };
+  const floor = dice.pick([7, 2 ** 32, 2 ** 42]);
   return dice.pick<ZnodeOperation>([
     { kind: 'create', path, data, acl, flags: dice.pick([0, 1, 3, 4]), ttlMs: 0 },
     { kind: 'create', path, data, acl, flags: 0, ttlMs: 30_000 },
@@ -39,7 +41,8 @@ function operationBy(dice: RandomCalls): ZnodeOperation {
     { kind: 'delete', path, version: 0 },
     { kind: 'setData', path, data, version: -1 },
     { kind: 'setAcl', path, acl, version: -1 },
-    { kind: 'restore', path, data, acl, history: { ctime: 1, mtime: 2, version: -3, aversion: 4, childrenEver: 5 } },
+    { kind: 'restore', path, data, acl, history },
+    { kind: 'restore', path, data, acl, history, zxids: { czxid: 6, mzxid: floor - 1, pzxid: floor, floor } },
   ]);
 }
 

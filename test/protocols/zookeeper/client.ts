@@ -1,9 +1,11 @@
 import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { assert } from '../../../src/base/assert.js';
+import { assert, present } from '../../../src/base/assert.js';
 import { keyBytes } from '../../../src/base/ids.js';
 import { JuteClient, type SessionParams } from '../../../src/cli/import/zookeeper/jute-client.js';
-import { Op } from '../../../src/protocols/zookeeper/jute/records.js';
+import { OPEN_ACL } from '../../../src/core/model/znode-acl.js';
+import { Op, writeAcl, writeStat } from '../../../src/protocols/zookeeper/jute/records.js';
+import type { JuteWriter } from '../../../src/protocols/zookeeper/jute/writer.js';
 import { until } from '../../support/until.js';
 import { type Call, type Reply, readReply, writeCall } from './calls.js';
 
@@ -90,4 +92,11 @@ export class Client {
     this.eventsBefore.length = 0;
     return this.events.splice(0);
   }
+}
+
+/** Moves a member's zxids to the start of a ZooKeeper epoch. */
+export async function skipToEpoch(client: Client, epoch: number): Promise<string> {
+  const stat = present((await client.must('exists')).stat, 'the root has a stat');
+  const write = (out: JuteWriter) => writeStat(writeAcl(out.text('/').text(''), OPEN_ACL), stat).long(epoch * 2 ** 32);
+  return (await client.wire.call(Op.restore, write)).code === 0 ? 'ok' : 'rejected';
 }

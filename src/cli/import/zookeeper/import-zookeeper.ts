@@ -6,7 +6,9 @@ import { readSecretFile } from '../../../client/secret-file.js';
 import { isPath, isReservedPath } from '../../../core/model/znode-path.js';
 import { type CallSettings, printResult, type Servers } from '../../call.js';
 import { asUsage } from '../../credentials.js';
+import { aclBypassAdvice, aclBypassText } from '../../doctor/znodes.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
+import { withConnection } from '../../member-views.js';
 import { counted } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import type { Listing } from '../listing.js';
@@ -15,10 +17,14 @@ import { TreeCopy } from './tree-copy.js';
 import { ZooKeeperServer } from './zookeeper-server.js';
 
 const maxExamples = 5;
+const zxidWarning =
+  'warning: new zxids are not above ZooKeeper\'s, which breaks fencing tokens: update all members, run "quorate cluster upgrade", and repeat the import';
 
 export interface ZooKeeperOptions {
   readonly fromZookeeper?: readonly string[];
   readonly zookeeperAuthFile?: string;
+  readonly zookeeperSaslFile?: string;
+  readonly newZxids?: boolean;
   readonly prefix?: string;
   readonly keepExtra?: boolean;
 }
@@ -31,54 +37,82 @@ export async function importZooKeeper(
   const top = keyOfText(options.prefix?.replace(/\/$/, '') || '/');
   if (!isPath(top) || isReservedPath(top))
     throw new CommandError('--prefix takes a path such as /solr, outside /zookeeper and /quorate', CommandExit.USAGE);
-  const source = new ZooKeeperServer('ZooKeeper', sourceOf(options), settings.timeoutMs);
+  const source = new ZooKeeperServer(
+    'ZooKeeper',
+    sourceOf(options),
+    settings.timeoutMs,
+    loginIn(options.zookeeperSaslFile),
+  );
   const cluster = new ZooKeeperServer('the cluster', settings, settings.timeoutMs);
   const bar = new ProgressBar(terminal, settings.format !== undefined || !terminal.interactive);
-  const copy = new TreeCopy(source, cluster, (nodes) => bar.status(`${counted(nodes, 'node')} copied`));
+  const copy = new TreeCopy(source, cluster, !options.newZxids, (nodes) =>
+    bar.status(`${counted(nodes, 'node')} copied`),
+  );
   try {
     await copy.run(top).finally(() => bar.clear());
-    await report(copy, options.keepExtra === true, settings, terminal);
+    await report(copy, options, settings, terminal);
   } finally {
     await Promise.all([source.close(), cluster.close()]);
   }
 }
 
-function sourceOf({ fromZookeeper = [], zookeeperAuthFile: file }: ZooKeeperOptions): Servers {
-  const servers = {
+function sourceOf({ fromZookeeper = [], zookeeperAuthFile }: ZooKeeperOptions): Servers {
+  return {
     endpoints: fromZookeeper.map((each) => parseEndpoint(each)),
     tls: wantTls(fromZookeeper) ? {} : undefined,
+    ...loginIn(zookeeperAuthFile),
   };
-  if (file === undefined) return servers;
-  const [, user, password] = /^([^:]+):(.+)$/.exec(asUsage(() => readSecretFile(file).secret)) ?? [];
-  if (!user) throw new CommandError(`${file} must contain one line, name:password`, CommandExit.USAGE);
-  return { ...servers, user, password };
 }
 
-async function report(copy: TreeCopy, keepExtra: boolean, { format }: CallSettings, terminal: Terminal): Promise<void> {
+function loginIn(file: string | undefined): { user: string; password: string } | undefined {
+  if (file === undefined) return undefined;
+  const [, user, password] = /^([^:]+):(.+)$/.exec(asUsage(() => readSecretFile(file).secret)) ?? [];
+  if (!user || !password) throw new CommandError(`${file} must contain one line, name:password`, CommandExit.USAGE);
+  return { user, password };
+}
+
+async function report(
+  copy: TreeCopy,
+  options: ZooKeeperOptions,
+  settings: CallSettings,
+  terminal: Terminal,
+): Promise<void> {
   const { differing, hidden, extra, others } = await copy.check();
-  const { nodes, ephemeral, foreignAcls, unfit, quotas } = copy;
+  const { nodes, ephemeral, foreignAcls, unfit, quotas, restricted, saslUsers } = copy;
   const problems = [
     unfit.count > 0 &&
       `skipped with their subtrees, because they are reserved or exceed a limit: ${examplesOf(unfit)}; for a large node, raise limits.zookeeperRequest`,
     differing.count > 0 &&
       `changed during the import: ${examplesOf(differing)}; stop the clients and run the command again`,
     hidden.count > 0 &&
-      `ZooKeeper does not list all children of ${examplesOf(hidden)}: use --zookeeper-auth-file with a user who can read them`,
+      `ZooKeeper does not list all children of ${examplesOf(hidden)}: use --zookeeper-auth-file or --zookeeper-sasl-file with a user who can read them`,
     extra.count > 0 &&
-      !keepExtra &&
+      !options.keepExtra &&
       `only in the cluster, and possibly deleted in ZooKeeper since an earlier import: ${examplesOf(extra)}; delete them yourself, or accept them with --keep-extra`,
   ].filter((problem) => problem !== false);
   const same = problems.length === 0;
-  const listings = Object.entries({ ephemeral, foreignAcls, differing, unfit, hidden, extra, others, quotas });
+  const listings = Object.entries({
+    ephemeral,
+    foreignAcls,
+    differing,
+    unfit,
+    hidden,
+    extra,
+    others,
+    quotas,
+    restricted,
+    saslUsers,
+  });
   const onlyHere = others.count + extra.count;
   const document = {
     same,
     nodes,
+    zxidsAhead: copy.isAhead,
     ...Object.fromEntries(listings.map(([kind, { count }]) => [kind, count])),
     others: onlyHere,
     names: Object.fromEntries(listings.map(([kind, { names }]) => [kind, names])),
   };
-  printResult(terminal, format, document, () =>
+  printResult(terminal, settings.format, document, () =>
     [
       `copied: ${counted(nodes, 'node')}`,
       ...ephemeral.lines(`skipped: ${counted(ephemeral.count, 'ephemeral node')}`),
@@ -91,9 +125,31 @@ async function report(copy: TreeCopy, keepExtra: boolean, { format }: CallSettin
       ...(same ? [`checked: ${counted(nodes, 'node is', 'nodes are')} equal in ZooKeeper and the cluster`] : []),
     ].join('\n'),
   );
-  const aclWarning = `${counted(foreignAcls.count, 'node has', 'nodes have')} ACL entries with a scheme such as sasl or x509, which match no client in Quorate`;
-  for (const line of foreignAcls.lines(aclWarning)) terminal.writeError(line);
+  for (const line of await warningsOf(copy, options, settings)) terminal.writeError(line);
   if (!same) throw new CommandError(problems.join('. '));
+}
+
+async function warningsOf(copy: TreeCopy, options: ZooKeeperOptions, settings: CallSettings): Promise<string[]> {
+  const { foreignAcls, restricted, saslUsers } = copy;
+  const isExposed = restricted.count > 0 && !(await isAuthEnabled(settings));
+  return [
+    ...foreignAcls.lines(
+      `${counted(foreignAcls.count, 'node has', 'nodes have')} ACL entries with a scheme such as x509, which match no client in Quorate`,
+    ),
+    ...saslUsers.lines(
+      'note: ACLs name these SASL users, which each need "quorate user add" and "quorate user sasl-password"',
+    ),
+    ...(isExposed ? [`warning: ${aclBypassText(restricted.count)}: ${aclBypassAdvice}`] : []),
+    ...(copy.isAhead || options.newZxids ? [] : [zxidWarning]),
+  ];
+}
+
+/** A failure must not hide the import's result, and counts as disabled so that the warning is shown. */
+function isAuthEnabled(settings: CallSettings): Promise<boolean> {
+  return withConnection(settings, async ({ auth }) => {
+    const { enabled } = await auth.whoAmI({ timeoutMs: settings.timeoutMs });
+    return enabled;
+  }).catch(() => false);
 }
 
 function examplesOf({ names, count }: Listing): string {

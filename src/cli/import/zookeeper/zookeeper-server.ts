@@ -15,10 +15,16 @@ import type { Servers } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { pause } from '../etcd-server.js';
 import { JuteClient, type Reply } from './jute-client.js';
+import { logInWithSasl, type SaslLogin } from './sasl-login.js';
 
 const pauseMs = 200;
 const handshakeMs = 5_000;
 const maxAttempts = 4;
+const saslFailures = {
+  unsupported: 'does not offer SASL with DIGEST-MD5: omit --zookeeper-sasl-file',
+  rejected: 'rejected the SASL login: check the name and password in --zookeeper-sasl-file',
+  unproven: 'did not prove that it knows the SASL password, so it may be an impostor',
+};
 
 export interface CopiedNode {
   readonly path: Key;
@@ -28,6 +34,8 @@ export interface CopiedNode {
 }
 
 export class ZooKeeperServer {
+  /** The highest zxid in the server's replies. */
+  lastZxid = 0;
   private connecting: Promise<JuteClient> | undefined;
   private isClosed = false;
   private requestLimit: Promise<number> | undefined;
@@ -38,6 +46,7 @@ export class ZooKeeperServer {
     private readonly role: 'ZooKeeper' | 'the cluster',
     private readonly servers: Servers,
     private readonly timeoutMs: number,
+    private readonly sasl?: SaslLogin,
   ) {
     this.secret = Secret.of(servers);
   }
@@ -69,8 +78,12 @@ export class ZooKeeperServer {
     await this.call(Op.sync, path);
   }
 
-  async restore({ path, data, acl, stat }: CopiedNode): Promise<void> {
-    const body = await this.call(Op.restore, path, (out) => writeStat(writeAcl(out.bytes(data), acl), stat));
+  /** @param floor if set, the node keeps its zxids, and the cluster's later ones are above this */
+  async restore({ path, data, acl, stat }: CopiedNode, floor: number | undefined): Promise<void> {
+    const body = await this.call(Op.restore, path, (out) => {
+      writeStat(writeAcl(out.bytes(data), acl), stat);
+      if (floor !== undefined) out.long(floor);
+    });
     if (!body) throw new CommandError(`the parent of ${shownPath(path)} was deleted in ${this.role} during the import`);
   }
 
@@ -91,10 +104,13 @@ export class ZooKeeperServer {
 
   /** Returns undefined if the server responds with NoNode. */
   private async call(op: number, path: Key, rest?: (out: JuteWriter) => unknown): Promise<JuteReader | undefined> {
-    const { code, body } = await this.callWithRetry(op, (out) => (rest ? rest(out.path(path)) : out.path(path)));
+    const { zxid, code, body } = await this.callWithRetry(op, (out) => (rest ? rest(out.path(path)) : out.path(path)));
+    this.lastZxid = Math.max(this.lastZxid, zxid);
     if (code === ZnodeCode.ok) return body;
     if (code === ZnodeCode.noNode) return undefined;
     if (code === ZnodeCode.noAuth) throw this.denied(path);
+    if (code === ZnodeCode.saslRequired)
+      throw new CommandError(`${this.role} requires SASL: use --zookeeper-sasl-file`, CommandExit.DENIED);
     if (code === ZnodeCode.unimplemented)
       throw new CommandError('--endpoints must list client ports of a Quorate cluster', CommandExit.USAGE);
     // The protocol has one code for all quotas, and no error text.
@@ -151,6 +167,8 @@ export class ZooKeeperServer {
     socket.setTimeout(Math.min(handshakeMs, this.timeoutMs), () => socket.destroy(new Error('no response')));
     client.keepAlive((await client.handshake()).timeoutMs);
     socket.setTimeout(0);
+    const outcome = this.sasl ? await logInWithSasl(client, this.sasl) : 'ok';
+    if (outcome !== 'ok') throw new CommandError(`${this.role} ${saslFailures[outcome]}`, CommandExit.DENIED);
     if (!this.secret) return client;
     const { user } = this.servers;
     const [scheme, credential] = user ? ['digest', `${user}:${this.secret.reveal()}`] : ['token', this.secret.reveal()];
@@ -162,7 +180,7 @@ export class ZooKeeperServer {
   private denied(path: Key): CommandError {
     const message =
       this.role === 'ZooKeeper'
-        ? `ZooKeeper denied access to ${shownPath(path)} or its ACL: use --zookeeper-auth-file with a user who has the READ and ADMIN permissions`
+        ? `ZooKeeper denied access to ${shownPath(path)} or its ACL: use --zookeeper-auth-file or --zookeeper-sasl-file with a user who has the READ and ADMIN permissions`
         : 'only an administrator can import from ZooKeeper: log in with --user or --token-file';
     return new CommandError(message, CommandExit.DENIED);
   }

@@ -40,7 +40,12 @@ export const znodeWrite: CommandType<'znodeWrite', ZnodeWriteCommand> = {
     if (parts.leases.get(session)?.session?.epoch !== epoch) return leaseNotFound(session);
     // Make sure that the znode tree is built: corruption recovery may have salvaged the session but no znode records.
     parts.znodes.activate();
-    const outcomes = transactions.map((operations) => new Transaction(parts, command).run(operations, detail));
+    const outcomes = transactions.map((operations) => {
+      // An import's operation is always alone in its transaction.
+      const [first] = operations;
+      if (first?.kind === 'restore' && first.zxids) parts.keys.skipTo(first.zxids.floor);
+      return new Transaction(parts, command).run(operations, detail);
+    });
     return { kind: 'znodeWrite', outcomes };
   },
   missingPermission(rights, { transactions }) {
@@ -64,8 +69,10 @@ function operationToMessage(operation: ZnodeOperation): MessageIn {
   if (operation.kind === 'create') {
     message.flags = operation.flags;
     message.ttlMs = operation.ttlMs;
-  } else if (operation.kind === 'restore') message.history = operation.history;
-  else if (operation.kind === 'invalid') message.code = operation.code;
+  } else if (operation.kind === 'restore') {
+    message.history = operation.history;
+    message.zxids = operation.zxids;
+  } else if (operation.kind === 'invalid') message.code = operation.code;
   return message;
 }
 
@@ -89,7 +96,7 @@ function operationFromMessage(message: Message): ZnodeOperation {
         'a restore operation must contain a history',
       );
       const history = { ctime, mtime, version, aversion, childrenEver };
-      return { kind, path, data, acl: unpackedAcl(message.acl), history };
+      return { kind, path, data, acl: unpackedAcl(message.acl), history, zxids: message.zxids ?? undefined };
     }
     case 'invalid':
       return { kind, path, code: message.code as ZnodeCode };

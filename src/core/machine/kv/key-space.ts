@@ -3,6 +3,7 @@
 import { assert } from '../../../base/assert.js';
 import { type Key, type LeaseId, NO_LEASE, type Revision, revision as revisionOf } from '../../../base/ids.js';
 import type { KeyVersion } from '../../model/key-version.js';
+import { SKIPPED_REVISIONS_RECORD } from '../../model/skipped-revisions.js';
 import type { LeaseTable } from '../leases/leases.js';
 import { UsageTable } from '../quotas/usage-table.js';
 import type { ServiceTable } from '../registry/services.js';
@@ -108,6 +109,16 @@ export class KeySpace {
     this.journal.changed(this.revision, this.open);
     this.onCommit?.(this.open);
     this.open = [];
+  }
+
+  /** Raises the revision to `target` if it is lower. The history before the gap stays readable. */
+  skipTo(target: number): void {
+    assert(!this.changed, 'revisions are skipped between commits');
+    if (target <= this.revision) return;
+    const before = Buffer.from(String(this.revision));
+    this.revision = revisionOf(target - 1);
+    this.put(SKIPPED_REVISIONS_RECORD, before, NO_LEASE);
+    this.commit();
   }
 
   /** The newest version of a live key, with its value. */

@@ -5,13 +5,15 @@
 
 import type { Key } from '../../../base/ids.js';
 import type { ZnodeRecord } from '../../model/znode.js';
-import { type Acl, OPEN_ACL } from '../../model/znode-acl.js';
+import { type Acl, isRestrictive, OPEN_ACL } from '../../model/znode-acl.js';
 import { memoryOfZnode } from '../footprint.js';
 import type { Journal } from '../kv/journal.js';
 import type { UsageTable } from '../quotas/usage-table.js';
 
 export class ZnodeRecords {
   memoryBytes = 0;
+  /** The number of znodes whose ACL restricts access. */
+  restricted = 0;
   private readonly records = new Map<Key, Readonly<ZnodeRecord>>();
   private changed = new Set<Key>();
   /** The number of ACL entries that refer to each id. */
@@ -76,6 +78,7 @@ export class ZnodeRecords {
   private count(path: Key, acl: Acl, sign: 1 | -1): void {
     this.memoryBytes += sign * memoryOfZnode(path, acl);
     if (acl === OPEN_ACL) return;
+    if (isRestrictive(acl)) this.restricted += sign;
     for (const { id } of acl) {
       const count = (this.named.get(id) ?? 0) + sign;
       if (count === 0) this.named.delete(id);

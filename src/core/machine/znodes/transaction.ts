@@ -1,6 +1,13 @@
 /** ZooKeeper's write semantics. Checks run in the same order as in ZooKeeper, so the same error takes precedence. */
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
-import { ANY_VERSION, CreateFlag, statOf, ZnodeCode, type ZnodeOperation } from '../../model/znode.js';
+import {
+  ANY_VERSION,
+  CreateFlag,
+  type SourceZxids,
+  statOf,
+  ZnodeCode,
+  type ZnodeOperation,
+} from '../../model/znode.js';
 import { type Identity, Permission, permits } from '../../model/znode-acl.js';
 import { isBuiltIn, isPath, isReservedPath, namesParent, parentOf } from '../../model/znode-path.js';
 import { EMPTY_VALUE } from '../kv/values.js';
@@ -114,7 +121,7 @@ export class Transaction {
 
   private restore(operation: Operation<'restore'>): Step {
     const { draft } = this;
-    const { path, data, acl, history } = operation;
+    const { path, data, acl, history, zxids } = operation;
     if (!isPath(path) || isReservedPath(path)) return ZnodeCode.badArguments;
     const node = draft.get(path) ?? this.restoreMissing(operation);
     if (typeof node === 'number') return node;
@@ -122,6 +129,7 @@ export class Transaction {
     // Never lower the znode's sequence counter, or the name of a sequential child could be reused.
     const childrenEver = Math.max(history.childrenEver, node.record.childrenEver);
     Object.assign(draft.edit(node), history, { acl, childrenEver, isNull: data === null });
+    if (zxids) adoptZxids(node, zxids);
     return node;
   }
 
@@ -158,6 +166,14 @@ export class Transaction {
     if (!node) return ZnodeCode.noNode;
     return permits(node.record.acl, permission, this.author.identities) ? node : ZnodeCode.noAuth;
   }
+}
+
+/** The mzxid and pzxid of an existing znode are never lowered, or a reconnecting watch could miss a change. */
+function adoptZxids({ record, state }: DraftNode, { czxid, mzxid, pzxid }: SourceZxids): void {
+  const isNew = state === 'created';
+  record.czxid = czxid;
+  record.mzxid = isNew ? mzxid : Math.max(mzxid, record.mzxid);
+  record.pzxid = isNew ? pzxid : Math.max(pzxid, record.pzxid);
 }
 
 /**
