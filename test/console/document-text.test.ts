@@ -3,7 +3,7 @@ import { seededRandom } from '../../src/base/random.js';
 import { contentOf, formOf, withText } from '../../src/console/documents/content.js';
 import { differingPart, diffRows } from '../../src/console/documents/diff-rows.js';
 import { applied, editsOf, linesOf, merged } from '../../src/console/documents/edits.js';
-import { checkOf, formatOf } from '../../src/console/documents/syntax.js';
+import { formatOf, parserOf } from '../../src/console/documents/syntax.js';
 
 describe("an edit preserves a document's encoding and line endings", () => {
   const crlf = (text: string) => text.replaceAll('\n', '\r\n');
@@ -19,6 +19,15 @@ describe("an edit preserves a document's encoding and line endings", () => {
     const content = contentOf(new Uint8Array(saved(before)));
     expect([content.text, formOf(content)]).toEqual([before, form]);
     expect(Buffer.from(withText(content, after).bytes)).toEqual(saved(after));
+  });
+
+  it.each([
+    ['a changed line keeps its own ending', 'a\nb\r\nc\rd', 'a\nB\nC\nd', 'a\nB\r\nC\rd'],
+    ['a removed line takes its ending with it', 'a\nb\r\nc\rd', 'a\nc\nd', 'a\nc\rd'],
+    ['an empty line after a CR stays a line', 'a\nb\rc\n', 'a\nb\n\n', 'a\nb\r\r'],
+  ])('with mixed endings, %s', (_what, before, text, after) => {
+    const content = withText(contentOf(new Uint8Array(Buffer.from(before))), text);
+    expect([content.text, String(Buffer.from(content.bytes))]).toEqual([text, after]);
   });
 
   it('and never guesses an encoding', () => {
@@ -74,6 +83,11 @@ describe('syntax checking while typing', () => {
     ['a.YML', '', 'YAML'],
     ['a', 'text/x-yaml', 'YAML'],
     ['a.json', 'text/plain', undefined],
+    ['a.toml', '', 'TOML'],
+    ['a', 'text/x-java-properties', 'properties'],
+    ['a/.env', '', 'env'],
+    ['a', 'application/atom+xml; charset=utf-8', 'XML'],
+    ['a.html', '', 'HTML'],
   ])('treats %s of type "%s" as %s', (name, type, format) => expect(formatOf(name, type)).toBe(format));
 
   it.each([
@@ -87,12 +101,51 @@ describe('syntax checking while typing', () => {
     ['YAML', 'a:\n\tb: 1\n', 2],
     ['YAML', 'a: 1\nb: 2\na: 3\n', 3],
     ['YAML', 'a: 1\nb: *c\n', 2],
+    ['TOML', '[a]\nb = 1\n', undefined],
+    ['TOML', '[a]\nb = 1\nb = 2\n', 3],
+    ['env', '# why\nA=1\nB\n', 3],
+    ['XML', '<a>\n<b/>\n</a>', undefined],
+    ['XML', '<a>\n<b>\n</a>', 3],
   ] as const)('%s %j: error in line %s', async (format, text, line) => {
-    const mistake = (await checkOf(format))(text);
-    expect(mistake && linesOf(text.slice(0, mistake.offset)).length).toBe(line);
+    expect((await parserOf(format)).check?.(text)?.line).toBe(line);
   });
 
-  it.each(['JSON', 'YAML'] as const)('survives deeply nested %s', async (format) => {
-    expect((await checkOf(format))('['.repeat(20_000))).toBeDefined();
+  it.each([
+    ['JSON', '['.repeat(20_000)],
+    ['YAML', '['.repeat(20_000)],
+    ['TOML', `a = ${'['.repeat(20_000)}`],
+    ['XML', '<a>'.repeat(20_000)],
+  ] as const)('survives deeply nested %s', async (format, text) => {
+    expect((await parserOf(format)).check?.(text)).toBeDefined();
+  });
+});
+
+describe('the line of a schema violation', () => {
+  const json = '{\n"port": 1,\n"a/b": {\n"port": 2,\n"hosts": [\n"x",\n{"port": 3}\n]}}';
+  const yaml = '# port: 0\nport: 1\ndb:\n  pool.size: 2\n  hosts:\n    - x\n    - port: 3\n';
+  const toml = `text = '''\nport = 0\n'''\nport = [\n[1]]\n[[db]]\nport = 2\n[[db]] # [x]\n[db."a b"]\nc.d = {e = 3}\n`;
+  const properties = '# db.port=1\ndb.port=1\ntext=a\\\n  b\nhosts[0].port=2\n';
+  it.each([
+    ['JSON', '', [1], json],
+    ['JSON', '/port', [2], json],
+    ['JSON', '/a~1b/port', [4], json],
+    ['JSON', '/a~1b/hosts/1/port', [7], json],
+    ['JSON', '/a~1b/inherited', [3], json],
+    ['JSON', '/inherited', [], json],
+    ['YAML', '/port', [2], yaml],
+    ['YAML', '/db/pool/size', [4], yaml],
+    ['YAML', '/db/hosts/1/port', [7], yaml],
+    ['YAML', '/port', [2, 9], `${yaml}---\nport: 4`],
+    ['TOML', '/port', [4], toml],
+    ['TOML', '/db/0/port', [7], toml],
+    ['TOML', '/db/1', [8], toml],
+    ['TOML', '/db/1/a b/c/d/e', [10], toml],
+    ['properties', '/db.port', [2], properties],
+    ['properties', '/db', [2], properties],
+    ['properties', '/hosts/0/port', [5], properties],
+    ['properties', '/hosts[0].port', [5], properties],
+    ['env', '/B', [3], 'A="1\nB=2"\nexport B=3'],
+  ] as const)('in %s at "%s" is %j', async (format, pointer, lines, text) => {
+    expect((await parserOf(format)).locate?.(text, pointer)).toEqual(lines);
   });
 });

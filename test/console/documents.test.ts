@@ -5,7 +5,7 @@ import { limits } from '../../src/base/limits.js';
 import type { QuorateClient } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
 import { savedAs } from '../support/saved-as.js';
-import { describeInBrowser, expectAccessible, press, sees } from './in-browser.js';
+import { describeInBrowser, editorText, expectAccessible, press, sees, setEditorText } from './in-browser.js';
 
 const limitsText = (orders: number, burst: number) => `{\n  "orders": ${orders},\n  "burst": ${burst}\n}\n`;
 const editorOf = (page: Page) => page.getByLabel(/^Content of/);
@@ -37,16 +37,16 @@ describeInBrowser('a document in the console', (visit) => {
     await page.getByLabel('Name').fill(name);
     await page.keyboard.press('Enter');
 
-    await editorOf(page).fill('{\n  "orders": ten\n}');
+    await setEditorText(editorOf(page), '{\n  "orders": ten\n}');
     await sees(page, 'Invalid JSON, line 2');
     expect(await page.getByRole('button', { name: 'Review changes' }).isDisabled()).toBe(true);
-    await editorOf(page).fill(limitsText(10, 1));
+    await setEditorText(editorOf(page), limitsText(10, 1));
     await page.keyboard.press('Control+Enter');
     await publish(page, 1);
 
     await page.goBack();
-    await editorOf(page).fill(limitsText(20, 1));
-    expect(await page.locator('.numbers .changed').allTextContents()).toEqual(['2']);
+    await setEditorText(editorOf(page), limitsText(20, 1));
+    expect(await page.locator('.cm-lineNumbers .changed').allTextContents()).toEqual(['2']);
     await press(page, 'Review changes');
     await sees(page, '1 consumer receives it immediately');
     expect(await page.locator('mark').allTextContents()).toEqual(['10', '20']);
@@ -74,10 +74,10 @@ describeInBrowser('a document in the console', (visit) => {
     const byBen = (text: string) => config.put(name, text, { author: 'ben' });
     await byBen(limitsText(10, 1));
     const page = await open(`/config/${name}`);
-    await editorOf(page).fill(limitsText(20, 1));
+    await setEditorText(editorOf(page), limitsText(20, 1));
     await byBen(limitsText(10, 2));
     await sees(page, 'ben published version 2 while you were editing');
-    expect(await editorOf(page).inputValue()).toBe(limitsText(20, 1));
+    expect(await editorText(editorOf(page))).toBe(limitsText(20, 1));
     await press(page, 'Review changes');
     await sees(page, 'the changes can be merged');
     await expectAccessible(page);
@@ -103,7 +103,7 @@ describeInBrowser('a document in the console', (visit) => {
   it('is published once if the response is lost and the request is retried', async () => {
     await config.put('prod/lost', 'old');
     const page = await open('/config/prod/lost');
-    await editorOf(page).fill('mine');
+    await setEditorText(editorOf(page), 'mine');
     await press(page, 'Review changes');
     await press(page, /^Live/);
     const sent: unknown[] = [];
@@ -130,7 +130,7 @@ describeInBrowser('a document in the console', (visit) => {
     await page.getByRole('link', { name }).click();
     await editorOf(page).press('Control+End');
     await page.keyboard.type('!\n');
-    await sees(page.locator('.numbers .changed'), '2001');
+    await sees(page.locator('.cm-lineNumbers .changed'), '2001');
     await press(page, 'Review changes');
     await publish(page, 2);
     expect((await stored(name)).equals(savedAs('UTF-8 with a mark', `${text}!\r\n`))).toBe(true);

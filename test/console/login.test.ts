@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { connect, type QuorateClient } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
 import { foreignSite } from './foreign-site.js';
-import { describeInBrowser, expectAccessible, logIn, press, sees } from './in-browser.js';
+import { describeInBrowser, editorText, expectAccessible, logIn, press, sees, setEditorText } from './in-browser.js';
 
 describeInBrowser('the console with authentication enabled', (visit) => {
   let cluster: TestCluster;
@@ -35,7 +35,7 @@ describeInBrowser('the console with authentication enabled', (visit) => {
     expect(await page.evaluate('[document.cookie, localStorage.length, sessionStorage.length]')).toEqual(['', 0, 0]);
 
     await page.getByRole('link', { name: 'banner' }).click();
-    await page.getByLabel('Content of banner').fill('second');
+    await setEditorText(page.getByLabel('Content of banner'), 'second');
     await root.auth.setPassword('another password', { user: 'ann' });
     await sees(page, 'Your session has expired');
     await logIn(page, 'ann', 'another password');
@@ -77,7 +77,7 @@ describeInBrowser('the console with authentication enabled', (visit) => {
     await page.goto(`http://${site}/`);
     const [linked] = await Promise.all([page.waitForResponse(view), page.getByText('look').click()]);
     expect(linked.headers()['content-security-policy']).toContain("frame-ancestors 'none'");
-    expect(await page.getByLabel('Content of key').inputValue()).toBe('first');
+    expect(await editorText(page.getByLabel('Content of key'))).toBe('first');
   });
 
   it('lets an administrator add, change and delete a user, and shows that in the audit log', async () => {

@@ -2,7 +2,17 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { connect, type QuorateClient } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
-import { confirm, describeInBrowser, expectAccessible, follow, logIn, press, review, sees } from './in-browser.js';
+import {
+  confirm,
+  describeInBrowser,
+  editorText,
+  expectAccessible,
+  follow,
+  logIn,
+  press,
+  review,
+  sees,
+} from './in-browser.js';
 import { giveMasterKey } from './master-key.js';
 
 const markup = '<img src=x onerror=alert(1)>';
@@ -49,7 +59,7 @@ describeInBrowser('configuration management in the console', (visit) => {
     await expectAccessible(page);
 
     await follow(page, name);
-    expect(await page.getByLabel(/^Content of/).inputValue()).toBe('1');
+    expect(await editorText(page.getByLabel(/^Content of/))).toBe('1');
     await review(page, '3');
     await press(page, 'Publish version 3');
     await sees(page, 'RELEASE_RUNNING');
@@ -92,7 +102,7 @@ describeInBrowser('configuration management in the console', (visit) => {
     await sees(page, 'Merged from base/all.json@1');
     await follow(page, /^Document/);
     await sees(page, 'You are editing the overrides');
-    expect(await page.getByLabel(/^Content of/).inputValue()).toBe('{"port": 81}');
+    expect(await editorText(page.getByLabel(/^Content of/))).toBe('{"port": 81}');
     await review(page, '{"port": 82}');
     await press(page, 'Publish version 4');
     await sees(page, 'Version 4 changed');
@@ -118,7 +128,7 @@ describeInBrowser('configuration management in the console', (visit) => {
     await sees(page, '(redacted)');
 
     await follow(page, /^Document/);
-    expect(await page.getByLabel('Content of password').inputValue()).toBe('');
+    expect(await editorText(page.getByLabel('Content of password'))).toBe('');
     await review(page, 'battery staple');
     await config.delete(name);
     await press(page, 'Keep my changes');

@@ -21,9 +21,22 @@ export function follow(page: Page, name: string | RegExp): Promise<void> {
   return page.getByRole('link', { name }).first().click();
 }
 
+/** Returns the editor's text. The editor renders only the lines near its viewport, so the text must be short. */
+export async function editorText(editor: Locator): Promise<string> {
+  await editor.waitFor();
+  return (await editor.locator('.cm-line').allTextContents()).join('\n');
+}
+
+/** Selects all text in the editor and replaces it. */
+export async function setEditorText(editor: Locator, text: string): Promise<void> {
+  await editor.press('ControlOrMeta+a');
+  if (text === '') await editor.press('Delete');
+  else await editor.page().keyboard.insertText(text);
+}
+
 /** Replaces the editor's text and opens the review step. */
 export async function review(page: Page, text: string): Promise<void> {
-  await page.getByLabel(/^Content of/).fill(text);
+  await setEditorText(page.getByLabel(/^Content of/), text);
   await press(page, 'Review changes');
 }
 

@@ -8,6 +8,8 @@ export interface Assignment {
   readonly key: string;
   readonly value: string;
   readonly written: string;
+  /** The position in the text, counting each line ending as one character. */
+  readonly offset: number;
 }
 
 /** Matches a comment, or a logical line including its backslash continuations. */
@@ -27,7 +29,7 @@ export function readProperties(text: string): Assignment[][] {
     if (written !== undefined) {
       const [, key = '', value = ''] = property.exec(written.replace(/\\\n[ \t\f]*/g, '')) ?? [];
       if (splits || sections.length === 0) sections.push([]);
-      sections.at(-1)?.push({ key: unescaped(key), value: unescaped(value), written });
+      sections.at(-1)?.push({ key: unescaped(key), value: unescaped(value), written, offset: index });
       splits = false;
       continue;
     }
@@ -55,8 +57,10 @@ export function readEnv(text: string, { strict = false } = {}): Assignment[] {
   return [...withLineFeeds(text).matchAll(envLine)].flatMap((match) => {
     const [written, key, doubleQuoted, singleQuoted, rest = ''] = match;
     if (written.startsWith('#')) return [];
-    const malformed = (why: string) =>
-      new Malformed(`is not a valid env file: ${why} at line ${match.input.slice(0, match.index).split('\n').length}`);
+    const malformed = (message: string) => {
+      const line = match.input.slice(0, match.index).split('\n').length;
+      return new Malformed(`is not a valid env file: ${message} at line ${line}`, '', { line, message });
+    };
     if (key === undefined) throw malformed('expected NAME=value');
     // Other backslashes are literal, as in a shell, so that "C:\Users" and "\d+" survive.
     const quoted = doubleQuoted?.replace(/\\(?:u[\da-fA-F]{4}|[tnrf"'`$\\\n])/g, unescaped) ?? singleQuoted;
@@ -68,7 +72,7 @@ export function readEnv(text: string, { strict = false } = {}): Assignment[] {
         .slice(written.indexOf('=') + 1)
         .replace(/\s#.*/, '')
         .trim();
-    return { key, value, written };
+    return { key, value, written, offset: match.index };
   });
 }
 

@@ -24,20 +24,21 @@ export function readToml(text: string): Node {
     parse(text, { integersAsBigInt: true });
   } catch (error) {
     if (!(error instanceof TomlError)) throw error;
-    throw new Malformed(`is not valid TOML at line ${error.line}`, /: (.*)/.exec(error.message)?.[1]);
+    const message = /: (.*)/.exec(error.message)?.[1] ?? '';
+    throw new Malformed(`is not valid TOML at line ${error.line}`, message, { line: error.line, message });
   }
   return nodeOf(parse(protectLiterals(text)), 0);
 }
 
 const strings = /"""(?:[^\\]|\\[\s\S])*?"{3,5}|'''[\s\S]*?'{3,5}|"(?:[^"\\]|\\.)*"|'[^']*'/;
 const bareWords = /\d{4}-\d\d-\d\d \d\d:[\w:.+-]+|[\w:.+-]+/;
-const tokens = new RegExp(`#[^\\n]*|${strings.source}|${bareWords.source}|[=,[\\]{}\\n]`, 'g');
+export const tomlTokens = new RegExp(`#[^\\n]*|${strings.source}|${bareWords.source}|[=,[\\]{}\\n]`, 'g');
 
 /** Prefixes every key with `_`, and turns every unquoted value into `{literal = "…"}`. */
 function protectLiterals(text: string): string {
   const open: string[] = [];
   let inValue = false;
-  return text.replace(tokens, (token) => {
+  return text.replace(tomlTokens, (token) => {
     if (token === '=') inValue = true;
     else if (token === '\n') inValue &&= open.length > 0;
     else if (token === '{' || (token === '[' && inValue)) {

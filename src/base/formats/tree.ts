@@ -7,6 +7,13 @@ export interface Branch {
   [key: string]: Tree;
 }
 
+/** A syntax error, as an editor shows it. */
+export interface SyntaxProblem {
+  /** Counting from 1. */
+  readonly line: number;
+  readonly message: string;
+}
+
 /**
  * A parse or serialization error. The message is meant to follow the document's name, as in "app.json is not valid
  * JSON".
@@ -16,6 +23,7 @@ export class Malformed extends Error {
   constructor(
     message: string,
     readonly detail = '',
+    readonly problem?: SyntaxProblem,
   ) {
     super(message);
   }

@@ -1,5 +1,6 @@
-import { type ParseError, parse, printParseErrorCode } from 'jsonc-parser';
-import type { SyntaxProblem } from './syntax.js';
+import { type JSONPath, type ParseError, parse, printParseErrorCode, visit } from 'jsonc-parser';
+import type { SyntaxProblem } from '../../base/formats/tree.js';
+import { lineAt, linesOfValue, type Position } from './positions.js';
 
 const messages: Partial<Record<ReturnType<typeof printParseErrorCode>, string>> = {
   InvalidSymbol: 'strings must be in double quotes',
@@ -20,15 +21,27 @@ const messages: Partial<Record<ReturnType<typeof printParseErrorCode>, string>> 
  * Validates with JSON.parse, as applications will. Not every browser reports the error position, so a second parser
  * finds it.
  */
-export function checkJson(text: string): SyntaxProblem | undefined {
+export function check(text: string): SyntaxProblem | undefined {
   try {
     JSON.parse(text);
     return undefined;
   } catch {
     const first = firstError(text);
     const message = first && messages[printParseErrorCode(first.error)];
-    return { offset: first?.offset ?? 0, message: message ?? 'syntax error' };
+    return { line: lineAt(text, first?.offset ?? 0), message: message ?? 'syntax error' };
   }
+}
+
+export function locate(text: string, pointer: string): number[] {
+  const positions: Position[] = [];
+  const add = (offset: number, pathOf: () => JSONPath) =>
+    void positions.push({ path: ['', ...pathOf()].join('.'), offset });
+  visit(text, {
+    onObjectBegin: (offset, _length, _line, _column, pathOf) => add(offset, pathOf),
+    onArrayBegin: (offset, _length, _line, _column, pathOf) => add(offset, pathOf),
+    onLiteralValue: (_value, offset, _length, _line, _column, pathOf) => add(offset, pathOf),
+  });
+  return linesOfValue(text, positions, pointer);
 }
 
 function firstError(text: string): ParseError | undefined {

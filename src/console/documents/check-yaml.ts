@@ -1,19 +1,38 @@
-import { type Document, isScalar, visit, type YAMLMap } from 'yaml';
+import { type Document, isMap, isNode, isScalar, isSeq, visit, type YAMLMap } from 'yaml';
+import type { SyntaxProblem } from '../../base/formats/tree.js';
 import { parseYamlDocuments } from '../../base/formats/yaml-documents.js';
-import type { SyntaxProblem } from './syntax.js';
+import { lineAt, linesOfValue, type Position } from './positions.js';
 
-export function checkYaml(text: string): SyntaxProblem | undefined {
+interface Mistake {
+  readonly offset: number;
+  readonly message: string;
+}
+
+export function check(text: string): SyntaxProblem | undefined {
   try {
     // The parser's own duplicate key check takes quadratic time.
     const { documents, offsetOf } = parseYamlDocuments(text, { uniqueKeys: false });
     const [mistake] = documents.flatMap(mistakesOf);
-    return mistake && { ...mistake, offset: offsetOf(mistake.offset) };
+    return mistake && { line: lineAt(text, offsetOf(mistake.offset)), message: mistake.message };
   } catch {
-    return { offset: 0, message: 'the document is nested too deeply' };
+    return { line: 1, message: 'the document is nested too deeply' };
   }
 }
 
-function mistakesOf(document: Document): SyntaxProblem[] {
+export function locate(text: string, pointer: string): number[] {
+  const { documents, offsetOf } = parseYamlDocuments(text, { uniqueKeys: false });
+  const positions: Position[] = [];
+  const add = (path: string, start: unknown, value: unknown) => {
+    if (isNode(start) && start.range) positions.push({ path, offset: offsetOf(start.range[0]) });
+    if (isSeq(value)) for (const [index, item] of value.items.entries()) add(`${path}.${index}`, item, item);
+    if (isMap(value))
+      for (const pair of value.items) if (isScalar(pair.key)) add(`${path}.${pair.key.source}`, pair.key, pair.value);
+  };
+  for (const { contents } of documents) add('', contents, contents);
+  return linesOfValue(text, positions, pointer);
+}
+
+function mistakesOf(document: Document): Mistake[] {
   const mistakes = document.errors.map(({ pos: [offset], message }) => ({ offset, message }));
   const anchors = new Set<string | undefined>();
   visit(document, {
@@ -30,7 +49,7 @@ function mistakesOf(document: Document): SyntaxProblem[] {
   return mistakes;
 }
 
-function repeatedKey({ items }: YAMLMap): SyntaxProblem | undefined {
+function repeatedKey({ items }: YAMLMap): Mistake | undefined {
   const seen = new Set<unknown>();
   for (const { key } of items) {
     if (!isScalar(key) || key.value === '<<') continue;

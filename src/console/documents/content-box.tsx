@@ -1,31 +1,21 @@
-import { useMemo, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { CodeEditor, EditorOptions } from '../editor/code-editor.js';
 import { hexOf } from '../text/bytes.js';
 import { size } from '../text/words.js';
 import type { Content } from './content.js';
-import type { Edit } from './edits.js';
 
-/** Must match documents.css. */
-const lineHeight = 20;
-/** Longer texts scroll, and only the visible line numbers are rendered. */
-const maxRows = 60;
 const shownBytes = 256;
+/** How long to wait for the editor's code before offering a plain text field. */
+const loadMs = 10_000;
 
-interface Props {
-  readonly label: string;
+interface Props extends Omit<EditorOptions, 'text'> {
   readonly content: Content;
-  /** The edits whose lines are highlighted. */
-  readonly edits?: readonly Edit[];
-  readonly errorLine?: number | undefined;
-  readonly describedBy?: string;
-  /** If omitted, the text is read-only. */
-  readonly onInput?: (text: string) => void;
 }
 
-/** Shows text with line numbers, or a hex dump of the first bytes of binary content. */
-export function ContentBox(props: Props) {
-  const { bytes, text, hidden } = props.content;
-  if (hidden && !props.onInput) return <Hidden as={hidden} />;
-  if (text !== undefined) return <TextBox {...props} />;
+/** Shows text in the code editor, or a hex dump of the first bytes of binary content. */
+export function ContentBox({ content: { bytes, text, hidden }, ...options }: Props) {
+  if (hidden && !options.onInput) return <Hidden as={hidden} />;
+  if (text !== undefined) return <TextBox {...options} text={text} />;
   return (
     <>
       <p class="quiet">{size(bytes.length)}, binary or not UTF-8. Hex dump:</p>
@@ -50,24 +40,43 @@ export function Hidden({ as }: { as: NonNullable<Content['hidden']> }) {
   );
 }
 
-function TextBox({ label, content, edits, errorLine, describedBy, onInput }: Props) {
-  const [top, setTop] = useState(0);
-  const marked = useMemo(() => markedLines(edits ?? []), [edits]);
-  const lines = content.endings.length + 1;
-  const above = Math.floor(top / lineHeight);
-  const numbers = Array.from({ length: Math.min(maxRows + 2, lines - above) }, (_, at) => above + at + 1);
+let Editor: typeof CodeEditor | undefined;
+
+function TextBox(options: EditorOptions) {
+  const [state, setState] = useState<'loading' | 'loaded' | 'plain'>(Editor ? 'loaded' : 'loading');
+  const host = useRef<HTMLDivElement>(null);
+  const editor = useRef<CodeEditor>(null);
+  useLayoutEffect(() => {
+    if (state === 'loaded') return () => editor.current?.destroy();
+    // A plain field stays even if the code arrives later, because the user may be typing in it.
+    const settle = (next: 'loaded' | 'plain') => setState((current) => (current === 'loading' ? next : current));
+    const timer = setTimeout(() => settle('plain'), loadMs);
+    import('../editor/code-editor.js').then(
+      (loaded) => {
+        Editor = loaded.CodeEditor;
+        settle('loaded');
+      },
+      () => settle('plain'),
+    );
+    return () => clearTimeout(timer);
+  }, [state === 'loaded']);
+  useLayoutEffect(() => {
+    if (editor.current) editor.current.update(options);
+    else if (state === 'loaded' && Editor && host.current) editor.current = new Editor(host.current, options);
+  });
+  return state === 'plain' ? (
+    <PlainText {...options} />
+  ) : (
+    <div ref={host} class="editor" aria-busy={state === 'loading'} />
+  );
+}
+
+/** Replaces an editor that cannot be loaded. Reloading the page instead would discard the drafts. */
+function PlainText({ label, text, errorLine, describedBy, onInput }: EditorOptions) {
   return (
-    <div class="editor">
-      <div class="numbers" aria-hidden="true" style={{ width: `${Math.max(2, String(lines).length)}ch` }}>
-        <div style={{ marginTop: `${above * lineHeight - top}px` }}>
-          {numbers.map((line) => (
-            <div key={line} class={line === errorLine ? 'wrong' : marked.has(line) ? 'changed' : undefined}>
-              {line}
-            </div>
-          ))}
-        </div>
-      </div>
+    <>
       <textarea
+        class="editor"
         aria-label={label}
         aria-describedby={describedBy}
         aria-invalid={errorLine !== undefined}
@@ -75,23 +84,12 @@ function TextBox({ label, content, edits, errorLine, describedBy, onInput }: Pro
         autocomplete="off"
         spellcheck={false}
         wrap="off"
-        rows={Math.min(maxRows, lines + 1)}
+        rows={20}
         readOnly={!onInput}
-        value={content.text}
+        value={text}
         onInput={(event) => onInput?.(event.currentTarget.value.replaceAll('\0', ''))}
-        onScroll={(event) => setTop(Math.max(0, event.currentTarget.scrollTop))}
       />
-    </div>
+      <p class="hint">The code editor could not be loaded, so this is a plain text field.</p>
+    </>
   );
-}
-
-/** Returns the changed line numbers in the new text. A removal marks the line after it. */
-function markedLines(edits: readonly Edit[]): Set<number> {
-  const marked = new Set<number>();
-  let shift = 0;
-  for (const { from, to, lines } of edits) {
-    for (let line = 1; line <= Math.max(1, lines.length); line++) marked.add(from + shift + line);
-    shift += lines.length - (to - from);
-  }
-  return marked;
 }

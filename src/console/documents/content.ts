@@ -1,8 +1,8 @@
 /**
- * Converts a document's bytes to text and back. A textarea normalizes line endings and has no byte order mark, but
+ * Converts a document's bytes to text and back. The editor normalizes line endings and has no byte order mark, but
  * unedited parts must be published byte for byte.
  */
-import { lineDiff } from '../../base/line-diff.js';
+import { editsOf } from './edits.js';
 
 const encodings = {
   'UTF-8 with a byte order mark': { label: 'utf-8', mark: [0xef, 0xbb, 0xbf] },
@@ -36,13 +36,13 @@ export const noContent = contentOf(new Uint8Array());
 export const secretContent: Content = { ...noContent, hidden: 'secret' };
 
 /**
- * Encodes new text like `original`. Unchanged lines keep their line endings, and new lines use the first line's ending.
+ * Encodes new text like `original`. Existing lines keep their line endings, and new lines use the first line's ending.
  */
 export function withText(original: Content, text: string): Content {
   if (text === original.text) return original;
-  const endings = keptEndings(original, text);
-  let line = 0;
-  const ended = text.replaceAll('\n', () => endings[line++] ?? original.endings[0] ?? '\n');
+  const [first = '\n'] = original.endings;
+  const isUniform = original.endings.every((ending) => ending === first);
+  const ended = isUniform ? text.replaceAll('\n', first) : withMixedEndings(original, text, first);
   return contentOf(encoded(ended, original.encoding));
 }
 
@@ -57,15 +57,23 @@ export function formOf({ text, encoding, endings }: Content): string {
   return `${encoding}, ${names.sort().join(' and ') || 'LF'}`;
 }
 
-function keptEndings({ text: before = '', endings }: Content, text: string): (string | undefined)[] {
-  if (endings.every((ending) => ending === endings[0])) return [];
+function withMixedEndings({ text: before = '', endings }: Content, text: string, fallback: string): string {
   const kept: (string | undefined)[] = [];
   let line = 0;
-  for (const { kind } of lineDiff(before.split('\n'), text.split('\n'))) {
-    if (kind !== 'removed') kept.push(kind === 'same' ? endings[line] : undefined);
-    if (kind !== 'added') line++;
+  for (const { from, to, lines } of editsOf(before, text)) {
+    while (line < from) kept.push(endings[line++]);
+    for (let at = from; at < from + lines.length; at++) kept.push(at < to ? endings[at] : undefined);
+    line = to;
   }
-  return kept;
+  while (line < endings.length) kept.push(endings[line++]);
+  let next = 0;
+  let previous = '';
+  return text.replaceAll('\n', (_, offset: number) => {
+    const ending = kept[next++] ?? fallback;
+    // After a CR, the LF of an empty line would form a CRLF with it, and the line would disappear.
+    if (previous !== '\r' || ending !== '\n' || text[offset - 1] !== '\n') previous = ending;
+    return previous;
+  });
 }
 
 function decoded(bytes: Uint8Array, encoding: Encoding): string | undefined {

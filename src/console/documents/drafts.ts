@@ -8,7 +8,7 @@ import { hexOf } from '../text/bytes.js';
 import { type Content, isSame, noContent } from './content.js';
 import { type DocumentName, fullName } from './names.js';
 import type { Plan } from './plan.js';
-import { exists, type Version } from './versions.js';
+import { conditionOf, exists, type Version } from './versions.js';
 
 export interface Draft {
   readonly name: DocumentName;
@@ -19,6 +19,7 @@ export interface Draft {
   /** The content whose encoding and line endings are preserved: `base`, or an uploaded file. */
   readonly original: Content;
   readonly content: Content;
+  readonly contentType: string;
   readonly comment: string;
   /** Publishes the draft as a secret, even if `base` is not one. */
   readonly secret?: boolean;
@@ -39,11 +40,11 @@ export function useDrafts(): Draft[] {
 }
 
 /** Returns the document's draft, or an unchanged draft if editing has not started. */
-export function useDraft(name: DocumentName, newest: Version | undefined): Draft {
+export function useDraft(name: DocumentName, newest: Version | undefined, contentType: string): Draft {
   const { user } = useSession();
   const content = newest?.content ?? noContent;
   const begun = useDrafts().find((draft) => fullName(draft.name) === fullName(name));
-  return begun ?? { name, user, base: newest, original: content, content, comment: '' };
+  return { name, user, base: newest, original: content, content, comment: '', ...begun, contentType };
 }
 
 /** Returns true if the version already has the draft's content. */
@@ -57,8 +58,13 @@ export function isSecret({ secret, base }: Draft): boolean {
 }
 
 /** Returns the request fields for validating or publishing a draft. */
-export function putOf({ content, base }: Draft, contentType: string) {
+export function putOf({ content, contentType, base }: Draft) {
   return { value: { hex: hexOf(content.bytes) }, contentType, part: base?.own && ('own' as const) };
+}
+
+/** Returns the change that publishes a draft, provided that its base is still the latest version. */
+export function changeOf(draft: Draft) {
+  return { ...putOf(draft), secret: isSecret(draft), ifVersion: conditionOf(draft.base) };
 }
 
 export function keepDraft(draft: Draft): void {

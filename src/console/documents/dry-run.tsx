@@ -12,13 +12,13 @@ const validationErrors: readonly (string | undefined)[] = ['SCHEMA_MISMATCH', 'D
  * Validates a draft against its schemas and layers with a dry run. Other errors are ignored here and surface on
  * publish.
  */
-export function useDryRun(draft: Draft, contentType: string) {
+export function useDryRun(draft: Draft, isDue = true) {
   const { name } = draft;
   const { data, error } = useLive(
     // Skip secrets, because a validation error could quote the plaintext.
     async () =>
-      isSecret(draft) ? undefined : api('POST /check/{namespace}/{key...}', { ...name, ...putOf(draft, contentType) }),
-    [draft.content, draft.base],
+      isDue && !isSecret(draft) ? api('POST /check/{namespace}/{key...}', { ...name, ...putOf(draft) }) : undefined,
+    [draft.content, draft.base, isDue],
     (event) => changesNamespace(event, name.namespace),
   );
   return { merged: data?.merged ?? [], refusal: validationErrors.includes(error?.reason) ? error : undefined };

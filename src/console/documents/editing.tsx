@@ -7,14 +7,13 @@ import { useParameter } from '../ui/filters.js';
 import { Notice } from '../ui/notice.js';
 import { Conflict, conflictTitle } from './conflict.js';
 import { useDelivery } from './delivery.js';
-import { type Draft, dropDraft, isPublishedAs, isSecret, keepDraft, putOf, useDraft } from './drafts.js';
+import { changeOf, type Draft, dropDraft, isPublishedAs, keepDraft, useDraft } from './drafts.js';
 import { Editor, Reader } from './editor.js';
 import { type DocumentName, documentHref } from './names.js';
 import { useMayPublish } from './permissions.js';
 import { Review } from './review.js';
-import { formatOf } from './syntax.js';
-import { useValidation } from './validation.js';
-import { conditionOf, editable, exists, type Versions } from './versions.js';
+import { useDraftValidation } from './validation.js';
+import { editable, exists, type Versions } from './versions.js';
 
 interface Props {
   readonly name: DocumentName;
@@ -27,9 +26,9 @@ interface Props {
  */
 export function Editing({ name, versions: { newest: whole, kept, next }, subscribers }: Props) {
   const newest = useMemo(() => editable(whole), [whole]);
-  const draft = useDraft(name, newest);
   const contentType = kept.find(exists)?.contentType ?? contentTypeFor(name.key);
-  const verdict = useValidation(draft.content, draft.content.hidden ? undefined : formatOf(name.key, contentType));
+  const draft = useDraft(name, newest, contentType);
+  const verdict = useDraftValidation(draft);
   const mayPublish = useMayPublish(name);
   const delivery = useDelivery(name, draft.plan, (plan) => keepDraft({ ...draft, plan }));
   const write = useWrite();
@@ -46,10 +45,7 @@ export function Editing({ name, versions: { newest: whole, kept, next }, subscri
   useLayoutEffect(write.clear, [draft.content, draft.base]);
 
   const publish = () =>
-    write.run(async (requestId) => {
-      const change = { ...putOf(draft, contentType), secret: isSecret(draft), ifVersion: conditionOf(draft.base) };
-      finish(draft, await delivery.send(change, draft.comment, requestId));
-    });
+    write.run(async (requestId) => finish(draft, await delivery.send(changeOf(draft), draft.comment, requestId)));
 
   if (!mayPublish) return <Reader name={name} version={whole} />;
   if (!inReview)
@@ -69,7 +65,6 @@ export function Editing({ name, versions: { newest: whole, kept, next }, subscri
     <Review
       draft={draft}
       version={next}
-      contentType={contentType}
       delivery={delivery}
       verdict={verdict}
       subscribers={subscribers}

@@ -1,5 +1,7 @@
 import { useId, useMemo, useState } from 'preact/hooks';
-import { hrefWith, navigate } from '../frame/router.js';
+import { useDebounced } from '../data/use-debounced.js';
+import { hrefWith, navigate, place } from '../frame/router.js';
+import { useSchemas } from '../rules/use-rules.js';
 import { count } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Checkbox } from '../ui/checkbox.js';
@@ -8,22 +10,27 @@ import { Notice } from '../ui/notice.js';
 import { State } from '../ui/state.js';
 import { formOf, isSame, noContent, withText } from './content.js';
 import { ContentBox } from './content-box.js';
-import { type Draft, dropDraft, isPublishedAs, keepDraft } from './drafts.js';
+import { type Draft, dropDraft, isPublishedAs, isSecret, keepDraft } from './drafts.js';
+import { useDryRun } from './dry-run.js';
 import { changedLines, editsOf } from './edits.js';
 import { LoadFile } from './files.js';
-import type { DocumentName } from './names.js';
-import { blockingReason, type Validation } from './validation.js';
+import { type DocumentName, fullName } from './names.js';
+import { type Format, formatOf } from './syntax.js';
+import { blockingReason, pauseMs, useRejection, useSettled, type Validation } from './validation.js';
 import { exists, type Version } from './versions.js';
 
-const tones = { valid: 'ok', invalid: 'bad', unchecked: 'warn', pending: 'rest' } as const;
+const tones = { valid: 'ok', invalid: 'bad', rejected: 'bad', warning: 'warn', pending: 'rest' } as const;
 
 export function Editor({ draft, verdict }: { draft: Draft; verdict: Validation | undefined }) {
   const { content, original, base } = draft;
   const before = base?.content ?? noContent;
-  const edits = useMemo(() => editsOf(before.text ?? '', content.text ?? ''), [before, content]);
+  const format = formatOf(draft.name.key, draft.contentType);
+  const settled = useSettled(content.text ?? '');
+  const edits = useMemo(() => editsOf(before.text ?? '', settled), [before, settled]);
   const [fileProblem, setFileProblem] = useState<string>();
   const verdictId = useId();
   const isPublished = isPublishedAs(draft, base);
+  const shown = useSchemaCheck(draft, format, !isPublished && !blockingReason(verdict)) ?? verdict;
   const change = (changes: Partial<Draft>) => {
     setFileProblem(undefined);
     keepDraft({ ...draft, ...changes });
@@ -44,14 +51,17 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Validation |
       <ContentBox
         label={`Content of ${draft.name.key}`}
         content={content}
+        format={format}
+        firstLine={linkedLine()}
         edits={edits}
-        errorLine={verdict?.line}
+        errorLine={shown?.line}
+        errorText={shown?.problem}
         describedBy={verdictId}
         onInput={(text) => change({ content: withText(original, text) })}
       />
       <div class="under">
         <span class="standing">
-          <VerdictState id={verdictId} of={verdict} />
+          <VerdictState id={verdictId} of={shown} />
           <span class="quiet">{isPublished ? !before.hidden && 'no changes' : `${changed}not published`}</span>
           {content.text && formOf(content) !== formOf(noContent) && <span class="faint">{formOf(content)}</span>}
         </span>
@@ -74,6 +84,22 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Validation |
       </div>
     </>
   );
+}
+
+/** Has the member validate the draft when typing pauses. A draft that no schema covers is not sent. */
+function useSchemaCheck(draft: Draft, format: Format | undefined, isReady: boolean): Validation | undefined {
+  const { name, content } = draft;
+  const isCovered = Boolean(useSchemas(name.namespace, name.key).data?.length);
+  const hasPaused = useDebounced(content.text ?? '', pauseMs) === content.text;
+  const { refusal } = useDryRun(draft, isReady && isCovered && hasPaused && !isSecret(draft));
+  const { document, path } = refusal?.metadata ?? {};
+  return useRejection(content, format, refusal, document === fullName(name) ? path : undefined);
+}
+
+/** Returns the line that the URL points to with `?line=`. */
+function linkedLine(): number | undefined {
+  const line = place.value.query.get('line') ?? '';
+  return /^[1-9]\d*$/.test(line) ? Number(line) : undefined;
 }
 
 export function VerdictState({ id, of }: { id: string; of: Validation | undefined }) {
@@ -104,7 +130,14 @@ function Undo({ draft, isChanged }: { draft: Draft; isChanged: boolean }) {
 export function Reader({ name, version }: { name: DocumentName; version: Version | undefined }) {
   return (
     <>
-      {version && exists(version) && <ContentBox label={`Content of ${name.key}`} content={version.content} />}
+      {version && exists(version) && (
+        <ContentBox
+          label={`Content of ${name.key}`}
+          content={version.content}
+          format={formatOf(name.key, version.contentType)}
+          firstLine={linkedLine()}
+        />
+      )}
       <div class="under">
         <span class="quiet">You have read-only access to this document.</span>
         <LoginLink />

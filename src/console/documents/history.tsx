@@ -29,6 +29,7 @@ import { RedactDialog } from './lazy-views.js';
 import { type DocumentName, documentHref, fullName, releaseHref } from './names.js';
 import { useMayPublish } from './permissions.js';
 import { Adoption } from './subscribers.js';
+import { formatOf } from './syntax.js';
 import { editable, exists, isStable, readVersion, type Version, type Versions } from './versions.js';
 
 interface Props {
@@ -94,8 +95,8 @@ export function History({ name, versions: { kept, newest, next }, subscribers }:
 /** Opens an old version in the editor, to fix a rolled-back release or to propose a rollback that needs review. */
 function EditFrom({ version, newest }: { version: Version; newest: Version | undefined }) {
   const { namespace, key } = version;
-  const draft = useDraft({ namespace, key }, editable(newest));
-  const isEdited = useDrafts().includes(draft);
+  const draft = useDraft({ namespace, key }, editable(newest), (newest ?? version).contentType);
+  const isEdited = useDrafts().some(({ name }) => fullName(name) === fullName(version));
   const content = version.own ?? version.content;
   if (!exists(version) || version.content.hidden || Boolean(version.own) !== Boolean(newest?.own)) return null;
   const edit = () => {
@@ -157,7 +158,11 @@ function VersionChange(props: {
         {reach && reach.total > 0 && <Adoption of={reach} />}
       </div>
       {isWhole ? (
-        <ContentBox label={`Content of version ${chosen.version}`} content={chosen.content} />
+        <ContentBox
+          label={`Content of version ${chosen.version}`}
+          content={chosen.content}
+          format={formatOf(chosen.key, chosen.contentType)}
+        />
       ) : (
         previous && <Diff label={`Changes in version ${chosen.version}`} of={change} />
       )}

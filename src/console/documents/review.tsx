@@ -20,7 +20,6 @@ interface Props {
   readonly draft: Draft;
   /** The version number that the change will get. */
   readonly version: number;
-  readonly contentType: string;
   readonly delivery: Delivery;
   readonly verdict: Validation | undefined;
   readonly subscribers: Subscribers | undefined;
@@ -29,12 +28,12 @@ interface Props {
 }
 
 /** Shows the diff and the affected consumers before publishing. */
-export function Review({ draft, version, contentType, delivery, verdict, subscribers, write, onPublish }: Props) {
+export function Review({ draft, version, delivery, verdict, subscribers, write, onPublish }: Props) {
   const { base } = draft;
   const change = useChange(base?.content ?? noContent, isSecret(draft) ? secretContent : draft.content);
   const lines = exists(base) ? changedLines(change.edits) : 0;
   const whole = exists(base) ? 'The content changes' : 'New document';
-  const { merged, refusal } = useDryRun(draft, contentType);
+  const { merged, refusal } = useDryRun(draft);
   const mistake = verdict?.state === 'invalid' ? verdict.text : refusal?.message;
   const words = delivery.labels ?? publishLabels(version, audience(subscribers, lines > 1 ? 'them' : 'it'));
   // Focus the heading instead of the comment field, where a held-down Enter key would publish.

@@ -1,22 +1,35 @@
-/** Syntax checks for JSON and YAML documents. The parsers are loaded on demand. */
-import { contentTypeFor } from '../../base/content-type.js';
-export type Format = 'JSON' | 'YAML';
+/** Detects a document's format, and loads the format's parser on demand. */
+import { contentTypeFor, type Format as DataFormat, declaredFormat } from '../../base/content-type.js';
+import type { SyntaxProblem } from '../../base/formats/tree.js';
 
-export interface SyntaxProblem {
-  /** The character offset of the error. */
-  readonly offset: number;
-  readonly message: string;
+export type Format = Exclude<DataFormat, 'text'> | 'XML' | 'HTML';
+
+export interface Parser {
+  /** Returns the first syntax error. Omitted if every text is valid. */
+  check?(text: string): SyntaxProblem | undefined;
+  /** Returns the lines that a JSON Pointer may refer to. Omitted if schemas do not look into the format. */
+  locate?(text: string, pointer: string): number[];
 }
-
-export type Check = (text: string) => SyntaxProblem | undefined;
 
 /** Detects the format from the content type or, if there is none, from the file extension. */
 export function formatOf(name: string, contentType: string): Format | undefined {
-  const [type = ''] = (contentType || contentTypeFor(name)).toLowerCase().split(';');
-  if (/[/+]json$/.test(type.trim())) return 'JSON';
-  return /[/+-]ya?ml$/.test(type.trim()) ? 'YAML' : undefined;
+  const type = contentType || contentTypeFor(name);
+  if (/^[^;]*[/+]xml\s*(?:;|$)/i.test(type)) return 'XML';
+  if (type ? /^text\/html\b/i.test(type) : /\.html$/i.test(name)) return 'HTML';
+  const format = declaredFormat({ contentType: type, key: type ? '' : name });
+  return format === 'text' ? undefined : format;
 }
 
-export async function checkOf(format: Format): Promise<Check> {
-  return format === 'JSON' ? (await import('./check-json.js')).checkJson : (await import('./check-yaml.js')).checkYaml;
+const parsers: Readonly<Record<Format, () => Promise<Parser>>> = {
+  JSON: () => import('./check-json.js'),
+  YAML: () => import('./check-yaml.js'),
+  TOML: () => import('./check-toml.js'),
+  properties: async () => (await import('./check-assignments.js')).properties,
+  env: async () => (await import('./check-assignments.js')).env,
+  XML: () => import('./check-xml.js'),
+  HTML: async () => ({}),
+};
+
+export function parserOf(format: Format): Promise<Parser> {
+  return parsers[format]();
 }

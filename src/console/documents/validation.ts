@@ -1,39 +1,88 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
+import type { ApiError } from '../data/api.js';
 import { useDebounced } from '../data/use-debounced.js';
 import type { Content } from './content.js';
-import { linesOf } from './edits.js';
+import type { Draft } from './drafts.js';
 import { sizeProblem } from './files.js';
-import { type Check, checkOf, type Format } from './syntax.js';
+import { type Format, formatOf, type Parser, parserOf } from './syntax.js';
 
-/** Texts longer than this are checked when typing pauses instead of on every keystroke. */
+/** Texts longer than this are checked and compared when typing pauses instead of on every keystroke. */
 const longText = 20_000;
-const pauseMs = 500;
+export const pauseMs = 500;
+/** The formats whose syntax errors prevent publishing. Applications differ in what they accept in the others. */
+const strictFormats: readonly Format[] = ['JSON', 'YAML', 'TOML'];
 
 export interface Validation {
-  readonly state: 'valid' | 'invalid' | 'pending' | 'unchecked';
+  /** Only `invalid` and `pending` prevent a review. `rejected` is a member's result, which the review checks again. */
+  readonly state: 'valid' | 'invalid' | 'pending' | 'warning' | 'rejected';
   readonly text: string;
   /** The line of the error, counting from 1. */
-  readonly line?: number;
+  readonly line?: number | undefined;
+  /** The error without its location. */
+  readonly problem?: string;
+}
+
+/** Returns a short text at once, and a long one after typing has paused. */
+export function useSettled(text: string): string {
+  const paused = useDebounced(text, pauseMs);
+  return text.length <= longText ? text : paused;
 }
 
 /** Validates the content's size and syntax. Returns undefined if there is nothing to check. */
 export function useValidation({ text, bytes }: Content, format: Format | undefined): Validation | undefined {
-  const parser = useParser(format);
-  const paused = useDebounced(text ?? '', pauseMs);
-  const isDue = text === paused || (text ?? '').length <= longText;
+  const loaded = useParser(format);
+  const isDue = useSettled(text ?? '') === text;
   return useMemo((): Validation | undefined => {
     const tooLarge = sizeProblem('The content', bytes.length);
     if (tooLarge) return { state: 'invalid', text: tooLarge };
     if (!format) return undefined;
-    if (text === undefined) return { state: 'invalid', text: `Invalid ${format}: save the file as UTF-8` };
-    if (parser?.format !== format || !isDue) return { state: 'pending', text: `checking ${format}` };
-    if (!parser.check) return { state: 'unchecked', text: `not checked: cannot load the ${format} parser` };
+    const isStrict = strictFormats.includes(format);
+    if (text === undefined)
+      return isStrict ? { state: 'invalid', text: `Invalid ${format}: save the file as UTF-8` } : undefined;
+    if (!loaded || !isDue) return isStrict ? { state: 'pending', text: `checking ${format}` } : undefined;
+    if (!loaded.parser) return { state: 'warning', text: `not checked: cannot load the ${format} parser` };
     if (text === '' && format === 'JSON') return { state: 'pending', text: 'no JSON yet' };
-    const mistake = parser.check(text);
+    if (!loaded.parser.check || (text === '' && !isStrict)) return undefined;
+    const mistake = loaded.parser.check(text);
     if (!mistake) return { state: 'valid', text: `valid ${format}` };
-    const line = linesOf(text.slice(0, mistake.offset)).length;
-    return { state: 'invalid', text: `Invalid ${format}, line ${line}: ${mistake.message}`, line };
-  }, [bytes, format, parser, isDue]);
+    const { line, message: problem } = mistake;
+    return {
+      state: isStrict ? 'invalid' : 'warning',
+      text: `Invalid ${format}, line ${line}: ${problem}`,
+      line,
+      problem,
+    };
+  }, [bytes, format, loaded, isDue]);
+}
+
+export function useDraftValidation({ name, content, contentType }: Draft): Validation | undefined {
+  return useValidation(content, content.hidden ? undefined : formatOf(name.key, contentType));
+}
+
+/**
+ * Describes a member's validation error, with the line of the offending value.
+ * @param pointer the value's JSON Pointer, if it is in this text
+ */
+export function useRejection(
+  { text = '' }: Content,
+  format: Format | undefined,
+  error: ApiError | undefined,
+  pointer: string | undefined,
+): Validation | undefined {
+  // A member validates text without a format as JSON.
+  const parser = useParser(error && (format ?? 'JSON'))?.parser;
+  return useMemo(() => {
+    if (!error) return undefined;
+    const { message } = error;
+    const lines = (pointer !== undefined && parser?.locate?.(text, pointer)) || [];
+    return {
+      state: 'rejected',
+      text: lines.length > 0 ? `Line ${lines.join(' or ')}: ${message}` : message,
+      // The documents of a YAML stream, and Spring's profiles, can each define the value.
+      line: lines.length === 1 ? lines[0] : undefined,
+      problem: message.replace(/^.*?: /, ''),
+    };
+  }, [error, parser]);
 }
 
 /** Returns the reason why the draft cannot be reviewed yet, if any. */
@@ -41,14 +90,15 @@ export function blockingReason(verdict: Validation | undefined): string | undefi
   return verdict?.state === 'invalid' || verdict?.state === 'pending' ? verdict.text : undefined;
 }
 
+/** Returns undefined while the parser is loading, and no `parser` if it cannot be loaded. */
 function useParser(format: Format | undefined) {
-  const [parser, setParser] = useState<{ format: Format; check?: Check }>();
+  const [loaded, setLoaded] = useState<{ format: Format; parser?: Parser }>();
   useEffect(() => {
     if (!format) return;
-    checkOf(format).then(
-      (check) => setParser({ format, check }),
-      () => setParser({ format }),
+    parserOf(format).then(
+      (parser) => setLoaded({ format, parser }),
+      () => setLoaded({ format }),
     );
   }, [format]);
-  return parser;
+  return loaded?.format === format ? loaded : undefined;
 }

@@ -17,13 +17,20 @@ export function startKeyboard(): void {
   document.addEventListener('keydown', (event) => {
     if (event.defaultPrevented || event.isComposing) return;
     const dialog = document.querySelector('dialog[open]');
-    const field = document.querySelector<HTMLElement>(':is(input:not([type=checkbox]), textarea, select):focus');
+    const field = fieldOf(event);
     if (event.ctrlKey || event.metaKey) {
       if (event.key === 'Enter') pressMainButton(dialog, event);
     } else if (dialog || event.altKey) return;
     else if (field && event.key === 'Escape') field.blur();
     else if (!field && singleKeys.value) onSingleKey(event);
   });
+}
+
+/** Returns the text field that a key was pressed in. It may be inside the code editor's shadow root. */
+function fieldOf(event: KeyboardEvent): HTMLElement | undefined {
+  const [target] = event.composedPath();
+  const fields = 'input:not([type=checkbox]), textarea, select, [contenteditable]';
+  return target instanceof HTMLElement && target.matches(fields) ? target : undefined;
 }
 
 function pressMainButton(dialog: Element | null, event: KeyboardEvent): void {
@@ -64,6 +71,14 @@ export function KeyboardHelp({ onClose }: { onClose: () => void }) {
         <dd>Move through a list, open, select</dd>
         <dt>{keys('Ctrl', 'Enter')}</dt>
         <dd>Review or publish the current edit</dd>
+        <dt>{keys('Ctrl', 'F')}</dt>
+        <dd>Find and replace in the editor</dd>
+        <dt>
+          {keys('Ctrl', ']')}or {keys('[')}
+        </dt>
+        <dd>Indent or outdent in the editor</dd>
+        <dt>{keys('F8')}</dt>
+        <dd>Go to the error in the editor</dd>
         <dt>{keys('Esc')}</dt>
         <dd>Close a dialog or leave a field</dd>
         <dt>{keys('?')}</dt>

@@ -8,6 +8,7 @@ import { ContentBox } from '../documents/content-box.js';
 import { DocumentLink } from '../documents/document-link.js';
 import { type DocumentName, fullName, parseName } from '../documents/names.js';
 import { useMayPublish } from '../documents/permissions.js';
+import { formatOf } from '../documents/syntax.js';
 import { exists, type Versions } from '../documents/versions.js';
 import { setQuery } from '../frame/router.js';
 import { mergeRuleNames } from '../rules/merge-rules-field.js';
@@ -98,7 +99,7 @@ export function Layers({
       {layers && !source.error && <Origins of={source.data} />}
       {layers && (
         <Section title="Merged result">
-          <ContentBox label="Merged content" content={newest.content} />
+          <ContentBox label="Merged content" content={newest.content} format={formatOf(name.key, newest.contentType)} />
         </Section>
       )}
       {changing && (

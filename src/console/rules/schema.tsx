@@ -4,13 +4,13 @@ import { ApiError, api } from '../data/api.js';
 import { changesNamespace } from '../data/in-progress.js';
 import { covers, useSession } from '../data/session.js';
 import { useLive } from '../data/use-live.js';
-import { type Content, contentOf, noContent, withText } from '../documents/content.js';
+import { type Content, contentOf, withText } from '../documents/content.js';
 import { ContentBox } from '../documents/content-box.js';
 import { Diff, useChange } from '../documents/diff.js';
 import { VerdictState } from '../documents/editor.js';
 import { LoadFile } from '../documents/files.js';
 import { namespaceCrumbs } from '../documents/namespace-tabs.js';
-import { blockingReason, useValidation } from '../documents/validation.js';
+import { blockingReason, useRejection, useValidation } from '../documents/validation.js';
 import { hrefWith, navigate } from '../frame/router.js';
 import { bytesOf } from '../text/bytes.js';
 import { sentence } from '../text/words.js';
@@ -41,7 +41,7 @@ export function SchemaView({ namespace, pattern }: SchemaName) {
       <ReadFailure what="this schema" of={live} />
       {live.data === undefined && !live.error && <Loading what="the schema" />}
       {live.data !== undefined && mayWrite && <SchemaEditor name={name} stored={stored} />}
-      {live.data && !mayWrite && <ContentBox label="Content of the schema" content={stored} />}
+      {live.data && !mayWrite && <ContentBox label="Content of the schema" content={stored} format="JSON" />}
     </>
   );
 }
@@ -56,24 +56,38 @@ async function readSchema(name: SchemaName): Promise<string> {
   }
 }
 
+/** Returns the text with its byte order mark and line endings. A schema is stored as UTF-8, so UTF-16 is converted. */
+function sourceOf({ bytes, encoding, text = '' }: Content): string {
+  return encoding.startsWith('UTF-8') ? new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes) : text;
+}
+
 function SchemaEditor({ name, stored }: { name: SchemaName; stored: Content }) {
-  const [edit, setEdit] = useState<{ base: Content; content: Content }>();
+  const [edit, setEdit] = useState<{ base: Content; original: Content; content: Content }>();
+  const [rejected, setRejected] = useState<{ content: Content; error: ApiError }>();
   const [open, setOpen] = useState<'set' | 'delete'>();
   const [fromNowOn, setFromNowOn] = useState(false);
   const [fileProblem, setFileProblem] = useState<string>();
-  const { base, content } = edit ?? { base: stored, content: stored };
+  const { base, original, content } = edit ?? { base: stored, original: stored, content: stored };
   const change = useChange(stored, content);
-  const verdict = useValidation(content, 'JSON');
+  const error = rejected?.content === content ? rejected.error : undefined;
+  const syntax = useValidation(content, 'JSON');
+  const verdict = useRejection(content, 'JSON', error, error?.metadata.path) ?? syntax;
   const verdictId = useId();
   const isChanged = content.text !== stored.text;
-  const keep = (content: Content) => {
+  const keep = (content: Content, original = content) => {
     setFileProblem(undefined);
-    setEdit({ base, content });
+    setEdit({ base, original, content });
   };
   const close = () => setOpen(undefined);
   const leave = () => navigate(hrefWith({ pattern: undefined }));
   const set = (requestId: string) =>
-    api('PUT /schemas/{namespace}/{pattern...}', { ...name, text: content.text ?? '', fromNowOn, requestId });
+    api('PUT /schemas/{namespace}/{pattern...}', { ...name, text: sourceOf(content), fromNowOn, requestId }).catch(
+      (thrown: unknown) => {
+        const error = ApiError.of(thrown);
+        if (error.reason === 'SCHEMA_INVALID') setRejected({ content, error });
+        throw error;
+      },
+    );
   return (
     <>
       {fileProblem && (
@@ -89,10 +103,12 @@ function SchemaEditor({ name, stored }: { name: SchemaName; stored: Content }) {
       <ContentBox
         label="Content of the schema"
         content={content}
+        format="JSON"
         edits={change.edits}
         errorLine={verdict?.line}
+        errorText={verdict?.problem}
         describedBy={verdictId}
-        onInput={(text) => keep(withText(noContent, text))}
+        onInput={(text) => keep(withText(original, text), original)}
       />
       <div class="under">
         <VerdictState id={verdictId} of={verdict} />

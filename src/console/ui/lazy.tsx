@@ -23,7 +23,8 @@ export function lazy<Props extends object>(load: () => Promise<ComponentType<Pro
     const reload = <Button onClick={() => location.reload()}>Reload page</Button>;
     return (
       <Notice tone="bad" title="This part of the console could not be loaded" actions={reload}>
-        The member did not respond, or it has been upgraded since the page was loaded.
+        The member did not respond, or it has been upgraded since the page was loaded. Reloading discards unpublished
+        edits.
       </Notice>
     );
   };

@@ -8,7 +8,7 @@ import { connect } from '../../../src/client/index.js';
 import type { TestCluster } from '../../support/cluster.js';
 import { giveMasterKey } from '../master-key.js';
 import { putKey } from '../put-key.js';
-import { confirm, follow, logIn, press, review, sees } from '../user-actions.js';
+import { confirm, editorText, follow, logIn, press, review, sees, setEditorText } from '../user-actions.js';
 import type { Camera } from './camera.js';
 
 const database = 'prod/checkout/database.json';
@@ -80,10 +80,10 @@ export class Tour {
     await config.bind('prod', { key: 'checkout/database.json' }, modest).ready();
     await page.goto(`/config/${database}`);
     const editor = page.getByLabel(/^Content of/);
-    const text = await editor.inputValue();
-    await editor.fill(text.replace('40,', '40'));
+    const text = await editorText(editor);
+    await setEditorText(editor, text.replace('40,', '40'));
     await this.show('invalid', 'Invalid JSON');
-    await editor.fill(text.replace('exmaple', 'example'));
+    await setEditorText(editor, text.replace('exmaple', 'example'));
     await this.show('document', '1 line changed');
     await press(page, 'Review changes');
     await page.getByLabel('Comment').fill('a typo in the host of zone b');

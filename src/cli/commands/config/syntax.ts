@@ -23,7 +23,7 @@ const parsers = {
   JSON: async () => (await import('../../../base/formats/json.js')).readJson,
   YAML: async () => (await import('../../../base/formats/yaml-reader.js')).readYaml,
   TOML: async () => (await import('../../../base/formats/toml.js')).readToml,
-  XML: async () => (await import('./xml-syntax.js')).checkXml,
+  XML: async () => (await import('../../../base/formats/xml.js')).checkXml,
   properties: async () => checkProperties,
 };
 

@@ -4,7 +4,7 @@ import * as toml from 'smol-toml';
 import { describe, expect, it } from 'vitest';
 import * as yaml from 'yaml';
 import { mergeRules } from '../../../../src/base/merge-rules.js';
-import { checkYaml } from '../../../../src/console/documents/check-yaml.js';
+import { check as checkYaml } from '../../../../src/console/documents/check-yaml.js';
 import { runJob } from '../../../../src/server/config/worker/work.js';
 import { propertiesSection, yamlSection } from './generated-layers.js';
 import { document, merged, outcome, partsOf } from './jobs.js';
@@ -155,7 +155,7 @@ it.each(lenientYaml)('layers and the console accept %j', (text, value) => {
 it('reports an error after unindented lines at its own position', () => {
   const text = 'a:\n  b: [\n1,\n2\n]\nc: *nope\n';
   expect(merged({ 'l.yaml': text, 'd.yaml': '' })).toBe('l.yaml is not valid YAML at line 6: there is no anchor &nope');
-  expect(checkYaml(text)?.offset).toBe(text.indexOf('*nope'));
+  expect(checkYaml(text)?.line).toBe(6);
 });
 
 it.each([

@@ -1,5 +1,5 @@
 import { parseXml, XmlError } from '@rgrove/parse-xml';
-import { Malformed } from '../../../base/formats/tree.js';
+import { Malformed } from './tree.js';
 
 /** @throws Malformed */
 export function checkXml(text: string): void {
@@ -8,6 +8,7 @@ export function checkXml(text: string): void {
   } catch (error) {
     if (error instanceof RangeError) throw new Malformed('is nested too deeply to be checked');
     if (!(error instanceof XmlError)) throw error;
-    throw new Malformed(`is not XML in line ${error.line}`, error.message.split(' (line ')[0]);
+    const [message = ''] = error.message.split(' (line ');
+    throw new Malformed(`is not XML in line ${error.line}`, message, { line: error.line, message });
   }
 }
