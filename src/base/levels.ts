@@ -101,6 +101,8 @@ export const since = {
   sasl: 14,
   /** Imported znodes keep their zxids, and the revision skips ahead of the source's. */
   importedZxids: 14,
+  /** Members list the identities of their consumers, and label selectors can refer to a consumer's name. */
+  releaseTargets: 14,
 } as const;
 
 /** The highest feature level that this version supports. */

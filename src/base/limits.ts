@@ -665,6 +665,11 @@ export const limits = {
   releasesPerPage: 100,
   /** Consumers that the preview of a release lists for each step. */
   previewedConsumers: 1_000,
+  /** The list of a release's candidates: consumers, and labels or values of one label. */
+  listedCandidates: 200,
+  candidateLabels: 50,
+  /** The size of the identities that one member reports for that list. */
+  candidateCharacters: 4 * MiB,
   /**
    * Once a release record holds this many canary selections or individually listed canaries, a step gets more canaries
    * only if it has none left.

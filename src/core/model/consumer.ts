@@ -31,7 +31,7 @@ export interface Consumer {
 export type ConsumerInstance = Pick<Consumer, 'service' | 'instance'>;
 
 /** Returns a name that uniquely identifies the consumer and is stable across restarts. */
-export function consumerName({ name, service, instance }: Consumer): string {
+export function consumerName({ name, service, instance }: Pick<Consumer, 'name' | 'service' | 'instance'>): string {
   return instance === '' ? name : `${service}/${instance}`;
 }
 

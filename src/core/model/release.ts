@@ -3,8 +3,10 @@
  * aborted. It is stored as JSON at `/quorate/release/{namespace}/{id, 16 digits}`. Its content is in history records
  * that carry its id. The documents themselves do not change until the release is promoted.
  */
+
 import { decodeJson } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
+import { consumerName } from './consumer.js';
 import { type Metadata, metadataFilter } from './expression.js';
 
 export const RELEASE_ROOT = '/quorate/release/';
@@ -154,6 +156,7 @@ export function currentLimit({ admissions }: Release): number {
 
 /** The attributes of a consumer that canary selection uses. */
 export interface Candidate {
+  readonly name: string;
   readonly service: string;
   readonly instance: string;
   readonly zone: string;
@@ -182,9 +185,19 @@ function audienceFilter({ services, zones, versions, expressions }: Audience): (
     conditions.every((matches) => matches(attributesOf(candidate)));
 }
 
+/** The attribute that holds the consumer's name. The `@` keeps it apart from the labels that consumers already have. */
+export const NAME_ATTRIBUTE = '@name';
+
 /** Returns the attributes that expressions and `by` can refer to. */
-export function attributesOf({ zone, version, instance, labels }: Candidate): Metadata {
-  return { ...(zone && { zone }), ...(version && { version }), ...(instance && { instance }), ...labels };
+export function attributesOf(candidate: Candidate): Metadata {
+  const { zone, version, instance, labels } = candidate;
+  return {
+    ...(zone && { zone }),
+    ...(version && { version }),
+    ...(instance && { instance }),
+    ...labels,
+    [NAME_ATTRIBUTE]: consumerName(candidate),
+  };
 }
 
 export interface Membership {

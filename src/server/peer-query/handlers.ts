@@ -1,5 +1,6 @@
 import { decodeJson } from '../../base/bytes.js';
 import type { Calls } from '../call/calls.js';
+import { localIdentities } from '../config/canary/candidate-list.js';
 import { localCandidates, localRanks, localWatches } from '../config/canary/consumer-list.js';
 import { listedScopes, pollerCandidates, pollerWatches } from '../config/polling/poller-rows.js';
 import type { HealthChecks } from '../registry/checks/health-checks.js';
@@ -30,6 +31,7 @@ export function servePeerQueries(
     load: () => calls.balancer.report(),
     places: (query) => localRanks(replica.subscribers.all, query, listedScopes(pollers)),
     candidates: (query) => [...localCandidates(replica.subscribers.all, query), ...pollerCandidates(pollers, query)],
+    identities: (query) => localIdentities(replica.subscribers.all, pollers, query),
     releaseWatches: ({ namespace, id, step }) => {
       const release = replica.machine.releases.get(namespace, id);
       if (!release) return null;

@@ -13,6 +13,7 @@ import type { Subscriber, Subscribers } from '../../wire/http/subscribers.js';
 import type { ConsumerState, ListAuditRequest, Uptake } from '../../wire/proto/gen/quorate.js';
 import type { Page } from '../audit/list.js';
 import type { UptakeQuery } from '../config/adoption.js';
+import type { Identities, IdentitiesQuery } from '../config/canary/candidate-list.js';
 import type { Ranks, RanksQuery, WatchRow } from '../config/canary/consumer-list.js';
 import type { PollRow } from '../config/polling/latest-polls.js';
 import type { LastProbe } from '../registry/checks/running-check.js';
@@ -38,6 +39,8 @@ export interface PeerQueries {
   places: RanksQuery;
   /** Requires feature level `canaryAccuracy`, as does `step` in `releaseWatches`. */
   candidates: RanksQuery;
+  /** Requires feature level `releaseTargets`. */
+  identities: IdentitiesQuery;
   releaseWatches: { namespace: string; id: number; step?: number | undefined };
   probes: Key;
   masterKeys: null;
@@ -68,6 +71,7 @@ export interface PeerQueryResults {
   load: { clients: number; appliedIndex: number; isHealthy: boolean };
   places: Ranks;
   candidates: WatchRow[];
+  identities: Identities;
   /** Null if the member lags and does not know the release yet. That counts as no response. */
   releaseWatches: WatchRow[] | null;
   probes: (LastProbe | null)[];

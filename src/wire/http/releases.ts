@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { count, time } from './common.js';
+import { count, silent, time } from './common.js';
 
 const texts = z.array(z.string()).readonly().optional();
 
@@ -13,7 +13,7 @@ export const ReleaseStep = z
     services: texts.describe('`namespace/service`.'),
     zones: texts,
     versions: texts,
-    expressions: texts.describe('Label selectors, such as `tier=beta`.'),
+    expressions: texts.describe('Label selectors, such as `tier=beta` or `@name in (w1, w2)`.'),
     by: z
       .string()
       .optional()
@@ -131,3 +131,27 @@ export const ReleasePreview = z
   })
   .meta({ id: 'ReleasePreview' });
 export type ReleasePreview = z.infer<typeof ReleasePreview>;
+
+const CandidateValues = z.object({
+  values: z.array(z.object({ value: z.string(), consumers: count })).describe('At most 50, sorted by value.'),
+  unlisted: count.describe('Number of further values.'),
+});
+
+export const ReleaseCandidates = z
+  .object({
+    total: count.describe('Number of consumers. Processes that share a name count once.'),
+    matching: count.describe('Number of consumers that match `q`.'),
+    consumers: z
+      .array(z.object({ name: z.string(), labels: z.record(z.string(), z.string()) }))
+      .describe('At most 200, sorted by name. The labels include `zone` and `version`.'),
+    services: CandidateValues,
+    labels: z.array(CandidateValues.extend({ name: z.string() })).describe('At most 50, those with few values first.'),
+    unlistedLabels: count,
+    withheld: count.describe(
+      'Number of consumers whose labels are omitted, because the caller cannot read their service.',
+    ),
+    truncated: z.boolean().describe('A member has too many consumers to report them all.'),
+    silent,
+  })
+  .meta({ id: 'ReleaseCandidates' });
+export type ReleaseCandidates = z.infer<typeof ReleaseCandidates>;

@@ -29,7 +29,7 @@ import { KeyDetails, KeyValue } from './keys.js';
 import { Change, Hit, Namespace } from './overview.js';
 import { Proposal, proposing } from './proposals.js';
 import { Quota, QuotaAmounts, quotaName, Usage, unsetLimits, usageParams } from './quotas.js';
-import { forceParams, OpenRelease, Release, ReleasePreview, Rollout } from './releases.js';
+import { forceParams, OpenRelease, Release, ReleaseCandidates, ReleasePreview, Rollout } from './releases.js';
 import { SecretsStatus } from './secrets.js';
 import {
   Check,
@@ -252,6 +252,13 @@ export const routes = {
     },
     Published,
   ),
+  'POST /documents/{namespace}': route(
+    'Publish or delete several documents in one revision',
+    { changes: z.array(DocumentChange), comment: text, author, ...forceParams, ...writeParams },
+    Written.extend({
+      versions: z.array(count).readonly().describe('The new version of each document, in request order.'),
+    }),
+  ),
   'DELETE /documents/{namespace}/{key...}': route('Delete a document; its history is kept', publishing, Published),
   'GET /history/{namespace}/{key...}': route(
     'List the retained versions of a document, newest first',
@@ -328,6 +335,14 @@ export const routes = {
       skipChecks: z.boolean().optional().describe('Do not check whether the changes would be accepted.'),
     },
     ReleasePreview,
+  ),
+  'POST /releases/{namespace}/candidates': route(
+    'List the connected consumers that a release of these documents could select, with their labels',
+    {
+      keys: z.array(z.string()).readonly(),
+      q: z.string().max(512).optional().describe('Only consumers, services and label values that contain these words.'),
+    },
+    ReleaseCandidates,
   ),
   'GET /releases/{namespace}/{id}': route('Get a release with its latest analysis result', readParams, Release),
   'POST /releases/{namespace}/{id}/move': route(

@@ -119,6 +119,8 @@ export const httpApiOperations: readonly Operation[] = [
     { namespace, body: { changes, steps: [step], byHand: false, acceptRefusals: 1 } },
     ofDocument,
   ),
+  call('POST /documents/{namespace}', { namespace, body: { changes, ...signed } }, ofDocument),
+  call('POST /releases/{namespace}/candidates', { namespace, body: { keys: [name.key], q: 'zone=' } }),
   call('POST /releases/{namespace}/preview', { namespace, body: { changes, steps: [step] } }, ofDocument),
   call(
     'POST /releases/{namespace}/{id}/move',

@@ -2,10 +2,12 @@
 import { expect, it, vi } from 'vitest';
 import { z } from 'zod';
 import { since } from '../../../src/base/levels.js';
+import { limits } from '../../../src/base/limits.js';
 import type { ConnectOptions, QuorateClient } from '../../../src/client/index.js';
 import { instanceKey } from '../../../src/core/model/registry-keys.js';
 import { NO_PLACE } from '../../../src/core/model/release.js';
 import { isDocumentSubscription } from '../../../src/replica/watch/subscriptions.js';
+import { listCandidates } from '../../../src/server/config/canary/candidate-list.js';
 import { rankOf } from '../../../src/server/config/canary/rank.js';
 import { setHealth } from '../../core/machine/builders.js';
 import { move } from '../../core/machine/release-builders.js';
@@ -288,6 +290,48 @@ it('validates a preview like a release, unless checks are skipped', async () => 
   const request = { namespace: 'prod', changes: [{ key: 'limit', delete: true as const }], skipChecks: true };
   const { steps } = await new HttpApi(endpoint).call('POST /releases/{namespace}/preview', request);
   expect(steps[0]).toMatchObject({ chosen: 1, of: 1, consumers: [{ name: 'w', processes: 1 }] });
+});
+
+it('lists the candidates of a release with their labels, and selects them by name', async () => {
+  const { config, endpoint, start, canaries } = await fleet();
+  await start({ service: 'prod/web', instance: '1', zone: 'eu', labels: { tier: 'beta', '@name': 'job' } });
+  await start({ service: 'prod/api', instance: '1', zone: 'eu' });
+  await Promise.all([start({ name: 'job', zone: 'us' }), start({ name: 'job', zone: 'us' })]);
+  const poll = (query: string) => fetch(`http://${endpoint}/api/v1/config/${name}?${query}`).then((r) => r.text());
+  await Promise.all([poll('consumer=poller'), poll('consumer=gone&leaving=true')]);
+  const list = (keys: string[], q?: string) =>
+    new HttpApi(endpoint).call('POST /releases/{namespace}/candidates', { namespace: 'prod', keys, q });
+  const counted = (value: string, consumers = 1) => ({ value, consumers });
+  expect(await list(['limit', 'other'])).toMatchObject({
+    total: 4,
+    consumers: ['job', 'poller', 'prod/api/1', 'prod/web/1'].map((name) => ({ name })),
+    services: { values: [counted('prod/api'), counted('prod/web')] },
+    labels: [
+      { name: 'tier', values: [counted('beta')] },
+      { name: 'zone', values: [counted('eu', 2), counted('us')] },
+    ],
+  });
+  expect((await list(['limit'], 'ZONE=eu web')).consumers).toEqual([
+    { name: 'prod/web/1', labels: { zone: 'eu', tier: 'beta' } },
+  ]);
+  expect((await list(['other'])).total).toBe(0);
+  for (const keys of [[], names(limits.changesPerPublish + 1)])
+    await expect(list(keys)).rejects.toMatchObject({ reason: 'INVALID_FIELD' });
+
+  await poll('consumer=poller&leaving=true');
+  await config.release(name, '2', { steps: [{ expressions: ['@name in (job, prod/api/1)'] }], byHand: true });
+  expect([...new Set(await canaries())]).toEqual(['job', 'prod/api/1']);
+});
+
+it('bounds the list of candidates, and finds the rest with a filter', async () => {
+  const rows = names(5_000).map((name, i) => ({
+    consumer: { ...anonymous, name, labels: { host: name, [`label${i % 60}`]: 'on' } },
+  }));
+  const list = (search: string) => listCandidates([{ rows, truncated: false }], search, () => true);
+  const all = await list('');
+  expect([all.total, all.consumers.length, all.labels.length, all.unlistedLabels]).toEqual([5_000, 200, 50, 11]);
+  expect((await list('host=')).labels).toMatchObject([{ name: 'host', unlisted: 4_950 }]);
+  expect(await list('w4999')).toMatchObject({ matching: 1, labels: [{ values: [{ value: 'w4999' }] }] });
 });
 
 it('keeps the old rules for a release that began before the upgrade', async () => {

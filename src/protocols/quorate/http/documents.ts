@@ -15,7 +15,7 @@ import type { Input, Output } from '../../../wire/http/routes.js';
 import { type ConfigChangeIn, configService, type Document } from '../../../wire/proto/gen/quorate.js';
 import { parts } from '../../../wire/proto/parts.js';
 import { notFound, onGet } from '../config/config.js';
-import { onDelete, onPut, onRollback } from '../config/publish.js';
+import { onDelete, onPublish, onPut, onRollback } from '../config/publish.js';
 import { onPurge } from '../config/purge.js';
 import {
   authorOf,
@@ -48,6 +48,12 @@ export const documentRoutes = {
       part: input.part && parts[input.part],
     }),
     published,
+  ),
+  'POST /documents/{namespace}': native(
+    configService.publish,
+    onPublish,
+    (input, call) => ({ ...withAuthor(input, call), changes: changesFrom(input) }),
+    (response) => ({ ...written(response), versions: response.versions }),
   ),
   'DELETE /documents/{namespace}/{key...}': native(configService.delete, onDelete, withAuthor, published),
   'POST /rollback/{namespace}/{key...}': native(configService.rollback, onRollback, withAuthor, published),

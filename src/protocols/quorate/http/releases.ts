@@ -10,6 +10,7 @@ import { onGetRelease, onListReleases, readable, visibleExplanation } from '../c
 import { onBeginRelease, onMoveRelease } from '../config/releases/releases.js';
 import { changesFrom } from './documents.js';
 import { authorOf, idFrom, readOf, written } from './fields.js';
+import { onListCandidates } from './release-candidates.js';
 import { json, native, type RouteHandlers } from './router.js';
 
 export const releaseRoutes = {
@@ -47,6 +48,7 @@ export const releaseRoutes = {
     (input, call) => ({ release: beginRequest(input, call), skipChecks: input.skipChecks }),
     plainPreview,
   ),
+  'POST /releases/{namespace}/candidates': json(onListCandidates),
   'GET /releases/{namespace}/{id}': native(
     releaseService.get,
     onGetRelease,

@@ -153,7 +153,11 @@ export function isComplete({ tooMany, silent }: Coverage): boolean {
 }
 
 /** Adds the documents that depend on a layer, because their consumers are affected by it too. */
-function keysWithDependents({ rules }: StateMachine, namespace: string, documents: readonly DocumentName[]): string[] {
+export function keysWithDependents(
+  { rules }: StateMachine,
+  namespace: string,
+  documents: readonly DocumentName[],
+): string[] {
   const keys = new Set(documents.map(({ key }) => key));
   for (const key of keys)
     for (const dependent of rules.dependentsOf({ namespace, key }))

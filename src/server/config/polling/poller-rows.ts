@@ -154,6 +154,6 @@ function processOf({ request }: Poller): string {
   return hash('sha256', consumerName(request.consumer)).slice(0, 12);
 }
 
-function stampOf({ id, startedAtMs }: Poller, nowMs: number): PollStamp {
+export function stampOf({ id, startedAtMs }: Poller, nowMs: number): PollStamp {
   return { id, ageMs: Math.round(nowMs - startedAtMs) };
 }

@@ -53,6 +53,10 @@ export const httpRows: readonly Row[] = [
   row('GET /documents', reads, {}, lists),
   row('GET /documents/{namespace}/{key...}', reads, document),
   row('PUT /documents/{namespace}/{key...}', writes, { ...document, value: { text: '2' } }),
+  row('POST /documents/{namespace}', writes, {
+    namespace: 'prod',
+    changes: [{ key: document.key, value: { text: '2' } }],
+  }),
   row('DELETE /documents/{namespace}/{key...}', writes, document),
   row('GET /history/{namespace}/{key...}', reads, document),
   row('POST /rollback/{namespace}/{key...}', writes, { ...document, toVersion: 1 }),
@@ -66,6 +70,7 @@ export const httpRows: readonly Row[] = [
     namespace: 'prod',
     changes: [{ key: document.key, delete: true }],
   }),
+  row('POST /releases/{namespace}/candidates', reads, { namespace: 'prod', keys: [document.key] }),
   row('GET /releases/{namespace}/{id}', reads, { namespace: 'prod', id: '1' }, noRelease),
   row('POST /releases/{namespace}/{id}/move', writes, { namespace: 'prod', id: '1', move: 'BACK' }, noRelease),
   row('GET /proposals', reads, { namespace: 'prod' }, { lists: true }),

@@ -1,0 +1,37 @@
+import { since } from '../../../base/levels.js';
+import { limits } from '../../../base/limits.js';
+import { need } from '../../../core/model/grant.js';
+import { checkAtMost, invalidField } from '../../../core/model/validate.js';
+import { runAsync, waitForLevel } from '../../../server/call/async-call.js';
+import type { UnaryCall } from '../../../server/call/unary-call.js';
+import { listCandidates } from '../../../server/config/canary/candidate-list.js';
+import { keysWithDependents } from '../../../server/config/canary/plan.js';
+import { PeerQuerier } from '../../../server/peer-query/peer-querier.js';
+import { mayHaveClients } from '../../../server/peer-query/unresponsive-members.js';
+import type { ReleaseCandidates } from '../../../wire/http/releases.js';
+import type { Input } from '../../../wire/http/routes.js';
+import { serviceNameOf } from './catalog.js';
+import { requireDocument } from './documents.js';
+import { mayReadService } from './listed-service.js';
+
+/** Lists the consumers that a release of the documents could select. */
+export function onListCandidates(
+  { namespace, keys: asked, q = '' }: Input<'POST /releases/{namespace}/candidates'>,
+  call: UnaryCall<ReleaseCandidates>,
+): void {
+  if (asked.length === 0) throw invalidField('keys', 'must name at least one document');
+  checkAtMost('keys', asked.length, 'entries', limits.changesPerPublish);
+  for (const key of asked) requireDocument(call, { namespace, key });
+  runAsync(call, async () => {
+    await waitForLevel(call, since.releaseTargets);
+    const documents = asked.map((key) => ({ namespace, key }));
+    const keys = keysWithDependents(call.machine, namespace, documents).filter((key) =>
+      call.rights.allows(need.document('read', namespace, key)),
+    );
+    const querier = new PeerQuerier(call.replica, 'identities');
+    const { answers, silent } = await querier.queryEach(() => ({ namespace, keys }));
+    const mayRead = (service: string) => mayReadService(call.rights, serviceNameOf(service));
+    const list = await listCandidates([...answers.values()], q, mayRead);
+    call.reply({ ...list, silent: mayHaveClients(call.replica, silent) });
+  });
+}
