@@ -57,6 +57,13 @@ test('the server is published only in the bundle, in one format', () => {
   expect(files.filter((file) => /\bLevelStore ?= ?class\b/.test(text(`dist/${file}`)))).toHaveLength(1);
 });
 
+test('the licenses of the packages in the console are shipped', () => {
+  const licenses = text('dist/console/LICENSES.txt').split(/^-{80}$/m);
+  for (const name of ['preact', '@codemirror/view', '@lezer/yaml', 'style-mod'])
+    expect(licenses.join()).toContain(`\n${name} `);
+  for (const license of licenses) expect(license).toMatch(/copyright/i);
+});
+
 test('no dependency is also bundled', () => {
   const bundled = [...text('dist/bin/LICENSES.txt').matchAll(/^(\S+) \d+\.\d+\.\d+ \(/gm)].map(([, name = '']) => name);
   expect(bundled).toContain('zod');

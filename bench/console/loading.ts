@@ -8,7 +8,7 @@ const loads = 7;
 export async function* size(): Figures {
   const names = readdirSync(packageFile('dist/console')).filter((name) => name.endsWith('.gz'));
   const bytes = names.reduce((sum, name) => sum + statSync(packageFile(`dist/console/${name}`)).size, 0);
-  yield { name: 'size', value: bytes / 1000, limit: 150, unit: 'KB', note: `all ${names.length} files, gzip` };
+  yield { name: 'size', value: bytes / 1000, limit: 350, unit: 'KB', note: `all ${names.length} files, gzip` };
 }
 
 /** Measures from the start of navigation to the first frame with data. */

@@ -27,6 +27,21 @@ it('serves every referenced asset as immutable', async () => {
   for (const path of paths) expect((await get(path)).headers.get('cache-control'), path).toContain('immutable');
 });
 
+it('keeps the scripts of the first view within their budget', async () => {
+  // The first view needed this much before the console had a code editor. Newer views and the editor load on demand.
+  const baseline = { bytes: 185_354, gzipBytes: 69_336 };
+  const paths = [...(await (await get('/')).text()).matchAll(/"(\/assets\/[^"]+\.js)"/g)].map(([, path]) => `${path}`);
+  const total = { bytes: 0, gzipBytes: 0 };
+  for (const path of paths) {
+    const response = await get(path, { 'accept-encoding': 'gzip' });
+    total.gzipBytes += Number(response.headers.get('content-length'));
+    total.bytes += (await response.arrayBuffer()).byteLength;
+  }
+  expect(paths.join()).toContain('/main-');
+  expect(total.bytes).toBeLessThanOrEqual(1.1 * baseline.bytes);
+  expect(total.gzipBytes).toBeLessThanOrEqual(1.1 * baseline.gzipBytes);
+});
+
 it.each([
   ['br, GZIP;q=0.5', 'gzip'],
   ['gzip;q=0', null],
