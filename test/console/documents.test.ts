@@ -107,7 +107,7 @@ describeInBrowser('a document in the console', (visit) => {
     await press(page, 'Review changes');
     await press(page, /^Live/);
     const sent: unknown[] = [];
-    await page.route('**/api/v1/documents/prod/lost', async (route) => {
+    await page.route('**/api/v1/documents/prod', async (route) => {
       if (sent.push(route.request().postData()) > 1) return route.continue();
       await route.fetch();
       await config.put('prod/lost', 'later');

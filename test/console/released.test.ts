@@ -47,7 +47,8 @@ describeInBrowser('configuration management in the console', (visit) => {
     await page.getByLabel('Steps', { exact: true }).fill('1, 120%');
     await sees(page, 'percentages from 1% to 100%');
     await page.getByLabel('Steps', { exact: true }).fill('1, 100%');
-    await page.getByLabel('Label selector').fill('zone in (eu, asia)');
+    await page.getByLabel('By service or label').check();
+    await page.getByLabel('Other label selectors').fill('zone in (eu, asia)');
     await sees(page, '1 of 1 process. Adds eu.');
     await expectAccessible(page);
     await page.getByLabel('Comment').fill(markup);

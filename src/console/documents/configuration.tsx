@@ -1,10 +1,12 @@
 import { useMemo } from 'preact/hooks';
+import type { DocumentSummary } from '../../wire/http/documents.js';
 import { usePlace } from '../frame/router.js';
 import { matcher, useParameter } from '../ui/filters.js';
 import { DocumentView } from './document.js';
 import { useDocuments } from './document-list.js';
 import { Documents } from './documents.js';
 import {
+  DraftsView,
   MasterKeys,
   NamespaceRules,
   Proposals,
@@ -28,7 +30,7 @@ export function Configuration({ path: [namespace, ...parts] }: { path: readonly 
     return all.data?.filter((each) => (!only || each.namespace === only) && matches(fullName(each).toLowerCase()));
   }, [all.data, filter, only]);
   const { query } = usePlace();
-  const leaf = name ? <DocumentView name={name} /> : viewOf(namespace, query);
+  const leaf = name ? <DocumentView name={name} /> : viewOf(namespace, query, all.data);
   const asked = `${only} ${filter}`;
   return (
     <div class={leaf ? 'split leaf' : 'split'}>
@@ -40,9 +42,14 @@ export function Configuration({ path: [namespace, ...parts] }: { path: readonly 
   );
 }
 
-function viewOf(namespace: string | undefined, query: URLSearchParams) {
+function viewOf(
+  namespace: string | undefined,
+  query: URLSearchParams,
+  documents: readonly DocumentSummary[] | undefined,
+) {
   const [view, id, pattern] = ['view', 'id', 'pattern'].map((name) => query.get(name));
   if (!namespace) return view === 'secrets' ? <MasterKeys /> : undefined;
+  if (view === 'drafts') return <DraftsView namespace={namespace} documents={documents} />;
   if (view === 'releases')
     return id ? <ReleaseView key={id} namespace={namespace} id={id} /> : <Releases namespace={namespace} />;
   if (view === 'proposals')

@@ -5,6 +5,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import type { DocumentChange } from '../../wire/http/documents.js';
 import type { Subscribers } from '../../wire/http/subscribers.js';
 import { api } from '../data/api.js';
 import { navigate } from '../frame/router.js';
@@ -87,7 +88,7 @@ export function ChangeDialog({
   ...props
 }: {
   name: DocumentName;
-  change: Parameters<Delivery['send']>[0];
+  change: Omit<DocumentChange, 'key'>;
   title: string;
   /** The UI labels to use if the change is published immediately, without a canary release or proposal. */
   words: NonNullable<Delivery['labels']>;
@@ -98,7 +99,7 @@ export function ChangeDialog({
 }) {
   const [comment, setComment] = useState('');
   const [plan, setPlan] = useState<Plan>();
-  const delivery = useDelivery(name, plan, setPlan);
+  const delivery = useDelivery({ namespace: name.namespace, keys: [name.key] }, plan, setPlan);
   const { outlook, ...words } = delivery.labels ?? props.words;
   return (
     <WriteDialog
@@ -106,7 +107,9 @@ export function ChangeDialog({
       title={props.title}
       harms={change.delete}
       disabled={props.problem ?? delivery.problem}
-      send={async (requestId) => navigateIfStillOn(name, await delivery.send(change, comment, requestId))}
+      send={async (requestId) =>
+        navigateIfStillOn(name, await delivery.send([{ key: name.key, ...change }], comment, requestId))
+      }
       onClose={props.onClose}
     >
       <p>

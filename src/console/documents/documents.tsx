@@ -15,7 +15,7 @@ import { Time } from '../ui/time.js';
 import { DocumentLink } from './document-link.js';
 import { useDrafts } from './drafts.js';
 import { InProgressList } from './in-progress-list.js';
-import { type DocumentName, fullName } from './names.js';
+import { type DocumentName, draftsHref, fullName } from './names.js';
 import { NamespaceTabs, namespaceCrumbs } from './namespace-tabs.js';
 import { NewDocument } from './new-document.js';
 import { Adoption, useSubscribers } from './subscribers.js';
@@ -68,7 +68,10 @@ export function Documents({ namespace, all, matching, asked }: Props) {
       <ReadFailure what="the documents" of={all} />
       {drafts.map(({ name }) => (
         <Notice key={fullName(name)}>
-          You have unpublished changes to <DocumentLink to={name} />.
+          You have unpublished changes to <DocumentLink to={name} />.{' '}
+          {drafts.some((other) => other.name !== name && other.name.namespace === name.namespace) && (
+            <a href={draftsHref(name.namespace)}>Review together with the others</a>
+          )}
         </Notice>
       ))}
       <InProgressList namespace={namespace} />

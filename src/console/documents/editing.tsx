@@ -30,7 +30,9 @@ export function Editing({ name, versions: { newest: whole, kept, next }, subscri
   const draft = useDraft(name, newest, contentType);
   const verdict = useDraftValidation(draft);
   const mayPublish = useMayPublish(name);
-  const delivery = useDelivery(name, draft.plan, (plan) => keepDraft({ ...draft, plan }));
+  const delivery = useDelivery({ namespace: name.namespace, keys: [name.key] }, draft.plan, (plan) =>
+    keepDraft({ ...draft, plan }),
+  );
   const write = useWrite();
   const inReview = useParameter('view') === 'review';
   const newer = newest?.revision === draft.base?.revision ? undefined : newest;
@@ -45,7 +47,9 @@ export function Editing({ name, versions: { newest: whole, kept, next }, subscri
   useLayoutEffect(write.clear, [draft.content, draft.base]);
 
   const publish = () =>
-    write.run(async (requestId) => finish(draft, await delivery.send(changeOf(draft), draft.comment, requestId)));
+    write.run(async (requestId) =>
+      finish(draft, await delivery.send([{ key: name.key, ...changeOf(draft) }], draft.comment, requestId)),
+    );
 
   if (!mayPublish) return <Reader name={name} version={whole} />;
   if (!inReview)

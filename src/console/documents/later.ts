@@ -13,3 +13,4 @@ export { SchemaView } from '../rules/schema.js';
 export { Schemas } from '../rules/schemas.js';
 export { MasterKeys } from '../secrets/master-keys.js';
 export { RedactDialog } from '../secrets/redact.js';
+export { DraftsView } from './drafts-view.js';

@@ -13,3 +13,4 @@ export const NamespaceRules = lazy(async () => (await later()).NamespaceRules);
 export const MasterKeys = lazy(async () => (await later()).MasterKeys);
 export const RedactDialog = lazy(async () => (await later()).RedactDialog);
 export const Layers = lazy(async () => (await later()).Layers);
+export const DraftsView = lazy(async () => (await later()).DraftsView);

@@ -27,6 +27,10 @@ export function releaseHref({ namespace, id }: { namespace: string; id: number }
   return href(['config', namespace], { view: 'releases', id });
 }
 
+export function draftsHref(namespace: string, query?: Query): string {
+  return href(['config', namespace], { view: 'drafts', ...query });
+}
+
 export function proposalHref({ namespace, id }: { namespace: string; id: number }): string {
   return href(['config', namespace], { view: 'proposals', id });
 }

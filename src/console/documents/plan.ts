@@ -1,53 +1,109 @@
 /** The rollout and schedule form values. The member validates their ranges. */
 
 import { parseDuration } from '../../base/duration.js';
+import { limits } from '../../base/limits.js';
+import type { ReleaseStep } from '../../wire/http/releases.js';
 import type { Input } from '../../wire/http/routes.js';
 
-export const defaultPlan = {
+export interface Plan {
+  readonly inSteps: boolean;
+  /** Labels restrict every step. Named consumers are the first step, and `laterSteps` choose among all consumers. */
+  readonly target: 'any' | 'labels' | 'names';
+  readonly names: readonly string[];
+  readonly services: readonly string[];
+  /** The ticked values of each label. */
+  readonly labels: ReadonlyMap<string, readonly string[]>;
+  /** Label selectors, for conditions that cannot be ticked. */
+  readonly where: string;
+  readonly by: string;
+  readonly steps: string;
+  readonly laterSteps: string;
+  readonly guarded: boolean;
+  readonly stepTime: string;
+  readonly at: string;
+  readonly until: string;
+  readonly reviewed: boolean;
+  readonly override: string;
+}
+
+export const defaultPlan: Plan = {
   inSteps: false,
-  steps: '1, 25%',
-  guarded: true,
-  stepTime: '5m',
-  services: '',
+  target: 'any',
+  names: [],
+  services: [],
+  labels: new Map(),
   where: '',
   by: '',
+  steps: '1, 25%',
+  laterSteps: '',
+  guarded: true,
+  stepTime: '5m',
   at: '',
   until: '',
   reviewed: false,
   override: '',
 };
-export type Plan = Readonly<typeof defaultPlan>;
 
 /** Returns the time zone in which the user enters times. */
 export function timeZone(): string {
   return Intl.DateTimeFormat().resolvedOptions().timeZone;
 }
 
-export function planProblems({ inSteps, steps, guarded, stepTime }: Plan): { steps?: string; stepTime?: string } {
+export function planProblems(plan: Plan): { target?: string; steps?: string; stepTime?: string } {
+  const { inSteps, guarded, stepTime } = plan;
   if (!inSteps) return {};
   const isShare = (part: string) => /^([1-9]\d{0,8}|([1-9]\d?|100) ?%)$/.test(part.trim());
   return {
-    steps: steps.split(',').every(isShare)
+    target: targetProblem(plan),
+    steps: sharesOf(plan).every(isShare)
       ? undefined
       : 'Enter counts or percentages from 1% to 100%, separated by commas',
     stepTime: guarded && !parseDuration(stepTime.trim()) ? 'Enter a duration such as 90s or 5m' : undefined,
   };
 }
 
+function targetProblem(plan: Plan): string | undefined {
+  if (plan.target === 'names') {
+    if (plan.names.length === 0) return 'Select at least one consumer';
+    if (namesSelector(plan).length > limits.expressionLength) return 'Select fewer consumers, or select them by label';
+  }
+  if (plan.target === 'labels' && plan.services.length + labelSelectors(plan).length === 0)
+    return 'Select at least one service or label';
+  return undefined;
+}
+
 export function rolloutOf(plan: Plan): Input<'POST /proposals'>['rollout'] {
   if (!plan.inSteps) return undefined;
-  const steps = plan.steps.split(',').map((part) => ({
-    [part.includes('%') ? 'percent' : 'count']: Number.parseInt(part, 10),
-    services: plan.services.split(/[\s,]+/).filter(Boolean),
-    // Split at commas, except inside parentheses as in "tier in (beta, staff)".
-    expressions: plan.where
-      .split(/,(?![^(]*\))/)
-      .map((each) => each.trim())
-      .filter(Boolean),
-    by: plan.by.trim(),
-    forMs: plan.guarded ? parseDuration(plan.stepTime.trim()) : undefined,
-  }));
+  const forMs = plan.guarded ? parseDuration(plan.stepTime.trim()) : undefined;
+  const steps = sharesOf(plan).map(
+    (part): ReleaseStep => ({
+      [part.includes('%') ? 'percent' : 'count']: Number.parseInt(part, 10),
+      ...(plan.target === 'labels' && { services: plan.services, expressions: labelSelectors(plan) }),
+      by: plan.by,
+      forMs,
+    }),
+  );
+  if (plan.target === 'names') steps.unshift({ expressions: [namesSelector(plan)], forMs });
   return { steps, byHand: !plan.guarded };
+}
+
+function sharesOf({ target, steps, laterSteps }: Plan): string[] {
+  if (target !== 'names') return steps.split(',');
+  return laterSteps.trim() === '' ? [] : laterSteps.split(',');
+}
+
+function namesSelector({ names }: Plan): string {
+  return selectorOf('@name', names);
+}
+
+function labelSelectors({ labels, where }: Plan): string[] {
+  // Split at commas, except inside parentheses as in "tier in (beta, staff)".
+  const typed = where.split(/,(?![^(]*\))/).map((each) => each.trim());
+  return [...Array.from(labels, ([label, values]) => selectorOf(label, values)), ...typed.filter(Boolean)];
+}
+
+function selectorOf(label: string, values: readonly string[]): string {
+  return values.length === 1 ? `${label}=${values[0]}` : `${label} in (${values.join(', ')})`;
 }
 
 /** Appends the time zone name, so that the member can reject times that a DST change skips or repeats. */

@@ -2,16 +2,17 @@ import { useEffect, useRef } from 'preact/hooks';
 import type { Subscribers } from '../../wire/http/subscribers.js';
 import type { Write } from '../data/use-write.js';
 import { hrefWith } from '../frame/router.js';
-import { count } from '../text/words.js';
+import { count, list } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Notice, WriteFailure } from '../ui/notice.js';
 import { Comment } from './comment.js';
 import { noContent, secretContent } from './content.js';
 import { type Delivery, publishLabels } from './delivery.js';
 import { Diff, useChange } from './diff.js';
-import { type Draft, isSecret, keepDraft } from './drafts.js';
+import { type Draft, isSecret, keepDraft, useDrafts } from './drafts.js';
 import { MergeEffects, useDryRun } from './dry-run.js';
 import { changedLines } from './edits.js';
+import { draftsHref } from './names.js';
 import { audience } from './subscribers.js';
 import { blockingReason, type Validation } from './validation.js';
 import { exists } from './versions.js';
@@ -29,7 +30,10 @@ interface Props {
 
 /** Shows the diff and the affected consumers before publishing. */
 export function Review({ draft, version, delivery, verdict, subscribers, write, onPublish }: Props) {
-  const { base } = draft;
+  const { name, base } = draft;
+  const others = useDrafts().flatMap((each) =>
+    each.name.namespace === name.namespace && each.name.key !== name.key ? each.name.key : [],
+  );
   const change = useChange(base?.content ?? noContent, isSecret(draft) ? secretContent : draft.content);
   const lines = exists(base) ? changedLines(change.edits) : 0;
   const whole = exists(base) ? 'The content changes' : 'New document';
@@ -54,9 +58,15 @@ export function Review({ draft, version, delivery, verdict, subscribers, write, 
         <span class="quiet">{words.outlook}</span>
       </div>
       <Diff label="Changes" of={change} />
-      <MergeEffects name={draft.name} merged={merged} />
+      <MergeEffects name={name} merged={merged} />
       {draft.secret && exists(base) && !base?.secret && (
         <p class="hint">Older versions stay readable until an administrator redacts them in the history.</p>
+      )}
+      {others.length > 0 && (
+        <p class="hint breaks">
+          You also have unpublished changes to {list(others, 3)}.{' '}
+          <a href={draftsHref(name.namespace)}>Review them together</a>
+        </p>
       )}
       <form class="review" onSubmit={submit}>
         <Comment value={draft.comment} onChange={(comment) => keepDraft({ ...draft, comment })} />

@@ -2,7 +2,8 @@ import type { Release } from '../../wire/http/releases.js';
 import { api } from '../data/api.js';
 import { changesNamespace } from '../data/in-progress.js';
 import { usePages } from '../data/pages.js';
-import { releaseHref } from '../documents/names.js';
+import { useSession } from '../data/session.js';
+import { draftsHref, releaseHref } from '../documents/names.js';
 import { NamespaceHead } from '../documents/namespace-tabs.js';
 import { list } from '../text/words.js';
 import { quorate } from '../ui/command.js';
@@ -48,9 +49,16 @@ export function Releases({ namespace }: { namespace: string }) {
       No releases yet. Start one when you review an edit, or with the CLI.
     </Empty>
   );
+  const actions = useSession().may.writeDocuments.length > 0 && (
+    <a class="button" href={draftsHref(namespace, { as: 'release' })}>
+      New release
+    </a>
+  );
   return (
     <>
-      <NamespaceHead namespace={namespace}>A canary release rolls out a change to some consumers first.</NamespaceHead>
+      <NamespaceHead namespace={namespace} actions={actions}>
+        A canary release rolls out a change to some consumers first.
+      </NamespaceHead>
       <PagedTable label="Releases" columns={columns} of={pages} empty={empty} />
     </>
   );

@@ -1,12 +1,24 @@
 import { formatDuration } from '../../base/duration.js';
 import type { Release, ReleaseStep } from '../../wire/http/releases.js';
-import { count } from '../text/words.js';
+import { count, list } from '../text/words.js';
 import { Step } from '../ui/layout.js';
 import { State } from '../ui/state.js';
 import { ReleaseState } from './release-state.js';
 
 /** Describes the consumers that a release step selects, such as "25% of consumers of prod/web where tier=beta". */
 export function audienceOf(step: ReleaseStep): string {
+  const [only = '', ...others] = step.expressions ?? [];
+  const names = /^@name(?:=([^,]+)| in \((.+)\))$/.exec(only)?.slice(1).join('');
+  const isNarrowed = [
+    step.count,
+    step.percent,
+    step.by,
+    step.services?.length,
+    step.zones?.length,
+    step.versions?.length,
+  ];
+  if (names && others.length === 0 && !isNarrowed.some(Boolean))
+    return list(names.split(/\s*,\s*/), Number.POSITIVE_INFINITY);
   const among = (words: string, values: readonly string[] = [], joint = ' or ') =>
     values.length > 0 && `${words} ${values.join(joint)}`;
   const share = step.percent ? `${step.percent}% of consumers` : 'all consumers';

@@ -30,6 +30,7 @@ export class Tour {
     await this.documents();
     await this.editing();
     await this.releases();
+    await this.releasingTogether();
     await this.rules();
     await this.proposalsAndSecrets();
     await this.keys();
@@ -85,13 +86,16 @@ export class Tour {
     await this.show('invalid', 'Invalid JSON');
     await setEditorText(editor, text.replace('exmaple', 'example'));
     await this.show('document', '1 line changed');
+    await editor.press('Control+f');
+    await page.keyboard.type('example');
+    await this.show('find', 'Replace all');
     await press(page, 'Review changes');
     await page.getByLabel('Comment').fill('a typo in the host of zone b');
     await this.show('diff', 'immediately');
     await config.put(database, text.replace('40', '60'), { ...json, author: 'ben', comment: 'a larger pool' });
     await this.show('conflict', 'Merged changes');
     await press(page, 'Merge my changes into version 4');
-    await page.route(`**/api/v1/documents/prod/*.json`, (route) => route.abort(), { times: 1 });
+    await page.route('**/api/v1/documents/prod', (route) => route.abort(), { times: 1 });
     await press(page, 'Publish version 5');
     await this.show('error', 'It is unknown whether');
     await press(page, 'Retry');
@@ -131,6 +135,52 @@ export class Tour {
       await sees(page, 'is paused');
       await this.open('who-has-it', `/config/${name}?view=subscribers`, '1 has version 3');
       await this.open('releases', '/config/prod?view=releases', 'rolled back');
+    } finally {
+      await Promise.all(clients.map((client) => client.close()));
+    }
+  }
+
+  private async releasingTogether(): Promise<void> {
+    const { page, cluster } = this;
+    const { config } = this.shop.quorate;
+    const pool = '# Connections to the relay\n[pool]\nhost = "smtp.internal"\nsize = 10\ntls = true\n';
+    await config.put('prod/mail/pool.toml', pool);
+    await config.put('prod/mail/retry.yaml', '# Bounces\nattempts: 3\ncodes: ["421", "450"]\n');
+    await config.schemas.put('prod/mail/pool.toml', {
+      properties: { pool: { properties: { size: { maximum: 50 } } } },
+    });
+    const clients = ['eu-1', 'eu-1', 'us-1', 'us-1'].map((zone, i) => {
+      const labels = { tier: i === 0 ? 'beta' : 'stable' };
+      return connect({
+        endpoints: cluster.endpoints,
+        consumer: { service: 'prod/mail', instance: `m-${i}`, zone, labels },
+      });
+    });
+    try {
+      for (const client of clients) await client.config.view({ namespace: 'prod', prefix: 'mail/' }).ready();
+      await page.goto('/config/prod/mail/pool.toml');
+      await setEditorText(page.getByLabel(/^Content of/), pool.replace('10', '100'));
+      await this.show('violation', 'is greater than 50');
+      await setEditorText(page.getByLabel(/^Content of/), pool.replace('10', '20'));
+      await follow(page, 'retry.yaml');
+      await page.getByLabel('Content of mail/retry.yaml').press('Control+End');
+      await page.keyboard.type('delay: 5s\n');
+      await this.show('yaml', '1 line changed');
+      await press(page, 'Review changes');
+      await follow(page, 'Review them together');
+      await this.show('drafts', 'Publish 2 documents');
+      await press(page, 'Rollout and schedule options');
+      await page.getByLabel('as a canary release').check();
+      await page.getByLabel('Specific consumers').check();
+      await page.getByLabel('prod/mail/m-0').check();
+      await page.getByLabel('Further steps').scrollIntoViewIfNeeded();
+      await this.show('plan-names', 'Adds prod/mail/m-0');
+      await page.getByLabel('By service or label').check();
+      await page.getByLabel('eu-1').check();
+      await this.show('plan-labels', '1 of 2 processes');
+      await press(page, 'Start release');
+      await confirm(page, 'Abort');
+      await sees(page, 'was aborted');
     } finally {
       await Promise.all(clients.map((client) => client.close()));
     }

@@ -1,0 +1,68 @@
+import { useState } from 'preact/hooks';
+import { type Plan, planProblems } from '../documents/plan.js';
+import { Checkbox } from '../ui/checkbox.js';
+import { TextField } from '../ui/text-field.js';
+import { useCandidates } from './candidates.js';
+import { TargetPicker } from './target-picker.js';
+
+interface Props {
+  readonly namespace: string;
+  readonly keys: readonly string[];
+  readonly plan: Plan;
+  readonly onChange: (plan: Plan) => void;
+}
+
+/** The settings of a canary release: its canaries, steps and analysis. */
+export function CanaryFields({ namespace, keys, plan, onChange }: Props) {
+  const [search, setSearch] = useState('');
+  const candidates = useCandidates(namespace, keys, plan.target === 'any' ? '' : search);
+  const problems = planProblems(plan);
+  const byName = plan.target === 'names';
+  const labels = new Set([plan.by, ...(candidates.data?.labels.map(({ name }) => name) ?? [])]);
+  return (
+    <>
+      <Checkbox checked={plan.guarded} onChange={(guarded) => onChange({ ...plan, guarded })}>
+        Advance or roll back automatically, based on canary analysis
+      </Checkbox>
+      <TargetPicker
+        plan={plan}
+        candidates={candidates}
+        search={search}
+        problem={problems.target}
+        onSearch={setSearch}
+        onChange={onChange}
+      />
+      <div class="beside">
+        <TextField
+          label={byName ? 'Further steps' : 'Steps'}
+          value={byName ? plan.laterSteps : plan.steps}
+          onChange={(text) => onChange({ ...plan, [byName ? 'laterSteps' : 'steps']: text })}
+          problem={problems.steps}
+          hint={`${byName ? 'Optional counts or percentages of all consumers' : 'Consumer counts or percentages'}. The release is then promoted.`}
+        />
+        {plan.guarded && (
+          <TextField
+            label="Step duration"
+            value={plan.stepTime}
+            onChange={(stepTime) => onChange({ ...plan, stepTime })}
+            problem={problems.stepTime}
+          />
+        )}
+        <label class="field">
+          Group by label
+          <select value={plan.by} onChange={(event) => onChange({ ...plan, by: event.currentTarget.value })}>
+            <option value="">No grouping</option>
+            {[...labels]
+              .filter(Boolean)
+              .sort()
+              .map((label) => (
+                <option key={label} value={label}>
+                  {label}
+                </option>
+              ))}
+          </select>
+        </label>
+      </div>
+    </>
+  );
+}
