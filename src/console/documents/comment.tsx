@@ -2,7 +2,7 @@ import type { ComponentProps } from 'preact';
 import { limits } from '../../base/limits.js';
 import { TextField } from '../ui/text-field.js';
 
-export function Comment(props: Pick<ComponentProps<typeof TextField>, 'value' | 'onChange'>) {
+export function Comment(props: Pick<ComponentProps<typeof TextField>, 'value' | 'onChange' | 'placeholder'>) {
   return (
     <TextField
       {...props}

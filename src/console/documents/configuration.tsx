@@ -6,6 +6,8 @@ import { DocumentView } from './document.js';
 import { useDocuments } from './document-list.js';
 import { Documents } from './documents.js';
 import {
+  Compare,
+  ContentSearch,
   DraftsView,
   MasterKeys,
   NamespaceRules,
@@ -48,12 +50,15 @@ function viewOf(
   documents: readonly DocumentSummary[] | undefined,
 ) {
   const [view, id, pattern] = ['view', 'id', 'pattern'].map((name) => query.get(name));
+  const namespaces = () => [...new Set(documents?.map((each) => each.namespace))].sort();
+  if (!namespace && view === 'search') return <ContentSearch namespaces={namespaces()} />;
   if (!namespace) return view === 'secrets' ? <MasterKeys /> : undefined;
   if (view === 'drafts') return <DraftsView namespace={namespace} documents={documents} />;
   if (view === 'releases')
     return id ? <ReleaseView key={id} namespace={namespace} id={id} /> : <Releases namespace={namespace} />;
   if (view === 'proposals')
     return id ? <ProposalView key={id} namespace={namespace} id={id} /> : <Proposals namespace={namespace} />;
+  if (view === 'compare') return <Compare namespace={namespace} namespaces={namespaces()} />;
   if (view === 'schemas')
     return pattern ? (
       <SchemaView key={pattern} namespace={namespace} pattern={pattern} />

@@ -51,6 +51,9 @@ export function Documents({ namespace, all, matching, asked }: Props) {
   );
   const actions = (
     <>
+      <a class="button bare" href={href(['config'], { view: 'search', namespace })}>
+        Search contents
+      </a>
       {may.admin && !namespace && (
         <a class="button bare" href="/config?view=secrets">
           Master keys

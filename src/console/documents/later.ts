@@ -3,6 +3,7 @@
  * into more requests.
  */
 
+export { Compare } from '../compare/compare.js';
 export { Layers } from '../layers/layers.js';
 export { ProposalView } from '../proposals/proposal.js';
 export { Proposals } from '../proposals/proposals.js';
@@ -11,6 +12,7 @@ export { Releases } from '../releases/releases.js';
 export { NamespaceRules } from '../rules/namespace-rules.js';
 export { SchemaView } from '../rules/schema.js';
 export { Schemas } from '../rules/schemas.js';
+export { ContentSearch } from '../search/content-search.js';
 export { MasterKeys } from '../secrets/master-keys.js';
 export { RedactDialog } from '../secrets/redact.js';
 export { DraftsView } from './drafts-view.js';

@@ -7,6 +7,8 @@ export const ReleaseView = lazy(async () => (await later()).ReleaseView);
 export const Releases = lazy(async () => (await later()).Releases);
 export const ProposalView = lazy(async () => (await later()).ProposalView);
 export const Proposals = lazy(async () => (await later()).Proposals);
+export const Compare = lazy(async () => (await later()).Compare);
+export const ContentSearch = lazy(async () => (await later()).ContentSearch);
 export const Schemas = lazy(async () => (await later()).Schemas);
 export const SchemaView = lazy(async () => (await later()).SchemaView);
 export const NamespaceRules = lazy(async () => (await later()).NamespaceRules);

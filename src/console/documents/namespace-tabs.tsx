@@ -6,6 +6,7 @@ const tabs = [
   { value: '', text: 'Documents' },
   { value: 'releases', text: 'Releases' },
   { value: 'proposals', text: 'Proposals' },
+  { value: 'compare', text: 'Compare' },
   { value: 'schemas', text: 'Schemas' },
   { value: 'settings', text: 'Settings' },
 ];

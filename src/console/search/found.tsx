@@ -53,6 +53,16 @@ export function foundOf(hit: Hit): Found {
   }
 }
 
+/** The last option, which leads from the search in names to the search in contents. */
+export function contentSearch(text: string): Found {
+  return {
+    icon: 'search',
+    name: `“${text}”`,
+    what: 'search in contents',
+    to: href(['config'], { view: 'search', text }),
+  };
+}
+
 function ServiceState({ name }: { name: string }) {
   const service = useStore(services).data?.find((each) => nameOf(each) === name);
   if (!service) return <>service</>;

@@ -1,5 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { api } from '../data/api.js';
+import { useSession } from '../data/session.js';
 import { useDebounced } from '../data/use-debounced.js';
 import { useLive } from '../data/use-live.js';
 import { navigate } from '../frame/router.js';
@@ -7,7 +8,7 @@ import { count } from '../text/words.js';
 import { useModal } from '../ui/dialog.js';
 import { Icon } from '../ui/icon.js';
 import { ReadFailure } from '../ui/notice.js';
-import { type Found, foundOf } from './found.js';
+import { contentSearch, type Found, foundOf } from './found.js';
 
 const pauseMs = 80;
 
@@ -23,7 +24,8 @@ export function Search({ onClose }: { onClose: () => void }) {
   const [chosen, setChosen] = useState(0);
   const [entered, setEntered] = useState(false);
   const { live, answer } = useSearch(typed.trim());
-  const { found } = answer;
+  const offersContents = useSession().may.readDocuments.length > 0 && answer.q !== '';
+  const found = offersContents ? [...answer.found, contentSearch(answer.q)] : answer.found;
   const isCurrent = answer.q === typed.trim();
 
   // If Enter is pressed before the results arrive, wait for them instead of opening a stale result.
@@ -74,7 +76,7 @@ export function Search({ onClose }: { onClose: () => void }) {
       </div>
       <Options found={found} chosen={chosen} onOpen={onClose} />
       <ReadFailure what="search results" of={live} />
-      <p role="status" class={answer.q && (answer.more || found.length === 0) ? 'outcome' : 'hidden'}>
+      <p role="status" class={answer.q && (answer.more || answer.found.length === 0) ? 'outcome' : 'hidden'}>
         {answer.q && outcomeOf(answer)}
       </p>
       <p class="foot">

@@ -1,0 +1,136 @@
+import { useId, useState } from 'preact/hooks';
+import type { ComparedDocument } from '../../wire/http/compare.js';
+import { api } from '../data/api.js';
+import { useLive } from '../data/use-live.js';
+import { type Content, contentOf, noContent } from '../documents/content.js';
+import { Diff, useChange } from '../documents/diff.js';
+import { documentHref, releaseHref } from '../documents/names.js';
+import { contentOfDocument } from '../documents/versions.js';
+import { bytesOf } from '../text/bytes.js';
+import { list } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { Loading } from '../ui/loading.js';
+import { ReadFailure } from '../ui/notice.js';
+import { type Direction, hasSecret, identityOf, whyNotCopied } from './use-comparison.js';
+
+/** The number of diffs that are expanded initially. The others load when they are opened. */
+const openAtFirst = 5;
+
+interface Props {
+  readonly direction: Direction;
+  readonly of: ComparedDocument;
+  readonly position: number;
+  /** Undefined in the review, where the selection is fixed. */
+  readonly selection?: { readonly checked: boolean; toggle(): void };
+}
+
+/** One document, with the diff that copying it would apply to the target. */
+export function ComparedEntry({ direction, of, position, selection }: Props) {
+  const [open, setOpen] = useState(position < openAtFirst);
+  const id = useId();
+  const { key } = of;
+  const why = whyNotCopied(of);
+  const sides = [
+    { namespace: direction.source, stored: of.source },
+    { namespace: direction.target, stored: of.target },
+  ];
+  return (
+    <section class="compared" aria-label={key}>
+      <div class="title">
+        {selection && (
+          <input
+            type="checkbox"
+            aria-label={`${of.source ? 'Copy' : 'Delete'} ${key}`}
+            aria-describedby={why && id}
+            disabled={why !== undefined}
+            checked={selection.checked}
+            onChange={selection.toggle}
+          />
+        )}
+        <h2 class="breaks">{key}</h2>
+        <span class="quiet breaks">{stateOf(direction, of, !selection)}</span>
+        <span class="more">
+          {!hasSecret(of) && (
+            <Button kind="bare" onClick={() => setOpen(!open)}>
+              {open ? 'Hide diff' : 'Show diff'}
+            </Button>
+          )}
+        </span>
+      </div>
+      <p class="hint breaks">
+        {sides.map(
+          ({ namespace, stored }) =>
+            stored && (
+              <span key={namespace}>
+                <a href={documentHref({ namespace, key })}>
+                  Version {stored.version} in {namespace}
+                </a>
+                {stored.openRelease && (
+                  <>
+                    ; its open{' '}
+                    <a href={releaseHref({ namespace, id: stored.openRelease })}>release {stored.openRelease}</a> is not
+                    compared
+                  </>
+                )}
+                .{' '}
+              </span>
+            ),
+        )}
+        {notesOf(direction, of).join(' ')} <span id={id}>{why}</span>
+      </p>
+      {open && !hasSecret(of) && <Contents direction={direction} of={of} />}
+    </section>
+  );
+}
+
+function stateOf({ source, target }: Direction, { state }: ComparedDocument, isReview: boolean): string {
+  if (state === 'ONLY_IN_SOURCE') return isReview ? `Will be added to ${target}` : `Only in ${source}`;
+  if (state === 'ONLY_IN_TARGET')
+    return isReview ? `Will be deleted from ${target}` : `Only in ${target}; select to delete`;
+  if (isReview) return `Will be changed in ${target}`;
+  return state === 'UNKNOWN' ? 'Not compared' : 'Different';
+}
+
+function notesOf(direction: Direction, of: ComparedDocument): string[] {
+  const { source, target, differences } = of;
+  const both = (property: (side: typeof source) => string | undefined) =>
+    `${property(source) || 'none'} in ${direction.source}, ${property(target) || 'none'} in ${direction.target}.`;
+  const secretIn = differences.includes('secret') ? ` in ${source?.secret ? direction.source : direction.target}` : '';
+  const showsLayers = differences.includes('layers') || (!target && Boolean(source?.layers.length));
+  return [
+    hasSecret(of) && `A secret${secretIn}, so the values are not shown.${source ? ' A copy is encrypted too.' : ''}`,
+    differences.includes('type') && `Content type: ${both((side) => side?.contentType)}`,
+    showsLayers && `Layers: ${both((side) => list(side?.layers ?? [], 16))}`,
+    showsLayers && layerEffect(direction, of),
+    showsOverrides(direction, of) && 'The diff shows the overrides.',
+  ].filter((note) => note !== false);
+}
+
+function layerEffect({ layers = 'keep', target }: Direction, of: ComparedDocument): string {
+  if (layers === 'keep' && of.target) return `A copy does not change the layers in ${target}.`;
+  return layers === 'flatten' ? 'A copy has no layers.' : 'A copy gets the layers of the source.';
+}
+
+/** Between layered documents, a copy writes the overrides. If those are equal, the merged values explain more. */
+function showsOverrides({ layers }: Direction, { differences }: ComparedDocument): boolean {
+  return layers !== 'flatten' && differences.includes('overrides');
+}
+
+function Contents({ direction, of }: Pick<Props, 'direction' | 'of'>) {
+  const { key } = of;
+  const overrides = showsOverrides(direction, of);
+  const contentAt = async (namespace: string, version: number | undefined): Promise<Content> => {
+    if (version === undefined) return noContent;
+    const asked = { namespace, key, version, stale: true };
+    if (!overrides) return contentOfDocument(await api('GET /documents/{namespace}/{key...}', asked));
+    return contentOf(bytesOf({ text: (await api('GET /source/{namespace}/{key...}', asked)).own }));
+  };
+  const read = useLive(
+    () =>
+      Promise.all([contentAt(direction.target, of.target?.version), contentAt(direction.source, of.source?.version)]),
+    [identityOf(of), overrides],
+  );
+  const change = useChange(read.data?.[0] ?? noContent, read.data?.[1] ?? noContent);
+  if (!read.data) return read.error ? <ReadFailure what="the diff" of={read} /> : <Loading what="the diff" />;
+  return <Diff label={`Changes to ${direction.target}/${key}`} of={change} />;
+}
