@@ -35,7 +35,7 @@ export function DraftsView({ namespace, documents }: Props) {
   return (
     <>
       <Head title="Unpublished changes" crumbs={namespaceCrumbs(namespace, '')}>
-        The selected documents change in one revision: a consumer receives all of the changes or none.
+        The selected documents change together, in one revision.
       </Head>
       {drafts.length > 0 ? (
         <Drafts namespace={namespace} documents={documents} drafts={drafts} />

@@ -38,7 +38,7 @@ const keys = keymap.of([
     run: (view) => view.state.field(tabIndents) && indentMore(view),
     shift: (view) => view.state.field(tabIndents) && indentLess(view),
   },
-  { key: 'Ctrl-m', mac: 'Shift-Alt-m', run: toggleTab },
+  { key: 'Ctrl-m', run: toggleTab },
   { key: 'F8', run: goToError },
   // Ctrl+Enter is the console's shortcut for the main button.
   ...defaultKeymap.filter(({ key }) => key !== 'Mod-Enter'),

@@ -124,7 +124,7 @@ function Labels({ plan, candidates: { data }, search, onChange }: Props) {
         label="Other label selectors"
         value={plan.where}
         onChange={(where) => onChange({ ...plan, where })}
-        hint="Optional, for conditions such as tier!=gold. A canary must match these and one ticked value in each group."
+        hint="Optional, for conditions such as tier!=gold. A canary must match these and one selected value in each group."
       />
     </>
   );

@@ -21,7 +21,7 @@ export interface Identities {
   readonly truncated: boolean;
 }
 
-const rowsPerTurn = 1_000;
+const rowsPerTurn = 256;
 
 export function localIdentities(
   subscriptions: Subscriptions,
@@ -63,8 +63,11 @@ export async function listCandidates(
   search: string,
   mayReadService: (service: string) => boolean,
 ): Promise<Omit<ReleaseCandidates, 'silent'>> {
-  const words = search.toLowerCase().split(/\s+/).filter(Boolean);
-  const matches = (text: string) => words.every((word) => text.toLowerCase().includes(word));
+  const words = [...new Set(search.toLowerCase().split(/\s+/))].filter(Boolean);
+  const matches = (text: string) => {
+    const lowercase = text.toLowerCase();
+    return words.every((word) => lowercase.includes(word));
+  };
   const names = new Set<string>();
   const consumers: ReleaseCandidates['consumers'] = [];
   const services: Counts = new Map();
