@@ -448,7 +448,8 @@ export const reasons = {
    */
   USERS_OFF: Code.FAILED_PRECONDITION,
   /**
-   * The change would leave authentication enabled with no administrator.
+   * The change would leave authentication enabled with no administrator or, if made through the HTTP API, with none
+   * who has a password.
    * @action Give another user the `root` role first.
    * @metadata `missing`, when enabling authentication
    */

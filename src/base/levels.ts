@@ -103,6 +103,8 @@ export const since = {
   importedZxids: 14,
   /** Members list the identities of their consumers, and label selectors can refer to a consumer's name. */
   releaseTargets: 14,
+  /** A change to users or roles can ask to be rejected if no administrator with a password would remain. */
+  lockoutCheck: 14,
 } as const;
 
 /** The highest feature level that this version supports. */

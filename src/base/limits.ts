@@ -603,6 +603,10 @@ export const limits = {
   maxTokenMs: 3_650 * 86_400_000,
   /** Lifetime of a login session. */
   sessionMs: 86_400_000,
+  /** Maximum sessions that were ended by a logout and have not expired yet. */
+  endedSessions: 10_000,
+  /** How long a logout waits to be committed before the member responds. This covers a leader election. */
+  logoutWaitMs: 3_000,
   /** Maximum logins queued for password hashing. */
   waitingLogins: 1_000,
   /** Maximum new passwords queued for hashing. They have a separate queue from logins. */

@@ -1,9 +1,12 @@
 /** Validates requests that change users, roles and tokens, and converts them to commands. */
 
 import { QuorateError } from '../../base/errors.js';
+import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
+import { checkLockout } from '../../core/machine/auth/lockout.js';
 import type { RoleGrants } from '../../core/machine/auth/role-changes.js';
 import type { AuthChange } from '../../core/machine/commands/change-auth.js';
+import { asError } from '../../core/machine/failure.js';
 import { type Grant, need } from '../../core/model/grant.js';
 import { parseGrant } from '../../core/model/grant-text.js';
 import { checkAuthName, checkRange, checkRequestId } from '../../core/model/validate.js';
@@ -17,7 +20,11 @@ import { withEncryptedPassword } from './sasl-password.js';
 
 type ChangeCall = UnaryCall<ChangeAuthResponseIn>;
 
-export function onChange(request: ChangeAuthRequest, call: ChangeCall): void {
+/**
+ * @param options.preventsLockout keeps an administrator who can log in to the console. A caller with a client
+ * certificate is exempt, because it needs no password to get back in.
+ */
+export function onChange(request: ChangeAuthRequest, call: ChangeCall, { preventsLockout = false } = {}): void {
   const { requestId, enable, addUser, setPassword, addToken, revokeToken } = request;
   checkRequestId(requestId);
   const holder = call.machine.auth.holderOf(call.caller.principal);
@@ -31,8 +38,9 @@ export function onChange(request: ChangeAuthRequest, call: ChangeCall): void {
   if (!isRepeat) call.require(...needs);
   const change = changeOf(request, user);
   const password = (enable ?? addUser ?? setPassword)?.password || undefined;
+  const isProtected = preventsLockout && !isRepeat && holder?.user.id !== call.caller.principal;
   const submit = (prepared: AuthChange): void =>
-    changeAuth(call, prepared, requestId, (revision) => {
+    changeAuth(call, isProtected ? withLockoutCheck(call, prepared) : prepared, requestId, (revision) => {
       const token = addToken && call.machine.auth.tokens.get(addToken.sha256);
       return { header: headerOf(call.replica, revision), token: token && tokenView(token) };
     });
@@ -40,6 +48,14 @@ export function onChange(request: ChangeAuthRequest, call: ChangeCall): void {
   if (change.action === 'setSaslPassword' && saslPassword)
     withEncryptedPassword(call, change.user, saslPassword, (encrypted) => submit({ ...change, encrypted }));
   else withPasswordHash(call, isRepeat ? undefined : password, (hash) => submit(withHash(change, hash)));
+}
+
+/** Below its feature level, only this member checks, so two concurrent changes could both pass. */
+function withLockoutCheck({ machine }: ChangeCall, change: AuthChange): AuthChange {
+  if (machine.level >= since.lockoutCheck) return { ...change, preventsLockout: true };
+  const error = checkLockout(machine.auth, change);
+  if (error) throw asError(error);
+  return change;
 }
 
 function withHash(change: AuthChange, passwordHash: string | undefined): AuthChange {

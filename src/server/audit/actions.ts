@@ -279,6 +279,9 @@ function authActions(change: AuthChange): readonly Action[] {
     }
     case 'revokeToken':
       return [on('token revoke', `${change.user}/${change.name}`)];
+    // The request is audited as `logout`. The member replicates the command later, in its own name.
+    case 'endSession':
+      return [];
     default:
       return unreachable(change);
   }

@@ -46,7 +46,7 @@ export function filterOf({ who, what, refused, logins, sinceMs }: ListAuditReque
     );
   return ({ atMs, user, via, action, outcome, name }) =>
     atMs >= sinceMs &&
-    (logins || action !== 'login' || outcome !== 'ok') &&
+    (logins || (action !== 'login' && action !== 'logout') || outcome !== 'ok') &&
     (who === '' || who === (user || via)) &&
     (!refused || (outcome !== 'ok' && outcome !== 'unknown')) &&
     (!wanted || overlaps(wanted, name));

@@ -5,6 +5,7 @@ import { anonymousCredential } from '../../base/anonymous-credential.js';
 import { AssertionFailure } from '../../base/assert.js';
 import { QuorateError } from '../../base/errors.js';
 import { ANONYMOUS, MEMBER, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { Serial } from '../../base/serial.js';
 import { tokenHash } from '../../base/token-secret.js';
@@ -13,7 +14,7 @@ import type { Replica } from '../../replica/types.js';
 import type { Origin, VerifiedCredential } from './origin.js';
 import { PasswordHasher } from './password-hasher.js';
 import { type Attempt, type Claimant, Passwords } from './passwords.js';
-import { newSigningKey, readSession, type Session, signSession } from './sessions.js';
+import { newNonce, newSigningKey, readSession, type Session, signSession } from './sessions.js';
 
 export class Authenticator {
   private readonly passwords: Passwords;
@@ -83,7 +84,10 @@ export class Authenticator {
    */
   async login(attempt: Attempt): Promise<Session & { readonly token: string }> {
     const session = sessionOf(await this.passwords.check(attempt));
-    return { ...session, token: signSession(session, this.auth.signingKey ?? (await this.makeSigningKey())) };
+    const key = this.auth.signingKey ?? (await this.makeSigningKey());
+    // Older members cannot read a token with a nonce.
+    const nonce = this.replica.machine.level >= since.logout ? newNonce() : undefined;
+    return { ...session, token: signSession(session, key, nonce) };
   }
 
   /** See Passwords.checkProof. */

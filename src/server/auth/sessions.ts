@@ -1,29 +1,43 @@
 /**
- * Stateless session tokens of the form `qs_PRINCIPAL.EXPIRY.SIGNATURE`. Any member can verify one without storing it.
+ * Session tokens of the form `qs_PRINCIPAL.EXPIRY.NONCE.SIGNATURE`. Any member can verify one without storing it, so
+ * logging in needs no quorum. Tokens from before feature level 14 have no nonce.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Principal } from '../../base/ids.js';
+import type { LoginSession } from '../../core/machine/auth/ended-sessions.js';
 
+/** A verified password, token or login session. */
 export interface Session {
   readonly principal: Principal;
   /** Expiry as Unix time in milliseconds. */
   readonly untilMs: number;
+  /** Set for a login session, which a logout can end. */
+  readonly login?: LoginSession | undefined;
 }
 
 export function newSigningKey(): string {
   return randomBytes(32).toString('base64url');
 }
 
-export function signSession({ principal, untilMs }: Session, key: string): string {
-  const payload = `qs_${principal}.${untilMs}`;
-  return `${payload}.${createHmac('sha256', key).update(payload).digest('base64url')}`;
+/** Distinguishes the sessions that one user starts in the same millisecond. */
+export function newNonce(): string {
+  return randomBytes(6).toString('base64url');
+}
+
+export function signSession({ principal, untilMs }: Session, key: string, nonce?: string): string {
+  return signed(`qs_${principal}.${untilMs}${nonce === undefined ? '' : `.${nonce}`}`, key);
 }
 
 /** Returns undefined if the text is not a session token or was not signed with this key. */
 export function readSession(text: string, key: string | undefined): Session | undefined {
-  const match = /^qs_(\d{1,15})\.(\d{1,15})\./.exec(text);
-  if (!match || key === undefined) return undefined;
-  const session = { principal: Number(match[1]) as Principal, untilMs: Number(match[2]) };
-  const [actual, expected] = [Buffer.from(text), Buffer.from(signSession(session, key))];
-  return actual.length === expected.length && timingSafeEqual(actual, expected) ? session : undefined;
+  const [id, principal, untilMs] = /^qs_(\d{1,15})\.(\d{1,15})(?:\.[\w-]{8})?(?=\.)/.exec(text) ?? [];
+  if (id === undefined || key === undefined) return undefined;
+  const [actual, expected] = [Buffer.from(text), Buffer.from(signed(id, key))];
+  if (actual.length !== expected.length || !timingSafeEqual(actual, expected)) return undefined;
+  const session = { principal: Number(principal) as Principal, untilMs: Number(untilMs) };
+  return { ...session, login: { id, ...session } };
+}
+
+function signed(payload: string, key: string): string {
+  return `${payload}.${createHmac('sha256', key).update(payload).digest('base64url')}`;
 }

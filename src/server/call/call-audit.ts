@@ -92,6 +92,11 @@ export class CallAudit implements WriteListener {
     this.calls.audit.note({ user, ...where, via: this.isDenied ? 'invalid' : via }, { action: 'login' }, outcome);
   }
 
+  onLogout(outcome: 'ok' | 'unknown'): void {
+    this.isRead = false;
+    this.record({ action: 'logout' }, outcome);
+  }
+
   onDeniedRenewal(lease: LeaseId, endsCall: boolean): void {
     this.isDenied ||= endsCall;
     this.record(onLease('lease renew', lease), 'PERMISSION_DENIED');

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { isDenial, QuorateError } from '../../base/errors.js';
 import { ANONYMOUS, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
+import type { LoginSession } from '../../core/machine/auth/ended-sessions.js';
 import { denied, invalidToken } from '../../core/machine/auth/errors.js';
 import type { AuthTable, Holder } from '../../core/machine/auth/table.js';
 import type { Command } from '../../core/machine/commands/all.js';
@@ -57,6 +58,8 @@ export class Caller {
   findSigner: (() => Principal | undefined) | undefined;
   /** True if the caller was identified by its signature. */
   isSigned = false;
+  /** The login session that the caller presented, even if it has been logged out. */
+  session: LoginSession | undefined;
   private required: readonly RequiredPermission[] | undefined;
   /**
    * The required permissions without duplicates, and without the preliminary one from requireAtLeast(). Computed
@@ -101,8 +104,10 @@ export class Caller {
   admit(request: Suspendable, handler: () => void, hasCaughtUp = false): void {
     this.identifiedAt = this.auth.revision;
     const found = this.auth.users.size === 0 ? ANONYMOUS : this.identify();
+    const { verified } = this.origin;
+    this.session = verified?.principal === found ? verified.login : undefined;
     if (typeof found === 'number') {
-      this.start(request, found, handler, hasCaughtUp);
+      this.start(request, this.isLoggedOut ? UNKNOWN_CALLER : found, handler, hasCaughtUp);
       return;
     }
     const settled = found.catch((thrown: unknown) => {
@@ -124,6 +129,22 @@ export class Caller {
       (thrown: unknown) => this.audit?.onLogin(name, thrown instanceof QuorateError ? thrown.reason : 'BUG'),
     );
     return session;
+  }
+
+  /** Ends the caller's login session, if it has one. Resolves to false if only this member knows so far. */
+  async logout(): Promise<boolean> {
+    if (!this.session) return true;
+    const { logouts, authenticator } = this.calls;
+    const audit = this.isAnonymous ? undefined : this.audit;
+    const isCommitted = await logouts.end(this.session);
+    audit?.onLogout(isCommitted ? 'ok' : 'unknown');
+    // A read barrier makes the leader send its commit index to all members, so they know before the client does.
+    if (isCommitted) await authenticator.catchUp();
+    return isCommitted;
+  }
+
+  get isLoggedOut(): boolean {
+    return this.session !== undefined && this.calls.logouts.has(this.session);
   }
 
   get userName(): string | undefined {
@@ -333,7 +354,7 @@ export class Caller {
   }
 
   private lookUpPermissions(): Rights | undefined {
-    return this.auth.rightsOf(this.principal, this.wallMs);
+    return this.isLoggedOut ? undefined : this.auth.rightsOf(this.principal, this.wallMs);
   }
 
   /**

@@ -7,6 +7,7 @@ import { DecodeError } from '../../wire/proto/decode-error.js';
 import { Audit } from '../audit/audit.js';
 import { AnonymousCallers } from '../auth/anonymous-callers.js';
 import { Authenticator } from '../auth/authenticator.js';
+import { Logouts } from '../auth/logouts.js';
 import { ClientBalancer } from '../balance/client-balancer.js';
 import { Pollers } from '../config/polling/pollers.js';
 import { Keyring } from '../secrets/keyring.js';
@@ -40,6 +41,7 @@ export class Calls {
   /** Catches and reports exceptions in code that handles a request outside a Call. */
   readonly requests: Boundary;
   private readonly authorization: Boundary;
+  readonly logouts: Logouts;
   readonly budgets: Budgets;
   readonly pollers: Pollers;
   readonly meters: Meters;
@@ -59,6 +61,7 @@ export class Calls {
     readonly counts = new CallCounts(),
     readonly limits = callerLimits(),
   ) {
+    this.logouts = new Logouts(replica, () => this.checkPermissions());
     this.budgets = new Budgets(limits);
     this.meters = new Meters(log);
     this.pollers = new Pollers(replica, () => replica.subscribers.all.now());
@@ -95,6 +98,7 @@ export class Calls {
     if (this.authorization.attempt('token expiry', () => this.expireTokens(before, now)))
       this.authorization.clear('token expiry');
     else this.checkPermissions();
+    this.authorization.attempt('logouts', () => this.logouts.flush());
     this.authorization.attempt('anonymous callers', () => this.countAnonymous(before, now));
     const busyOrigins = () => this.open.all().map(({ caller }) => caller.origin);
     this.requests.attempt('usage', () => this.meters.tick(this.replica.machine.auth, busyOrigins));

@@ -1,5 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { QuorateError } from '../../base/errors.js';
+import { invalidToken } from '../../core/machine/auth/errors.js';
+import { asError } from '../../core/machine/failure.js';
 import type { CloseListener, ServerCall } from '../../net/grpc/call.js';
 import { withPrincipal } from '../../replica/codec/principal-codec.js';
 import { catchingUpError } from '../../replica/membership/recovery-watch.js';
@@ -91,6 +93,8 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
       // If the caller's credentials were unknown when the stream started, this member may only have been lagging.
       // Return a retryable error instead of a denial.
       if (this.caller.mayBeKnownNow && this.caller.denialOf()) throw catchingUpError();
+      // The state machine authorizes the commands of a stream, but it knows only their principal, not their session.
+      if (this.caller.isLoggedOut && this.machine.auth.enabled) throw asError(invalidToken);
       this.caller.check();
       this.running?.checkPermissions?.();
     });

@@ -18,6 +18,7 @@ export const Session = z
       audit: z.boolean(),
       admin: z.boolean(),
       readKeys: z.boolean().describe('Whether the caller may read at least some keys.'),
+      writeKeys: z.boolean().describe('Whether the caller may write at least some keys.'),
       readDocuments: Names,
       writeDocuments: Names,
       approveDocuments: Names,
@@ -36,6 +37,13 @@ export type User = z.infer<typeof User>;
 
 export const Role = z.object({ name: z.string(), grants: z.array(z.string()) }).meta({ id: 'Role' });
 export type Role = z.infer<typeof Role>;
+
+export const grants = z.array(z.string()).describe('Grants such as `config read prod/web/*`.');
+
+export const Token = z
+  .object({ user: z.string(), name: z.string(), grants, expiresAtMs: time })
+  .meta({ id: 'Token', description: 'A token allows an action only if both its grants and the roles of its user do.' });
+export type Token = z.infer<typeof Token>;
 
 export const AuditEntry = z
   .object({

@@ -4,7 +4,7 @@
  */
 
 import * as z from 'zod';
-import { AuditEntry, Role, Session, User } from './access.js';
+import { AuditEntry, grants, Role, Session, Token, User } from './access.js';
 import { Cluster } from './cluster.js';
 import {
   author,
@@ -430,7 +430,15 @@ export const routes = {
     { user: z.string(), password: z.string() },
     z.object({ expiresAtMs: time }),
   ),
-  'DELETE /session': route('Log out and clear the session cookie', {}, z.object({})),
+  'DELETE /session': route(
+    'Log out: end the session and clear its cookie',
+    {},
+    z.object({
+      pending: flag.describe(
+        'Other members still accept the session. This member keeps trying to replicate the logout.',
+      ),
+    }),
+  ),
   'GET /users': route('List users', { pageToken: text }, z.object({ users: z.array(User), nextPageToken })),
   'POST /users': route(
     'Add a user',
@@ -446,6 +454,32 @@ export const routes = {
   'PUT /users/{user}/roles/{role}': route('Assign a role to a user', writeParams, Written),
   'DELETE /users/{user}/roles/{role}': route('Remove a role from a user', writeParams, Written),
   'GET /roles': route('List roles', { pageToken: text }, z.object({ roles: z.array(Role), nextPageToken })),
+  'POST /roles': route('Add a role', { role: z.string(), grants: grants.optional(), ...writeParams }, Written),
+  'DELETE /roles/{role}': route('Delete a role and remove it from all users', writeParams, Written),
+  'POST /roles/{role}/grants': route('Add grants to a role', { grants: grants.min(1), ...writeParams }, Written),
+  'DELETE /roles/{role}/grants': route('Revoke grants from a role', { grants: grants.min(1), ...writeParams }, Written),
+  'GET /tokens': route(
+    'List all tokens for an administrator, and their own for other users',
+    { user: text.describe("Only this user's tokens."), pageToken: text },
+    z.object({ tokens: z.array(Token), nextPageToken }),
+  ),
+  'POST /tokens': route(
+    'Create a token and return its secret, which cannot be read again',
+    {
+      user: text.describe('Defaults to the caller.'),
+      name: z.string(),
+      grants: grants
+        .optional()
+        .describe("Defaults to the user's access to documents, services, keys, sessions and metrics."),
+      ttlMs: z.int().min(1).optional().describe('The lifetime. Default: 90 days.'),
+      secret: text.describe(
+        '`qt_` and 32 random bytes in base64url. Generated if omitted. Send it to make retries safe.',
+      ),
+      ...writeParams,
+    },
+    Written.extend({ token: Token, secret: z.string() }),
+  ),
+  'DELETE /tokens/{user}/{name}': route('Revoke a token', writeParams, Written),
   'GET /secrets': route('List the master keys that the members have and need', {}, SecretsStatus),
   'GET /usage': route('Report what each namespace, key prefix and user uses', { ...usageParams, ...readParams }, Usage),
   'GET /quotas': route('List the quotas with their usage', readParams, z.object({ quotas: z.array(Quota) })),

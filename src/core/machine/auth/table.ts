@@ -5,6 +5,7 @@ import type { Grant } from '../../model/grant.js';
 import { Rights } from '../../model/rights.js';
 import { ANONYMOUS_ROLE, DNS_ROLE, ROOT_ROLE, type Role, type Token, type User } from '../../model/users.js';
 import type { Journal } from '../kv/journal.js';
+import { EndedSessions } from './ended-sessions.js';
 import { RecordMap } from './record-map.js';
 
 /** The record that holds the session signing key. Backups omit it, because the key allows forging sessions. */
@@ -35,6 +36,7 @@ export class AuthTable {
    * increase the auth revision.
    */
   readonly auditHeads: RecordMap<{ readonly member: MemberId; readonly head: AuditHead }>;
+  readonly endedSessions: EndedSessions;
   private readonly states: RecordMap<AuthState>;
   private readonly keys: RecordMap<string>;
   private state = initial;
@@ -54,6 +56,7 @@ export class AuthTable {
     this.tokens = new RecordMap<Token>(journal, 'token/', index);
     this.roles = new RecordMap(journal, 'role/');
     this.auditHeads = new RecordMap(journal, 'audit/');
+    this.endedSessions = new EndedSessions(journal, (principal) => this.principals.has(principal));
     this.keys = new RecordMap(journal, SIGNING_KEY_RECORD);
     this.states = new RecordMap<AuthState>(journal, 'state/', (_before, after = initial) => {
       this.state = after;
@@ -157,7 +160,15 @@ export class AuthTable {
 
   /** Restores a record from a snapshot. */
   load(name: string, json: string): void {
-    for (const map of [this.users, this.roles, this.tokens, this.states, this.keys, this.auditHeads])
+    for (const map of [
+      this.users,
+      this.roles,
+      this.tokens,
+      this.states,
+      this.keys,
+      this.auditHeads,
+      this.endedSessions,
+    ])
       map.load(name, json);
   }
 }

@@ -2,6 +2,8 @@
 import { unreachable } from '../../../base/assert.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
+import type { LoginSession } from '../auth/ended-sessions.js';
+import { checkLockout } from '../auth/lockout.js';
 import { addGrants, addRole, deleteRole, type RoleGrants, revokeGrants } from '../auth/role-changes.js';
 import type { AuthTable } from '../auth/table.js';
 import { addToken, type NewToken, revokeToken, type TokenName } from '../auth/token-changes.js';
@@ -24,7 +26,12 @@ import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
-export type AuthChange =
+export type AuthChange = AuthAction & {
+  /** Rejects the change if no administrator with a password would remain. */
+  readonly preventsLockout?: true;
+};
+
+type AuthAction =
   /** If authentication was disabled, `signingKey` replaces the old key, which invalidates existing sessions. */
   | { readonly action: 'enable'; readonly signingKey: string; readonly admin?: NewUser | undefined }
   /** Has no effect if a signing key already exists. */
@@ -41,7 +48,9 @@ export type AuthChange =
   | ({ readonly action: 'addRole' | 'addGrants' | 'revokeGrants' } & RoleGrants)
   | { readonly action: 'deleteRole'; readonly role: string }
   | ({ readonly action: 'addToken' } & NewToken)
-  | ({ readonly action: 'revokeToken' } & TokenName);
+  | ({ readonly action: 'revokeToken' } & TokenName)
+  /** Members send it in their own name, so that no quota can keep a user from logging out. */
+  | ({ readonly action: 'endSession' } & LoginSession);
 
 export interface ChangeAuthCommand {
   readonly kind: 'changeAuth';
@@ -59,7 +68,8 @@ export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
   },
   apply(parts, { change }) {
     if (parts.level < since.users) return failure('LEVEL_NOT_KNOWN', 'users need all members to know them');
-    const error = applyChange(parts, change);
+    const checksLockout = change.preventsLockout && parts.level >= since.lockoutCheck;
+    const error = (checksLockout ? checkLockout(parts.auth, change) : undefined) ?? applyChange(parts, change);
     if (error) return error;
     parts.auth.commit(change.action === 'enable' || (parts.auth.enabled && change.action !== 'disable'));
     return { kind: 'changeAuth' };
@@ -131,6 +141,9 @@ function applyChange({ auth, quotas, wallMs }: Parts, change: AuthChange): Error
       return addToken(auth, change, wallMs);
     case 'revokeToken':
       return revokeToken(auth, change);
+    case 'endSession':
+      auth.endedSessions.add(change, wallMs);
+      return undefined;
     default:
       return unreachable(change);
   }

@@ -1,7 +1,9 @@
 /** Pushes the lists of services to their subscribers, and reports the acknowledgements that drains wait for. */
+
 import type { Boundary } from '../../../base/faults.js';
 import type { Principal } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
+import type { LoginSession } from '../../../core/machine/auth/ended-sessions.js';
 import { need } from '../../../core/model/grant.js';
 import type { Replica } from '../../../replica/types.js';
 import type { WatchPosition } from '../../../replica/watch/subscriptions.js';
@@ -116,6 +118,7 @@ class Subscription implements WatchPosition {
   private readonly topic: Topic;
   private readonly unlist: () => void;
   private readonly endWatch: () => void;
+  session: LoginSession | undefined;
 
   /** @param name unique, because acknowledgements are kept by name */
   constructor(
@@ -150,6 +153,7 @@ class Subscription implements WatchPosition {
     const { auth } = this.pusher.replica.machine;
     const { namespace, service } = this.query.service;
     if (!auth.enabled) return true;
+    if (this.session && auth.endedSessions.has(this.session)) return false;
     return auth.rightsOf(this.principal, Date.now())?.allows(need.service('read', namespace, service)) === true;
   }
 
@@ -232,6 +236,7 @@ export class ConnectionSubscriptions implements Attachment {
       this.byKey.set(key, subscription);
     }
     subscription.principal = caller.principal;
+    subscription.session = caller.session;
     // The client drops the response if its previous member's clock was ahead, so the list follows once more.
     subscription.ticksToRepeat ||= 2;
     this.repeating.add(subscription);

@@ -28,6 +28,7 @@ import { secretRoutes } from './secrets.js';
 import { serviceRoutes } from './services.js';
 import { sessionRoutes } from './session.js';
 import { subscriberRoutes } from './subscribers.js';
+import { tokenRoutes } from './tokens.js';
 import { userRoutes } from './users.js';
 import { webhookRoutes } from './webhooks.js';
 
@@ -59,6 +60,7 @@ export function serveHttpApi(
     ...keyRoutes(calls),
     ...sessionRoutes(clusterName),
     ...userRoutes,
+    ...tokenRoutes,
     ...secretRoutes,
     ...quotaRoutes,
     ...webhookRoutes(webhooks),

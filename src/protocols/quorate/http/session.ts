@@ -3,7 +3,7 @@ import { allNames, type NamedGrant, type NamedKind, need } from '../../../core/m
 import { namesText } from '../../../core/model/grant-text.js';
 import { ANONYMOUS_ROLE } from '../../../core/model/users.js';
 import type { Access } from '../../../server/call/access.js';
-import { staleRead } from '../../../server/call/call.js';
+import { type Call, staleRead } from '../../../server/call/call.js';
 import type { Session } from '../../../wire/http/access.js';
 import { authService } from '../../../wire/proto/gen/quorate.js';
 import { onLogin } from '../auth.js';
@@ -13,11 +13,7 @@ export function sessionRoutes(cluster: string) {
   return {
     'GET /session': json((_input, call) => {
       call.require();
-      const reply = (): void => call.reply(sessionOf(call, cluster));
-      // This route needs no quorum, but an unknown session may have just been created on another member, so catch up.
-      if (call.caller.principal === UNKNOWN_CALLER)
-        call.after(call.authenticator.catchUp(), () => call.readAt(staleRead, reply));
-      else reply();
+      whenIdentified(call, () => call.reply(sessionOf(call, cluster)));
     }),
     'POST /session': native(
       authService.login,
@@ -30,10 +26,19 @@ export function sessionRoutes(cluster: string) {
     ),
     'DELETE /session': json((_input, call, { cookie }) => {
       call.require();
+      // Remove the cookie whatever happens next, so that the browser is logged out even without a quorum.
       cookie.remove();
-      call.reply({});
+      whenIdentified(call, () =>
+        call.after(call.caller.logout(), (isCommitted) => call.reply(isCommitted ? {} : { pending: true })),
+      );
     }),
   } satisfies Partial<RouteHandlers>;
+}
+
+/** These routes need no quorum, but an unknown session may have just been created on another member, so catch up. */
+function whenIdentified<Res>(call: Call<Res>, step: () => void): void {
+  if (call.caller.principal !== UNKNOWN_CALLER || call.caller.isLoggedOut) step();
+  else call.after(call.authenticator.catchUp(), () => call.readAt(staleRead, step));
 }
 
 function sessionOf({ machine: { auth }, caller: { principal }, rights, replica }: Access, cluster: string): Session {
@@ -52,6 +57,7 @@ function sessionOf({ machine: { auth }, caller: { principal }, rights, replica }
     audit: rights.allows(need.audit),
     admin: rights.isAdmin,
     readKeys: rights.allows(need.some(need.keys('read', allNames.key, allNames.end))),
+    writeKeys: rights.allows(need.some(need.keys('write', allNames.key, allNames.end))),
     readDocuments: names('config', 'read'),
     writeDocuments: names('config', 'write'),
     approveDocuments: names('config', 'approve'),

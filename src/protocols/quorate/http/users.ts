@@ -33,10 +33,19 @@ export const userRoutes = {
   'PUT /users/{user}/password': change((setPassword) => ({ setPassword })),
   'PUT /users/{user}/roles/{role}': change((grantRole) => ({ grantRole })),
   'DELETE /users/{user}/roles/{role}': change((revokeRole) => ({ revokeRole })),
+  'POST /roles': change(({ role, grants }) => ({ addRole: { name: role, grants } })),
+  'DELETE /roles/{role}': change(({ role }) => ({ deleteRole: role })),
+  'POST /roles/{role}/grants': change(({ role, grants }) => ({ addGrants: { name: role, grants } })),
+  'DELETE /roles/{role}/grants': change(({ role, grants }) => ({ revokeGrants: { name: role, grants } })),
 } satisfies Partial<RouteHandlers>;
 
 function change<In extends { readonly requestId?: string }>(
   changeOf: (input: In) => ChangeAuthRequestIn,
 ): Handler<In, { revision: number }> {
-  return native(authService.change, onChange, (input) => ({ ...changeOf(input), requestId: input.requestId }), written);
+  return native(
+    authService.change,
+    (request, call) => onChange(request, call, { preventsLockout: true }),
+    (input) => ({ ...changeOf(input), requestId: input.requestId }),
+    written,
+  );
 }

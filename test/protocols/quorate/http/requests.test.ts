@@ -95,8 +95,13 @@ describe('a login', () => {
     expect((await browser.send('DELETE /session', {})).headers.get('set-cookie')).toContain(
       `${cookie.split('=')[0]}=; Path=/api/v1; Max-Age=0`,
     );
-    await browser.call('PUT /users/{user}/password', { ...root, password: 'other' });
     expect(await browser.call('GET /session', {})).toMatchObject({ cluster: 'shop', may: { status: false } });
+  });
+
+  it('ends when the password changes', async () => {
+    const browser = http.with({ cookie: pairOf(await logIn(api)) });
+    await browser.call('PUT /users/{user}/password', { ...root, password: 'other' });
+    expect(await browser.call('GET /session', {})).toMatchObject({ may: { status: false } });
   });
 
   it('is Secure for a page served over TLS', async () => {

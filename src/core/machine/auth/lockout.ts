@@ -1,0 +1,45 @@
+/** Keeps an administrator who can log in with a password, which is the only way into the console. */
+import type { Grant } from '../../model/grant.js';
+import { ROOT_ROLE, type User } from '../../model/users.js';
+import type { AuthChange } from '../commands/change-auth.js';
+import { failure } from '../failure.js';
+import type { ErrorResult } from '../types.js';
+import type { AuthTable } from './table.js';
+
+/** Returns an error if the change would take the `admin` permission or the password from the last user with both. */
+export function checkLockout(auth: AuthTable, change: AuthChange): ErrorResult | undefined {
+  if (!auth.enabled) return undefined;
+  const adminRoles = new Set([ROOT_ROLE, ...auth.roles.all(({ grants }) => hasAdmin(grants)).map(({ name }) => name)]);
+  const admins = auth.users.all(
+    ({ password, roles }) => password !== undefined && roles.some((r) => adminRoles.has(r)),
+  );
+  const remains = (user: User): boolean =>
+    user.roles.some((role) => adminRoles.has(role) && !removesAccess(change, user.name, role));
+  if (admins.length === 0 || admins.some(remains)) return undefined;
+  return failure(
+    'ADMIN_NEEDED',
+    'no administrator with a password would remain; first give the role root to another user who has a password',
+  );
+}
+
+/** Returns true if the user could no longer log in as an administrator through this role. */
+function removesAccess(change: AuthChange, user: string, role: string): boolean {
+  switch (change.action) {
+    case 'deleteUser':
+      return change.user === user;
+    case 'setPassword':
+      return change.user === user && change.passwordHash === undefined;
+    case 'revokeRole':
+      return change.user === user && change.role === role;
+    case 'deleteRole':
+      return change.role === role;
+    case 'revokeGrants':
+      return change.role === role && role !== ROOT_ROLE && hasAdmin(change.grants);
+    default:
+      return false;
+  }
+}
+
+function hasAdmin(grants: readonly Grant[]): boolean {
+  return grants.some(({ kind }) => kind === 'admin');
+}

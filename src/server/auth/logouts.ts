@@ -1,0 +1,77 @@
+/**
+ * Ends login sessions. A logout takes effect on this member at once, and on the others when it is committed. Without a
+ * quorum, or below its feature level, it stays in this member's memory and is retried until the session expires.
+ */
+import { MEMBER } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import { limits } from '../../base/limits.js';
+import type { LoginSession } from '../../core/machine/auth/ended-sessions.js';
+import type { Replica } from '../../replica/types.js';
+import { CommandQueue } from '../../replica/writes/command-queue.js';
+
+export class Logouts {
+  /** The logouts that this member has accepted and not yet applied, by session ID. */
+  private readonly pending = new Map<string, LoginSession>();
+  private readonly waiters = new Set<() => void>();
+  private readonly queue = new CommandQueue();
+  private isWriting = false;
+
+  /** @param onEnded ends the open requests of sessions that are no longer valid */
+  constructor(
+    private readonly replica: Pick<Replica, 'machine' | 'submit'>,
+    private readonly onEnded: () => void,
+  ) {}
+
+  has(session: LoginSession): boolean {
+    return (this.pending.size > 0 && this.pending.has(session.id)) || this.isCommitted(session);
+  }
+
+  /** Resolves to true once the logout is committed, or to false if that takes longer than `limits.logoutWaitMs`. */
+  end(session: LoginSession): Promise<boolean> {
+    if (this.isCommitted(session)) return Promise.resolve(true);
+    if (!this.pending.has(session.id) && this.pending.size < limits.endedSessions) {
+      this.pending.set(session.id, session);
+      this.onEnded();
+    }
+    if (this.replica.machine.level < since.logout) return Promise.resolve(false);
+    return new Promise((resolve) => {
+      const settle = (): void => {
+        clearTimeout(timer);
+        this.waiters.delete(check);
+        resolve(this.isCommitted(session));
+      };
+      const check = (): void => void (this.pending.has(session.id) || settle());
+      const timer = setTimeout(settle, limits.logoutWaitMs).unref();
+      this.waiters.add(check);
+      this.flush();
+    });
+  }
+
+  /** Replicates the pending logouts, one at a time. Call it periodically to retry. */
+  flush(): void {
+    if (this.isWriting || this.pending.size === 0) return;
+    const now = Date.now();
+    for (const { id, untilMs } of this.pending.values()) if (untilMs <= now) this.pending.delete(id);
+    const [session] = this.pending.values();
+    if (!session || this.replica.machine.level < since.logout) return;
+    this.isWriting = true;
+    this.replica.submit(
+      { kind: 'changeAuth', change: { action: 'endSession', ...session } },
+      '',
+      performance.now() + limits.defaultDeadlineMs,
+      (_error, outcome) => {
+        this.isWriting = false;
+        if (outcome?.result.kind !== 'changeAuth') return;
+        this.pending.delete(session.id);
+        for (const check of this.waiters) check();
+        this.flush();
+      },
+      this.queue,
+      MEMBER,
+    );
+  }
+
+  private isCommitted(session: LoginSession): boolean {
+    return this.replica.machine.auth.endedSessions.has(session);
+  }
+}
