@@ -76,8 +76,8 @@ export const reasons = {
    */
   DUPLICATE_KEY: Code.INVALID_ARGUMENT,
   /**
-   * A raw write targets a key under `/quorate/`, which is reserved for the native API.
-   * @action Use the native API for these keys.
+   * A raw write targets a key under `/quorate/`, or under a Consul mount. These keys show documents and services.
+   * @action Change the document or service instead.
    */
   RESERVED_KEY: Code.INVALID_ARGUMENT,
   /**
@@ -148,8 +148,8 @@ export const reasons = {
    */
   LEVEL_NOT_KNOWN: Code.FAILED_PRECONDITION,
   /**
-   * A raw put asks to keep the value or lease of a key that does not exist.
-   * @action Send the value and lease with the put.
+   * The raw key does not exist. An etcd put fails with this if it asks to keep the value or lease of a missing key.
+   * @action Check the key. For such a put, send the value and lease.
    */
   KEY_NOT_FOUND: Code.INVALID_ARGUMENT,
   /**
@@ -171,6 +171,12 @@ export const reasons = {
    * @metadata `namespace`, `key` (`name` for service settings), `expected`, `actual`
    */
   VERSION_MISMATCH: Code.FAILED_PRECONDITION,
+  /**
+   * A compare-and-swap failed: the raw key was not last written at the expected revision. 0 stands for a missing key.
+   * @action Read the key again before you retry.
+   * @metadata `expected`, `actual`
+   */
+  REVISION_MISMATCH: Code.FAILED_PRECONDITION,
   /**
    * The namespace has no such release, or none of its versions is still kept.
    * @action List the releases.

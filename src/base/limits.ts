@@ -412,6 +412,10 @@ export const limits = {
   searchTextLength: 200,
   /** Maximum matching lines returned for one document. */
   searchLines: 10,
+  /** Maximum raw keys that one `KeyService.Delete` request deletes. This bounds the time that it takes to apply. */
+  keysPerDelete: 10_000,
+  /** Maximum size of a key or prefix that `KeyService` writes. Its commands repeat the key several times. */
+  editedKeyBytes: 16 * KiB,
   /** Bytes of each member's audit log that are scanned to find who wrote a key. */
   writersScanBytes: 2 * MiB,
   /**

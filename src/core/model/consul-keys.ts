@@ -1,5 +1,5 @@
 /**
- * Key prefixes of the Consul records that the state machine needs for lease permissions and quotas. The rest are in
+ * Key prefixes of the Consul records that lease permissions, quotas and edits of raw keys depend on. The rest are in
  * protocols/consul/names.ts.
  */
 export const consulRoot = '/quorate/consul/';
@@ -11,6 +11,10 @@ export const eventRoot = `${consulRoot}event/`;
 export const lockRoot = `${consulRoot}lock/`;
 /** Blocks other sessions from locking a key. Attached to a lease that outlives the session by its lock delay. */
 export const delayRoot = `${consulRoot}delay/`;
+/** The records that accompany a KV entry, each under its root followed by the entry's key. */
+export const companionRoots = [itemRoot, lockRoot, delayRoot];
+/** Holds one record for each member that serves a mount, by prefix and member ID. The value is the namespace. */
+export const mountRoot = `${consulRoot}mount/`;
 export const sessionRoot = `${consulRoot}session/`;
 /** Empty records attached to session leases. One of them keeps the lock delay's lease from being revoked as unused. */
 export const claimRoot = `${consulRoot}claim/`;

@@ -2,6 +2,7 @@
 import type { Key } from '../../base/ids.js';
 import { agentOfVersion, nodeRecordOf, nodeRoot } from '../../core/model/agent-record.js';
 import { readAgentInstance } from '../../core/model/agent-record-reader.js';
+import { parseItemRecord } from '../../core/model/consul-item.js';
 import { checkRoot, consulRoot, eventRoot, itemRoot, sessionRoot } from '../../core/model/consul-keys.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { parseInstanceKey, REGISTRY_ROOT } from '../../core/model/registry-keys.js';
@@ -10,7 +11,6 @@ import type { RecordRules } from '../../server/call/record-scan.js';
 import type { RecordTxn } from '../../server/call/record-txn.js';
 import { parseEvent } from './event-record.js';
 import { deleteIndex, indexTarget } from './index-records.js';
-import { parseItemRecord } from './items.js';
 import { serviceRoot } from './names.js';
 import { registrationAt } from './registrations.js';
 import { deregisterService, removeNodeRecord } from './service-writes.js';

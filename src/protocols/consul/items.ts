@@ -9,9 +9,9 @@ import { type Key, keyBytes, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import { current, rangeQuery } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import { delayRoot, itemRoot, lockRoot } from '../../core/model/consul-keys.js';
+import { companionOf, type ItemRecord, parseItemRecord } from '../../core/model/consul-item.js';
+import { companionRoots, delayRoot, itemRoot, lockRoot } from '../../core/model/consul-keys.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
-import { StoredFields } from '../../core/model/stored-fields.js';
 import type { KeyRange } from '../../replica/watch/types.js';
 import type { RecordTxn } from '../../server/call/record-txn.js';
 import { companionKey, keyNamed, keysBelow, lastLockKey } from './names.js';
@@ -30,26 +30,7 @@ export interface Item {
   readonly lease: LeaseId;
 }
 
-interface ItemRecord {
-  readonly flags: string;
-  readonly lockIndex: number;
-}
-
 const plain: ItemRecord = { flags: '0', lockIndex: 0 };
-
-/** Whether the text is an unsigned 64-bit integer in JSON's notation. */
-export function isUint64(text: string): boolean {
-  return /^(?:0|[1-9]\d{0,19})$/.test(text) && BigInt(text) < 2n ** 64n;
-}
-
-/** @param problems receives a message for each invalid field */
-export function parseItemRecord({ value }: KeyVersion, problems: string[] = []): ItemRecord {
-  const fields = StoredFields.parse(value, problems);
-  const flags = fields.text('flags') ?? '0';
-  const isValid = isUint64(flags);
-  if (!isValid) fields.report('flags', 'an unsigned 64-bit integer');
-  return { flags: isValid ? flags : '0', lockIndex: fields.integer('lockIndex', 0) ?? 0 };
-}
 
 type Get = (key: Key) => KeyVersion | undefined;
 
@@ -59,12 +40,8 @@ export function itemOf(machine: StateMachine, version: KeyVersion): Item {
 
 function assembled(machine: StateMachine, version: KeyVersion, get: Get): Item {
   const { key, value, createRevision, modRevision, lease } = version;
-  // A companion record that is older than its key is stale: the key was deleted through another protocol and then
-  // recreated.
-  const valid = (found: KeyVersion | undefined): KeyVersion | undefined =>
-    found && found.modRevision >= createRevision ? found : undefined;
-  const record = valid(get(companionKey(itemRoot, key)));
-  const lock = valid(get(companionKey(lockRoot, key)));
+  const record = companionOf(version, get(companionKey(itemRoot, key)));
+  const lock = companionOf(version, get(companionKey(lockRoot, key)));
   const { flags, lockIndex } = record ? parseItemRecord(record) : plain;
   return {
     key,
@@ -183,8 +160,7 @@ export class Items {
   /** Deletes all entries under a prefix. */
   deleteTree(prefix: string): void {
     for (const range of keysBelow(prefix)) this.txn.deleteRange(range);
-    for (const root of [itemRoot, lockRoot, delayRoot])
-      this.txn.deleteRange(prefixRange(companionKey(root, keyNamed(prefix))));
+    for (const root of companionRoots) this.txn.deleteRange(prefixRange(companionKey(root, keyNamed(prefix))));
   }
 
   private free(key: Key): void {

@@ -1,11 +1,12 @@
 import { type Key, keyBytes } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
+import { isUint64 } from '../../core/model/consul-item.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import { type Query, type QueryResult, serveBlockingQuery, serveConsumerQuery } from './blocking.js';
 import { consulError } from './errors.js';
-import { type Item, Items, isUint64, itemJson, itemOf, rangesOf } from './items.js';
+import { type Item, Items, itemJson, itemOf, rangesOf } from './items.js';
 import { emptyIndex, serveList } from './kv-list.js';
 import { MountedDocuments } from './mounted-documents.js';
 import { mountAt, readOnlyMessage } from './mounts.js';

@@ -6,11 +6,12 @@ import type { Key } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
 import { prefixRange } from '../../base/ranges.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
+import { mountRoot } from '../../core/model/consul-keys.js';
 import type { Alarms } from '../../replica/monitor/alarms.js';
 import type { Replica } from '../../replica/types.js';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
 import { type RecordTxn, transactAsMember } from '../../server/call/record-txn.js';
-import { hasRawKeys, isAccepted, keysUnder, mountKey, mountRecords, mountRoot } from './mounts.js';
+import { hasRawKeys, isAccepted, keysUnder, mountKey, mountRecords } from './mounts.js';
 import type { Mount } from './request.js';
 
 const checkMs = 1_000;
@@ -85,7 +86,7 @@ export class MountKeeper {
       .map((mount) =>
         isAccepted(machine, mount)
           ? `raw keys were written under the mount "${mount.prefix}" through another protocol, and Consul clients ` +
-            'do not see them. Delete them with an etcd client, and publish documents instead'
+            'do not see them. Delete them with "quorate kv rm", and publish documents instead'
           : `the mount of namespace ${mount.namespace} at "${mount.prefix}" is rejected, because raw keys exist ` +
             'under that prefix. Delete them, or choose another prefix in consul.mounts',
       );

@@ -9,12 +9,9 @@ import { prefixRange } from '../../base/ranges.js';
 import { rangeQuery } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { keyPart } from '../../core/model/agent-record.js';
-import { consulRoot } from '../../core/model/consul-keys.js';
+import { mountRoot } from '../../core/model/consul-keys.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import type { ConsulRequest, Mount } from './request.js';
-
-/** Holds one record for each member that serves a mount. The value is the namespace. */
-export const mountRoot = `${consulRoot}mount/`;
 
 export const mountRecords = ({ prefix }: Mount) => prefixRange(`${mountRoot}${keyPart(prefix)}/` as Key);
 export const mountKey = (mount: Mount, member: MemberId): Key => `${mountRecords(mount).key}${member}` as Key;

@@ -18,6 +18,7 @@ import { serveReleases } from './config/releases/releases.js';
 import { serveConfigRules } from './config/rules.js';
 import { serveSecrets } from './config/secrets.js';
 import { serveInvalidRecords } from './invalid-records.js';
+import { serveKeys } from './keys/keys.js';
 import { serveQuotas } from './quotas.js';
 import { serveRegistry } from './registry.js';
 import { serveWebhooks, type WebhookTester } from './webhooks.js';
@@ -35,6 +36,7 @@ export const nativeServices = [
   'quorate.v1.AuditService',
   'quorate.v1.QuotaService',
   'quorate.v1.WebhookService',
+  'quorate.v1.KeyService',
 ];
 
 interface NativeOptions {
@@ -61,6 +63,7 @@ export function serveQuorate(grpc: GrpcServer, http: HttpServer, calls: Calls, o
   serveSecrets(table);
   serveQuotas(table);
   serveWebhooks(table, webhooks);
+  serveKeys(table);
   serveAudit(table, calls.audit);
   serveUsers(table, calls.anonymous);
   http.routeLazily('/api/v1/', async () => {

@@ -24,6 +24,7 @@ export const publicFiles = [
   'quorate/v1/secret.proto',
   'quorate/v1/quota.proto',
   'quorate/v1/webhook.proto',
+  'quorate/v1/key.proto',
   'quorate/v1/auth.proto',
   'quorate/v1/audit.proto',
   'quorate/v1/schema.proto',

@@ -17,10 +17,20 @@ export const KeyValue = z
   .meta({ id: 'KeyValue' });
 export type KeyValue = z.infer<typeof KeyValue>;
 
+export const ifRevision = revision
+  .optional()
+  .describe("Write only if this is the key's `revision`. 0 means only if the key does not exist.");
+
 export const KeyDetails = z.object({
   revision,
   compactedRevision: revision,
   current: KeyValue,
+  readOnly: z.string().optional().describe('Why the caller cannot change the key. Absent if it can.'),
+  mayDelete: z.boolean(),
+  consul: z
+    .object({ flags: z.string().describe('An unsigned 64-bit integer.'), locked: z.boolean() })
+    .optional()
+    .describe('Present if a Consul client has set flags on the key or locked it.'),
   earlier: z
     .array(KeyValue)
     .describe(

@@ -25,7 +25,7 @@ import {
 import { ComparedDocument, Copied, copying, layerMode } from './compare.js';
 import { layering, NamespaceSettings, SchemaSummary, Source } from './config-rules.js';
 import { Document, DocumentChange, DocumentSummary, FoundDocument } from './documents.js';
-import { KeyDetails, KeyValue } from './keys.js';
+import { ifRevision, KeyDetails, KeyValue } from './keys.js';
 import { Change, Hit, Namespace } from './overview.js';
 import { Proposal, proposing } from './proposals.js';
 import { Quota, QuotaAmounts, quotaName, Usage, unsetLimits, usageParams } from './quotas.js';
@@ -422,6 +422,17 @@ export const routes = {
     'Get a key with its lease, earlier values and writers',
     { key: z.string().min(1), hex, ...readParams },
     KeyDetails,
+  ),
+  'PUT /key': route(
+    'Create a key or replace its value, keeping its lease, Consul flags and lock, and znode metadata',
+    { key: z.string().min(1), hex, value: Bytes, ifRevision, ...writeParams },
+    Written,
+  ),
+  'DELETE /key': route('Delete a key', { key: z.string().min(1), hex, ifRevision, ...writeParams }, Written),
+  'DELETE /keys': route(
+    'Delete the keys with a prefix, up to 10,000 at a time',
+    { prefix: z.string().min(1), hex, dryRun: flag.describe('Count the keys instead.'), ...writeParams },
+    Written.extend({ deleted: count, more: z.boolean().describe('Keys remain; repeat the request with a new ID.') }),
   ),
 
   'GET /session': route('Get the identity and permissions of the caller; needs no login', {}, Session),

@@ -92,7 +92,8 @@ const role = { name: 'role-$n', grants: ['key readwrite app/*', 'service registe
 export const addRole = changeAuth({ addRole: role });
 export const addUser = changeAuth({ addUser: { user: 'user-$n', roles: ['role-$n'] } }, addRole);
 const token = { user: 'user-$n', name: 'ci' };
-const addToken = changeAuth(
+export const putKey = rpc('KeyService/Put', { key: 'raw/$n', value: 'v', requestId: 'put-$n' });
+export const addToken = changeAuth(
   { addToken: { ...token, sha256: '$hash', grants: ['key read app/*'], ttlMs: 3_600_000 } },
   addUser,
 );
@@ -204,6 +205,13 @@ export const nativeOperations: readonly Operation[] = [
   rpc('WebhookService/Get', { ...webhook, reveal: true, read }, ofWebhook),
   rpc('WebhookService/List', { read }),
   rpc('WebhookService/Test', webhook, ofWebhook),
+  putKey,
+  rpc('KeyService/Put', { key: 'raw/new-$n', value: 'v', ifRevision: 0 }),
+  rpc('KeyService/Get', { key: 'raw/$n', read }, { needs: [putKey] }),
+  rpc('KeyService/List', { prefix: 'raw/', startKey: 'raw/1', separator: '/', keysOnly: true, limit: 5, read }),
+  rpc('KeyService/Watch', { prefix: 'raw/', afterRevision: 1, progressMs: 2_000 }),
+  rpc('KeyService/Delete', { key: 'raw/$n' }, { needs: [putKey] }),
+  rpc('KeyService/Delete', { prefix: 'raw/', dryRun: true }),
   rpc('SecretService/RotateDataKey', { namespace }, { needs: [putSecret] }),
   useMasterKey,
   rpc('BulkService/Write', {

@@ -1,11 +1,13 @@
 /** Documents through Consul's KV API. The namespace `prod` is mounted at `config/`. */
+
 import { expect, it, onTestFinished } from 'vitest';
 import { keyOfText, NO_LEASE } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
 import { connect } from '../../../src/client/index.js';
+import { mountRoot } from '../../../src/core/model/consul-keys.js';
 import { MountKeeper } from '../../../src/protocols/consul/mount-keeper.js';
-import { keysUnder, mountRoot } from '../../../src/protocols/consul/mounts.js';
+import { keysUnder } from '../../../src/protocols/consul/mounts.js';
 import type { Alarm } from '../../../src/replica/monitor/alarms.js';
 import { until } from '../../support/until.js';
 import { Users } from '../../support/users.js';

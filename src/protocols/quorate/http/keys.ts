@@ -1,12 +1,14 @@
-import { QuorateError } from '../../../base/errors.js';
 import { type Key, keyBytes, keyOf, NO_LEASE } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { current, previous } from '../../../core/machine/kv/range-query.js';
+import { isReserved } from '../../../core/machine/kv/reserved.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { publicValue } from '../../../core/model/check-secrets.js';
+import { companionOf, parseItemRecord } from '../../../core/model/consul-item.js';
+import { itemRoot, lockRoot } from '../../../core/model/consul-keys.js';
 import { need } from '../../../core/model/grant.js';
+import { grantText } from '../../../core/model/grant-text.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
-import { shown } from '../../../core/model/validate.js';
 import type { Call } from '../../../server/call/call.js';
 import type { Calls } from '../../../server/call/calls.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
@@ -14,9 +16,12 @@ import { keysBelow, readBack, readEachKey, walkKeys } from '../../../server/pagi
 import type { AuditEntry } from '../../../wire/http/access.js';
 import type { KeyDetails, KeyValue } from '../../../wire/http/keys.js';
 import type { Input, Output } from '../../../wire/http/routes.js';
+import { keyService } from '../../../wire/proto/gen/quorate.js';
+import { keyNotFound, whyReadOnly } from '../keys/raw-key.js';
+import { onDeleteKeys, onPutKey } from '../keys/writes.js';
 import { KeyWriters } from './audit.js';
-import { bytesFrom, bytesJson, cursorOf, defaultPageSize, leaseJson, readOf, tokenOf } from './fields.js';
-import { json, type RouteHandlers } from './router.js';
+import { bytesFrom, bytesJson, cursorOf, defaultPageSize, leaseJson, readOf, tokenOf, written } from './fields.js';
+import { json, native, type RouteHandlers } from './router.js';
 
 /** Value truncation limits for key listings and for a key's earlier versions. */
 const listedBytes = 256;
@@ -32,6 +37,28 @@ export function keyRoutes(calls: Calls) {
       call.require(need.keys('read', key));
       call.read(readOf(input), (machine) => replyWithDetails(call, machine, key, writers));
     }),
+    'PUT /key': native(
+      keyService.put,
+      onPutKey,
+      ({ key, hex, value, ...rest }) => ({
+        ...rest,
+        key: keyBytes(keyFrom(key, hex, 'key')),
+        value: bytesFrom(value, 'value'),
+      }),
+      written,
+    ),
+    'DELETE /key': native(
+      keyService.delete,
+      onDeleteKeys,
+      ({ key, hex, ...rest }) => ({ ...rest, key: keyBytes(keyFrom(key, hex, 'key')) }),
+      written,
+    ),
+    'DELETE /keys': native(
+      keyService.delete,
+      onDeleteKeys,
+      ({ prefix, hex, ...rest }) => ({ ...rest, prefix: keyBytes(keyFrom(prefix, hex, 'prefix')) }),
+      (response) => ({ ...written(response), deleted: response.deleted, more: response.more }),
+    ),
   } satisfies Partial<RouteHandlers>;
 }
 
@@ -88,15 +115,16 @@ function separator(before: string, key: Key): string {
 function replyWithDetails(call: Call<KeyDetails>, machine: StateMachine, key: Key, writers: KeyWriters): void {
   const { revision, compactedRevision } = machine;
   const stored = current(machine, key);
-  if (!stored) throw new QuorateError('KEY_NOT_FOUND', `key ${shown(keyBytes(key).toString())} not found`);
+  if (!stored) throw keyNotFound(machine, key);
   const newest = keyValueOf(machine, stored, publicValue(stored).length);
+  const facts = { ...accessTo(call, key), consul: consulFieldsOf(machine, stored) };
   const before = (later: KeyValue, now: StateMachine): KeyValue | undefined => {
     const version = previous(now, key, later.revision);
     return version && keyValueOf(now, version, earlierBytes);
   };
   readBack(call, newest, 1 + maxEarlierVersions, before, (all) => {
     const reply = (writes: AuditEntry[]): void =>
-      call.reply({ revision, compactedRevision, current: newest, earlier: all.slice(1), writes });
+      call.reply({ revision, compactedRevision, current: newest, ...facts, earlier: all.slice(1), writes });
     if (call.rights.allows(need.audit))
       call.after(
         writers.of(
@@ -107,6 +135,21 @@ function replyWithDetails(call: Call<KeyDetails>, machine: StateMachine, key: Ke
       );
     else reply([]);
   });
+}
+
+/** A key under a Consul mount cannot be changed, but deleting it clears the `mount` alarm. */
+function accessTo({ machine, rights }: Call<KeyDetails>, key: Key): Pick<KeyDetails, 'readOnly' | 'mayDelete'> {
+  const write = need.keys('write', key);
+  const isAllowed = rights.allows(write);
+  const denial = isAllowed ? undefined : `you do not have the permission "${grantText(write)}"`;
+  return { readOnly: whyReadOnly(machine, key) ?? denial, mayDelete: isAllowed && !isReserved(key) };
+}
+
+function consulFieldsOf(machine: StateMachine, stored: KeyVersion): KeyDetails['consul'] {
+  const [item, lock] = [itemRoot, lockRoot].map((root) =>
+    companionOf(stored, current(machine, (root + stored.key) as Key)),
+  );
+  return item && { flags: parseItemRecord(item).flags, locked: lock !== undefined };
 }
 
 function keyValueOf(machine: StateMachine, stored: KeyVersion, maxBytes: number): KeyValue {
