@@ -29,9 +29,12 @@ export function documentJson(document: ConfigDocument): object {
 
 /** Converts a document to JSON with its value: as text if it is UTF-8, otherwise as base64. `encoding` says which. */
 export function revealedJson(document: ConfigDocument): object {
-  const bytes = Buffer.from(document.value);
-  const encoding = isUtf8(bytes) ? 'utf8' : 'base64';
-  return { ...documentJson(document), value: bytes.toString(encoding), encoding };
+  return { ...documentJson(document), ...valueJson(document.value) };
+}
+
+export function valueJson(value: Uint8Array): { readonly value: string; readonly encoding: 'utf8' | 'base64' } {
+  const encoding = isUtf8(value) ? 'utf8' : 'base64';
+  return { value: Buffer.from(value).toString(encoding), encoding };
 }
 
 /** Like revealedJson, but omits the values of secrets, because lists and streams often end up in logs. */
@@ -48,9 +51,11 @@ export function placeholderFor(document: ConfigDocument | undefined): string | u
 /** Returns a one-line preview of the value with control characters escaped, or a placeholder if it is not text. */
 export function valuePreview(document: ConfigDocument): string {
   if (document.deleted) return '(deleted)';
-  const hidden = placeholderFor(document);
-  if (hidden) return hidden;
-  const bytes = Buffer.from(document.value);
+  return placeholderFor(document) ?? bytesPreview(document.value);
+}
+
+export function bytesPreview(value: Uint8Array): string {
+  const bytes = Buffer.from(value);
   if (!isUtf8(bytes)) return `(${counted(bytes.length, 'byte')})`;
   const text = escapeControls(bytes.subarray(0, previewLength * 4).toString('utf8'));
   return text.length > previewLength ? `${text.slice(0, previewLength)}…` : text;

@@ -15,7 +15,7 @@ const meanings: readonly (readonly [number, string])[] = [
   [CommandExit.OK, 'success'],
   [CommandExit.FAILED, 'the request failed or was rejected'],
   [CommandExit.USAGE, 'invalid command line; no request was sent'],
-  [CommandExit.NOT_FOUND, 'the document, version, instance, member, user, role or token does not exist'],
+  [CommandExit.NOT_FOUND, 'the document, version, key, instance, member, user, role or token does not exist'],
   [CommandExit.PRECONDITION, 'a precondition failed, such as --if-version; nothing was changed'],
   [CommandExit.UNAVAILABLE, 'no response within --timeout, no member reachable, or no leader'],
   [CommandExit.DENIED, 'not authenticated, wrong password or token, or permission denied'],
@@ -58,6 +58,8 @@ export function exitCodeOf(error: unknown): number {
   if (error instanceof CommandError || error instanceof FatalError) return error.exitCode;
   if (!(error instanceof QuorateError)) return CommandExit.FAILED;
   if (isDenial(error.reason)) return CommandExit.DENIED;
+  // This reason has the code INVALID_ARGUMENT, as in etcd.
+  if (error.reason === 'KEY_NOT_FOUND') return CommandExit.NOT_FOUND;
   switch (error.code) {
     case Code.NOT_FOUND:
       return CommandExit.NOT_FOUND;
@@ -95,6 +97,8 @@ const nextSteps = new Map([
   ['CONFIG_NOT_FOUND', '"quorate config list" lists the existing documents'],
   ['VERSION_NOT_FOUND', '"quorate config history DOCUMENT" shows the versions'],
   ['VERSION_MISMATCH', '"quorate config diff DOCUMENT" shows the last change'],
+  ['KEY_NOT_FOUND', '"quorate kv ls" lists the raw keys, and "quorate config get" reads documents'],
+  ['REVISION_MISMATCH', '"quorate kv get KEY --json" shows the current value and revision'],
   ['PROPOSAL_NOT_FOUND', '"quorate config proposals --all" lists the proposal IDs'],
   ['INSTANCE_NOT_FOUND', '"quorate service instances NAMESPACE/SERVICE" lists the instance IDs'],
 ]);

@@ -1,5 +1,5 @@
 /** A watch retries forever, so the CLI reports when it is waiting for the cluster. */
-import type { ConfigEvent, ProgressEvent, RegistryEvent } from '../client/events.js';
+import type { ProgressEvent } from '../client/events.js';
 import type { Terminal } from './terminal.js';
 
 /** An idle cluster sends a progress event every 2 s, so a longer silence indicates an outage. */
@@ -9,7 +9,7 @@ const silenceMs = 5_000;
  * Yields snapshots and changes, and reports the start and end of an outage on stderr.
  * @param events must come from a watch with `progress: true`, or an idle cluster looks like an outage
  */
-export async function* follow<Event extends ConfigEvent | RegistryEvent>(
+export async function* follow<Event extends { readonly kind: 'snapshot' | 'changes' | 'progress' }>(
   events: AsyncIterable<Event | ProgressEvent>,
   terminal: Terminal,
   outageAfterMs = silenceMs,
@@ -23,15 +23,19 @@ export async function* follow<Event extends ConfigEvent | RegistryEvent>(
   try {
     for await (const event of events) {
       timer.refresh();
-      if (event.kind === 'progress' && event.leaderContactAgeMs > outageAfterMs) {
+      if (isProgress(event) && event.leaderContactAgeMs > outageAfterMs) {
         report('the member has lost contact with the leader');
         continue;
       }
       if (outage) terminal.writeError('the cluster is responding again');
       outage = false;
-      if (event.kind !== 'progress') yield event;
+      if (!isProgress(event)) yield event;
     }
   } finally {
     clearTimeout(timer);
   }
+}
+
+function isProgress(event: { readonly kind: string }): event is ProgressEvent {
+  return event.kind === 'progress';
 }

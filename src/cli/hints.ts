@@ -6,7 +6,8 @@ import { pathOf, tree } from './subcommands.js';
 const synonyms: Readonly<Record<string, readonly string[]>> = {
   up: ['start', 'serve', 'server', 'agent', 'dev'],
   ui: ['console', 'dashboard', 'web', 'open'],
-  config: ['kv', 'document', 'documents'],
+  config: ['document', 'documents'],
+  kv: ['key', 'keys'],
   status: ['info', 'health', 'ps'],
   get: ['show', 'read'],
   put: ['set', 'add', 'create', 'write', 'publish'],

@@ -1,9 +1,11 @@
 /** Collects the status of every member of a cluster. */
 
 import { isDenial, type QuorateError } from '../base/errors.js';
-import type { ClusterMember, MemberStatus, QuorateClient } from '../client/index.js';
+import type { Connection } from '../client/connection.js';
+import type { ClusterMember, MemberStatus } from '../client/index.js';
+import { QuorateClient } from '../client/quorate-client.js';
 import type { Servers } from './call.js';
-import { connect } from './connect/connect.js';
+import { openConnection } from './connect/connect.js';
 
 /** The timeout of a status request. A running member responds much sooner, unless it has to hash a large state. */
 export const probeMs = 2_000;
@@ -103,10 +105,14 @@ async function knownMembers(servers: Servers, timeoutMs: number): Promise<readon
   }).catch(() => []);
 }
 
-export async function withConnection<T>(servers: Servers, work: (client: QuorateClient) => Promise<T>): Promise<T> {
-  const client = connect(servers);
+export async function withConnection<T>(
+  servers: Servers,
+  work: (client: QuorateClient, connection: Connection) => Promise<T>,
+): Promise<T> {
+  const connection = openConnection(servers);
+  const client = new QuorateClient(connection);
   try {
-    return await work(client);
+    return await work(client, connection);
   } finally {
     await client.close();
   }

@@ -52,6 +52,11 @@ export function documentFolder(text: string): DocumentName {
   return documentPrefix(text.endsWith('/') ? text : `${text}/`);
 }
 
+/** Accepts any raw key or prefix. As an argument's parser, it selects the shell completion. */
+export function rawKey(text: string): string {
+  return text;
+}
+
 export function namespaceName(text: string): string {
   if (text === '' || text.includes('/')) throw new InvalidArgumentError('Expected a namespace, such as prod.');
   return text;

@@ -15,6 +15,7 @@ const commands: Subcommands = {
   doctor: async () => (await import('./commands/doctor.js')).doctorCommand,
   ui: async () => (await import('./commands/ui.js')).uiCommand,
   config: async () => (await import('./commands/config/index.js')).configCommands,
+  kv: async () => (await import('./commands/kv/index.js')).kvCommands,
   service: async () => (await import('./commands/service/index.js')).serviceCommands,
   run: async () => (await import('./commands/run.js')).runCommand,
   xds: async () => (await import('./commands/xds/index.js')).xdsCommands,

@@ -2,10 +2,11 @@
 
 import type { Command } from 'commander';
 import { QuorateError } from '../base/errors.js';
-import type { QuorateClient } from '../client/client.js';
+import type { Connection } from '../client/connection.js';
 import { reasonOf } from '../client/errors.js';
+import { QuorateClient } from '../client/quorate-client.js';
 import { type CallSettings, callSettings, type Format, printResult, type Servers } from './call.js';
-import { connect } from './connect/connect.js';
+import { openConnection } from './connect/connect.js';
 import { consumerOfCommand } from './consumer-option.js';
 import { mayBeTypo, suggestions } from './exit-codes.js';
 import { escapeControls } from './table.js';
@@ -13,6 +14,8 @@ import type { Terminal } from './terminal.js';
 
 export interface Session extends Pick<Terminal, 'writeError'> {
   readonly client: QuorateClient;
+  /** The client's connection, for RPCs that the client library does not offer. */
+  readonly connection: Connection;
   readonly format: Format;
   /** The name to record as author or operator: the authenticated user, or else the operating system user. */
   currentUser(): Promise<string>;
@@ -37,8 +40,10 @@ export async function withClient<T>(
   const { endpoints, format } = settings;
   let announced: Promise<void> | undefined;
   const announceOnce = (): Promise<void> => (announced ??= announceCluster(client, settings, terminal));
+  const connection = openConnection({ ...settings, consumer: consumerOfCommand(command, terminal) });
   // Identify the cluster before the first write, because the write may invalidate the login.
-  const client = connect({ ...settings, consumer: consumerOfCommand(command, terminal) }, () => void announceOnce());
+  connection.beforeWrite = () => void announceOnce();
+  const client = new QuorateClient(connection);
   const suggestion = async (error?: unknown): Promise<string | undefined> => {
     const name = format ? undefined : await (await import('./suggestions.js')).intendedName(client, command, error);
     // Unlike a hint, this is also printed in scripts, as is the suggestion for a misspelled command.
@@ -53,6 +58,7 @@ export async function withClient<T>(
       announceCluster: announceOnce,
       writeError: (line) => terminal.writeError(line),
       client,
+      connection,
       format,
       currentUser: async () => (await loginName(client, settings)) ?? terminal.user(),
       printResult: (document, text) => printResult(terminal, format, document, text),

@@ -89,6 +89,8 @@ const firstCommands: Record<string, Runner> = {
   'config proposal': withProposal(),
   'config withdraw': withProposal(),
   'config watch': untilCtrlC,
+  ...inOrder('kv put', 'kv get'),
+  'kv watch': untilCtrlC,
   'service register': untilCtrlC,
   'service instances': after('service register prod/compute 10.0.0.5:8080 --id i1 --ttl 1h --detach'),
   'service watch': untilCtrlC,

@@ -7,7 +7,7 @@ type Program = (terminal: Terminal, line: readonly string[]) => Promise<Command>
 
 export function completionCommand(program: Program, terminal: Terminal): Command {
   return new Command('completion')
-    .description('print a shell completion script for commands, options, documents and services')
+    .description('print a shell completion script for commands, options, documents, keys and services')
     .addArgument(new Argument('<shell>', 'name of the shell').choices(Object.keys(scripts)))
     .argument('[words...]', 'used by the script: print the completions for the last word')
     .addHelpText(

@@ -1,7 +1,9 @@
 /** Computes completions for the last word of a command line. An argument's parser identifies the kind of name. */
 import type { Command } from 'commander';
+import type { Connection } from '../../client/connection.js';
 import type { QuorateClient } from '../../client/index.js';
 import { callSettings, prepareCall } from '../call.js';
+import { KeyClient } from '../commands/kv/key-client.js';
 import { withConnection } from '../member-views.js';
 import {
   documentFolder,
@@ -9,6 +11,7 @@ import {
   documentPrefix,
   instanceName,
   namespaceName,
+  rawKey,
   serviceName,
   serviceOrInstance,
   servicesOf,
@@ -17,7 +20,7 @@ import {
 import { subcommand } from '../subcommands.js';
 import type { Terminal } from '../terminal.js';
 
-type Finder = (client: QuorateClient, typed: string) => Promise<string[]>;
+type Finder = (client: QuorateClient, typed: string, connection: Connection) => Promise<string[]>;
 
 /** The timeout for fetching completions. It is short because the user is waiting at the prompt. */
 const timeoutMs = 1_500;
@@ -27,6 +30,7 @@ const finders = new Map<unknown, Finder>([
   [documentName, documents],
   [documentPrefix, documents],
   [documentFolder, async (client, typed) => (await documents(client, typed)).filter((name) => name.endsWith('/'))],
+  [rawKey, (_client, typed, connection) => rawKeys(connection, typed)],
   [namespaceName, registered(1)],
   [serviceName, registered(2)],
   [shortServiceName, registered(2)],
@@ -58,7 +62,7 @@ async function candidates(
   if (!find) return place.argChoices ?? [];
   await prepareCall(command, terminal, 'never ask');
   const settings = { ...callSettings(command, terminal), timeoutMs };
-  return withConnection(settings, (client) => find(client, typed));
+  return withConnection(settings, (client, connection) => find(client, typed, connection));
 }
 
 /** Parses the words and sets the options of each command on the path, without running any action. */
@@ -78,6 +82,13 @@ async function documents({ config }: QuorateClient, typed: string): Promise<stri
     if (names.length === maxDocuments) break;
   }
   return names;
+}
+
+/** Completes raw keys up to the next slash. The member skips over the keys of each folder. */
+async function rawKeys(connection: Connection, typed: string): Promise<string[]> {
+  const request = { prefix: Buffer.from(typed), separator: Buffer.from('/'), keysOnly: true };
+  const { keys, folders } = await new KeyClient(connection).page(request);
+  return [...keys.map(({ key }) => key), ...folders].map(String);
 }
 
 /** Completes names that have between `min` and `max` of the parts namespace/service/id. */

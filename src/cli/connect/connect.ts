@@ -7,13 +7,11 @@ import { lightTransport } from './light-transport.js';
  * Creates a client that does not load grpc-js. It is not a consumer by default, because commands that edit or export
  * documents must see the stable version.
  */
-export function connect(options: ConnectOptions, beforeWrite?: () => void): QuorateClient {
-  const connection = openConnection(options);
-  connection.beforeWrite = beforeWrite;
-  return new QuorateClient(connection);
+export function connect(options: ConnectOptions): QuorateClient {
+  return new QuorateClient(openConnection(options));
 }
 
-/** Like connect(), for commands that need more control over a watch than the client's API offers. */
+/** Like connect(), for commands that need more control than the client's API offers. */
 export function openConnection(options: ConnectOptions): Connection {
   return new Connection({ ...options, consumer: options.consumer ?? false }, lightTransport);
 }

@@ -1,0 +1,86 @@
+/** Calls `quorate.v1.KeyService` with the client library's failover, deduplicated retries and resumable watches. */
+import { QuorateError } from '../../../base/errors.js';
+import type { Connection } from '../../../client/connection.js';
+import { reasonOf } from '../../../client/errors.js';
+import type { WatchOptions } from '../../../client/events.js';
+import { ResumableWatch, type WatchEvent } from '../../../client/resumable-watch.js';
+import type { RpcResponse } from '../../../client/ring.js';
+import { Watch } from '../../../client/watch.js';
+import {
+  type DeleteKeysRequestIn,
+  type DeleteKeysResponse,
+  type GetKeyResponse,
+  type KeyChanges,
+  type KeySnapshot,
+  keyService,
+  type ListKeysRequestIn,
+  type ListKeysResponse,
+  type PutKeyRequestIn,
+  type PutKeyResponse,
+  type RawKey,
+} from '../../../wire/proto/gen/quorate.js';
+import type { Method } from '../../../wire/proto/schema.js';
+
+export type KeySelection = { readonly key: Buffer } | { readonly prefix: Buffer };
+
+interface KeyChangesEvent {
+  readonly kind: 'changes';
+  readonly revision: number;
+  readonly items: readonly RawKey[];
+  readonly conflated: boolean;
+}
+
+export type KeyEvent = WatchEvent<RawKey, KeyChangesEvent>;
+
+export class KeyClient {
+  constructor(private readonly connection: Connection) {}
+
+  get(key: Buffer): Promise<GetKeyResponse> {
+    return this.call(keyService.get, { key });
+  }
+
+  page(request: ListKeysRequestIn): Promise<ListKeysResponse> {
+    return this.call(keyService.list, request);
+  }
+
+  put(request: PutKeyRequestIn): Promise<PutKeyResponse> {
+    return this.call(keyService.put, { ...request, requestId: this.connection.nextRequestId() });
+  }
+
+  delete(request: DeleteKeysRequestIn): Promise<DeleteKeysResponse> {
+    return this.call(keyService.delete, { ...request, requestId: this.connection.nextRequestId() });
+  }
+
+  /** Counts the keys that deleting the prefix would remove. */
+  async count(prefix: Buffer): Promise<number> {
+    return (await this.call(keyService.delete, { prefix, dryRun: true })).deleted;
+  }
+
+  watch(selection: KeySelection, options: WatchOptions): Watch<KeyEvent> {
+    const source = new ResumableWatch(this.connection, {
+      method: keyService.watch,
+      request: (afterRevision) => ({ ...selection, afterRevision }),
+      items: ({ keys }: KeySnapshot) => keys,
+      changes: (revision, { keys, conflated }: KeyChanges): KeyChangesEvent => ({
+        kind: 'changes',
+        revision,
+        items: keys,
+        conflated,
+      }),
+    });
+    return new Watch(source, options);
+  }
+
+  private call<Req extends object, Res extends RpcResponse>(
+    method: Method<Req, object, object, Res>,
+    request: Req,
+  ): Promise<Res> {
+    return this.connection.unary({ method, convert: (response) => response }, request).catch(explained);
+  }
+}
+
+/** Rethrows an error, naming the cause if the member is too old for these commands. */
+export function explained(error: unknown): never {
+  if (reasonOf(error) !== 'UNIMPLEMENTED') throw error;
+  throw new QuorateError('UNIMPLEMENTED', '"quorate kv" needs members of version 0.3.0 or later; upgrade the cluster');
+}
