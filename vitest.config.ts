@@ -4,7 +4,7 @@ import { configDefaults, defineConfig } from 'vitest/config';
 const long = [
   'test/e2e/!(failover).test.ts',
   'test/{demo,sim}/*.test.ts',
-  'test/console/{broken-demo,browser,compare,documents,editor,live,login,released,services,usage,views,webhooks}.test.ts',
+  'test/console/{broken-demo,browser,compare,documents,editor,keys-and-access,live,login,released,services,usage,views,webhooks}.test.ts',
   'test/cli/{agent/agent,examples}.test.ts',
   'test/client/grpc/channel.test.ts',
   'test/examples/python.test.ts',

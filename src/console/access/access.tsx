@@ -3,39 +3,78 @@ import { useSession } from '../data/session.js';
 import { Button } from '../ui/button.js';
 import { quorate } from '../ui/command.js';
 import { Empty } from '../ui/empty.js';
-import { Head } from '../ui/layout.js';
+import { useParameter } from '../ui/filters.js';
+import { Head, Tabs } from '../ui/layout.js';
 import { LoginLink } from '../ui/login-link.js';
 import { Audit } from './audit.js';
+import { Roles } from './roles.js';
+import { Tokens } from './tokens.js';
 import { Users } from './users.js';
 
 export function Access() {
-  const { usersOn, may } = useSession();
+  const view = useParameter('view');
+  return <Tab key={view} view={view} />;
+}
+
+function Tab({ view }: { view: string }) {
+  const { usersOn, user, may } = useSession();
   const [adding, setAdding] = useState(false);
-  if (!may.admin && !may.audit)
-    return (
-      <Head title="You do not have access to users or the audit log" actions={<LoginLink />}>
-        This page requires the permission <code>admin</code> or <code>audit</code>.
-      </Head>
-    );
-  const add = (
+  const tabs = [
+    { value: '', text: may.admin ? 'Users and audit log' : 'Audit log', adds: may.admin && 'user', isOpen: may.audit },
+    { value: 'roles', text: 'Roles', adds: 'role', isOpen: may.admin },
+    {
+      value: 'tokens',
+      text: may.admin ? 'Tokens' : 'Your tokens',
+      adds: 'token',
+      isOpen: may.admin || user !== undefined,
+    },
+  ];
+  const tab = tabs.find(({ value }) => value === view) ?? tabs[0];
+  if (!tab?.isOpen) return <NoAccess view={tab?.value} />;
+  const open = tabs.filter(({ isOpen }) => isOpen);
+  const add = tab.adds && (
     <Button writes onClick={() => setAdding(true)}>
-      New user
+      New {tab.adds}
     </Button>
+  );
+  const dialog = { adding, onAdded: () => setAdding(false) };
+  const warning = !usersOn && (
+    <Empty command={quorate('auth', 'enable')}>
+      Authentication is disabled: anyone who can connect has full access.
+    </Empty>
   );
   return (
     <>
-      <Head title={may.admin ? 'Users and audit log' : 'Audit log'} actions={may.admin && add} />
-      <div class={may.admin ? 'columns' : undefined}>
-        <div>
-          {!usersOn && (
-            <Empty command={quorate('auth', 'enable')}>
-              Authentication is disabled: anyone who can connect has full access.
-            </Empty>
-          )}
-          {may.audit && <Audit />}
+      <Head title={tab.text} actions={add} />
+      {open.length > 1 && <Tabs label="Access" tabs={open} />}
+      {tab.value !== '' && warning}
+      {tab.value === 'roles' && <Roles {...dialog} />}
+      {tab.value === 'tokens' && <Tokens {...dialog} />}
+      {tab.value === '' && (
+        <div class={may.admin ? 'columns' : undefined}>
+          <div>
+            {warning}
+            <Audit />
+          </div>
+          {may.admin && <Users {...dialog} />}
         </div>
-        {may.admin && <Users adding={adding} onAdded={() => setAdding(false)} />}
-      </div>
+      )}
     </>
+  );
+}
+
+function NoAccess({ view }: { view: string | undefined }) {
+  if (view === 'tokens') return <Head title="Log in to manage your tokens" actions={<LoginLink />} />;
+  return (
+    <Head title={`You do not have access to ${view || 'users or the audit log'}`} actions={<LoginLink />}>
+      This page requires the permission <code>admin</code>
+      {!view && (
+        <>
+          {' '}
+          or <code>audit</code>
+        </>
+      )}
+      .
+    </Head>
   );
 }

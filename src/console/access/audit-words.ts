@@ -22,7 +22,10 @@ const descriptions: Readonly<Partial<Record<string, (entry: AuditEntry) => strin
   'role revoke': ({ name, detail }) => `revoked ${detail} from role ${name}`,
   'auth enable': () => 'enabled authentication',
   'auth disable': () => 'disabled authentication',
+  'token add': ({ name }) => `created token ${name}`,
+  'token revoke': ({ name }) => `revoked token ${name}`,
   login: () => 'logged in',
+  logout: () => 'logged out',
 };
 
 /** Describes an audit entry. Uncommon and unsuccessful actions use the wording of `quorate audit`. */

@@ -8,6 +8,7 @@ import { Dialog } from '../ui/dialog.js';
 import { WriteFailure } from '../ui/notice.js';
 import { TextField } from '../ui/text-field.js';
 import { WriteDialog } from '../ui/write-dialog.js';
+import { type LastAdmin, whyNeeded } from './accounts.js';
 
 interface Props {
   readonly roles: readonly Role[];
@@ -51,8 +52,16 @@ export function NewUserDialog({ roles, onClose }: Props) {
   );
 }
 
-/** Each button makes exactly one write, so no change can be partly applied. */
-export function UserDialog({ user: { name: user, roles: own }, roles, onClose }: Props & { user: User }) {
+/**
+ * Each button makes exactly one write, so no change can be partly applied.
+ * @param props.last Set if this user is the last administrator.
+ */
+export function UserDialog({
+  user: { name: user, roles: own },
+  roles,
+  last,
+  onClose,
+}: Props & { user: User; last: LastAdmin | undefined }) {
   const [password, setPassword] = useState('');
   const [deleting, setDeleting] = useState(false);
   const write = useWrite();
@@ -65,7 +74,7 @@ export function UserDialog({ user: { name: user, roles: own }, roles, onClose }:
     write.run((requestId) => api('PUT /users/{user}/password', { user, password, requestId }).then(onClose));
   const actions = (
     <>
-      <Button kind="harm" writes onClick={() => setDeleting(true)}>
+      <Button kind="harm" writes disabled={whyNeeded(last)} onClick={() => setDeleting(true)}>
         Delete
       </Button>
       <Button onClick={onClose}>Close</Button>
@@ -88,12 +97,15 @@ export function UserDialog({ user: { name: user, roles: own }, roles, onClose }:
         {roles.map((role) => (
           <div key={role.name}>
             <RoleText of={role} />
-            <Button writes onClick={() => turn(role.name)}>
+            <Button writes disabled={whyNeeded(last, role.name)} onClick={() => turn(role.name)}>
               {own.includes(role.name) ? 'Revoke' : 'Grant'} <span class="hidden">{role.name}</span>
             </Button>
           </div>
         ))}
       </fieldset>
+      {last && (
+        <p class="hint">{whyNeeded(last)}. To change that, first give the role root to another user with a password.</p>
+      )}
       <WriteFailure whether="the user was changed" of={write} />
     </Dialog>
   );

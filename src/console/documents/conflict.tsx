@@ -59,7 +59,7 @@ export function Conflict({ draft, newest, reason }: { draft: Draft; newest: Vers
   );
 }
 
-function Side({ title, of }: { title: string; of: Change }) {
+export function Side({ title, of }: { title: string; of: Change }) {
   return (
     <Section title={title}>
       <Diff label={`${title}, line by line`} of={of} />
@@ -68,7 +68,7 @@ function Side({ title, of }: { title: string; of: Change }) {
 }
 
 /** Merges two changes line by line. Returns undefined if they cannot be merged as text. */
-function mergeChanges(mine: Change, theirs: Change): Merge | undefined {
+export function mergeChanges(mine: Change, theirs: Change): Merge | undefined {
   const { before } = mine;
   if (!before.text || mine.edits.length === 0 || theirs.after.text === undefined || theirs.after.hidden)
     return undefined;

@@ -21,14 +21,18 @@ export function sizeProblem(what: string, bytes: number): string | undefined {
   return `${what} has ${number(bytes)} bytes; the limit for a document is ${size(limits.configValueBytes)}`;
 }
 
-export function LoadFile(props: { onLoad: (content: Content) => void; onProblem: (problem: string) => void }) {
+export function LoadFile(props: {
+  onLoad: (content: Content) => void;
+  onProblem: (problem: string) => void;
+  check?: typeof sizeProblem;
+}) {
   const input = useRef<HTMLInputElement>(null);
   const load = ({ currentTarget: chooser }: { currentTarget: HTMLInputElement }) => {
     const [file] = chooser.files ?? [];
     // Reset the input so that the same file can be selected again.
     chooser.value = '';
     if (!file) return;
-    const problem = sizeProblem(file.name, file.size);
+    const problem = (props.check ?? sizeProblem)(file.name, file.size);
     if (problem) props.onProblem(problem);
     else
       file.arrayBuffer().then(

@@ -2,6 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { api } from '../data/api.js';
 import { sessionChanged, useSession } from '../data/session.js';
 import { useWrite } from '../data/use-write.js';
+import { isLogoutPending } from '../login/pending-logout.js';
 import { list } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Icon } from '../ui/icon.js';
@@ -62,9 +63,14 @@ export function Menu() {
             Webhooks
           </a>
         )}
+        {user && (
+          <a class="button bare" href="/access?view=tokens">
+            Tokens
+          </a>
+        )}
         <LoginLink kind="bare" />
         {user && (
-          <Button kind="bare" onClick={() => logout.run(() => api('DELETE /session', {}).then(sessionChanged))}>
+          <Button kind="bare" busy={logout.busy && 'Logging out…'} onClick={() => logout.run(logOut)}>
             Log out
           </Button>
         )}
@@ -72,6 +78,12 @@ export function Menu() {
       </div>
     </details>
   );
+}
+
+async function logOut(): Promise<void> {
+  const { pending = false } = await api('DELETE /session', {});
+  isLogoutPending.set(pending);
+  sessionChanged();
 }
 
 function Theme() {

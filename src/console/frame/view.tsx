@@ -1,7 +1,5 @@
 import { useErrorBoundary, useLayoutEffect } from 'preact/hooks';
-import { Access } from '../access/access.js';
 import { Configuration } from '../documents/configuration.js';
-import { Keys } from '../keys/keys.js';
 import { Members } from '../members/members.js';
 import { Overview } from '../overview/overview.js';
 import { InstanceView } from '../services/instance.js';
@@ -12,6 +10,8 @@ import { Head } from '../ui/layout.js';
 import { lazy } from '../ui/lazy.js';
 import { href, navigate, usePlace } from './router.js';
 
+const Access = lazy(async () => (await import('../access/access.js')).Access);
+const Keys = lazy(async () => (await import('../keys/keys.js')).Keys);
 const Usage = lazy(async () => (await import('../usage/usage.js')).Usage);
 const Webhooks = lazy(async () => (await import('../webhooks/webhooks.js')).Webhooks);
 

@@ -1,23 +1,24 @@
+import { useState } from 'preact/hooks';
 import type { AuditEntry } from '../../wire/http/access.js';
 import type { Bytes } from '../../wire/http/common.js';
 import type { KeyDetails as Details, KeyValue } from '../../wire/http/keys.js';
-import { api } from '../data/api.js';
-import type { StreamEvent } from '../data/stream-messages.js';
-import { type Live, useLive } from '../data/use-live.js';
-import { readable } from '../text/bytes.js';
+import { contentOf } from '../documents/content.js';
+import { download } from '../documents/files.js';
+import { hrefWith, navigate } from '../frame/router.js';
+import { bytesOf, readable } from '../text/bytes.js';
 import { duration } from '../text/times.js';
-import { number, size } from '../text/words.js';
+import { number, sentence, size } from '../text/words.js';
+import { Button } from '../ui/button.js';
 import { Fact, Section } from '../ui/layout.js';
 import { Loading } from '../ui/loading.js';
 import { ReadFailure } from '../ui/notice.js';
 import { Time } from '../ui/time.js';
+import { DeleteKey } from './delete-dialogs.js';
+import { useKey } from './use-key.js';
 
 export function KeyDetails({ of }: { of: Bytes }) {
-  const [key, hex] = 'hex' in of ? [of.hex, true] : [of.text, undefined];
-  const outdates = (event: StreamEvent) =>
-    event.name === 'heartbeat' &&
-    (event.data.revision !== live.data?.revision || live.data.current.lease !== undefined);
-  const live: Live<Details> = useLive(() => api('GET /key', { key, hex, stale: true }), [key, hex], outdates);
+  const live = useKey(of);
+  const [deleting, setDeleting] = useState<Details>();
   return (
     <Section title={readable(of)} class="key">
       {live.error?.reason === 'KEY_NOT_FOUND' ? (
@@ -25,13 +26,34 @@ export function KeyDetails({ of }: { of: Bytes }) {
       ) : (
         <ReadFailure what="this key" of={live} />
       )}
+      {live.data && <Actions {...live.data} onDelete={() => setDeleting(live.data)} />}
+      {deleting && <DeleteKey seen={deleting} onClose={() => setDeleting(undefined)} />}
       {live.data ? <Facts {...live.data} /> : !live.error && <Loading what="the key" />}
       {live.data && live.data.current.version > 1 && <Earlier {...live.data} />}
     </Section>
   );
 }
 
-function Facts({ current, writes }: Details) {
+function Actions({ current, readOnly, mayDelete, onDelete }: Details & { onDelete: () => void }) {
+  const why = readOnly && sentence(readOnly);
+  const fileName = readable(current.key).split('/').at(-1) || 'value';
+  return (
+    <div class="actions">
+      <Button disabled={why} onClick={() => navigate(hrefWith({ view: 'edit' }))}>
+        Edit
+      </Button>
+      <Button kind="harm" writes disabled={!mayDelete && why} onClick={onDelete}>
+        Delete
+      </Button>
+      <Button kind="bare" onClick={() => download(fileName, contentOf(bytesOf(current.value)))}>
+        Download
+      </Button>
+      {why && <p class="hint breaks">{why}</p>}
+    </div>
+  );
+}
+
+function Facts({ current, consul, writes }: Details) {
   const { lease } = current;
   const writer = writes.find(({ revision }) => revision === current.revision);
   return (
@@ -46,6 +68,7 @@ function Facts({ current, writes }: Details) {
         {lease && <span class="mono">{lease.id}</span>}
         {lease ? `, ${duration(lease.remainingMs)} left of ${duration(lease.ttlMs)}` : 'none'}
       </Fact>
+      <Fact name="Consul">{consul && `flags ${consul.flags}${consul.locked ? ', locked by a session' : ''}`}</Fact>
       <Fact name="Version">{number(current.version)}</Fact>
       <Fact name="Created">
         <When revision={current.createRevision} writes={writes} />

@@ -1,8 +1,7 @@
 import type { Bytes } from '../../wire/http/common.js';
-import type { Query } from '../frame/router.js';
 
-/** Returns the query parameters that identify a key. */
-export function keyQuery(key: Bytes): Query {
+/** Returns the fields that identify a key, in the console's URL and in requests. */
+export function keyQuery(key: Bytes): { key: string; hex: true | undefined } {
   return 'hex' in key ? { key: key.hex, hex: true } : { key: key.text, hex: undefined };
 }
 

@@ -1,4 +1,5 @@
-import { useMemo, useRef } from 'preact/hooks';
+import { useMemo, useRef, useState } from 'preact/hooks';
+import type { Bytes } from '../../wire/http/common.js';
 import type { KeyValue } from '../../wire/http/keys.js';
 import { api } from '../data/api.js';
 import { cluster } from '../data/cluster.js';
@@ -6,19 +7,23 @@ import { usePages } from '../data/pages.js';
 import { useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
 import { useDebounced } from '../data/use-debounced.js';
-import { hrefWith, setQuery, usePlace } from '../frame/router.js';
+import { hrefWith, navigate, setQuery, usePlace } from '../frame/router.js';
 import { readable } from '../text/bytes.js';
 import { duration } from '../text/times.js';
 import { count, number } from '../text/words.js';
 import { Button } from '../ui/button.js';
+import { quorate } from '../ui/command.js';
 import { Empty, NoMatch } from '../ui/empty.js';
 import { Chips, TextFilter, useParameter } from '../ui/filters.js';
 import { Head } from '../ui/layout.js';
 import { ReadFailure } from '../ui/notice.js';
 import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
+import { DeletePrefix } from './delete-dialogs.js';
+import { EditKey } from './edit-key.js';
 import { KeyDetails } from './key-details.js';
 import { chosenKey, keyQuery } from './key-query.js';
+import { NewKey } from './new-key.js';
 
 /** The maximum number of pages (100 keys each) that refresh automatically. */
 const livePages = 5;
@@ -36,7 +41,7 @@ const columns: Column<KeyValue>[] = [
     title: 'Lease',
     class: 'num',
     cellClass: 'quiet',
-    width: '80px',
+    width: '112px',
     cell: ({ lease }) => lease && duration(lease.ttlMs),
   },
 ];
@@ -48,8 +53,16 @@ const leases = [
 ];
 
 export function Keys() {
-  const { admin } = useSession().may;
-  const chosen = chosenKey(usePlace().query);
+  const { query } = usePlace();
+  const chosen = chosenKey(query);
+  if (query.get('view') === 'new') return <NewKey />;
+  if (query.get('view') === 'edit' && chosen) return <EditKey key={JSON.stringify(chosen)} of={chosen} />;
+  return <KeyList chosen={chosen} />;
+}
+
+function KeyList({ chosen }: { chosen: Bytes | undefined }) {
+  const { admin, writeKeys } = useSession().may;
+  const [deleting, setDeleting] = useState<string>();
   const prefix = useDebounced(useParameter('prefix'));
   const lease = useParameter('lease');
   const leased = lease === '' ? undefined : lease === 'with';
@@ -66,9 +79,23 @@ export function Keys() {
   const [first] = pages.data ?? [];
   const revision = useStore(cluster)?.revision ?? 0;
   const standsStill = (pages.data?.length ?? 0) > livePages || isBusy(revision - (first?.revision ?? revision));
+  const denied = !writeKeys && 'You do not have the permission "key write"';
+  const actions = (
+    <>
+      {prefix && (
+        <Button kind="harm" writes disabled={denied} onClick={() => setDeleting(prefix)}>
+          Delete prefix
+        </Button>
+      )}
+      <Button disabled={denied} onClick={() => navigate(hrefWith({ view: 'new' }))}>
+        New key
+      </Button>
+    </>
+  );
   return (
     <>
-      <Head title="Keys">
+      {deleting && <DeletePrefix prefix={deleting} onClose={() => setDeleting(undefined)} />}
+      <Head title="Keys" actions={actions}>
         {admin ? 'All keys' : 'The keys that you can read'} in the store, whichever protocol wrote them.
       </Head>
       <div class="filters">
@@ -101,8 +128,10 @@ export function Keys() {
             empty={!pages.more && <NoKeys filtered={prefix !== '' || lease !== ''} />}
           />
         )}
-        {chosen && <KeyDetails of={chosen} />}
-        {!chosen && rows?.[0] && <p class="quiet roomy">Select a key to see its lease and previous values.</p>}
+        {chosen && <KeyDetails key={JSON.stringify(chosen)} of={chosen} />}
+        {!chosen && rows?.[0] && (
+          <p class="quiet roomy">Select a key to edit it, or to see its lease and previous values.</p>
+        )}
       </div>
     </>
   );
@@ -110,9 +139,7 @@ export function Keys() {
 
 function NoKeys({ filtered }: { filtered: boolean }) {
   if (filtered) return <NoMatch what="key" onClear={() => setQuery({ prefix: undefined, lease: undefined })} />;
-  return (
-    <Empty command={['etcdctl', '--endpoints', location.origin, 'put', '/apps/greeting', 'hello']}>No keys yet.</Empty>
-  );
+  return <Empty command={quorate('kv', 'put', 'apps/greeting', 'hello')}>No keys yet.</Empty>;
 }
 
 /**

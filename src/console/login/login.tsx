@@ -11,6 +11,7 @@ import { Icon } from '../ui/icon.js';
 import { useTitle } from '../ui/layout.js';
 import { Notice } from '../ui/notice.js';
 import { TextField } from '../ui/text-field.js';
+import { isLogoutPending, PendingLogout } from './pending-logout.js';
 
 /** The login page. Shown at /login?next=, and in place of any view that requires authentication. */
 export function Login() {
@@ -27,6 +28,7 @@ export function Login() {
       <div class="alone">
         <Icon name="q" class="mark" />
         <h1>Log in to {cluster}</h1>
+        <PendingLogout />
         <Form />
         {!isSecureContext && <p class="hint">This connection is not encrypted: your password is sent in plain text.</p>}
         {may.status && (
@@ -84,6 +86,7 @@ async function logIn(user: string, password: string): Promise<void> {
   const now = await api('GET /session', {});
   if (now.usersOn && now.user === undefined)
     throw new ApiError(`The password is correct, but the browser is blocking cookies from ${location.host}`, 401);
+  isLogoutPending.set(false);
   sessionChanged();
 }
 

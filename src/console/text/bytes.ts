@@ -9,6 +9,10 @@ export function hexOf(bytes: Uint8Array, between = ''): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(between);
 }
 
+export function isHex(text: string): boolean {
+  return text.length % 2 === 0 && !/[^0-9a-f]/i.test(text);
+}
+
 /** Formats bytes as text, or as hex if they are not UTF-8 or contain invisible control characters. */
 export function readable(given: Bytes): string {
   if ('hex' in given) return `0x${given.hex}`;

@@ -5,7 +5,7 @@ import { Icon } from './icon.js';
 const confirmMs = 1500;
 
 /** A copyable shell command. Each of `words` is quoted as one argument. */
-export function Command({ words }: { words: readonly string[] }) {
+export function Command({ words, what = 'command' }: { words: readonly string[]; what?: string }) {
   const code = useRef<HTMLElement>(null);
   const [copied, setCopied] = useState(false);
   useEffect(() => {
@@ -25,7 +25,7 @@ export function Command({ words }: { words: readonly string[] }) {
       <button
         class="button bare icon"
         type="button"
-        aria-label={copied ? 'Copied' : 'Copy command'}
+        aria-label={copied ? 'Copied' : `Copy ${what}`}
         onClick={() => code.current && void copy(code.current).then(setCopied)}
       >
         <Icon name={copied ? 'yes' : 'copy'} />

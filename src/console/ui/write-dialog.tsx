@@ -21,11 +21,16 @@ interface Props {
   readonly children: ComponentChildren;
 }
 
+const conflicts: Readonly<Partial<Record<string, string>>> = {
+  VERSION_MISMATCH: 'The document has changed in the meantime',
+  REVISION_MISMATCH: 'The key has changed in the meantime',
+};
+
 /** A confirmation dialog that performs one write. */
 export function WriteDialog({ onClose, onDone = onClose, ...props }: Props) {
   const write = useWrite();
   const submit = () => write.run((requestId) => props.send(requestId).then(onDone));
-  const overtaken = write.error?.reason === 'VERSION_MISMATCH' && 'The document has changed in the meantime';
+  const overtaken = conflicts[write.error?.reason ?? ''];
   const over = overtaken || (write.error?.outcomeUnknown && 'The change may already be applied: use Retry');
   const actions = (
     <>

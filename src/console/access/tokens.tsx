@@ -1,0 +1,91 @@
+import { useState } from 'preact/hooks';
+import type { Token } from '../../wire/http/access.js';
+import { api } from '../data/api.js';
+import { now } from '../data/live.js';
+import { readPages } from '../data/pages.js';
+import { useSession } from '../data/session.js';
+import { useStore } from '../data/store.js';
+import { useLive } from '../data/use-live.js';
+import { useSlowPoll } from '../data/use-slow-poll.js';
+import { setQuery } from '../frame/router.js';
+import { ahead } from '../text/times.js';
+import { list } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { Empty, NoMatch } from '../ui/empty.js';
+import { matcher, TextFilter, useParameter } from '../ui/filters.js';
+import { ReadFailure } from '../ui/notice.js';
+import { State } from '../ui/state.js';
+import { Table } from '../ui/table.js';
+import type { Column } from '../ui/table-head.js';
+import { NewTokenDialog, RevokeToken } from './token-dialogs.js';
+
+const soonMs = 7 * 86_400_000;
+
+export function Tokens({ adding, onAdded }: { adding: boolean; onAdded: () => void }) {
+  const { admin } = useSession().may;
+  const live = useLive(readTokens, [], useSlowPoll());
+  const [revoking, setRevoking] = useState<Token>();
+  const typed = useParameter('q');
+  const matches = matcher(typed);
+  const rows = live.data?.filter(({ user, name }) => matches(`${user} ${name}`.toLowerCase()));
+  const columns: Column<Token>[] = [
+    {
+      title: 'Token',
+      names: true,
+      cellClass: 'breaks',
+      cell: ({ user, name }) => (admin ? `${user} / ${name}` : name),
+    },
+    { title: 'Grants', class: 'opt', cellClass: 'breaks quiet', cell: ({ grants }) => list(grants) },
+    { title: 'Expires', cellClass: 'nowrap', width: '140px', cell: ({ expiresAtMs }) => <Expiry at={expiresAtMs} /> },
+    {
+      title: 'Actions',
+      head: <span class="hidden">Actions</span>,
+      class: 'num',
+      width: '110px',
+      cell: (token) => (
+        <Button writes onClick={() => setRevoking(token)}>
+          Revoke <span class="hidden">{`${token.name} of ${token.user}`}</span>
+        </Button>
+      ),
+    },
+  ];
+  const empty = typed ? (
+    <NoMatch what="token" onClear={() => setQuery({ q: undefined })} />
+  ) : (
+    <Empty>No tokens yet. A token lets a program authenticate without a password.</Empty>
+  );
+  return (
+    <>
+      <div class="filters">
+        <TextFilter label={admin ? 'Filter by user or token' : 'Filter by name'} />
+      </div>
+      <ReadFailure what="the tokens" of={live} />
+      {(rows || !live.error) && (
+        <Table
+          label="Tokens"
+          columns={columns}
+          rows={rows}
+          keyOf={({ user, name }) => `${user}\n${name}`}
+          asked={typed}
+          empty={empty}
+        />
+      )}
+      {adding && <NewTokenDialog onClose={onAdded} />}
+      {revoking && <RevokeToken token={revoking} onClose={() => setRevoking(undefined)} />}
+    </>
+  );
+}
+
+function Expiry({ at }: { at: number }) {
+  const leftMs = at - useStore(now);
+  const text = (
+    <time dateTime={new Date(at).toISOString()} title={new Date(at).toString()}>
+      {leftMs > 0 ? ahead(leftMs) : 'expired'}
+    </time>
+  );
+  return leftMs < soonMs ? <State tone={leftMs > 0 ? 'warn' : 'bad'}>{text}</State> : text;
+}
+
+async function readTokens(): Promise<Token[]> {
+  return (await readPages((pageToken) => api('GET /tokens', { pageToken }))).flatMap((page) => page.tokens);
+}

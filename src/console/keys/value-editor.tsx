@@ -1,0 +1,93 @@
+import type { ComponentChildren } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
+import { limits } from '../../base/limits.js';
+import { type Content, contentOf, formOf, noContent, withText } from '../documents/content.js';
+import { ContentBox } from '../documents/content-box.js';
+import { editsOf } from '../documents/edits.js';
+import { LoadFile } from '../documents/files.js';
+import { formatOf } from '../documents/syntax.js';
+import { bytesOf, hexOf, isHex } from '../text/bytes.js';
+import { number, size } from '../text/words.js';
+import { Checkbox } from '../ui/checkbox.js';
+import { Notice } from '../ui/notice.js';
+import { State } from '../ui/state.js';
+import type { KeyDraft } from './key-drafts.js';
+
+const bytesPerLine = 16;
+
+interface Props {
+  /** The key, whose file extension selects the syntax highlighting. */
+  readonly name: string;
+  readonly draft: KeyDraft;
+  readonly onChange: (draft: KeyDraft) => void;
+  /** Renders the buttons. `problem` is the reason why the value cannot be saved, if any. */
+  readonly actions: (problem: string | undefined) => ComponentChildren;
+}
+
+/** Edits a value as text or as hex, or replaces it with a file. */
+export function ValueEditor({ name, draft, onChange, actions }: Props) {
+  const { base, original, content } = draft;
+  const [hex, setHex] = useState<Content>();
+  const [fileProblem, setFileProblem] = useState<string>();
+  const edits = useMemo(() => editsOf(base.content.text ?? '', content.text ?? ''), [base, content]);
+  const problem =
+    hex && !isHex(digitsOf(hex.text ?? ''))
+      ? 'Enter pairs of hex digits'
+      : sizeProblem('The value', content.bytes.length);
+  const replace = (bytes: Content) => onChange({ base, original: bytes, content: bytes });
+  const onHex = (text: string) => {
+    setHex(withText(noContent, text));
+    if (isHex(digitsOf(text))) replace(contentOf(bytesOf({ hex: digitsOf(text) })));
+  };
+  const onFile = (file: Content) => {
+    setFileProblem(undefined);
+    setHex(undefined);
+    replace(file);
+  };
+  return (
+    <>
+      {fileProblem && <Notice tone="bad" title="Cannot load the file">{`${fileProblem}.`}</Notice>}
+      {hex ? (
+        <ContentBox key="hex" label="Value in hex" content={hex} onInput={onHex} />
+      ) : (
+        <ContentBox
+          label="Value"
+          content={content}
+          edits={edits}
+          format={formatOf(name, '')}
+          onInput={(text) => onChange({ ...draft, content: withText(original, text) })}
+        />
+      )}
+      <div class="under">
+        <span class="standing">
+          <span role="status">{problem && <State tone="bad">{problem}</State>}</span>
+          <span class="quiet">{size(content.bytes.length)}</span>
+          {formOf(content) !== formOf(noContent) && <span class="faint">{formOf(content)}</span>}
+        </span>
+        <span class="actions">
+          <Checkbox checked={hex !== undefined} onChange={(on) => setHex(on ? hexDump(content) : undefined)}>
+            Edit as hex
+          </Checkbox>
+          <LoadFile onLoad={onFile} onProblem={setFileProblem} check={sizeProblem} />
+          <span class="decide">{actions(problem)}</span>
+        </span>
+      </div>
+    </>
+  );
+}
+
+function hexDump({ bytes }: Content): Content {
+  const lines = Array.from({ length: Math.ceil(bytes.length / bytesPerLine) }, (_, at) =>
+    hexOf(bytes.subarray(at * bytesPerLine, (at + 1) * bytesPerLine), ' '),
+  );
+  return withText(noContent, lines.join('\n'));
+}
+
+function digitsOf(text: string): string {
+  return text.replace(/\s/g, '');
+}
+
+function sizeProblem(what: string, bytes: number): string | undefined {
+  if (bytes <= limits.commandBytes) return undefined;
+  return `${what} has ${number(bytes)} bytes; the limit for a key and its value is ${size(limits.commandBytes)}`;
+}

@@ -1,0 +1,139 @@
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { connect, type QuorateClient } from '../../src/client/index.js';
+import { TestCluster } from '../support/cluster.js';
+import { HttpApi } from '../support/http-api.js';
+import { describeInBrowser, expectAccessible, follow, logIn, press, sees, setEditorText } from './in-browser.js';
+
+describeInBrowser('raw keys, roles and tokens in the console', (visit) => {
+  let cluster: TestCluster;
+  let root: QuorateClient;
+  let http: HttpApi;
+  beforeAll(async () => {
+    cluster = await TestCluster.start({ members: 1 });
+    const { auth } = cluster.client();
+    await auth.addRole('web', ['key readwrite app/*', 'key read shared/*']);
+    await auth.addUser('ann', { password: 'password of ann', roles: ['web'] });
+    await auth.enable('boss', 'password of boss');
+    root = connect({ endpoints: cluster.endpoints, user: 'boss', password: 'password of boss' });
+    http = new HttpApi(cluster.member('n1').client).as((await root.auth.login('boss', 'password of boss')).session);
+  });
+  afterAll(async () => {
+    await root?.close();
+    await cluster?.stop();
+  });
+
+  const put = (key: string, text: string) => http.call('PUT /key', { key, value: { text } });
+  const stored = async (key: string) => (await http.call('GET /key', { key })).current.value;
+  const type = (page: Page, text: string, label = 'Value') =>
+    setEditorText(page.getByRole('textbox', { name: label, exact: true }), text);
+
+  it('creates, edits and deletes keys, and resolves conflicts', async () => {
+    await put('shared/motd', 'hello');
+    const page = await (await visit(cluster.endpoints)).open('/keys?key=shared/motd');
+    await logIn(page, 'ann');
+    await sees(page, 'You do not have the permission "key write shared/motd"');
+
+    await press(page, 'New key');
+    await type(page, 'app/pool', 'Key');
+    await type(page, 'min=1\nidle=2\nmax=3');
+    await expectAccessible(page);
+    await press(page, 'Create key');
+    await press(page, 'Edit');
+    await type(page, 'min=5\nidle=2\nmax=3');
+    await put('app/pool', 'min=1\nidle=2\nmax=9');
+    await press(page, 'Save');
+    await sees(page, 'Merged changes');
+    await expectAccessible(page);
+    await press(page, 'Save merged value');
+    await press(page, 'Edit');
+    expect(await stored('app/pool')).toEqual({ text: 'min=5\nidle=2\nmax=9' });
+
+    await page.getByLabel('Edit as hex').check();
+    await type(page, '00 ff', 'Value in hex');
+    await put('app/pool', 'theirs');
+    await press(page, 'Save');
+    await press(page, 'Overwrite with my value');
+    await press(page, 'Delete');
+    expect(await stored('app/pool')).toEqual({ hex: '00ff' });
+    await expectAccessible(page);
+    await put('app/pool', 'changed again');
+    await press(page, 'Delete key');
+    await sees(page, 'The key has changed in the meantime');
+    await press(page, 'Close');
+    await sees(page.getByLabel('Value', { exact: true }), 'changed again');
+    await press(page, 'Delete');
+    await press(page, 'Delete key');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+
+    await Promise.all([put('app/a', ''), put('app/b', '')]);
+    await page.getByLabel('Key prefix').fill('app/');
+    await press(page, 'Delete prefix');
+    await page.getByLabel('Enter the prefix to confirm').fill('app/');
+    await press(page, 'Delete 2 keys');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    expect((await http.call('GET /keys', { prefix: 'app/' })).keys).toEqual([]);
+  });
+
+  it("shows a new token's secret once, revokes it, and ends a copy of the session at logout", async () => {
+    const visitor = await visit(cluster.endpoints);
+    const page = await visitor.open('/access?view=tokens');
+    await logIn(page, 'ann');
+    await press(page, 'New token');
+    await type(page, 'ci', 'Name');
+    await press(page, 'Add grant');
+    await page.getByLabel('Permission').selectOption('key read');
+    await page.getByLabel('Applies to').fill('app/*');
+    await expectAccessible(page);
+    await press(page, 'Create token');
+    const secret = await page.getByText(/^qt_/).innerText();
+    await expectAccessible(page);
+    expect(await http.as(secret).call('GET /session', {})).toMatchObject({ user: 'ann', may: { writeKeys: false } });
+    await press(page, 'Done');
+    await sees(page, 'key read app/*');
+    expect(await page.content()).not.toContain(secret);
+    await expectAccessible(page);
+    await press(page, 'Revoke ci of ann');
+    await press(page, 'Revoke token');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await expect(http.as(secret).call('GET /cluster', {})).rejects.toMatchObject({ status: 401 });
+
+    const copy = http.as((await visitor.context.cookies())[0]?.value ?? '');
+    await copy.call('GET /cluster', {});
+    await page.getByLabel('User menu for ann').click();
+    await press(page, 'Log out');
+    await sees(page, 'Log in to test');
+    await expect(copy.call('GET /cluster', {})).rejects.toMatchObject({ status: 401 });
+  });
+
+  it('manages roles and grants, and keeps the last administrator', async () => {
+    const page = await (await visit(cluster.endpoints)).open('/access?user=boss');
+    await logIn(page, 'boss');
+    await sees(page, 'boss is the last administrator who can log in');
+    for (const name of ['Revoke root', 'Delete'])
+      expect(await page.getByRole('button', { name, exact: true }).isDisabled()).toBe(true);
+    await press(page, 'Close');
+    await follow(page, 'Roles');
+    await press(page, 'New role');
+    await type(page, 'ops', 'Name');
+    await page.getByLabel('Applies to').fill('prod/*/a');
+    await press(page, 'Add role');
+    await sees(page, 'may have a * only at its end');
+    await page.getByLabel('Applies to').fill('prod');
+    await page.keyboard.press('Enter');
+    await page.mouse.move(0, 0);
+    await follow(page, 'ops');
+    await page.getByLabel('Permission').selectOption('audit');
+    await press(page, 'Add grant');
+    await sees(page, '2 grants');
+    await press(page, 'Revoke config read prod/*');
+    await sees(page, '1 grant');
+    await expectAccessible(page);
+    expect(await root.auth.roles()).toContainEqual({ name: 'ops', grants: ['audit'] });
+    await press(page, 'Delete');
+    await press(page, 'Delete role');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await expectAccessible(page);
+    expect((await root.auth.roles()).map(({ name }) => name)).toEqual(['web']);
+  });
+});
