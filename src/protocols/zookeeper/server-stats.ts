@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
 import { countOpenFiles, openFilesLimit } from '../../base/open-files.js';
+import { systemPaths } from '../../core/model/znode-path.js';
 import type { Connection } from './connection.js';
 import type { Shared } from './context.js';
 
@@ -103,6 +104,7 @@ export class ServerStats {
   /** The version must come first, because Datadog skips the first line. */
   private basics() {
     const { traffic, calls } = this.shared;
+    const { znodes } = calls.replica.machine;
     return {
       version: this.version,
       server_state: this.mode,
@@ -113,7 +115,8 @@ export class ServerStats {
       packets_sent: traffic.sent,
       num_alive_connections: this.connections.size,
       outstanding_requests: this.sum(({ outstanding }) => outstanding),
-      znode_count: calls.replica.machine.znodes.children.size + 1,
+      // The tree is not indexed until the cluster's first session.
+      znode_count: 1 + Math.max(znodes.children.size, systemPaths.length),
     };
   }
 

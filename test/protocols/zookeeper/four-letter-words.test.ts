@@ -46,6 +46,10 @@ test('mntr has the figures that monitors read, in the form that they parse', asy
   expect(Number(stats.open_file_descriptor_count)).toBeLessThan(Number(stats.max_file_descriptor_count));
 });
 
+test('the system nodes are counted before the first session', async () => {
+  expect(await monitor((await startMember()).address)).toMatchObject({ znode_count: '4', global_sessions: '0' });
+});
+
 test('the data size and the watch count follow changes through any protocol', async () => {
   const { address, replica, client } = await withClient();
   for (const command of [put('/b', 'long'), put('/b', 'v'), put('/c', 'v'), del('/c'), put('other', 'v')])
