@@ -19,6 +19,7 @@ import { quotaBugs } from './quota-bugs.js';
 import { readBugs } from './read-bugs.js';
 import { readerBugs } from './reader-bugs.js';
 import { watchBugs } from './watch-bugs.js';
+import { webhookBugs } from './webhook-bugs.js';
 
 export const mutants: readonly Mutant[] = [
   ...electionBugs,
@@ -39,4 +40,5 @@ export const mutants: readonly Mutant[] = [
   ...consulBugs,
   ...permissionBugs,
   ...quotaBugs,
+  ...webhookBugs,
 ];
