@@ -2,7 +2,7 @@
  * Compares three members with three ZooKeeper servers, using one client with 64 connections. Runs alternate between the
  * two, and each row shows the medians.
  *
- *    npm run bench -- zookeeper [--runs 3] [--seconds 3] [--warm-up 15] [--only setData|stale] [--profile]
+ *    npm run bench -- zookeeper [--runs 3] [--seconds 3] [--warm-up 15] [--tries 600] [--only setData|stale] [--profile]
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { parseArgs } from 'node:util';
@@ -26,6 +26,7 @@ const { values } = parseArgs({
     runs: { type: 'string', default: '3' },
     seconds: { type: 'string', default: '3' },
     'warm-up': { type: 'string', default: '15' },
+    tries: { type: 'string', default: '600' },
     only: { type: 'string' },
     profile: { type: 'boolean' },
   },
@@ -34,7 +35,7 @@ const seconds = Number(values.seconds);
 const connections = 64;
 /** Requests in flight per connection. */
 const depths = [1, 16];
-const staleTries = 600;
+const staleTries = Number(values.tries);
 const value = Buffer.alloc(256, 'v');
 
 interface Load {
