@@ -13,6 +13,7 @@ export interface TextQuery {
 /** The characters shown on each side of a match. Minified JSON is one long line. */
 const contextLength = 80;
 const lineFeed = 0x0a;
+const [dottedI, smallI, capitalSigma, finalSigma, smallSigma] = [0x130, 0x69, 0x3a3, 0x3c2, 0x3c3];
 
 /** Returns undefined for binary data. In text of an unknown encoding, the ASCII characters can still be found. */
 export function searchableText(value: Uint8Array): string | undefined {
@@ -24,7 +25,7 @@ export function searchableText(value: Uint8Array): string | undefined {
 
 /** Returns the first lines that contain the query, each with its first match. */
 export function matchingLines(text: string, query: TextQuery): Pick<FoundDocument, 'lines' | 'moreLines'> {
-  const [haystack, needle] = query.caseSensitive ? [text, query.text] : caseFolded(text, query.text);
+  const [haystack, needle] = query.caseSensitive ? [text, query.text] : [caseFolded(text), caseFolded(query.text)];
   const lines: FoundLine[] = [];
   let line = 1;
   let lineStart = 0;
@@ -51,15 +52,20 @@ export function matchingLines(text: string, query: TextQuery): Pick<FoundDocumen
   return { lines, moreLines: at >= 0 };
 }
 
-/** Lowercases a text and a query so that every character keeps its position. */
-function caseFolded(text: string, query: string): [string, string] {
-  const hasSigma = /[Σσς]/.test(query);
-  const fold = (original: string): string => {
-    // İ is the only character whose lowercase form is longer, and Σ the only one with two lowercase forms.
-    const lower = original.replaceAll('İ', 'i').toLowerCase();
-    return hasSigma ? lower.replaceAll('ς', 'σ') : lower;
-  };
-  return [fold(text), fold(query)];
+/**
+ * Lowercases a text so that every character keeps its position. İ is the only character whose lowercase form is longer,
+ * and Σ the only one with two lowercase forms.
+ */
+function caseFolded(text: string): string {
+  if (!/[İΣς]/.test(text)) return text.toLowerCase();
+  // Replace code units in place. replaceAll() would block for 100 ms on a value that is full of these characters.
+  const units = Buffer.from(text, 'utf16le');
+  for (let at = 0; at < text.length; at++) {
+    const unit = text.charCodeAt(at);
+    if (unit === dottedI) units.writeUInt16LE(smallI, 2 * at);
+    else if (unit === capitalSigma || unit === finalSigma) units.writeUInt16LE(smallSigma, 2 * at);
+  }
+  return units.toString('utf16le').toLowerCase();
 }
 
 function shortenStart(text: string): string {
