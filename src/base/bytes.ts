@@ -7,3 +7,8 @@ export function asBuffer(bytes: Uint8Array): Buffer {
 export function decodeJson<T>(bytes: Uint8Array): T {
   return JSON.parse(asBuffer(bytes).toString()) as T;
 }
+
+/** Formats a size for a message, with at most one decimal. */
+export function mebibytes(bytes: number): string {
+  return `${Number((bytes / 1024 ** 2).toFixed(1))} MiB`;
+}

@@ -2,6 +2,7 @@
  * Errors for requests that exceed the `limits` section of cluster.yml. Each names its setting in the message and in
  * `metadata.limit`.
  */
+import { mebibytes } from './bytes.js';
 import { QuorateError } from './errors.js';
 
 export function tooManyElements(maxElements: number): QuorateError {
@@ -28,8 +29,4 @@ export function watchMemoryFull(maxBytes: number): QuorateError {
 
 function overloaded(problem: string, limit: string): QuorateError {
   return new QuorateError('OVERLOADED', `too many requests: ${problem} (${limit})`, { limit });
-}
-
-function mebibytes(bytes: number): string {
-  return `${Number((bytes / 1024 ** 2).toFixed(1))} MiB`;
 }

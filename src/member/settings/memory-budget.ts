@@ -1,4 +1,5 @@
 /** A member's memory budget for data, from the settings or else from the V8 heap limit. */
+import { mebibytes } from '../../base/bytes.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { heapMiBFor, maxStartupDataOf, quotaOf } from '../../base/memory.js';
 
@@ -19,11 +20,7 @@ export function holdingOf(configured: number | undefined, heapBytes: number): Me
   if (configured === undefined) return { quotaBytes: quotaOf(heapBytes), maxBytes };
   if (configured <= maxBytes) return { quotaBytes: configured, maxBytes };
   throw new FatalError(
-    `the quota is ${mib(configured)}, but the V8 heap of ${mib(heapBytes)} can hold only ${mib(maxBytes)} of data: lower the quota, or start the member with NODE_OPTIONS=--max-old-space-size=${heapMiBFor(configured)}`,
+    `the quota is ${mebibytes(configured)}, but the V8 heap of ${mebibytes(heapBytes)} can hold only ${mebibytes(maxBytes)} of data: lower the quota, or start the member with NODE_OPTIONS=--max-old-space-size=${heapMiBFor(configured)}`,
     ExitCode.SETTINGS,
   );
-}
-
-function mib(bytes: number): string {
-  return `${Math.round(bytes / 1024 ** 2)} MiB`;
 }

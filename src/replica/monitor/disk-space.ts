@@ -5,6 +5,7 @@
  * a write checks it against the fullest disk (writes/disk-gate.ts). Older versions skip these messages, so they need no
  * feature level.
  */
+import { mebibytes } from '../../base/bytes.js';
 import type { MemberId } from '../../base/ids.js';
 import type { DiskUsage } from '../../storage/disk.js';
 import { DiskReport } from '../../wire/proto/gen/internal.js';
@@ -146,8 +147,6 @@ export class DiskSpace {
     this.alarms.set('disk', raised.disk);
   }
 }
-
-const mebibytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`;
 
 function lowMessage(name: string, { reserveBytes }: DiskStatus): string {
   const limit = reserveBytes > 0 ? `Below ${mebibytes(reserveBytes)}, writes that add data are rejected` : '';

@@ -8,6 +8,7 @@
  * floods the registry with large records.
  */
 
+import { mebibytes } from '../../base/bytes.js';
 import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -228,7 +229,7 @@ export class Quota {
   }
 
   private get size(): string {
-    return `${Math.round(this.quota / 2 ** 20)} MiB`;
+    return mebibytes(this.quota);
   }
 
   private get fullMessage(): string {
