@@ -1,4 +1,5 @@
 /** The real members of a round: sandboxed by fence.mjs, and monitored for crashes and errors. */
+import { nacosGrpcOffset } from '../../src/base/nacos-ports.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
 import { abridged, Failure } from './failure.js';
@@ -49,9 +50,13 @@ export class Members {
 
   async start(): Promise<void> {
     const { cluster } = this;
-    const peerPorts = cluster.members.map(({ peer }) => peer.split(':')[1]);
-    const preload = new URL(`fence.mjs?${[...this.mockPorts, this.dns.port, ...peerPorts]}`, import.meta.url);
-    for (const { name } of cluster.members) cluster.boot(name, { preload });
+    const portOf = (address = '') => Number(address.split(':')[1]);
+    const shared = [...this.mockPorts, this.dns.port, ...cluster.members.map(({ peer }) => portOf(peer))];
+    for (const { name, client, nacos, xds } of cluster.members) {
+      // A busy member connects to its own ports, to measure their listen backlog.
+      const own = [...[client, nacos, xds].map(portOf), portOf(nacos) + nacosGrpcOffset];
+      cluster.boot(name, { preload: new URL(`fence.mjs?${[...shared, ...own]}`, import.meta.url) });
+    }
     this.shouldRun = true;
     const isReady = (link: Link) =>
       link.http({ method: 'GET', path: '/readyz' }, undefined).then(

@@ -7,11 +7,14 @@
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
 
+/** A few slow turns, as at startup, are no sign of a backlog. */
+const minTurns = 4;
 const loopbackOf: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '::1' };
 
 export class ListenBacklog {
   /** When the backlog was last seen empty, or the last probe ended. Undefined while the backlog is empty. */
   private busySince: number | undefined;
+  private busyTurns = 0;
   private hasAcceptedInTurn = false;
   private probe: { readonly socket: Socket; readonly startedAt: number } | undefined;
 
@@ -32,12 +35,14 @@ export class ListenBacklog {
   private readonly endTurn = (): void => {
     if (!this.hasAcceptedInTurn) {
       this.busySince = undefined;
+      this.busyTurns = 0;
       this.probe?.socket.destroy();
       this.probe = undefined;
       return;
     }
     this.hasAcceptedInTurn = false;
     setImmediate(this.endTurn);
+    if (++this.busyTurns < minTurns) return;
     const now = performance.now();
     if (now - (this.probe?.startedAt ?? this.busySince ?? now) < limits.slowAcceptMs) return;
     if (this.probe) this.onSlow();

@@ -1,6 +1,8 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
-import { expect, onTestFinished, test } from 'vitest';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { limits } from '../../../src/base/limits.js';
 import { ListenBacklog } from '../../../src/net/connections/listen-backlog.js';
 
 const nothing = new Int32Array(new SharedArrayBuffer(4));
@@ -43,4 +45,13 @@ test('reports a long backlog, but not a steady stream of connections that are ac
 
   await Promise.all(Array.from({ length: 150 }, () => visit(port.number)));
   expect(port.isSlow).toBe(true);
+});
+
+test('does not probe because of a single long turn', async () => {
+  const address = vi.fn();
+  const backlog = new ListenBacklog(address, () => {});
+  backlog.onConnection();
+  Atomics.wait(nothing, 0, 0, limits.slowAcceptMs + 10);
+  await nextTurn();
+  expect(address).not.toHaveBeenCalled();
 });
