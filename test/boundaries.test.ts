@@ -35,11 +35,11 @@ const narrower: Readonly<Record<string, string>> = {
   'member/settings': 'base net/tls',
 };
 
-/** The pure cores, and the packages that each may use. Of node:net they use only isIP. */
+/** The pure cores, and the packages that each may use. Of node:net they use only isIP, and of node:crypto only createHash. */
 const pure: Readonly<Record<string, readonly string[]>> = {
   'core/raft': [],
-  'core/model': ['node:net'],
-  'core/machine': ['node:net', 'sorted-btree'],
+  'core/model': ['node:net', 'node:crypto'],
+  'core/machine': ['node:net', 'node:crypto', 'sorted-btree'],
 };
 
 /** Identifiers that read a clock, use randomness, wait or do I/O. */

@@ -6,8 +6,8 @@ import { type Key, keyOfText } from '../../base/ids.js';
 import { prefixRange, TO_THE_END } from '../../base/ranges.js';
 import { nodeRoot, keyPart as part, textOfKeyPart } from '../../core/model/agent-record.js';
 import { agentRoot, checkRoot, claimRoot, consulRoot, sessionRoot, ttlRoot } from '../../core/model/consul-keys.js';
+import { sanitizeName } from '../../core/model/sanitize-name.js';
 import type { KeyRange } from '../../replica/watch/types.js';
-import { sanitizeName } from '../../server/registry/sanitize-name.js';
 import { consulError } from './errors.js';
 
 /** Prefix of the index from a node and service ID to the key of the instance. */

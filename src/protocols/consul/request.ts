@@ -3,8 +3,8 @@
 import { isIP } from 'node:net';
 import type * as z from 'zod';
 import { isLoopback, parseAddress } from '../../base/address.js';
+import { sanitizeName } from '../../core/model/sanitize-name.js';
 import type { HttpCall, HttpResponse } from '../../server/http/http-call.js';
-import { sanitizeName } from '../../server/registry/sanitize-name.js';
 import { forwardingAgent, unknownAgent } from './agent-leases.js';
 import { consulError } from './errors.js';
 import { decodeBody } from './json-body.js';

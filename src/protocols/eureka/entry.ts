@@ -7,7 +7,7 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import { instanceFromVersion } from '../../core/model/instance.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { instanceKey } from '../../core/model/registry-keys.js';
-import { sanitizeName } from '../../server/registry/sanitize-name.js';
+import { sanitizeName } from '../../core/model/sanitize-name.js';
 import { Health } from '../../wire/proto/gen/quorate/v1/Health.js';
 import type { Instance } from '../../wire/proto/gen/quorate.js';
 import { defaultCountry, defaultLease, defaultSecurePort, type Registration, storedDetails } from './registration.js';

@@ -5,8 +5,8 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import { allowedBy, need, type RequiredPermission } from '../../core/model/grant.js';
 import { SERVICE_ROOT, settingsKey } from '../../core/model/registry-keys.js';
 import type { Rights } from '../../core/model/rights.js';
+import { sanitizeName } from '../../core/model/sanitize-name.js';
 import type { Replica } from '../../replica/types.js';
-import { sanitizeName } from '../../server/registry/sanitize-name.js';
 import type { Details, Entry } from './entry.js';
 import { foldCase, foreignVips, withoutVips } from './vip-addresses.js';
 

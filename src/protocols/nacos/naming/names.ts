@@ -2,8 +2,8 @@
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { instanceKey } from '../../../core/model/registry-keys.js';
+import { isSanitized, sanitizeName } from '../../../core/model/sanitize-name.js';
 import { invalidField, shown } from '../../../core/model/validate.js';
-import { isSanitized, sanitizeName } from '../../../server/registry/sanitize-name.js';
 
 export const defaultGroup = 'DEFAULT_GROUP';
 export const defaultCluster = 'DEFAULT';

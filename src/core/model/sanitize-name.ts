@@ -1,6 +1,10 @@
-/** Maps service and instance names from protocols with looser naming rules to valid Quorate names. */
-import { createHash } from 'node:crypto';
+/**
+ * Maps service and instance names from protocols with looser naming rules to valid Quorate names. The state machine
+ * uses the mapping too, so a change needs a feature level.
+ */
+
 import { limits } from '../../base/limits.js';
+import { sha256 } from './digest.js';
 
 const plainName = new RegExp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,${limits.nameLength - 1}}$`);
 const generatedPrefix = 'x--';
@@ -14,7 +18,7 @@ const generatedName = new RegExp(`^${generatedPrefix}[A-Za-z0-9-]{0,${readableLe
 export function sanitizeName(text: string): string {
   if (plainName.test(text) && !text.startsWith(generatedPrefix)) return text;
   const readable = text.replace(/[^A-Za-z0-9]+/g, '-').slice(0, readableLength);
-  return `${generatedPrefix}${readable}-${createHash('sha256').update(text).digest('hex').slice(0, 16)}`;
+  return `${generatedPrefix}${readable}-${sha256(text).slice(0, 16)}`;
 }
 
 /** Whether a name has the form that sanitizeName generates. */
