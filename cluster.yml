@@ -214,6 +214,14 @@ eureka:
 # zookeeper:
 #   # Serve the ZooKeeper protocol. Version 0.2.0 rejects this section. Default: true
 #   enabled: true
+#   # Base paths that Curator's service discovery, Spring Cloud Zookeeper and Dubbo share with the service registry, such
+#   # as [/services] or [{ path: /services, namespace: prod }]. A path is in effect while any member lists it. Each entry
+#   # is a path, or has these fields. Default: none
+#   # - `path`: the base path, including any chroot. Required.
+#   # - `namespace`: the namespace of its services. Default: default
+#   # - `format`: the clients that read instances from other protocols: spring, dubbo, curator (no payload), or auto,
+#   #   which is dubbo for Dubbo's providers and spring for all others. Default: auto
+#   discovery: []
 
 # nacos:
 #   # Namespace that Nacos clients get by default, which they call public. Members serve Nacos' protocol only if they

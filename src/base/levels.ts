@@ -105,6 +105,8 @@ export const since = {
   releaseTargets: 14,
   /** A change to users or roles can ask to be rejected if no administrator with a password would remain. */
   lockoutCheck: 14,
+  /** Znodes under the base paths of `zookeeper.discovery` and service instances are derived from each other. */
+  zookeeperDiscovery: 14,
 } as const;
 
 /** The highest feature level that this version supports. */

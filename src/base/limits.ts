@@ -489,6 +489,9 @@ export const limits = {
    * level.
    */
   znodePathBytes: 16_000,
+  /** A larger znode is not parsed as a service instance. A change needs a feature level. */
+  znodeInstanceBytes: 64 * KiB,
+  zookeeperBasePaths: 16,
   znodeDepth: 128,
   /** Maximum entries in a znode's ACL, and characters per entry. */
   znodeAclEntries: 64,

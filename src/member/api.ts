@@ -4,6 +4,7 @@
 
 import type { Socket } from 'node:net';
 import { parseAddress } from '../base/address.js';
+import type { BasePath } from '../base/base-paths.js';
 import { type ConfiguredLimits, callerLimits } from '../base/caller-limits.js';
 import type { Component } from '../base/components.js';
 import type { FatalError } from '../base/errors.js';
@@ -39,6 +40,7 @@ import type { NacosSettings } from '../protocols/nacos/namespaces.js';
 import { prometheusPath, servePrometheus } from '../protocols/prometheus/prometheus.js';
 import { nativeServices, serveQuorate } from '../protocols/quorate/quorate.js';
 import { lazyXds } from '../protocols/xds/lazy.js';
+import { DiscoveryKeeper } from '../protocols/zookeeper/discovery-keeper.js';
 import { lazyZooKeeper } from '../protocols/zookeeper/lazy.js';
 import type { Alarms } from '../replica/monitor/alarms.js';
 import type { Replica } from '../replica/types.js';
@@ -97,6 +99,7 @@ export interface ApiOptions {
   readonly apollo?: Pick<ApolloSettings, 'publicNamespaces'>;
   /** host:port of the dedicated ZooKeeper port. */
   readonly zookeeper?: string | undefined;
+  readonly zookeeperDiscovery?: readonly BasePath[];
   /** host:port of Nacos' HTTP port. Its gRPC port is 1000 higher. */
   readonly nacosAddress?: string | undefined;
   readonly nacos?: NacosSettings;
@@ -179,9 +182,20 @@ export function assembleApi(options: ApiOptions): Api {
   const eureka = mountEureka(mount);
   mountApollo(mount);
   const mounts = new MountKeeper(replica, options.consul?.mounts ?? [], options.alarms, log);
+  const discovery = new DiscoveryKeeper(replica, options.zookeeperDiscovery ?? [], log);
 
   const monitors = options.alarms ? [records, new MasterKeyMonitor(replica, options.alarms, log)] : [];
-  const components = [webhooks, consul, eureka, port, health, mounts, new QuotaMonitor(calls, log), ...monitors];
+  const components = [
+    webhooks,
+    consul,
+    eureka,
+    port,
+    health,
+    mounts,
+    discovery,
+    new QuotaMonitor(calls, log),
+    ...monitors,
+  ];
   return { calls, port, webhooks, components };
 }
 

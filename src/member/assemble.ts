@@ -198,6 +198,7 @@ function apiSettings(context: MemberContext) {
     address: boundAddress(self.clientAddress, settings),
     probes: bound(self.probesAddress),
     zookeeper: bound(self.zookeeperAddress),
+    zookeeperDiscovery: settings.zookeeperDiscovery,
     nacosAddress: bound(self.nacosAddress),
     nacos: settings.nacos,
     xds:

@@ -1,6 +1,8 @@
 /** Encodes and decodes a znode's metadata as the ZnodeRecord message. */
 
-import type { ZnodeRecord } from '../core/model/znode.js';
+import { payloadFormats } from '../base/base-paths.js';
+import { keyBytes, keyOf } from '../base/ids.js';
+import type { InstanceLink, ZnodeRecord } from '../core/model/znode.js';
 import { OPEN_ACL, unpackedAcl } from '../core/model/znode-acl.js';
 import * as wire from '../wire/proto/gen/internal.js';
 
@@ -20,6 +22,7 @@ export function encodeZnode(record: Readonly<ZnodeRecord>): Buffer {
     ttlMs: record.ttlMs || undefined,
     deadline: record.deadline || undefined,
     acl: record.acl === OPEN_ACL ? undefined : [...record.acl],
+    link: record.link && linkToMessage(record.link),
   });
 }
 
@@ -39,5 +42,19 @@ export function decodeZnode(value: Buffer): ZnodeRecord {
     isContainer: record.isContainer,
     ttlMs: record.ttlMs,
     deadline: record.deadline,
+    link: record.link ? linkFromMessage(record.link) : undefined,
   };
+}
+
+function linkToMessage(link: InstanceLink): wire.ZnodeLinkIn {
+  const instance = keyBytes(link.instance);
+  if (link.kind === 'derived') return { instance, format: link.format, digest: link.digest };
+  return { instance, isHidden: link.kind === 'hidden' || undefined };
+}
+
+function linkFromMessage(message: wire.ZnodeLink): InstanceLink {
+  const instance = keyOf(message.instance);
+  const format = payloadFormats.find((each) => each === message.format);
+  if (format) return { kind: 'derived', instance, format, digest: message.digest };
+  return { kind: message.isHidden ? 'hidden' : 'registered', instance };
 }

@@ -7,6 +7,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { silentLog } from '../../src/base/log.js';
 import { decodeCommand, encodeCommand } from '../../src/replica/codec/command-codec.js';
+import { basePath, setBasePaths } from '../protocols/zookeeper/curator-nodes.js';
 import { startApi } from '../server/api-client.js';
 import { freeNacosPort, freePort } from '../support/ports.js';
 import { operations, prepare, randomCaseOf, runCase, type Scene, sharedNumbers } from './cases.js';
@@ -25,6 +26,7 @@ async function startMember() {
     nacosAddress,
     xds,
     enabled: { apollo: true },
+    zookeeperDiscovery: [basePath('/services', 'default')],
     keyFile: await writeKeyFile(directory),
   });
   const link = new Link(`127.0.0.1:${api.server.port}`, undefined, new Link(nacosAddress), new Link(address));
@@ -36,6 +38,7 @@ async function startMember() {
   // Drop the other members: they never respond, and a master key is usable only once all members have it.
   Object.assign(api.replica, { members: api.replica.members.slice(0, 1) });
   api.replica.level = KNOWN_LEVEL;
+  api.replica.apply(setBasePaths(basePath('/services', 'default')));
   api.replica.advance(1);
   const port = await freePort();
   const scene: Scene = { link, guard: new TargetGuard([port]), tokens: {}, mocks: placeholdersFor(port, port) };

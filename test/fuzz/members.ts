@@ -41,6 +41,7 @@ export class Members {
       logLevel: 'error',
       settings: [
         `eureka: ${JSON.stringify({ peers })}`,
+        'zookeeper: { discovery: [/services] }',
         'apollo: { enabled: true, publicNamespaces: [infra/db] }',
       ].join('\n'),
     });

@@ -30,6 +30,8 @@ const ZNODE_BYTES = 320;
 const ACL_ENTRY_BYTES = 200;
 export const CHILD_BYTES = 64;
 export const PARENT_BYTES = 300;
+/** The cost of a znode's link to an instance, with its entry in the index of links. */
+const LINK_BYTES = 320;
 
 export interface Contents {
   /** The number of indexed keys (including deleted ones), the number of live keys, and the total length of all keys. */
@@ -65,6 +67,10 @@ export function memoryOfZnode(path: string, acl: Acl): number {
   let bytes = ZNODE_BYTES + path.length;
   if (acl !== OPEN_ACL) for (const { scheme, id } of acl) bytes += ACL_ENTRY_BYTES + 2 * (scheme.length + id.length);
   return bytes;
+}
+
+export function memoryOfLink(instance: string): number {
+  return LINK_BYTES + instance.length;
 }
 
 /** Returns a lower bound on the bytes that a compaction would reclaim from deleted keys and superseded versions. */

@@ -3,6 +3,7 @@ import { type Key, NO_LEASE } from '../../base/ids.js';
 import { LEASED_KEY_BYTES, memoryOfKey } from './footprint.js';
 import type { Parts } from './parts.js';
 import { surchargeOf } from './surcharge.js';
+import { growthOfDiscovery } from './znodes/discovery/growth.js';
 
 /**
  * How a command affects the size of the state:
@@ -29,9 +30,11 @@ export const plainGrowth: Readonly<Record<GrowthKind, Growth>> = {
   new: { kind: 'new', bytes: 512, surcharge: 0 },
 };
 
-export function growthOfPut({ keys, znodes }: Parts, key: Key, value: Uint8Array, lease = NO_LEASE): Growth {
-  const surcharge = surchargeOf(key, value) - keys.surcharges.of(key);
-  if (keys.index.get(key)?.live) return { kind: 'change', bytes: 0, surcharge };
+export function growthOfPut(parts: Parts, key: Key, value: Uint8Array, lease = NO_LEASE): Growth {
+  const { keys, znodes } = parts;
+  const derived = growthOfDiscovery(parts, key, value);
+  const surcharge = surchargeOf(key, value) - keys.surcharges.of(key) + derived.surcharge;
+  if (keys.index.get(key)?.live) return { kind: derived.bytes > 0 ? 'new' : 'change', bytes: derived.bytes, surcharge };
   const bytes = memoryOfKey(key) + (lease === NO_LEASE ? 0 : LEASED_KEY_BYTES) + znodes.bytesToIndex(key);
-  return { kind: 'new', bytes, surcharge };
+  return { kind: 'new', bytes: bytes + derived.bytes, surcharge };
 }

@@ -14,12 +14,14 @@ import type { LeaseTable } from './leases/leases.js';
 import type { QuotaTable } from './quotas/table.js';
 import type { ServiceTable } from './registry/services.js';
 import type { WebhookTable } from './webhooks/table.js';
+import type { DiscoveryView } from './znodes/discovery/types.js';
 import type { ZnodeTree } from './znodes/tree.js';
 
 export interface Parts {
   readonly keys: KeySpace;
   readonly leases: LeaseTable;
   readonly znodes: ZnodeTree;
+  readonly discovery: DiscoveryView;
   readonly documents: DocumentVersions;
   readonly releases: ReleaseTable;
   readonly proposals: ProposalTable;

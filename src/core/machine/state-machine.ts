@@ -84,6 +84,7 @@ import type {
   Write,
 } from './types.js';
 import { WebhookTable, type WebhookView } from './webhooks/table.js';
+import { Discovery } from './znodes/discovery/discovery.js';
 import { ZnodeTree } from './znodes/tree.js';
 
 /** A record in a snapshot of the state machine. */
@@ -107,6 +108,7 @@ export class StateMachine {
   private readonly origins = new OriginTable(this.journal);
   private readonly keys: KeySpace;
   private readonly compaction: Compaction;
+  private readonly discovery = new Discovery(() => this.parts);
   private readonly parts: Parts;
   private readonly boundsAt: BoundsAt;
   private appliedTerm: Term = termOf(0);
@@ -126,6 +128,7 @@ export class StateMachine {
     this.parts = {
       keys: this.keys,
       znodes: new ZnodeTree(this.keys, this.journal, () => this.parts),
+      discovery: this.discovery,
       leases,
       services,
       secrets: new SecretView(this.keys, documents),
@@ -145,6 +148,7 @@ export class StateMachine {
       batchIndex: indexOf(0),
       chosenIds: 0,
     };
+    this.keys.beforeCommit = this.discovery.beforeCommit;
   }
 
   get revision(): Revision {
@@ -211,6 +215,10 @@ export class StateMachine {
   get znodes(): ZnodeTree {
     return this.parts.znodes;
   }
+  /** The entries of `zookeeper.discovery` that are in effect. */
+  get basePaths(): Discovery['paths'] {
+    return this.discovery.paths;
+  }
   get clock(): Parts['clock'] {
     return this.parts.clock;
   }
@@ -230,6 +238,7 @@ export class StateMachine {
         this.parts.documents.load(record.version);
         this.parts.releases.load(record.version);
         this.parts.proposals.load(record.version);
+        this.discovery.load(record.version);
         return;
       case 'lease':
         if (record.lease !== undefined) this.parts.leases.load(record.id, record.lease);
@@ -277,8 +286,8 @@ export class StateMachine {
 
   /**
    * Applies a committed entry. It advances the clock, runs the commands, and then does a bounded amount of background
-   * work: lease expiry, resetting the health of instances that lost their checks, and compaction. Commands run before
-   * expiry, so a keep-alive in the entry saves a lease that the entry's clock would expire.
+   * work: lease expiry, resetting the health of instances that lost their checks, the discovery sweep, and compaction.
+   * Commands run before expiry, so a keep-alive in the entry saves a lease that the entry's clock would expire.
    * @param own returns true if this member has callers waiting for that origin's commands. Only those get outcomes.
    */
   apply(batch: Batch, own: (member: MemberId, incarnation: number) => boolean): Applied {
@@ -300,6 +309,7 @@ export class StateMachine {
     for (const run of batch.runs) this.applyRun(run, own(run.member, run.incarnation) ? outcomes : undefined);
     expire(parts);
     continueHealthResets(parts);
+    this.discovery.continueSweep();
     const znodeEvents = parts.znodes.endBatch(parts.bounds.expiriesPerEntry);
     this.compaction.scrub();
     this.keys.pending.endBatch(batch.index);
@@ -559,7 +569,8 @@ export class StateMachine {
       keys: this.keys.index.live,
       leases: leases.size,
       nextDeadline: next,
-      backlog: this.compacting || services.hasWork || (next !== undefined && next <= this.clock),
+      backlog:
+        this.compacting || services.hasWork || this.discovery.isSweeping || (next !== undefined && next <= this.clock),
     };
   }
 

@@ -1,4 +1,5 @@
 /** Znode metadata and operations. The error codes are those of the ZooKeeper protocol. */
+import type { PayloadFormat } from '../../base/base-paths.js';
 import type { Key, LeaseId } from '../../base/ids.js';
 import { need, type RequiredPermission } from './grant.js';
 import { type Acl, OPEN_ACL } from './znode-acl.js';
@@ -34,7 +35,26 @@ export interface ZnodeEvent {
   readonly acl: Acl;
   /** The parent's ACL, or undefined if the parent's children did not change. */
   readonly parentAcl: Acl | undefined;
+  /** The key of the instance that the znode is derived from, or that implies it as a parent. */
+  readonly derivedFrom?: Key | undefined;
 }
+
+export interface DerivedLink {
+  readonly kind: 'derived';
+  readonly instance: Key;
+  readonly format: PayloadFormat;
+  /** A hash of the instance's fields that the data shows. */
+  readonly digest: string;
+}
+
+/** A `hidden` znode is a registered one that readers do not see, because its instance is drained or failing. */
+export interface RegisteredLink {
+  readonly kind: 'registered' | 'hidden';
+  readonly instance: Key;
+}
+
+/** Ties a znode to the key of a service instance. See core/machine/znodes/discovery. */
+export type InstanceLink = DerivedLink | RegisteredLink;
 
 /** The znode metadata that an import preserves. Timestamps come from the leader's wall clock. */
 export interface ZnodeHistory {
@@ -66,6 +86,7 @@ export interface ZnodeRecord extends ZnodeHistory {
   ttlMs: number;
   /** The cluster time after which the znode is deleted if it has no children, or 0 if it never expires. */
   deadline: number;
+  link: InstanceLink | undefined;
 }
 
 export function newRecord(zxid: number, wallMs: number): ZnodeRecord {
@@ -83,6 +104,7 @@ export function newRecord(zxid: number, wallMs: number): ZnodeRecord {
     isContainer: false,
     ttlMs: 0,
     deadline: 0,
+    link: undefined,
   };
 }
 
@@ -105,6 +127,7 @@ export function copyOfRecord(record: Readonly<ZnodeRecord>): ZnodeRecord {
     isContainer: record.isContainer,
     ttlMs: record.ttlMs,
     deadline: record.deadline,
+    link: record.link,
   };
 }
 

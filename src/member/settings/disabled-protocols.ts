@@ -28,6 +28,7 @@ export function withoutDisabledProtocols(settings: Settings): Settings {
       dnsAddress: unlessDisabled('consul', 'consul.dns', consul.dnsAddress),
     },
     eureka: { ...eureka, peers: unlessDisabled('eureka', 'eureka.peers', eureka.peers) ?? [] },
+    zookeeperDiscovery: unlessDisabled('zookeeper', 'zookeeper.discovery', settings.zookeeperDiscovery) ?? [],
     notes,
   };
 }

@@ -1,8 +1,10 @@
 /** The schema of cluster.yml. Each message is appended to "<file>:<line>:<column>: <field>". */
+
 import { isIP } from 'node:net';
 import * as z from 'zod';
 import { type Address, formatAddress, isHost, isLoopback, isUnspecified, parseAddress } from '../../base/address.js';
 import { present } from '../../base/assert.js';
+import { discoveryFormats, isBasePath, overlaps } from '../../base/base-paths.js';
 import { durationHelp, formatDuration, parseDuration } from '../../base/duration.js';
 import { limits } from '../../base/limits.js';
 import { nacosGrpcAddress, nacosGrpcOffset } from '../../base/nacos-ports.js';
@@ -310,6 +312,28 @@ const eureka = section({
     .default([]),
 });
 
+const basePathHelp =
+  'must be a ZooKeeper path such as /services: ASCII, at most 8 levels, no trailing slash, and not under /quorate or /zookeeper';
+
+const basePath = section({
+  path: z.string({ error: basePathHelp }).refine((path): boolean => isBasePath(path), basePathHelp),
+  namespace: name.default('default'),
+  format: choice(discoveryFormats).default('auto'),
+});
+
+const basePaths = z
+  .array(
+    z.preprocess((entry) => (typeof entry === 'string' ? { path: entry } : entry), basePath),
+    { error: 'must be a list, such as [/services] or [{ path: /services, namespace: prod }]' },
+  )
+  .max(limits.zookeeperBasePaths, `must not have more than ${limits.zookeeperBasePaths} entries`)
+  .superRefine((all, context) => {
+    for (const [at, { path }] of all.entries()) {
+      const other = all.slice(0, at).find((each) => overlaps(each.path, path));
+      if (other) context.addIssue({ code: 'custom', path: [at], message: `overlaps ${other.path}` });
+    }
+  });
+
 const nacos = section({
   namespace: name.default('default'),
   namespaces: z
@@ -402,7 +426,7 @@ export const settingsSchema = section({
   consul: consul.prefault({}),
   eureka: eureka.prefault({}),
   apollo: apollo.prefault({}),
-  zookeeper: section({ enabled }).prefault({}),
+  zookeeper: section({ enabled, discovery: basePaths.default([]) }).prefault({}),
   nacos: nacos.prefault({}),
   xds: section({ advertise: address.optional() }).prefault({}),
   prometheus: section({ enabled }).prefault({}),

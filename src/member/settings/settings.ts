@@ -5,9 +5,10 @@ import path from 'node:path';
 import { type Document, LineCounter, parseDocument, visit } from 'yaml';
 import type { z } from 'zod';
 import { formatAddress } from '../../base/address.js';
+import type { BasePath } from '../../base/base-paths.js';
 import type { ConfiguredLimits } from '../../base/caller-limits.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
-import type { ClusterId, MemberId } from '../../base/ids.js';
+import { type ClusterId, keyOfText, type MemberId } from '../../base/ids.js';
 import type { EnabledProtocols } from '../../base/optional-protocols.js';
 import { decodeTextFile } from '../../base/text-file.js';
 import { isInUse, resolveUserPath, type UserPath } from '../../base/user-path.js';
@@ -119,6 +120,7 @@ export interface Settings {
   readonly eureka: Omit<SettingsFile['eureka'], 'enabled'>;
   /** "host:port" under which xDS clients reach all members, if any. */
   readonly xdsAdvertised?: string | undefined;
+  readonly zookeeperDiscovery: readonly BasePath[];
   readonly nacos: SettingsFile['nacos'];
   readonly apollo: Omit<SettingsFile['apollo'], 'enabled'>;
   readonly audit: Pick<SettingsFile['audit'], 'mode' | 'reads' | 'files'> & {
@@ -338,6 +340,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
       dnsAddress: consul.dns && formatAddress(consul.dns),
     },
     eureka,
+    zookeeperDiscovery: settings.zookeeper.discovery.map((base) => ({ ...base, path: keyOfText(base.path) })),
     nacos: settings.nacos,
     apollo,
     xdsAdvertised: settings.xds.advertise && formatAddress(settings.xds.advertise),

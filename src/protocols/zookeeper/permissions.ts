@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import type { Key, Principal } from '../../base/ids.js';
 import { prefixEnd } from '../../base/ranges.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
+import { instancePermission } from '../../core/model/instance-permission.js';
 import { childPrefix, systemPaths } from '../../core/model/znode-path.js';
 import { Caller, type Suspendable } from '../../server/call/caller.js';
 import type { Calls } from '../../server/call/calls.js';
@@ -58,6 +59,31 @@ export function needToSee({ rights }: Caller, path: Key): RequiredPermission {
   const prefix = childPrefix(path);
   const below = need.some(need.keys('read', prefix, prefixEnd(prefix)));
   return rights.allows(below) ? below : own;
+}
+
+/** Returns the permission that a derived znode requires in addition, or undefined for any other znode. */
+export function needForDerived({ machine }: Caller, path: Key): RequiredPermission | undefined {
+  const link = machine.znodes.records.get(path)?.link;
+  return link?.kind === 'derived' ? instancePermission('read', link.instance) : undefined;
+}
+
+/**
+ * Returns false for a child that service discovery keeps out of a list: a hidden znode, a derived znode that the caller
+ * may not read, or a parent that exists only because of such znodes.
+ */
+export function isListed(caller: Caller, path: Key): boolean {
+  const { rights, machine } = caller;
+  const { records, children } = machine.znodes;
+  const link = records.get(path)?.link;
+  if (link) return link.kind === 'registered' || (link.kind === 'derived' && mayReadInstance(caller, link.instance));
+  if (rights.isAdmin || machine.leaseOf(path) !== undefined) return true;
+  const below = children.of(path);
+  for (const child of below) if (records.get(child)?.link?.kind !== 'derived' || isListed(caller, child)) return true;
+  return below.size === 0;
+}
+
+export function mayReadInstance({ rights }: Caller, instance: Key): boolean {
+  return rights.isAdmin || rights.allows(instancePermission('read', instance));
 }
 
 export function sees(caller: Caller, path: Key): boolean {

@@ -9,14 +9,14 @@ import { prefixEnd } from '../../base/ranges.js';
 import type { ZnodeTree } from '../../core/machine/znodes/tree.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { statOf, type Znode, ZnodeCode } from '../../core/model/znode.js';
-import { type AclEntry, Permission, permits } from '../../core/model/znode-acl.js';
+import { type AclEntry, Permission, permits, READ_ONLY_ACL } from '../../core/model/znode-acl.js';
 import { childPrefix, ROOT } from '../../core/model/znode-path.js';
 import type { Caller } from '../../server/call/caller.js';
 import type { Client } from './context.js';
 import { nameIn } from './credentials.js';
 import { JuteError, type JuteReader } from './jute/reader.js';
 import { beginPart, endParts, Op, readParts, writeAcl, writeFailedPart, writeStat } from './jute/records.js';
-import { needToRead, needToSee, sees } from './permissions.js';
+import { isListed, needForDerived, needToRead, needToSee, sees } from './permissions.js';
 import type { Read } from './request.js';
 import { Watch } from './watches.js';
 
@@ -66,7 +66,9 @@ class NodeRead implements Read {
   needs(caller: Caller): readonly RequiredPermission[] {
     const { op, path } = this;
     if (op === Op.getAllChildrenNumber) return [need.keys('read', childPrefix(path), prefixEnd(childPrefix(path)))];
-    return [op === Op.getData || op === Op.getAcl ? needToRead(path) : needToSee(caller, path)];
+    const own = op === Op.getData || op === Op.getAcl ? needToRead(path) : needToSee(caller, path);
+    const derived = needForDerived(caller, path);
+    return derived ? [own, derived] : [own];
   }
 
   writeReply(): ZnodeCode {
@@ -90,7 +92,8 @@ class NodeRead implements Read {
     const { op, path, client } = this;
     // Among reads, ZooKeeper validates the path only for exists.
     if (op === Op.exists && path.includes('\0')) return ZnodeCode.badArguments;
-    const node = this.tree.get(path);
+    // The owner of a hidden znode is told that it exists, or Curator's PersistentNode would create it in a loop.
+    const node = this.tree.read(path, op === Op.exists ? client.session.id : undefined);
     if (op !== Op.exists) {
       if (!node) return ZnodeCode.noNode;
       const enough = op === Op.getAcl ? Permission.read | Permission.admin : Permission.read;
@@ -103,11 +106,11 @@ class NodeRead implements Read {
   private write(node: Znode): void {
     const { op, path, tree } = this;
     const { out, credentials } = this.client;
-    if (op === Op.getAllChildrenNumber) out.int(descendants(tree, path));
+    if (op === Op.getAllChildrenNumber) out.int(descendants(tree, path) - hiddenBelow(tree, path));
     if (op === Op.getChildren || op === Op.getChildren2) this.writeChildren();
     if (op === Op.getAllChildrenNumber || op === Op.getChildren) return;
     const data = tree.dataOf(path, node);
-    const { acl } = node.record;
+    const acl = node.record.link?.kind === 'derived' ? READ_ONLY_ACL : node.record.acl;
     if (op === Op.getData) out.bytes(data);
     if (op === Op.getAcl) writeAcl(out, permits(acl, Permission.admin, credentials.identities) ? acl : acl.map(masked));
     writeStat(out, statOf(node, data?.length ?? 0));
@@ -126,7 +129,9 @@ class NodeRead implements Read {
 
   private visibleChildren(prefix: Key): Key[] {
     const { caller } = this.client.credentials;
-    const all = [...this.tree.children.of(this.path)];
+    const { children, records } = this.tree;
+    const stored = [...children.of(this.path)];
+    const all = records.links.isEmpty ? stored : stored.filter((child) => isListed(caller, child));
     const seesAll = caller.rights.allows(need.keys('read', prefix, prefixEnd(prefix)));
     return seesAll ? all : all.filter((child) => sees(caller, child));
   }
@@ -140,6 +145,13 @@ function descendants(tree: ZnodeTree, path: Key): number {
   if (path === ROOT) return tree.children.size;
   let count = 0;
   for (const child of tree.children.of(path)) count += 1 + descendants(tree, child);
+  return count;
+}
+
+function hiddenBelow(tree: ZnodeTree, path: Key): number {
+  let count = 0;
+  for (const [parent, hidden] of tree.records.links.hidden)
+    if (childPrefix(parent).startsWith(childPrefix(path))) count += hidden;
   return count;
 }
 

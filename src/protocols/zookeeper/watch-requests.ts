@@ -1,8 +1,7 @@
 /** ZooKeeper requests that only set, check or remove watches. */
 
 import type { Key } from '../../base/ids.js';
-import type { ZnodeTree } from '../../core/machine/znodes/tree.js';
-import { EventType, ZnodeCode } from '../../core/model/znode.js';
+import { EventType, type Znode, ZnodeCode } from '../../core/model/znode.js';
 import type { Client } from './context.js';
 import type { JuteReader } from './jute/reader.js';
 import { Op } from './jute/records.js';
@@ -81,27 +80,26 @@ function setWatches(input: JuteReader, hasPersistent: boolean, client: Client): 
 }
 
 /** Returns the event that a one-shot watch has missed since a zxid, or false if there is none. */
-type Missed = (tree: ZnodeTree, path: Key, since: number) => EventType | false;
+type Missed = (node: Znode | undefined, since: number, hasRecord: boolean) => EventType | false;
 
-const missedData: Missed = (tree, path, since) => {
-  const node = tree.get(path);
-  return node ? node.record.mzxid > since && EventType.dataChanged : EventType.deleted;
-};
+const missedData: Missed = (node, since) =>
+  node ? node.record.mzxid > since && EventType.dataChanged : EventType.deleted;
 
-const missedCreation: Missed = (tree, path) => tree.get(path) !== undefined && EventType.created;
+const missedCreation: Missed = (node) => node !== undefined && EventType.created;
 
-const missedChildren: Missed = (tree, path, since) => {
+const missedChildren: Missed = (node, since, hasRecord) => {
+  if (!node) return EventType.deleted;
   // If the znode has no metadata record, the last change to its children is unknown, so fire the event. A spurious
   // event is harmless.
-  const changedAt = tree.records.get(path)?.pzxid ?? Number.POSITIVE_INFINITY;
-  return tree.get(path) ? changedAt > since && EventType.childrenChanged : EventType.deleted;
+  return (!hasRecord || node.record.pzxid > since) && EventType.childrenChanged;
 };
 
 function restorer({ credentials, watcher }: Client, kind: number, missed: Missed, since: number) {
   return function restore(path: Key): void {
     const { caller } = credentials;
     const isSeen = sees(caller, path);
-    const type = isSeen && missed(caller.machine.znodes, path, since);
+    const { znodes } = caller.machine;
+    const type = isSeen && missed(znodes.read(path), since, znodes.records.get(path) !== undefined);
     if (type) watcher.notify(type, path);
     else if (!isSeen && caller.isAnonymous) watcher.postpone(path, restore);
     else watcher.restore(path, kind);

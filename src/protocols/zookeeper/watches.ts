@@ -13,6 +13,7 @@ import { parentOf, ROOT } from '../../core/model/znode-path.js';
 import type { MemoryAccount } from '../../net/connections/call-memory.js';
 import type { Caller } from '../../server/call/caller.js';
 import { HeldWatches } from '../../server/usage/held-watches.js';
+import { mayReadInstance } from './permissions.js';
 
 /** Bit flags for the watch kinds. `data` and `children` watches are one-shot. */
 export const Watch = { data: 1, children: 2, persistent: 4, recursive: 8, all: 15 } as const;
@@ -50,7 +51,7 @@ export class Watcher {
   constructor(
     private readonly all: Watches,
     private readonly memory: MemoryAccount,
-    private readonly credentials: { readonly caller: Caller },
+    readonly credentials: { readonly caller: Caller },
     readonly notify: (type: EventType, path: Key, acl?: Acl) => void,
   ) {}
 
@@ -154,9 +155,9 @@ export class Watches {
 
   publish(events: readonly ZnodeEvent[]): void {
     if (this.byPath.size === 0) return;
-    for (const { type, path, acl, parentAcl } of events) {
+    for (const { type, path, acl, parentAcl, derivedFrom } of events) {
       this.trigger(type, path, acl);
-      if (this.recursive.size > 0) this.triggerAncestors(type, path, acl);
+      if (this.recursive.size > 0) this.triggerAncestors(type, path, acl, derivedFrom);
       if (parentAcl) this.trigger(EventType.childrenChanged, parentOf(path), parentAcl);
     }
   }
@@ -172,11 +173,13 @@ export class Watches {
     }
   }
 
-  private triggerAncestors(type: EventType, path: Key, acl: Acl): void {
+  /** Only these watches would reveal a derived znode's name to a client that may not read its service. */
+  private triggerAncestors(type: EventType, path: Key, acl: Acl, derivedFrom: Key | undefined): void {
     for (let ancestor = path; ancestor !== ROOT; ) {
       ancestor = parentOf(ancestor);
       for (const watcher of this.recursive.of(ancestor)) {
         if (watcher.lastEvent === this.events) continue;
+        if (derivedFrom && !mayReadInstance(watcher.credentials.caller, derivedFrom)) continue;
         watcher.lastEvent = this.events;
         watcher.notify(type, path, acl);
       }

@@ -44,7 +44,9 @@ export interface Rejection {
 /** Returns an upper bound for the memory that an encoded command adds, without decoding its keys. */
 export function maxGrowthOf(machine: StateMachine, kind: Command['kind'], bytes: Uint8Array): number {
   if (kind === 'znodeSession') return Number.POSITIVE_INFINITY;
-  if ((kind !== 'put' && kind !== 'bulk') || machine.znodes.isActive) return maxBytesPerByte * bytes.length;
+  // An instance can have a znode under each base path.
+  const copies = 1 + machine.basePaths.length;
+  if ((kind !== 'put' && kind !== 'bulk') || machine.znodes.isActive) return copies * maxBytesPerByte * bytes.length;
   return maxBytesPerWrite * writesOf(bytes) + maxNameCopies * bytes.length;
 }
 

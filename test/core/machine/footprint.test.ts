@@ -9,6 +9,7 @@ import type { Command } from '../../../src/core/machine/commands/all.js';
 import { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { type Acl, OPEN_ACL } from '../../../src/core/model/znode-acl.js';
 import { decodeCommand, encodeCommand } from '../../../src/replica/codec/command-codec.js';
+import { basePath, setBasePaths } from '../../protocols/zookeeper/curator-nodes.js';
 import { compact, del, document, grant, key, leaseId, publish, put, revoke } from './builders.js';
 import { Driver, WALL } from './driver.js';
 
@@ -80,6 +81,10 @@ const workloads: Record<string, (i: number) => readonly Command[]> = {
   'znodes with large ACLs': (i) => (i === 0 ? [openSession] : few(i, () => createZnode(`/${i}`, largeAcl(i)))),
   'roles with many grants': (i) => few(i, () => largeRole(i)),
   instances: (i) => [register(i, `s${i % 50}`)],
+  'instances with derived znodes': (i) => {
+    if (i === 0) return [setBasePaths(...['/a', '/b', '/c'].map((path) => basePath(path)))];
+    return i < count / 5 ? [register(i, `s${i % 50}`)] : [];
+  },
   'instances of services of their own': (i) => [register(i, `service-${i}`)],
   documents: (i) => [publish([document(`prod/apps/${spread(i)}`, 'v')])],
   'versions of documents': (i) => [publish([document(`prod/apps/${spread(i % (count / 20))}`, 'v')])],

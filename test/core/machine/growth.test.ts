@@ -9,6 +9,7 @@ import type { ZnodeOperation } from '../../../src/core/model/znode.js';
 import { type Acl, OPEN_ACL } from '../../../src/core/model/znode-acl.js';
 import { encodeCommand } from '../../../src/replica/codec/command-codec.js';
 import { maxGrowthOf } from '../../../src/replica/writes/quota-gate.js';
+import { basePath, curatorNode, setBasePaths } from '../../protocols/zookeeper/curator-nodes.js';
 import { del, deregister, document, key, leaseId, publish, put, putService, register, txn } from './builders.js';
 import { Driver } from './driver.js';
 
@@ -79,6 +80,16 @@ const cases: Record<string, readonly SingleCommand[]> = {
   'the first session over deep keys': [put(deepPath, ''), session],
   'a multi': [session, znodes(...times(500, (i) => create(i % 2 ? `/${i - 1}/child` : `/${i}`)))],
   'a znode with a long path and a large ACL': [session, znodes(create('/'.padEnd(15_000, 'p'), largeAcl))],
+  'znodes that register instances': [
+    session,
+    setBasePaths(basePath()),
+    znodes(create('/services'), create('/services/web'), create('/services/web/first')),
+    znodes(...times(10, (i) => ({ ...create(`/services/web/${i}`), data: Buffer.from(curatorNode()) }))),
+  ],
+  'an instance with many derived znodes': [
+    setBasePaths(...times(16, (i) => basePath(`/${i}`))),
+    register('i', { address: 'a' }, ''),
+  ],
   'a larger ACL': [
     session,
     znodes(create('/a')),

@@ -6,7 +6,7 @@ import { JuteWriter } from '../../../src/protocols/zookeeper/jute/writer.js';
 import { dial } from '../../protocols/zookeeper/client.js';
 import { Failure } from '../failure.js';
 import { corrupt } from '../mutations.js';
-import { type Fields, isFields, isList, toBytes, toInteger, type Value } from '../value.js';
+import { type Fields, isFields, isList, toBytes, toInteger, toJson, type Value } from '../value.js';
 import { hangMs, lingerMs } from '../wire/http.js';
 import type { Delivery, Operation, Outcome } from './operation.js';
 
@@ -103,9 +103,26 @@ const part = (op: keyof typeof Op, fields: Fields) => ({ op: Op[op], done: false
 const end = { op: -1, done: true, error: -1 };
 const stat = { czxid: 1n, mzxid: 1n, ctime: 1n, mtime: 1n, version: 1, cversion: 1, aversion: 1, owner: 0n };
 
+const instance = {
+  ...{ name: 'zk-$n', id: 'a', address: '127.0.0.1', port: 80, sslPort: 443, enabled: true },
+  payload: { metadata: { zone: 'a', version: '1', instance_status: 'UP' } },
+};
+
+/** Creates a znode under a base path. Its data is JSON, whose fields are mutated like those of the request. */
+const registerInstance: Operation = {
+  name: 'zookeeper service registration',
+  sample: { service: '/services/zk-$n', path: '/services/zk-$n/a:80', instance, mode: 0 },
+  async send({ service = null, path = null, instance = null, mode = 0 }, delivery) {
+    for (const parent of ['/services', service])
+      await create.send({ ...create.sample, path: parent }, { ...delivery, corruption: undefined });
+    return create.send({ ...create.sample, path, data: toJson(instance), mode }, delivery);
+  },
+};
+
 export const zookeeperOperations: readonly Operation[] = [
   connectRequest,
   create,
+  registerInstance,
   request('create', { ...node, path: '/zk-$n/lock-', mode: 3 }, create),
   request('createContainer', { ...node, mode: 4 }),
   request('createTtl', { ...node, mode: 5, ttlMs: 2_000n }),

@@ -3,6 +3,7 @@ import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ExitCode, FatalError } from '../../../src/base/errors.js';
+import { withoutDisabledProtocols } from '../../../src/member/settings/disabled-protocols.js';
 import { clusterIdOf, memberIdOf } from '../../../src/member/settings/identity.js';
 import { loadSettings, parseSettings } from '../../../src/member/settings/settings.js';
 import { savedAs, unambiguousEncodings } from '../../support/saved-as.js';
@@ -135,6 +136,31 @@ describe('values', () => {
     ['[{ prefix: a, namespace: prod }, { prefix: a/b, namespace: test }]', 'overlaps the mount at a/'],
   ])('rejects the Consul mounts %s', (mounts, message) => {
     expect(parseError(`${minimal}consul: { mounts: ${mounts} }\n`)).toContain(message);
+  });
+
+  it('reads the base paths of ZooKeeper discovery, and ignores them if the protocol is disabled', () => {
+    const discovery = 'discovery: [/services, { path: /a/b, namespace: prod, format: dubbo }]';
+    expect(parseSettings(`${minimal}zookeeper: { ${discovery} }\n`, 'c.yml').zookeeperDiscovery).toEqual([
+      { path: '/services', namespace: 'default', format: 'auto' },
+      { path: '/a/b', namespace: 'prod', format: 'dubbo' },
+    ]);
+    const disabled = parseSettings(`${minimal}zookeeper: { enabled: false, ${discovery} }\n`, 'c.yml');
+    expect(withoutDisabledProtocols(disabled)).toMatchObject({
+      zookeeperDiscovery: [],
+      notes: ['zookeeper.discovery is ignored, because zookeeper.enabled is false'],
+    });
+  });
+
+  it.each([
+    ['/services', 'must be a list'],
+    ...['services', '/services/', '/', '/quorate/a', '/a/..', '/é', '{ namespace: a }'].map((entry) => [
+      `[${entry}]`,
+      'must be a ZooKeeper path',
+    ]),
+    ['[{ path: /a, format: json }]', 'must be one of: auto, spring, dubbo, curator'],
+    ['[/a, /a/b]', 'discovery[1] overlaps /a'],
+  ])('rejects the ZooKeeper base paths %s', (paths, message) => {
+    expect(parseError(`${minimal}zookeeper: { discovery: ${paths} }\n`)).toContain(message);
   });
 
   it('reads the etcd settings', () => {

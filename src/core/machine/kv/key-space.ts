@@ -28,6 +28,8 @@ export class KeySpace {
   observer: ((current: KeyVersion) => void) | undefined;
   /** Called with the changes of each revision once it is committed. It must not write keys. */
   onCommit: ((changes: readonly Change[]) => void) | undefined;
+  /** Called with the changes of the open revision just before it is committed. It may add more. */
+  beforeCommit: ((changes: readonly Change[]) => void) | undefined;
   private readonly values: ValueCache;
   /** The changes in the open revision. */
   private open: Change[] = [];
@@ -45,6 +47,11 @@ export class KeySpace {
   /** True if the open revision has changes. */
   get changed(): boolean {
     return this.open.length > 0;
+  }
+
+  /** The revision that the key space will have after commit(). */
+  get latestRevision(): Revision {
+    return this.changed ? revisionOf(this.revision + 1) : this.revision;
   }
 
   /** Sets the key in the open revision. The lease must exist. */
@@ -104,7 +111,8 @@ export class KeySpace {
 
   /** Commits the open revision. Does nothing if it has no changes. */
   commit(): void {
-    if (this.open.length === 0) return;
+    if (this.changed) this.beforeCommit?.(this.open);
+    if (!this.changed) return;
     this.revision = revisionOf(this.revision + 1);
     this.journal.changed(this.revision, this.open);
     this.onCommit?.(this.open);

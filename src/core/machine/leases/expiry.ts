@@ -7,7 +7,7 @@
  * relisted as SUSPECT, on internal leases that last for the hold time. An instance stops being suspect when it
  * registers again or deregisters.
  */
-import { assert } from '../../../base/assert.js';
+import { assert, present } from '../../../base/assert.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
@@ -66,7 +66,10 @@ class Expiry {
    * @returns the units of work done, counted against the per-entry limit
    */
   expireClientLease(lease: Lease): number {
-    const { keys, leases, services, bounds, level } = this.parts;
+    const { keys, leases, services, bounds, level, discovery } = this.parts;
+    // An instance that a znode registered ends with that znode. ZooKeeper's clients could not see it as suspect.
+    for (const key of [...lease.keys].filter((each) => discovery.hasSource(each)).sort())
+      deleteLeased(this.parts, key, present(keys.index.get(key), 'a leased key must be in the index'));
     const names = [...lease.keys].sort();
     const fates = this.fatesOf(names);
     // From feature level `deferredSelfPreservation` on, expired instances that do not fit in this revision stay listed

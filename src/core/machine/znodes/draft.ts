@@ -3,7 +3,7 @@ import { copyOfRecord, EventType, newRecord, type ZnodeEvent, type ZnodeRecord }
 import { parentOf } from '../../model/znode-path.js';
 import { EMPTY_VALUE } from '../kv/values.js';
 import type { Parts } from '../parts.js';
-import { demandOf } from '../quotas/demand.js';
+import { checkReplacementQuota, demandOf } from '../quotas/demand.js';
 import { bytesOfAcl } from '../quotas/storage-usage.js';
 import type { ErrorResult } from '../types.js';
 import { stampChildCreated, stampChildDeleted, stampData } from './stamps.js';
@@ -25,6 +25,7 @@ export interface DraftNode {
 export class Draft {
   private readonly nodes = new Map<Key, DraftNode>();
   private readonly events: ZnodeEvent[] = [];
+  private readonly deleted: Key[] = [];
   private readonly zxid: number;
 
   constructor(private readonly parts: Parts) {
@@ -81,22 +82,30 @@ export class Draft {
 
   delete(parent: DraftNode, node: DraftNode): void {
     node.state = 'deleted';
+    this.deleted.push(node.path);
     parent.children--;
     stampChildDeleted(this.edit(parent), this.zxid, this.parts);
     this.addEvent(EventType.deleted, node, parent);
   }
 
-  /** Returns the error if the values and ACLs that commit() would write exceed a quota. */
+  /** Returns the error if the values, ACLs and instances that commit() would write exceed a quota. */
   checkQuota(): ErrorResult | undefined {
     const demand = demandOf(this.parts);
     if (!demand) return undefined;
+    const { discovery, keys } = this.parts;
+    const replaced: { key: Key; json: Uint8Array }[] = [];
     for (const { path, state, value, record } of this.nodes.values()) {
       if (state === 'read' || state === 'deleted') continue;
       if (value) demand.put(path, value.length);
       const aclGrowth = bytesOfAcl(record.acl) - bytesOfAcl(this.parts.znodes.records.get(path)?.acl);
       if (aclGrowth > 0) demand.attach(path, aclGrowth);
+      const registration = value && discovery.registrationOf(path, value);
+      if (!registration || !discovery.mayRegister(registration.instance)) continue;
+      const { instance: key, json } = registration;
+      if (keys.index.get(key)?.live) replaced.push({ key, json });
+      else demand.put(key, json.length);
     }
-    return demand.check();
+    return demand.check() ?? checkReplacementQuota(this.parts, replaced);
   }
 
   commit(): void {
@@ -104,14 +113,15 @@ export class Draft {
     znodes.unobserved(() => {
       for (const node of this.nodes.values()) this.writeKey(node);
     });
-    keys.commit();
     for (const node of this.nodes.values()) this.writeRecord(node);
     for (const event of this.events) znodes.emit(event);
-    for (const { type, path } of this.events) {
+    for (const path of this.deleted) {
       // Remove a parent that existed only because of the deleted znode. Skip it if it was deleted too and so has no
       // record.
-      if (type === EventType.deleted && znodes.records.get(parentOf(path))) znodes.prune(parentOf(path), keys.revision);
+      if (znodes.records.get(parentOf(path))) znodes.prune(parentOf(path), keys.latestRevision);
     }
+    // Commit last, because discovery then needs the updated tree.
+    keys.commit();
   }
 
   private writeKey({ path, state, value, owner }: DraftNode): void {
@@ -132,12 +142,14 @@ export class Draft {
     }
     // A child that was created and deleted in the same multi created no revision, so cap the parent's last child change
     // (pzxid) at the current revision.
-    record.pzxid = Math.min(record.pzxid, this.parts.keys.revision);
+    record.pzxid = Math.min(record.pzxid, this.parts.keys.latestRevision);
     records.set(path, record);
     if (state === 'created') children.add(path);
   }
 
   private addEvent(type: EventType, { path, record }: DraftNode, parent?: DraftNode): void {
-    this.events.push({ type, path, acl: record.acl, parentAcl: parent?.record.acl });
+    const { acl, link } = record;
+    const derivedFrom = link?.kind === 'derived' ? link.instance : undefined;
+    if (link?.kind !== 'hidden') this.events.push({ type, path, acl, parentAcl: parent?.record.acl, derivedFrom });
   }
 }

@@ -9,11 +9,13 @@ import { type Acl, isRestrictive, OPEN_ACL } from '../../model/znode-acl.js';
 import { memoryOfZnode } from '../footprint.js';
 import type { Journal } from '../kv/journal.js';
 import type { UsageTable } from '../quotas/usage-table.js';
+import { LinkIndex } from './discovery/links.js';
 
 export class ZnodeRecords {
   memoryBytes = 0;
   /** The number of znodes whose ACL restricts access. */
   restricted = 0;
+  readonly links = new LinkIndex();
   private readonly records = new Map<Key, Readonly<ZnodeRecord>>();
   private changed = new Set<Key>();
   /** The number of ACL entries that refer to each id. */
@@ -49,6 +51,7 @@ export class ZnodeRecords {
   load(path: Key, record: Readonly<ZnodeRecord>): void {
     const before = this.records.get(path);
     this.records.set(path, record);
+    this.links.replace(path, before?.link, record.link);
     if (before?.acl === record.acl) return;
     if (before) this.count(path, before.acl, -1);
     this.count(path, record.acl, 1);
@@ -58,6 +61,7 @@ export class ZnodeRecords {
   delete(path: Key): void {
     const before = this.records.get(path);
     if (!before) return;
+    this.links.replace(path, before.link, undefined);
     this.count(path, before.acl, -1);
     this.usage.setAcl(path, undefined);
     this.records.delete(path);

@@ -27,6 +27,7 @@ interface Author {
 /** A single write or a multi. Its operations are applied atomically in one revision. */
 export class Transaction {
   private readonly draft: Draft;
+  private isSingle = false;
 
   constructor(
     private readonly parts: Parts,
@@ -39,6 +40,7 @@ export class Transaction {
   run(operations: readonly ZnodeOperation[], detail: boolean): ZnodeOutcome {
     const { draft, parts } = this;
     const written: ZnodeWritten[] = [];
+    this.isSingle = operations.length === 1;
     let position = 0;
     for (const operation of operations) {
       const node = this.step(operation);
@@ -54,7 +56,19 @@ export class Transaction {
       return { code: ZnodeCode.quotaExceeded, message, position: first, written: [], revision: parts.keys.revision };
     }
     draft.commit();
-    return { code: ZnodeCode.ok, position, written, revision: parts.keys.revision };
+    const outcome = { code: ZnodeCode.ok, position, written, revision: parts.keys.revision };
+    const unregistered = detail && parts.auth.enabled && this.deniedRegistration(operations);
+    return unregistered ? { ...outcome, unregistered } : outcome;
+  }
+
+  /** Returns the key of an instance that one of the operations describes, but that the caller may not register. */
+  private deniedRegistration(operations: readonly ZnodeOperation[]): Key | undefined {
+    const { discovery } = this.parts;
+    for (const operation of operations) {
+      const registration = 'data' in operation && discovery.registrationOf(operation.path, operation.data);
+      if (registration && !discovery.mayRegister(registration.instance)) return registration.instance;
+    }
+    return undefined;
   }
 
   private step(operation: ZnodeOperation): Step {
@@ -82,9 +96,11 @@ export class Transaction {
     if (typeof parent === 'number') return parent;
     const path = flags & CreateFlag.sequential ? numbered(operation.path, parent.record.childrenEver) : operation.path;
     if (!isPath(path)) return ZnodeCode.badArguments;
-    if (this.draft.get(path)) return ZnodeCode.nodeExists;
+    const existing = this.draft.get(path);
+    if (existing && !this.replacesDerived(existing, operation.data)) return ZnodeCode.nodeExists;
     if (isReservedPath(path)) return ZnodeCode.noAuth;
     if (parent.owner !== NO_LEASE) return ZnodeCode.noChildrenForEphemerals;
+    if (existing) this.draft.delete(parent, existing);
     const owner = flags & CreateFlag.ephemeral ? this.author.session : NO_LEASE;
     const node = this.draft.create(parent, path, operation, owner);
     node.record.isContainer = (flags & CreateFlag.container) !== 0;
@@ -93,11 +109,22 @@ export class Transaction {
     return node;
   }
 
+  /**
+   * As in the other protocols, the newest registration of an instance wins. Curator would otherwise fail to start,
+   * because it responds to NodeExists by deleting the znode. A multi could delete the new znode again, so it cannot.
+   */
+  private replacesDerived(node: DraftNode, data: Uint8Array | null): boolean {
+    const { discovery } = this.parts;
+    const registration = this.isSingle && isDerived(node) ? discovery.registrationOf(node.path, data) : undefined;
+    return registration !== undefined && discovery.mayRegister(registration.instance);
+  }
+
   private delete(path: Key, version: number): Step {
     const parent = isBuiltIn(path) ? ZnodeCode.badArguments : this.parentFor(path, Permission.delete);
     if (typeof parent === 'number') return parent;
     const node = this.draft.get(path);
     if (!node) return ZnodeCode.noNode;
+    if (isDerived(node)) return ZnodeCode.noAuth;
     if (version !== ANY_VERSION && version !== node.record.version) return ZnodeCode.badVersion;
     if (node.children > 0) return ZnodeCode.notEmpty;
     this.draft.delete(parent, node);
@@ -106,7 +133,10 @@ export class Transaction {
 
   private setData(operation: Operation<'setData'>): Step {
     const node = this.expect(operation, Permission.write, 'version');
-    if (typeof node !== 'number') this.draft.setData(node, operation.data);
+    if (typeof node === 'number') return node;
+    const { link } = node.record;
+    if (link && !this.parts.discovery.mayRegister(link.instance)) return ZnodeCode.noAuth;
+    this.draft.setData(node, operation.data);
     return node;
   }
 
@@ -125,6 +155,7 @@ export class Transaction {
     if (!isPath(path) || isReservedPath(path)) return ZnodeCode.badArguments;
     const node = draft.get(path) ?? this.restoreMissing(operation);
     if (typeof node === 'number') return node;
+    if (isDerived(node)) return ZnodeCode.nodeExists;
     if (Buffer.compare(draft.valueOf(node), data ?? EMPTY_VALUE) !== 0) draft.setData(node, data);
     // Never lower the znode's sequence counter, or the name of a sequential child could be reused.
     const childrenEver = Math.max(history.childrenEver, node.record.childrenEver);
@@ -157,7 +188,7 @@ export class Transaction {
   ): Step {
     const node = isPath(path) ? this.permitted(path, permission) : ZnodeCode.badArguments;
     if (typeof node === 'number') return node;
-    if (permission !== Permission.read && isReservedPath(path)) return ZnodeCode.noAuth;
+    if (permission !== Permission.read && (isReservedPath(path) || isDerived(node))) return ZnodeCode.noAuth;
     return version === ANY_VERSION || version === node.record[counter] ? node : ZnodeCode.badVersion;
   }
 
@@ -174,6 +205,10 @@ function adoptZxids({ record, state }: DraftNode, { czxid, mzxid, pzxid }: Sourc
   record.czxid = czxid;
   record.mzxid = isNew ? mzxid : Math.max(mzxid, record.mzxid);
   record.pzxid = isNew ? pzxid : Math.max(pzxid, record.pzxid);
+}
+
+function isDerived({ record }: DraftNode): boolean {
+  return record.link?.kind === 'derived';
 }
 
 /**

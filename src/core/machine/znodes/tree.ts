@@ -1,18 +1,20 @@
 /**
  * Presents the key space as a ZooKeeper tree. A znode is either a key that is a valid path, or an implied parent, which
  * has no key and exists while it has descendants. A znode gets a metadata record once a ZooKeeper client writes it or a
- * child.
+ * child. A derived znode has only a record, and shows a service instance (see discovery/discovery.ts).
  *
- * The tree is not built until the cluster's first ZooKeeper session, and costs nothing before then.
+ * The tree is not built until the cluster's first ZooKeeper session or base path, and costs nothing before then.
  */
 import { present } from '../../../base/assert.js';
-import { clusterTime, type Key, NO_LEASE } from '../../../base/ids.js';
+import { clusterTime, type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import {
   copyOfRecord,
+  type DerivedLink,
   EventType,
   newRecord,
+  type RegisteredLink,
   type Znode,
   type ZnodeEvent,
   type ZnodeRecord,
@@ -25,13 +27,19 @@ import type { KeyEntry } from '../kv/key-index.js';
 import type { KeySpace } from '../kv/key-space.js';
 import { EMPTY_VALUE } from '../kv/values.js';
 import { DeadlineHeap, type Timed } from '../leases/deadlines.js';
+import { parseObject } from '../registry/json-object.js';
 import { ChildIndex } from './children.js';
+import { derivedData } from './discovery/derived-data.js';
 import { IndexSize } from './index-size.js';
 import { ZnodeRecords } from './records.js';
 import { type Clocks, stampChildCreated, stampChildDeleted, stampData } from './stamps.js';
 
 const noEvents: readonly ZnodeEvent[] = [];
 const systemRecord: ZnodeRecord = { ...newRecord(0, 0), acl: READ_ONLY_ACL };
+/** Derived znodes are ephemeral, like those that clients register, but belong to no session. */
+const DERIVED_OWNER = '1' as LeaseId;
+/** Leaves room in the ten digits of a sequence number. */
+const MAX_FIRST_SEQUENCE = 1_000_000_000;
 
 export class ZnodeTree {
   readonly records: ZnodeRecords;
@@ -54,7 +62,7 @@ export class ZnodeTree {
   }
 
   get memoryBytes(): number {
-    return this.records.memoryBytes + this.children.memoryBytes;
+    return this.records.memoryBytes + this.records.links.memoryBytes + this.children.memoryBytes;
   }
 
   /** The memory that building the znode tree would take, or 0 if it is already built. */
@@ -80,11 +88,27 @@ export class ZnodeTree {
     const entry = this.keys.index.get(path);
     const children = this.children.of(path).size;
     const record = this.records.get(path) ?? syntheticRecord(path, entry, children);
+    if (record?.link?.kind === 'derived') return { record, owner: DERIVED_OWNER, children };
     return record && { record, owner: (record !== systemRecord && entry?.lease) || NO_LEASE, children };
+  }
+
+  /**
+   * Like get(), but without hidden znodes.
+   * @param session a session whose own hidden znodes are found
+   */
+  read(path: Key, session?: LeaseId): Znode | undefined {
+    const node = this.get(path);
+    if (!node || (node.record.link?.kind === 'hidden' && node.owner !== session)) return undefined;
+    const hidden = this.records.links.hidden.get(path);
+    return hidden ? { ...node, children: node.children - hidden } : node;
   }
 
   dataOf(path: Key, { record }: Znode): Uint8Array | null {
     if (record.isNull) return null;
+    if (record.link?.kind === 'derived') {
+      const instance = present(this.keys.index.get(record.link.instance), 'a derived znode must have an instance');
+      return derivedData(path, record.link.format, parseObject(this.keys.newest(instance).value) ?? {});
+    }
     const entry = this.keys.index.get(path);
     return entry?.live && record !== systemRecord ? this.keys.newest(entry).value : EMPTY_VALUE;
   }
@@ -99,7 +123,14 @@ export class ZnodeTree {
   finishLoad(): void {
     if (this.records.size === 0) return;
     this.build();
-    // Repair a missing root record and records without a znode. Both occur only in a store salvaged after corruption.
+    // Repair links without an instance, a missing root record, and records without a znode. All of these occur only in
+    // a store salvaged after corruption.
+    for (const path of this.records.paths()) {
+      const record = this.records.get(path);
+      if (!record?.link) continue;
+      if (!this.keys.index.get(record.link.instance)?.live) this.records.set(path, { ...record, link: undefined });
+      else if (record.link.kind === 'derived') this.index(path);
+    }
     if (!this.records.get(ROOT)) this.records.set(ROOT, newRecord(0, 0));
     for (const path of this.records.paths()) {
       if (this.exists(path)) this.schedule(path, this.records.get(path));
@@ -112,10 +143,13 @@ export class ZnodeTree {
     this.keys.observer = this.onKeyChanged;
     for (const path of systemPaths) this.children.add(path);
     this.keys.index.scan(ROOT, prefixEnd(ROOT), (key, entry) => {
-      if (!entry.live || !isZnode(key)) return true;
-      for (let path = key; path !== ROOT && this.children.add(path); ) path = parentOf(path);
+      if (entry.live && isZnode(key)) this.index(key);
       return true;
     });
+  }
+
+  private index(key: Key): void {
+    for (let path = key; path !== ROOT && this.children.add(path); ) path = parentOf(path);
   }
 
   /**
@@ -134,12 +168,76 @@ export class ZnodeTree {
 
   /** Removes a znode that no longer has a key or children, along with any implied parents that become empty. */
   prune(from: Key, zxid: number): void {
-    for (let path = from; !this.exists(path); path = parentOf(path)) {
-      this.emitOf(EventType.deleted, path);
-      this.records.delete(path);
-      this.children.delete(path);
-      this.stamp(parentOf(path), stampChildDeleted, zxid);
+    for (let path = from; !this.exists(path); path = parentOf(path)) this.remove(path, zxid);
+  }
+
+  private remove(path: Key, zxid: number, derivedFrom?: Key): void {
+    this.emitOf(EventType.deleted, path, derivedFrom);
+    this.records.delete(path);
+    this.children.delete(path);
+    this.stamp(parentOf(path), stampChildDeleted, zxid);
+  }
+
+  /** Creates or updates a derived znode in the open revision, unless another znode has its path. */
+  putDerived(path: Key, link: DerivedLink): void {
+    const zxid = this.keys.latestRevision;
+    // While a sweep is moving a base path to another namespace, the old namespace's znode may still be here.
+    const old = this.records.get(path)?.link;
+    if (old?.kind === 'derived' && old.instance !== link.instance) this.removeDerived(path);
+    const before = this.records.get(path);
+    if (before?.link?.kind === 'derived') {
+      if (before.link.digest === link.digest && before.link.format === link.format) return;
+      this.records.set(path, { ...before, link });
+      this.stamp(path, stampData, zxid);
+      this.emitOf(EventType.dataChanged, path, link.instance);
+    } else if (!this.exists(path)) {
+      const service = parentOf(path);
+      this.prepareParent(parentOf(service), zxid);
+      this.prepareParent(service, zxid, link.instance);
+      this.records.set(path, { ...newRecord(zxid, this.clocks().wallMs), link });
+      this.add(path, zxid, link.instance);
     }
+  }
+
+  /**
+   * Makes sure that an ancestor of a derived znode exists and has a record. After a reconnect, Curator's caches list
+   * children again only if cversion has changed, so a new parent's counter starts at the zxid rather than at 0.
+   */
+  private prepareParent(path: Key, zxid: number, derivedFrom?: Key): void {
+    this.displaceDerived(path);
+    if (this.exists(path)) {
+      if (!this.records.get(path)) this.records.set(path, this.recordOf(path));
+      return;
+    }
+    this.records.set(path, { ...newRecord(zxid, 0), childrenEver: zxid % MAX_FIRST_SEQUENCE });
+    if (derivedFrom) this.add(path, zxid, derivedFrom);
+    else this.addWithParents(path, zxid);
+  }
+
+  /** Removes a derived znode in the open revision, along with any implied parents that become empty. */
+  removeDerived(path: Key): void {
+    const zxid = this.keys.latestRevision;
+    const instance = this.records.get(path)?.link?.instance;
+    const service = parentOf(path);
+    this.remove(path, zxid, instance);
+    if (!this.exists(service)) this.remove(service, zxid, instance);
+    this.prune(parentOf(service), zxid);
+  }
+
+  /** Sets or clears the link of an existing znode. To watchers, hiding it is a deletion and showing it a creation. */
+  setLink(path: Key, link: RegisteredLink | undefined): void {
+    const before = this.records.get(path)?.link;
+    if (before?.kind === link?.kind && before?.instance === link?.instance) return;
+    const [wasHidden, isHidden] = [before?.kind === 'hidden', link?.kind === 'hidden'];
+    if (isHidden) this.emitOf(EventType.deleted, path);
+    this.records.set(path, { ...this.recordOf(path), link });
+    if (wasHidden === isHidden) return;
+    this.stamp(parentOf(path), isHidden ? stampChildDeleted : stampChildCreated, this.keys.latestRevision);
+    if (wasHidden) this.emitOf(EventType.created, path);
+  }
+
+  private recordOf(path: Key): Readonly<ZnodeRecord> {
+    return present(this.get(path), 'the znode must exist').record;
   }
 
   /** Deletes up to `maxExpiries` expired znodes and flushes the records. Returns the batch's znode events. */
@@ -169,14 +267,29 @@ export class ZnodeTree {
 
   private addWithParents(path: Key, zxid: number): void {
     const parent = parentOf(path);
+    this.displaceDerived(path);
+    this.displaceDerived(parent);
     if (!this.exists(parent)) this.addWithParents(parent, zxid);
+    this.add(path, zxid);
+  }
+
+  private add(path: Key, zxid: number, derivedFrom?: Key): void {
     this.children.add(path);
-    this.stamp(parent, stampChildCreated, zxid);
-    this.emitOf(EventType.created, path);
+    this.stamp(parentOf(path), stampChildCreated, zxid);
+    this.emitOf(EventType.created, path, derivedFrom);
+  }
+
+  /** Drops a derived znode that is in the way of a new znode at or below its path. The caller then adds the path again. */
+  private displaceDerived(path: Key): void {
+    const link = this.records.get(path)?.link;
+    if (link?.kind !== 'derived') return;
+    this.emitOf(EventType.deleted, path, link.instance);
+    this.records.delete(path);
   }
 
   private exists(path: Key): boolean {
-    return this.children.of(path).size > 0 || this.keys.index.get(path)?.live === true;
+    if (this.children.of(path).size > 0 || this.keys.index.get(path)?.live) return true;
+    return this.records.get(path)?.link?.kind === 'derived';
   }
 
   private stamp(path: Key, change: typeof stampData, zxid: number): void {
@@ -187,9 +300,10 @@ export class ZnodeTree {
     this.records.set(path, record);
   }
 
-  private emitOf(type: EventType, path: Key): void {
+  private emitOf(type: EventType, path: Key, derivedFrom?: Key): void {
+    if (this.records.get(path)?.link?.kind === 'hidden') return;
     const parentAcl = type === EventType.dataChanged ? undefined : this.aclOf(parentOf(path));
-    this.emit({ type, path, acl: this.aclOf(path), parentAcl });
+    this.emit({ type, path, acl: this.aclOf(path), parentAcl, derivedFrom });
   }
 
   private aclOf(path: Key): Acl {

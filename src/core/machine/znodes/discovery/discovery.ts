@@ -1,0 +1,240 @@
+/**
+ * Keeps the znodes under the base paths and the service registry in agreement. It runs just before each revision is
+ * committed, so it sees the writes of every protocol, and no reader sees one side without the other.
+ *
+ * - A *registered* znode is a key whose data describes an instance. The instance is stored on the znode's lease.
+ * - A *derived* znode shows any other usable instance. It has a metadata record, but no key.
+ */
+import type { BasePath } from '../../../../base/base-paths.js';
+import { ANONYMOUS, type Key, MEMBER, type Principal } from '../../../../base/ids.js';
+import { need } from '../../../model/grant.js';
+import { defaultHealth, defaultStatus } from '../../../model/instance-status.js';
+import type { KeyVersion } from '../../../model/key-version.js';
+import { parseInstanceKey, REGISTRY_ROOT, selfPreservationKey } from '../../../model/registry-keys.js';
+import type { DerivedLink, InstanceLink } from '../../../model/znode.js';
+import { storeRegistration } from '../../commands/register.js';
+import type { Parts } from '../../parts.js';
+import { checkReplacementQuota, demandOf } from '../../quotas/demand.js';
+import { type JsonObject, parseObject } from '../../registry/json-object.js';
+import { deleteLeased } from '../../registry/status-overrides.js';
+import type { Change } from '../../types.js';
+import { digestOf, hasUriHost, payloadFormatOf } from './derived-data.js';
+import { DISCOVERY_KEY, derivedPath, placeOf, readBasePaths } from './paths.js';
+import { readRegistration, type Source, sourceOf } from './registration.js';
+import { advanceSweep, SWEEP_KEY, startSweep } from './sweep.js';
+import type { DiscoveryView, Registration } from './types.js';
+
+export class Discovery implements DiscoveryView {
+  paths: readonly BasePath[] = [];
+  /** True while this class writes, so that it does not react to its own changes. */
+  private isWriting = false;
+  private instancesInRevision = 0;
+
+  constructor(private readonly getParts: () => Parts) {}
+
+  private get parts(): Parts {
+    return this.getParts();
+  }
+
+  get isSweeping(): boolean {
+    return this.parts.keys.index.get(SWEEP_KEY)?.live === true;
+  }
+
+  /** Called for every key version of a snapshot, in revision order. */
+  load({ key, value }: KeyVersion): void {
+    if (key === DISCOVERY_KEY) this.paths = readBasePaths(parseObject(value)?.paths);
+  }
+
+  registrationOf(path: Key, data: Uint8Array | null): Registration | undefined {
+    const place = placeOf(this.paths, path);
+    const json = place?.path === path ? readRegistration(place, data, this.parts.wallMs) : undefined;
+    return place && json && { ...place, json };
+  }
+
+  /** A member's own commands never register, because they may rewrite a key whose data a client chose. */
+  mayRegister(instance: Key, principal = this.parts.principal): boolean {
+    const { auth, wallMs } = this.parts;
+    if (!auth.enabled) return true;
+    const name = parseInstanceKey(instance);
+    const rights = principal === MEMBER ? undefined : auth.rightsOf(principal, wallMs);
+    return name !== undefined && rights?.allows(need.service('register', name.namespace, name.service)) === true;
+  }
+
+  hasSource(instance: Key): boolean {
+    return this.parts.znodes.records.links.pathsOf(instance).some((path) => this.linkOf(path)?.kind !== 'derived');
+  }
+
+  readonly beforeCommit = (changes: readonly Change[]): void => {
+    if (this.isWriting) return;
+    for (const { current } of changes) if (current.key === DISCOVERY_KEY) this.onPathsChanged(current);
+    if (this.paths.length === 0 && this.parts.znodes.records.links.isEmpty) return;
+    this.visit(
+      changes.map(({ current }) => current.key),
+      this.onChanged,
+    );
+  };
+
+  /** Does one log entry's share of a sweep. */
+  continueSweep(): void {
+    if (!this.isSweeping) return;
+    const { keys, bounds } = this.parts;
+    this.visit(advanceSweep(keys, this.paths, bounds.expiriesPerEntry), this.onSwept);
+    this.isWriting = true;
+    keys.commit();
+    this.isWriting = false;
+  }
+
+  private visit(keys: readonly Key[], step: (key: Key) => void): void {
+    this.isWriting = true;
+    this.instancesInRevision = 0;
+    for (const key of keys) step(key);
+    this.isWriting = false;
+  }
+
+  private onPathsChanged(record: KeyVersion): void {
+    const before = JSON.stringify(this.paths);
+    this.load(record);
+    if (JSON.stringify(this.paths) === before) return;
+    this.parts.znodes.activate();
+    startSweep(this.parts.keys);
+  }
+
+  private readonly onChanged = (key: Key): void => {
+    const { znodes, principal } = this.parts;
+    if (key.startsWith(REGISTRY_ROOT)) {
+      const isShown = this.paths.some(({ namespace }) => key.startsWith(`${namespace}/`, REGISTRY_ROOT.length));
+      if (isShown || znodes.records.links.pathsOf(key).length > 0) this.reconcile(key);
+      return;
+    }
+    const place = placeOf(this.paths, key);
+    const before = this.linkOf(key);
+    const isRegistered = place?.path === key && this.register(key, principal);
+    if (!isRegistered && before && before.kind !== 'derived') znodes.setLink(key, undefined);
+    if (before && before.instance !== place?.instance) this.reconcile(before.instance);
+    if (place) this.reconcile(place.instance);
+  };
+
+  /**
+   * Registers an existing znode for its session's user. The creator of any other znode is unknown. An existing instance
+   * is never replaced, because it is unknown which of the two is newer.
+   */
+  private readonly onSwept = (key: Key): void => {
+    const { keys, leases, auth } = this.parts;
+    if (key.startsWith(REGISTRY_ROOT)) {
+      this.reconcile(key);
+      return;
+    }
+    const place = placeOf(this.paths, key);
+    if (place?.path !== key) return;
+    const before = this.linkOf(key);
+    if (before) this.reconcile(before.instance);
+    this.reconcile(place.instance);
+    const entry = keys.index.get(key);
+    const lease = entry && leases.get(entry.lease);
+    if (keys.index.get(place.instance)?.live || (auth.enabled && !lease?.session)) return;
+    if (this.register(key, lease?.owner ?? ANONYMOUS)) this.reconcile(place.instance);
+  };
+
+  /** Stores the instance that a znode describes. Returns false if the znode stays an ordinary one. */
+  private register(path: Key, principal: Principal): boolean {
+    const { parts } = this;
+    const { keys, znodes, bounds } = parts;
+    const entry = keys.index.get(path);
+    const registration = entry?.live ? this.registrationOf(path, keys.newest(entry).value) : undefined;
+    if (!entry || !registration || !this.mayRegister(registration.instance, principal)) return false;
+    const { instance, json } = registration;
+    const isNew = !keys.index.get(instance)?.live;
+    const quotaError = isNew
+      ? demandOf(parts, principal)?.put(instance, json.length).check()
+      : checkReplacementQuota(parts, [{ key: instance, json }]);
+    if (quotaError) return false;
+    // A revision must fit in one watch message.
+    if (this.instancesInRevision === bounds.instancesPerRevision) this.commit();
+    this.prepareToWrite(instance);
+    this.prepareToWrite(selfPreservationKey(instance));
+    this.instancesInRevision++;
+    storeRegistration(parts, instance, json, entry.lease);
+    znodes.setLink(path, { kind: this.linkOf(path)?.kind === 'hidden' ? 'hidden' : 'registered', instance });
+    return true;
+  }
+
+  /** Brings an instance and all of its znodes into agreement. It is idempotent. */
+  private reconcile(key: Key): void {
+    const { keys, znodes } = this.parts;
+    const entry = keys.index.get(key);
+    let instance = entry?.live ? parseObject(keys.newest(entry).value) : undefined;
+    const source = instance && sourceOf(instance);
+    if (entry && source && !this.isBacked(key, source)) {
+      this.prepareToWrite(key);
+      deleteLeased(this.parts, key, entry);
+      if (this.isRegistered(source.path, key)) znodes.setLink(source.path, undefined);
+      instance = undefined;
+    }
+    const wanted = instance && isUsable(instance) ? this.derivedNodes(key, instance) : new Map<Key, DerivedLink>();
+    for (const path of znodes.records.links.pathsOf(key)) {
+      if (this.linkOf(path)?.kind === 'derived') {
+        if (!wanted.has(path)) znodes.removeDerived(path);
+      } else if (instance && path === source?.path) {
+        const isShown = source.isDisabled || isUsable(instance);
+        znodes.setLink(path, { kind: isShown ? 'registered' : 'hidden', instance: key });
+      } else this.deleteRegistered(path, key);
+    }
+    for (const [path, link] of wanted) znodes.putDerived(path, link);
+  }
+
+  /** Returns true if the instance's znode still exists, describes it, and is under a base path. */
+  private isBacked(instance: Key, { path }: Source): boolean {
+    const isLive = this.parts.keys.index.get(path)?.live === true;
+    return isLive && this.isRegistered(path, instance) && placeOf(this.paths, path)?.instance === instance;
+  }
+
+  private isRegistered(path: Key, instance: Key): boolean {
+    const link = this.linkOf(path);
+    return link?.instance === instance && link.kind !== 'derived';
+  }
+
+  /** Deletes a znode whose instance was deregistered, or replaced by a newer registration. */
+  private deleteRegistered(path: Key, instance: Key): void {
+    const { keys, znodes } = this.parts;
+    this.prepareToWrite(path);
+    keys.deleteIfLive(path);
+    // A znode with children outlives its key.
+    znodes.setLink(path, undefined);
+    // During a sweep, the path may already belong to another namespace.
+    const next = placeOf(this.paths, path)?.instance;
+    if (next !== undefined && next !== instance) this.reconcile(next);
+  }
+
+  private derivedNodes(key: Key, instance: JsonObject): Map<Key, DerivedLink> {
+    const nodes = new Map<Key, DerivedLink>();
+    const name = parseInstanceKey(key);
+    if (!name || !hasUriHost(instance)) return nodes;
+    const source = sourceOf(instance);
+    for (const base of this.paths) {
+      if (base.namespace !== name.namespace || source?.path.startsWith(`${base.path}/`)) continue;
+      const path = derivedPath(base, name.service, name.instance, instance);
+      const format = payloadFormatOf(base, instance);
+      if (path) nodes.set(path, { kind: 'derived', instance: key, format, digest: digestOf(instance) });
+    }
+    return nodes;
+  }
+
+  private linkOf(path: Key): InstanceLink | undefined {
+    return this.parts.znodes.records.get(path)?.link;
+  }
+
+  /** A revision can hold only one version of a key. */
+  private prepareToWrite(key: Key): void {
+    const { keys } = this.parts;
+    if ((keys.index.get(key)?.modRevision ?? 0) > keys.revision) this.commit();
+  }
+
+  private commit(): void {
+    this.parts.keys.commit();
+    this.instancesInRevision = 0;
+  }
+}
+
+function isUsable({ status = defaultStatus, health = defaultHealth }: JsonObject): boolean {
+  return status === 'UP' && (health === 'PASSING' || health === 'SUSPECT');
+}

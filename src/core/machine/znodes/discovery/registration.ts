@@ -1,0 +1,90 @@
+/**
+ * Reads the JSON with which Curator's service discovery registers an instance. Spring Cloud Zookeeper and Dubbo use the
+ * same format with their own payloads. The result is replicated state, so a change needs a feature level.
+ */
+import { QuorateError } from '../../../../base/errors.js';
+import type { Key } from '../../../../base/ids.js';
+import { limits } from '../../../../base/limits.js';
+import { wellFormed } from '../../../../base/well-formed.js';
+import { instanceJson } from '../../../model/instance.js';
+import { type StatusName, statusOfName } from '../../../model/instance-status.js';
+import { checkAddress, checkLabel, checkMetadata } from '../../../model/validate.js';
+import { isObject, type JsonObject, parseObject } from '../../registry/json-object.js';
+import type { Place } from './paths.js';
+
+/** The `zookeeper` field in the stored JSON of an instance that a znode registered. */
+export interface Source {
+  readonly path: Key;
+  /** True if the znode's data already tells its readers not to use the instance. */
+  readonly isDisabled: boolean;
+}
+
+export function sourceOf({ zookeeper }: JsonObject): Source | undefined {
+  if (!isObject(zookeeper) || typeof zookeeper.path !== 'string') return undefined;
+  return { path: zookeeper.path as Key, isDisabled: zookeeper.isDisabled === true };
+}
+
+/** Returns the instance's JSON, or undefined if the data does not describe a valid instance. */
+export function readRegistration(place: Place, data: Uint8Array | null, atMs: number): Uint8Array | undefined {
+  const node = data && data.length <= limits.znodeInstanceBytes ? parseObject(data) : undefined;
+  if (typeof node?.name !== 'string' || typeof node.id !== 'string' || typeof node.address !== 'string')
+    return undefined;
+  const [plain, secure] = [node.port ?? 0, node.sslPort ?? 0];
+  if (!isPort(plain) || !isPort(secure)) return undefined;
+  const address = wellFormed(node.address);
+  const { instance_status: springStatus, ...metadata } = metadataOf(node.payload);
+  if (!passes(() => checkAddress(address)) || !passes(() => checkMetadata(metadata))) return undefined;
+  const status = node.enabled === false ? 'DRAINING' : statusOf(springStatus);
+  const ports: Record<string, number> = secure > 0 ? { secure } : {};
+  const { namespace, service, id, path } = place;
+  const instance = {
+    namespace,
+    service,
+    id,
+    address,
+    port: plain || secure,
+    ports,
+    status: statusOfName(status),
+    metadata,
+    zone: labelOf(metadata.zone),
+    version: labelOf(metadata.version),
+    weight: 0,
+    checks: [],
+  };
+  const zookeeper: Source = { path, isDisabled: status !== 'UP' };
+  return instanceJson(instance, atMs, { zookeeper });
+}
+
+function isPort(value: unknown): value is number {
+  return typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= 65_535;
+}
+
+function metadataOf(payload: unknown): Record<string, string> {
+  const entries = isObject(payload) && isObject(payload.metadata) ? Object.entries(payload.metadata) : [];
+  return Object.fromEntries(
+    entries
+      .filter(([, value]) => typeof value !== 'object')
+      .map(([key, value]) => [wellFormed(key), wellFormed(String(value))]),
+  );
+}
+
+/** Spring's load balancer uses an instance whose status is blank or UP, in any case. */
+function statusOf(springStatus = ''): StatusName {
+  if (/^(?:\s*|up)$/i.test(springStatus)) return 'UP';
+  if (springStatus === 'OUT_OF_SERVICE') return 'DRAINING';
+  return springStatus === 'STARTING' ? 'STARTING' : 'DOWN';
+}
+
+function labelOf(text = ''): string {
+  return passes(() => checkLabel(text, 'label')) ? text : '';
+}
+
+function passes(check: () => void): boolean {
+  try {
+    check();
+    return true;
+  } catch (error) {
+    if (error instanceof QuorateError) return false;
+    throw error;
+  }
+}

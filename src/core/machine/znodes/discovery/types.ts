@@ -1,0 +1,19 @@
+import type { BasePath } from '../../../../base/base-paths.js';
+import type { Key } from '../../../../base/ids.js';
+import type { Place } from './paths.js';
+
+export interface Registration extends Place {
+  readonly json: Uint8Array;
+}
+
+/** The queries about service discovery that commands can make. */
+export interface DiscoveryView {
+  /** The base paths in effect. */
+  readonly paths: readonly BasePath[];
+  /** Returns the instance that a znode with this data describes, whether or not the caller may register it. */
+  registrationOf(path: Key, data: Uint8Array | null): Registration | undefined;
+  /** Returns true if the caller's znodes may register this instance. */
+  mayRegister(instance: Key): boolean;
+  /** Returns true if a znode registered the instance. */
+  hasSource(instance: Key): boolean;
+}

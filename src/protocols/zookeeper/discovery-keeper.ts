@@ -1,0 +1,125 @@
+/**
+ * Replicates this member's `zookeeper.discovery` setting. The record lists each member's base paths, and their union is
+ * in effect on all members. A rolling restart therefore adds a path with its first member and removes it with its last.
+ */
+
+import { isDeepStrictEqual } from 'node:util';
+import type { BasePath } from '../../base/base-paths.js';
+import type { Boundary } from '../../base/faults.js';
+import { since } from '../../base/levels.js';
+import type { Log } from '../../base/log.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import { isObject, parseObject } from '../../core/machine/registry/json-object.js';
+import { DISCOVERY_KEY, readBasePaths } from '../../core/machine/znodes/discovery/paths.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import type { Replica } from '../../replica/types.js';
+import { CommandQueue } from '../../replica/writes/command-queue.js';
+import { type RecordTxn, transactAsMember } from '../../server/call/record-txn.js';
+
+const checkMs = 1_000;
+/** A new cluster needs a few seconds to determine its feature level. */
+const checksBeforeWarning = 30;
+
+interface DiscoveryRecord {
+  readonly paths: readonly BasePath[];
+  /** The settings of the members that have any, by member ID. */
+  readonly members: Readonly<Record<string, readonly BasePath[]>>;
+}
+
+export class DiscoveryKeeper {
+  private readonly queue = new CommandQueue();
+  private readonly boundary: Boundary;
+  private timer: NodeJS.Timeout | undefined;
+  private isWriting = false;
+  private checksBelowLevel = 0;
+  private lastOverruled = '';
+
+  constructor(
+    private readonly replica: Pick<Replica, 'machine' | 'submit' | 'faults' | 'isBehind' | 'memberId' | 'members'>,
+    private readonly own: readonly BasePath[],
+    private readonly log: Log,
+  ) {
+    this.boundary = replica.faults.boundary('record-scan', log);
+  }
+
+  start(): void {
+    const check = () => this.boundary.attempt('zookeeper.discovery', () => this.check());
+    this.timer = setInterval(check, checkMs).unref();
+  }
+
+  stop(): void {
+    clearInterval(this.timer);
+  }
+
+  check(): void {
+    const { replica } = this;
+    if (replica.isBehind || this.isWriting) return;
+    if (replica.machine.level < since.zookeeperDiscovery) {
+      if (this.own.length > 0 && ++this.checksBelowLevel === checksBeforeWarning) this.warnOfLevel();
+      return;
+    }
+    const stored = readRecord(current(replica.machine, DISCOVERY_KEY));
+    if (isDeepStrictEqual(this.updated(stored), stored)) {
+      this.warnIfOverruled(stored);
+      return;
+    }
+    this.isWriting = true;
+    // After a failure, the next check tries again.
+    transactAsMember(
+      replica,
+      this.queue,
+      (txn) => this.write(txn),
+      () => {
+        this.isWriting = false;
+      },
+    );
+  }
+
+  private write(txn: RecordTxn): void {
+    const record = this.updated(readRecord(txn.get(DISCOVERY_KEY)));
+    if (record.paths.length > 0) txn.put(DISCOVERY_KEY, JSON.stringify(record));
+    else txn.delete(DISCOVERY_KEY);
+  }
+
+  /** Where settings conflict, the one in effect stays for as long as any member has it. */
+  private updated(stored: DiscoveryRecord): DiscoveryRecord {
+    const { memberId, members } = this.replica;
+    const entries = members
+      .map(({ id }) => [id, id === memberId ? this.own : (stored.members[id] ?? [])] as const)
+      .filter(([, paths]) => paths.length > 0);
+    const wanted = entries.toSorted(([a], [b]) => a - b).flatMap(([, paths]) => paths);
+    const kept = stored.paths.filter((base) => includes(wanted, base));
+    return { paths: readBasePaths([...kept, ...wanted]), members: Object.fromEntries(entries) };
+  }
+
+  private warnOfLevel(): void {
+    const message =
+      `zookeeper.discovery has no effect until the cluster reaches feature level ${since.zookeeperDiscovery}: ` +
+      'update all members, then run `quorate cluster upgrade`';
+    this.log.warn({}, message);
+  }
+
+  private warnIfOverruled({ paths }: DiscoveryRecord): void {
+    const overruled = this.own.flatMap((base) => (includes(paths, base) ? [] : base.path)).join(', ');
+    if (overruled === this.lastOverruled) return;
+    this.lastOverruled = overruled;
+    if (overruled === '') return;
+    const message =
+      `this member's zookeeper.discovery entry for ${overruled} is not in effect, because another member has a ` +
+      'conflicting one: give all members the same setting';
+    this.log.warn({}, message);
+  }
+}
+
+function includes(paths: readonly BasePath[], base: BasePath): boolean {
+  return paths.some((each) => isDeepStrictEqual(each, base));
+}
+
+function readRecord(version: KeyVersion | undefined): DiscoveryRecord {
+  const { paths, members } = (version && parseObject(version.value)) ?? {};
+  const entries = Object.entries(isObject(members) ? members : {});
+  return {
+    paths: readBasePaths(paths),
+    members: Object.fromEntries(entries.map(([id, list]) => [id, readBasePaths(list)])),
+  };
+}
