@@ -97,7 +97,7 @@ export const tasks = {
       ts('test/protocols/nacos/clients/main.ts'),
     ],
     zookeeper: [
-      "kazoo, zkCli, Curator, Kafka, and a real ZooKeeper (5 min; needs Maven and Debian's zookeeper and python3-{kazoo,pure-sasl,pytest,mock,objgraph,gevent})",
+      "kazoo, zkCli, Curator, Kafka, Spring Cloud, Dubbo, and a real ZooKeeper (7 min; needs Maven and Debian's zookeeper and python3-{kazoo,pure-sasl,pytest,mock,objgraph,gevent})",
       vitest('test/protocols/zookeeper/vitest.config.ts'),
     ],
   },

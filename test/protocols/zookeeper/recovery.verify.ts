@@ -5,6 +5,9 @@ import { quorate } from '../../support/command.js';
 import { until } from '../../support/until.js';
 import { Mode } from './calls.js';
 import { Client } from './client.js';
+import { curatorNode } from './curator-nodes.js';
+
+const discovery = 'zookeeper: { discovery: [/services] }';
 
 let cluster: TestCluster;
 let owner: Client;
@@ -26,7 +29,7 @@ async function expectAllAt(address = ''): Promise<void> {
 }
 
 async function expectAllIn(file: string): Promise<void> {
-  const restored = await TestCluster.prepare({ members: 1, cluster: 'restored' });
+  const restored = await TestCluster.prepare({ members: 1, cluster: 'restored', settings: discovery });
   onTestFinished(() => restored.stop());
   expect(await quorate(restored, 'snapshot', 'restore', `${cluster.directory}/${file}`)).toMatchObject({ code: 0 });
   restored.boot('n1');
@@ -34,7 +37,10 @@ async function expectAllIn(file: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ timers: 'default', settings: 'retention: { log: 1MiB }' });
+  cluster = await TestCluster.start({
+    timers: 'default',
+    settings: `retention: { log: 1MiB }\n${discovery}`,
+  });
   const { client: address } = cluster.member('n1');
   owner = await Client.openWithRetry(address, { timeoutMs: 300_000 });
   await cluster.kill('n3');
@@ -44,6 +50,12 @@ beforeAll(async () => {
   await owner.must('create', '/app/lock-', { mode: Mode.ephemeralSequential });
   await owner.must('createTtl', '/app/é', { mode: Mode.ttl, ttlMs: 3_600_000 });
   await owner.must('setAcl', '/app/é', { acl });
+  const service = JSON.stringify({ Name: 'web', ID: 'derived', Address: '10.0.0.8', Port: 80 });
+  await fetch(`http://${address}/v1/agent/service/register`, { method: 'PUT', body: service });
+  await until('the service has a znode', async () => (await owner.code('exists', '/services/web')) === 'ok');
+  for (const id of ['registered', 'hidden'])
+    await owner.must('create', `/services/web/${id}`, { data: curatorNode(), mode: Mode.ephemeral });
+  await cluster.client('n1').registry.setStatus({ namespace: 'default', service: 'web', id: 'hidden' }, 'DRAINING');
   for (let round = 0; round < 100; round++) await owner.must('setData', '/', { data: 'x'.repeat(200_000) });
   await owner.must('setData', '/');
   expected = await treeOf(owner);

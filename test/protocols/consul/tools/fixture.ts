@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { connect, type QuorateClient } from '../../../../src/client/index.js';
-import { TestCluster } from '../../../support/cluster.js';
+import { TestCluster, type TestClusterOptions } from '../../../support/cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { Programs } from '../../../support/programs.js';
 import { until } from '../../../support/until.js';
@@ -25,16 +25,19 @@ export class ToolFixture {
   private admin: { readonly token: string; readonly client: QuorateClient } | undefined;
 
   private constructor(
-    private readonly cluster: TestCluster,
+    readonly cluster: TestCluster,
     /** host:port for Consul's clients. */
     readonly address: string,
   ) {}
 
   /** @param settings more fields of the `consul` section */
-  static async start(settings = ''): Promise<ToolFixture> {
+  static async start(settings = '', options: TestClusterOptions = {}): Promise<ToolFixture> {
     const address = `127.0.0.1:${await freePort()}`;
     const stage = new ToolFixture(
-      await TestCluster.start({ settings: `consul: { address: "${address}", ${settings} }` }),
+      await TestCluster.start({
+        ...options,
+        settings: `consul: { address: "${address}", ${settings} }\n${options.settings ?? ''}`,
+      }),
       address,
     );
     await stage.answers();

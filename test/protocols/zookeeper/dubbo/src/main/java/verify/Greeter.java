@@ -1,0 +1,5 @@
+package verify;
+
+public interface Greeter {
+  String greet(String name);
+}
