@@ -78,9 +78,10 @@ it('isolates and reports a broken and a hanging receiver, without disclosing the
     if (request.path === '/hook') response.end();
     else if (request.path.startsWith('/gone')) response.writeHead(410).end(request.path);
   };
-  await client.webhooks.create('hangs', receiver.url('/hangs/TOKEN'));
-  const added = await quorate(cluster, 'webhook', 'add', 'gone', receiver.url('/gone/TOKEN'), '--format', 'text');
-  await client.webhooks.create('works', receiver.url());
+  await client.webhooks.create('hangs', receiver.url('/hangs/TOKEN'), { events: ['config'] });
+  const flags = ['--format', 'text', '--events', 'config'];
+  const added = await quorate(cluster, 'webhook', 'add', 'gone', receiver.url('/gone/TOKEN'), ...flags);
+  await client.webhooks.create('works', receiver.url(), { events: ['config'] });
   for (const name of ['prod/b', 'prod/c']) await client.config.put(name, 'x');
   await drained('works');
   const status = await until('the status has the alarm', async () => {
@@ -120,12 +121,13 @@ it("reports an outage that came through Consul's API, and a follower's local ala
   await http('/v1/agent/service/register', { method: 'PUT', body: JSON.stringify(service) });
   for (const result of ['fail', 'pass']) await http(`/v1/agent/check/${result}/service:shop`, { method: 'PUT' });
   await received('service.recovered');
-  expect(receiver.payloads()[0]).toMatchObject({ type: 'service.down', data: { service: 'shop', instances: 1 } });
+  expect((await received('service.down')).data).toMatchObject({ service: 'shop', instances: 1 });
 
   const [follower] = cluster.others(await cluster.leader());
   await cluster.injectFaults([brokenRoute]);
   await until('the request fails', async () => (await http('/no-such-page', {}, follower)).status === 500);
-  expect((await received('alarm.raised')).data).toMatchObject({ kind: 'fault', member: follower });
+  const raised = await until('the alarm arrives', () => receiver.payloads().find(({ data }) => data.kind === 'fault'));
+  expect(raised).toMatchObject({ type: 'alarm.raised', data: { member: follower } });
 });
 
 it('keeps delivering while the cluster is full', async () => {
