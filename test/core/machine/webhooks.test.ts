@@ -289,6 +289,24 @@ describe('a backlog', () => {
     });
     expect([...lengths, backlog().progress.dropped]).toEqual([2, 0, 3]);
   });
+
+  it.each([
+    { change: { url: 'http://127.0.0.1:2/new' }, paused: false, isGone: undefined },
+    { change: { paused: false }, paused: false, isGone: undefined },
+    { change: { paused: true }, paused: true, isGone: undefined },
+    { change: { events: ['config.*'] }, paused: true, isGone: true },
+  ])('is not left paused without an alarm by accident after a 410 and $change', ({ change, paused, isGone }) => {
+    publishOne('prod/a');
+    report({ report: 'failed', id: hook().id, version: hook().version, error: 'gone', isGone: true });
+    update(change);
+    expect([hook().paused, backlog().progress.failure?.isGone]).toEqual([paused, isGone]);
+  });
+
+  it("keeps an administrator's pause when the URL changes", () => {
+    update({ paused: true });
+    update({ url: 'http://127.0.0.1:2/new' });
+    expect(hook().paused).toBe(true);
+  });
 });
 
 it('writes nothing for webhooks once the last one is deleted', () => {

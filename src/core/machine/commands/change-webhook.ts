@@ -45,9 +45,15 @@ function applyChange(parts: Parts, command: ChangeWebhookCommand): ErrorResult |
   }
   if (command.action === 'skip')
     webhooks.backlogs.remove(webhook.id, command.all ? Number.POSITIVE_INFINITY : 1, 'dropped');
-  webhooks.set(updated(webhook, command.action === 'update' ? command.settings : {}, wallMs));
+  const update = command.action === 'update' ? command.settings : {};
+  const { failure: latest } = webhooks.backlogOf(webhook).progress;
+  // A 410 applies to one URL. Its pause ends with a new URL, and is reported until then or until someone sets `paused`.
+  const isPausedByReceiver = latest?.isGone && update.paused === undefined;
+  const hasNewUrl = update.url !== undefined && update.url !== webhook.url;
+  webhooks.set(updated(webhook, isPausedByReceiver && hasNewUrl ? { ...update, paused: false } : update, wallMs));
   // A change acknowledges past problems. If the receiver still fails, the next attempts report that again.
-  webhooks.backlogs.update(webhook.id, { failure: undefined, overflowedAtMs: undefined });
+  const remaining = isPausedByReceiver && !hasNewUrl ? latest : undefined;
+  webhooks.backlogs.update(webhook.id, { failure: remaining, overflowedAtMs: undefined });
   return undefined;
 }
 
