@@ -123,6 +123,8 @@ function drain(sent: ClientRequest, response: IncomingMessage): void {
 function causeOf(error: Error): string {
   const code = 'code' in error && typeof error.code === 'string' ? error.code : 'unknown error';
   if (/CERT|SIGNATURE|ISSUER/.test(code)) return `the receiver's TLS certificate is not trusted (${code})`;
+  if (code === 'EPROTO' || code.startsWith('ERR_SSL_'))
+    return `the TLS handshake failed (${code}): check that the receiver serves HTTPS on this port`;
   if (code.startsWith('HPE_')) return `the response is not valid HTTP (${code})`;
   return causes[code] ?? `the request failed (${code})`;
 }

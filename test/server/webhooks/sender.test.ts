@@ -75,6 +75,10 @@ it('names neither the host nor the path in an error', async () => {
   expect((await send(`http://127.0.0.1:${await freePort()}/TOKEN`)).error).toBe('the connection was refused');
 });
 
+it('explains an https:// URL for a receiver that serves plain HTTP', async () => {
+  expect((await send(receiver.url().replace('http', 'https'))).error).toContain('check that the receiver serves HTTPS');
+});
+
 it('verifies certificates', async () => {
   const port = await freePort();
   const server = createServer(await memberTexts(await authority(), 'n1'), (_request, response) => response.end());
