@@ -65,9 +65,7 @@ function changing<Req>(
         return;
       }
       const { password, ...change } = planned;
-      withPasswordHash(call, password, (passwordHash) =>
-        changeAuth(call, { ...change, ...(passwordHash !== undefined && { passwordHash }) }, '', response),
-      );
+      withPasswordHash(call, change, password, (hashed) => changeAuth(call, hashed, '', response));
     });
   };
 }

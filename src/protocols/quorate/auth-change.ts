@@ -47,7 +47,7 @@ export function onChange(request: ChangeAuthRequest, call: ChangeCall, { prevent
   const saslPassword = isRepeat ? undefined : request.setSaslPassword?.password;
   if (change.action === 'setSaslPassword' && saslPassword)
     withEncryptedPassword(call, change.user, saslPassword, (encrypted) => submit({ ...change, encrypted }));
-  else withPasswordHash(call, isRepeat ? undefined : password, (hash) => submit(withHash(change, hash)));
+  else withPasswordHash(call, change, isRepeat ? undefined : password, submit);
 }
 
 /** Below its feature level, only this member checks, so two concurrent changes could both pass. */
@@ -56,11 +56,6 @@ function withLockoutCheck({ machine }: ChangeCall, change: AuthChange): AuthChan
   const error = checkLockout(machine.auth, change);
   if (error) throw asError(error);
   return change;
-}
-
-function withHash(change: AuthChange, passwordHash: string | undefined): AuthChange {
-  if (change.action === 'enable') return { ...change, admin: change.admin && { ...change.admin, passwordHash } };
-  return change.action === 'addUser' || change.action === 'setPassword' ? { ...change, passwordHash } : change;
 }
 
 /**

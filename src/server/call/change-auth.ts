@@ -5,6 +5,7 @@ import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { AuthChange } from '../../core/machine/commands/change-auth.js';
 import type { VerbOf } from '../../core/model/grant.js';
+import { isSaslPassword } from '../secrets/sasl-passwords.js';
 import type { Call } from './call.js';
 import { atLevel } from './level.js';
 
@@ -45,19 +46,39 @@ function levelFor(change: AuthChange): number {
 }
 
 /**
- * Hashes a password, then runs `step`. Hashing is expensive, so check the caller's permissions first.
- * @param password if undefined, `step` receives no hash
+ * Hashes a password, then runs `step` with the hash added to the change. Hashing is expensive, so check the caller's
+ * permissions first.
+ * @param password if undefined, `step` receives the change as it is
  */
 export function withPasswordHash<Res>(
   call: Call<Res>,
+  change: AuthChange,
   password: string | undefined,
-  step: (hash: string | undefined) => void,
+  step: (change: AuthChange) => void,
 ): void {
-  if (password === undefined) step(undefined);
+  if (password === undefined) step(change);
   else if (password.length <= limits.passwordLength)
-    call.after(call.authenticator.hashNewPassword(password, call.caller.userId), step);
+    call.after(call.authenticator.hashNewPassword(password, call.caller.userId), (hash) => {
+      // Check after hashing, so that this is no cheap way to guess a SASL password.
+      checkNotSaslPassword(call, change, password);
+      step(withHash(change, hash));
+    });
   else
     throw new QuorateError('INVALID_FIELD', `password must have at most ${limits.passwordLength} characters`, {
       field: 'password',
     });
+}
+
+function checkNotSaslPassword<Res>(call: Call<Res>, change: AuthChange, password: string): void {
+  const name = change.action === 'enable' ? change.admin?.user : change.action === 'setPassword' && change.user;
+  const user = name && call.machine.auth.users.get(name);
+  if (!user || !isSaslPassword(call.keyring, user, password)) return;
+  const message =
+    'the login password must differ from the SASL password, because DIGEST-MD5 makes a password easier to guess';
+  throw new QuorateError('INVALID_FIELD', message, { field: 'password' });
+}
+
+function withHash(change: AuthChange, passwordHash: string): AuthChange {
+  if (change.action === 'enable') return { ...change, admin: change.admin && { ...change.admin, passwordHash } };
+  return change.action === 'addUser' || change.action === 'setPassword' ? { ...change, passwordHash } : change;
 }

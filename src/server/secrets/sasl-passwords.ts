@@ -3,6 +3,8 @@
  * log in. So a SASL password is separate from the login password, and its hash is encrypted like a secret.
  */
 
+import { timingSafeEqual } from 'node:crypto';
+import { QuorateError } from '../../base/errors.js';
 import { KEYED_HASH } from '../../core/model/secret.js';
 import type { User } from '../../core/model/users.js';
 import type { DataKey } from './cipher.js';
@@ -28,6 +30,17 @@ export function saslSecretsOf(keyring: Keyring, { name, sasl }: User): Buffer[] 
   const value = Buffer.from(sasl.encrypted, 'base64');
   const both = Buffer.from(keyring.open({ namespace: SASL_NAMESPACE, key: keyFor(name), value, sha256: KEYED_HASH }));
   return [both.subarray(0, secretBytes), both.subarray(secretBytes)];
+}
+
+/** Returns false if this member cannot decrypt the SASL password, so that a lost master key blocks no password change. */
+export function isSaslPassword(keyring: Keyring, user: User, password: string): boolean {
+  try {
+    const [secret] = saslSecretsOf(keyring, user);
+    return secret !== undefined && timingSafeEqual(secret, secretOf(user.name, ZOOKEEPER_REALM, password));
+  } catch (error) {
+    if (error instanceof QuorateError) return false;
+    throw error;
+  }
 }
 
 /** Binds the ciphertext to its user. No document has such a key, so it cannot be decrypted as one. */

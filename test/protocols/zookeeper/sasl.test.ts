@@ -187,6 +187,7 @@ test('only administrators set a SASL password, which is never the login password
   await admin.auth.setPassword('for logins', { user: name });
   const before = replica.machine.auth.users.get(name);
   await expect(admin.auth.setSaslPassword(name, 'for logins')).rejects.toThrow('must differ from the login password');
+  await expect(admin.auth.setPassword(saslPassword, { user: name })).rejects.toThrow('must differ from the SASL');
   expect(replica.machine.auth.users.get(name)).toEqual(before);
 });
 
