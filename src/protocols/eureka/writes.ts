@@ -4,6 +4,8 @@ import { QuorateError } from '../../base/errors.js';
 import { NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { current } from '../../core/machine/kv/range-query.js';
+import { parseObject } from '../../core/machine/registry/json-object.js';
+import { sourceOf } from '../../core/machine/znodes/discovery/registration.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { shown } from '../../core/model/validate.js';
 import { atLevel } from '../../server/call/level.js';
@@ -120,6 +122,11 @@ export function onMetadata(request: EurekaRequest, { namespace }: Context): void
     // An instance that is listed only because of self-preservation must re-register first.
     if (!version || (version.lease !== NO_LEASE && !txn.machine.isClientLease(version.lease))) return false;
     call.require(needFor('register', request, namespace, entry));
+    if (sourceOf(parseObject(version.value) ?? {}))
+      throw new QuorateError(
+        'INVALID_FIELD',
+        'a ZooKeeper client registered the instance: set the metadata in its znode',
+      );
     txn.put(version.key, withMetadata(version, metadataIn(call.query)), version.lease);
     return true;
   };

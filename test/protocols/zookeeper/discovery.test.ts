@@ -190,6 +190,14 @@ describe('a znode that describes an instance', () => {
     expect(await announce(client, `${web}/a`)).toBe('ok');
   });
 
+  test("keeps the znode's metadata when Eureka's API tries to change it", async () => {
+    const { client, address, instances } = await start(basePath('/services', 'default'));
+    await announce(client, `${web}/a`);
+    const response = await fetch(`http://${address}/eureka/apps/WEB/a/metadata?lane=blue`, { method: 'PUT' });
+    expect([response.status, await response.text()]).toEqual([400, expect.stringContaining('in its znode')]);
+    expect(instances().map(({ metadata }) => metadata)).toEqual([{}]);
+  });
+
   test("counts toward its namespace's instance quota", async () => {
     const { client, replica, ids } = await start(basePath());
     replica.apply({ kind: 'putQuota', scope: 'namespace', name: 'prod', limits: { instances: 1 }, unset: [] });
