@@ -84,6 +84,12 @@ describe('a znode that describes an instance', () => {
     expect(instances()).toEqual([]);
   });
 
+  test('may have a byte order mark, an IPv6 address in brackets, and an empty metadata key', async () => {
+    const { client, instances } = await start(basePath());
+    await announce(client, `${web}/a`, `\uFEFF${curatorNode({ address: '[::1]' }, { '': 'x', lane: 'blue' })}`);
+    expect(instances().map(({ address, metadata }) => [address, metadata])).toEqual([['::1', { lane: 'blue' }]]);
+  });
+
   test('anything else stays an ordinary znode', async () => {
     const { client, ids } = await start(basePath());
     const tooMany = Object.fromEntries(Array.from({ length: 65 }, (_, i) => [`k${i}`, 'v']));

@@ -2,6 +2,7 @@
  * Reads the JSON with which Curator's service discovery registers an instance. Spring Cloud Zookeeper and Dubbo use the
  * same format with their own payloads. The result is replicated state, so a change needs a feature level.
  */
+import { withoutBrackets } from '../../../../base/address.js';
 import { QuorateError } from '../../../../base/errors.js';
 import type { Key } from '../../../../base/ids.js';
 import { limits } from '../../../../base/limits.js';
@@ -26,12 +27,12 @@ export function sourceOf({ zookeeper }: JsonObject): Source | undefined {
 
 /** Returns the instance's JSON, or undefined if the data does not describe a valid instance. */
 export function readRegistration(place: Place, data: Uint8Array | null, atMs: number): Uint8Array | undefined {
-  const node = data && data.length <= limits.znodeInstanceBytes ? parseObject(data) : undefined;
+  const node = data && data.length <= limits.znodeInstanceBytes ? parseObject(withoutBom(data)) : undefined;
   if (typeof node?.name !== 'string' || typeof node.id !== 'string' || typeof node.address !== 'string')
     return undefined;
   const [plain, secure] = [node.port ?? 0, node.sslPort ?? 0];
   if (!isPort(plain) || !isPort(secure)) return undefined;
-  const address = wellFormed(node.address);
+  const address = withoutBrackets(wellFormed(node.address));
   const { instance_status: springStatus, ...metadata } = metadataOf(node.payload);
   if (!passes(() => checkAddress(address)) || !passes(() => checkMetadata(metadata))) return undefined;
   const status = node.enabled === false ? 'DRAINING' : statusOf(springStatus);
@@ -55,6 +56,11 @@ export function readRegistration(place: Place, data: Uint8Array | null, atMs: nu
   return instanceJson(instance, atMs, { zookeeper });
 }
 
+/** Curator's JSON parser skips a UTF-8 byte order mark, which a static instance loaded from a file may have. */
+function withoutBom(data: Uint8Array): Uint8Array {
+  return data[0] === 0xef && data[1] === 0xbb && data[2] === 0xbf ? data.subarray(3) : data;
+}
+
 function isPort(value: unknown): value is number {
   return typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= 65_535;
 }
@@ -63,7 +69,7 @@ function metadataOf(payload: unknown): Record<string, string> {
   const entries = isObject(payload) && isObject(payload.metadata) ? Object.entries(payload.metadata) : [];
   return Object.fromEntries(
     entries
-      .filter(([, value]) => typeof value !== 'object')
+      .filter(([key, value]) => key !== '' && typeof value !== 'object')
       .map(([key, value]) => [wellFormed(key), wellFormed(String(value))]),
   );
 }
