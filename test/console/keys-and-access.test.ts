@@ -3,7 +3,16 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { connect, type QuorateClient } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
 import { HttpApi } from '../support/http-api.js';
-import { describeInBrowser, expectAccessible, follow, logIn, press, sees, setEditorText } from './in-browser.js';
+import {
+  describeInBrowser,
+  editorText,
+  expectAccessible,
+  follow,
+  logIn,
+  press,
+  sees,
+  setEditorText,
+} from './in-browser.js';
 
 describeInBrowser('raw keys, roles and tokens in the console', (visit) => {
   let cluster: TestCluster;
@@ -73,6 +82,22 @@ describeInBrowser('raw keys, roles and tokens in the console', (visit) => {
     await press(page, 'Delete 2 keys');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     expect((await http.call('GET /keys', { prefix: 'app/' })).keys).toEqual([]);
+  });
+
+  it('does not overwrite a change that arrives while the hex editor is open', async () => {
+    await put('app/hex', 'a');
+    const page = await (await visit(cluster.endpoints)).open('/keys?key=app/hex');
+    await logIn(page, 'ann');
+    await press(page, 'Edit');
+    await page.getByLabel('Edit as hex').check();
+    const digits = () => editorText(page.getByRole('textbox', { name: 'Value in hex' }));
+    expect(await digits()).toBe('61');
+    await put('app/hex', 'b');
+    await expect.poll(digits, { timeout: 10_000 }).toBe('62');
+    await type(page, '62 0', 'Value in hex');
+    await put('app/hex', 'c');
+    await sees(page, 'Your edits are preserved.');
+    expect(await digits()).toBe('62 0');
   });
 
   it("shows a new token's secret once, revokes it, and ends a copy of the session at logout", async () => {

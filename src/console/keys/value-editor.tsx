@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { limits } from '../../base/limits.js';
-import { type Content, contentOf, formOf, noContent, withText } from '../documents/content.js';
+import { type Content, contentOf, formOf, isSame, noContent, withText } from '../documents/content.js';
 import { ContentBox } from '../documents/content-box.js';
 import { editsOf } from '../documents/edits.js';
 import { LoadFile } from '../documents/files.js';
@@ -24,10 +24,21 @@ interface Props {
   readonly actions: (problem: string | undefined) => ComponentChildren;
 }
 
+/** The text in the hex editor, and the last value that it stood for. Text that is being typed may be invalid. */
+interface HexText {
+  readonly digits: Content;
+  readonly value: Content;
+}
+
 /** Edits a value as text or as hex, or replaces it with a file. */
 export function ValueEditor({ name, draft, onChange, actions }: Props) {
   const { base, original, content } = draft;
-  const [hex, setHex] = useState<Content>();
+  const [typed, setTyped] = useState<HexText>();
+  // An unedited draft follows the stored value. Stale digits would overwrite that change without a conflict.
+  const hex = useMemo(
+    () => typed && (isSame(typed.value, content) ? typed.digits : hexDump(content)),
+    [typed, content],
+  );
   const [fileProblem, setFileProblem] = useState<string>();
   const edits = useMemo(() => editsOf(base.content.text ?? '', content.text ?? ''), [base, content]);
   const problem =
@@ -36,12 +47,13 @@ export function ValueEditor({ name, draft, onChange, actions }: Props) {
       : sizeProblem('The value', content.bytes.length);
   const replace = (bytes: Content) => onChange({ base, original: bytes, content: bytes });
   const onHex = (text: string) => {
-    setHex(withText(noContent, text));
-    if (isHex(digitsOf(text))) replace(contentOf(bytesOf({ hex: digitsOf(text) })));
+    const value = isHex(digitsOf(text)) ? contentOf(bytesOf({ hex: digitsOf(text) })) : content;
+    setTyped({ digits: withText(noContent, text), value });
+    replace(value);
   };
   const onFile = (file: Content) => {
     setFileProblem(undefined);
-    setHex(undefined);
+    setTyped(undefined);
     replace(file);
   };
   return (
@@ -65,7 +77,10 @@ export function ValueEditor({ name, draft, onChange, actions }: Props) {
           {formOf(content) !== formOf(noContent) && <span class="faint">{formOf(content)}</span>}
         </span>
         <span class="actions">
-          <Checkbox checked={hex !== undefined} onChange={(on) => setHex(on ? hexDump(content) : undefined)}>
+          <Checkbox
+            checked={hex !== undefined}
+            onChange={(on) => setTyped(on ? { digits: hexDump(content), value: content } : undefined)}
+          >
             Edit as hex
           </Checkbox>
           <LoadFile onLoad={onFile} onProblem={setFileProblem} check={sizeProblem} />
