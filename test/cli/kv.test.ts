@@ -111,6 +111,16 @@ it('asks before it deletes a prefix', async () => {
   expect(await keys()).toEqual(['ab']);
 });
 
+it('deletes an empty prefix only with --all', async () => {
+  await putAll('a', 'b');
+  const rm = (...more: string[]) =>
+    run(['kv', 'rm', '', '--prefix', '--yes', '--endpoints', address(), ...more], new FakeTerminal());
+  expect(await rm()).toBe(2);
+  expect(await keys()).toEqual(['a', 'b']);
+  expect(await rm('--all')).toBe(0);
+  expect(await keys()).toEqual([]);
+});
+
 it('watches from a compacted revision by printing the current state', async () => {
   await putAll('a/1', 'a/2', 'b');
   await quorate('kv rm a/1');

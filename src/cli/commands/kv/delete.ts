@@ -13,6 +13,7 @@ import { hexOption, ifRevisionOption, type KeyOptions, selectionOf } from './key
 interface DeleteOptions extends KeyOptions {
   readonly dryRun?: boolean;
   readonly yes?: boolean;
+  readonly all?: boolean;
 }
 
 export function deleteCommand(terminal: Terminal): Command {
@@ -20,6 +21,7 @@ export function deleteCommand(terminal: Terminal): Command {
     .argument('<key>', 'the key, or a prefix with --prefix', rawKey)
     .option('--prefix', 'delete all keys that start with the given key')
     .addOption(ifRevisionOption('delete only if the key was last written at this revision').conflicts('prefix'))
+    .option('--all', 'allow an empty prefix, which deletes every raw key')
     .option('--dry-run', 'with --prefix, count the keys without deleting them')
     .option('-y, --yes', 'with --prefix, skip the confirmation prompt; required without a terminal')
     .addOption(hexOption())
@@ -37,6 +39,9 @@ Examples:
     .action((text: string, options: DeleteOptions, command: Command) => {
       const selection = selectionOf(text, options);
       if (options.dryRun && !options.prefix) throw new CommandError('--dry-run needs --prefix', CommandExit.USAGE);
+      // An unset shell variable must not delete every key.
+      if ('prefix' in selection && selection.prefix.length === 0 && !options.all && !options.dryRun)
+        throw new CommandError('the prefix is empty; to delete every raw key, add --all', CommandExit.USAGE);
       return withClient(command, terminal, async (session) => {
         if ('prefix' in selection) return deletePrefix(session, selection.prefix, options, terminal);
         const { key } = selection;
