@@ -60,6 +60,30 @@ web/motd    only in staging  -
     expect(await config.compare('staging', 'prod')).toMatchObject({ documents: [], identical: 4 });
   });
 
+  it('do not empty the target if the source is misspelled', async () => {
+    const { command, replica } = await shop();
+    const before = replica.machine.revision;
+    for (const keys of ['', ' web'])
+      expect(await command(`config copy stagin prod${keys} --delete --yes`)).toMatchObject({
+        code: 3,
+        errors: expect.stringContaining('Did you mean staging?'),
+      });
+    expect(replica.machine.revision).toBe(before);
+  });
+
+  it('preview what each layer mode writes', async () => {
+    const { command, config } = await startMember();
+    for (const name of ['staging/base.yaml', 'prod/base.yaml']) await config.put(name, `from: ${name}\n`);
+    await config.put('staging/app.yaml', 'a: 2\n', { layers: ['staging/base.yaml'] });
+    await config.put('prod/app.yaml', 'a: 1\n');
+    const preview = async (mode: string) =>
+      (await command(`config copy staging prod app.yaml --dry-run --layers ${mode}`)).output;
+    expect(await preview('keep')).toMatch(/gets the merged value, without layers.*\+from: staging/s);
+    const copied = await preview('copy');
+    expect(copied).toMatch(/gets the layers prod\/base.yaml.*-a: 1\n\+a: 2/s);
+    expect(copied).not.toContain('staging/base.yaml');
+  });
+
   it('start a release or a proposal', async () => {
     const { command, config } = await shop();
     expect((await command('config copy staging prod web/motd --to 1 --manual --yes')).output).toMatch(

@@ -95,6 +95,15 @@ describeInBrowser('comparing, copying and searching documents in the console', (
     expect(await root.config.get('prod/web/old')).toBeUndefined();
   });
 
+  it('shows the overrides that a copy writes when it adds layers', async () => {
+    await root.config.put('eu/base.yaml', 'region: of eu\n');
+    await root.config.put('eu/app.yaml', 'pool: 2\n', { layers: ['eu/base.yaml'] });
+    await root.config.put('us/app.yaml', 'pool: 1\n');
+    const page = await open('/config/eu?view=compare&with=us&layers=copy&key=app');
+    await sees(page, 'pool: 2');
+    expect(await page.textContent('main')).not.toContain('of eu');
+  });
+
   it('starts a release, and proposes the copy where the target requires review', async () => {
     await root.config.putNamespace('us', { approvals: 1 });
     const page = await open('/config/staging?view=compare&with=eu');

@@ -1,4 +1,5 @@
 import { useId, useState } from 'preact/hooks';
+import { partToCopy } from '../../base/layer-modes.js';
 import type { ComparedDocument } from '../../wire/http/compare.js';
 import { api } from '../data/api.js';
 import { useLive } from '../data/use-live.js';
@@ -111,23 +112,23 @@ function layerEffect({ layers = 'keep', target }: Direction, of: ComparedDocumen
   return layers === 'flatten' ? 'A copy has no layers.' : 'A copy gets the layers of the source.';
 }
 
-/** Between layered documents, a copy writes the overrides. If those are equal, the merged values explain more. */
-function showsOverrides({ layers }: Direction, { differences }: ComparedDocument): boolean {
-  return layers !== 'flatten' && differences.includes('overrides');
+/** True if a copy writes the overrides. If both sides have equal overrides, the merged values explain more. */
+function showsOverrides({ layers }: Direction, of: ComparedDocument): boolean {
+  return partToCopy(of, layers) !== 'value' && (!of.target?.layers.length || of.differences.includes('overrides'));
 }
 
 function Contents({ direction, of }: Pick<Props, 'direction' | 'of'>) {
   const { key } = of;
   const overrides = showsOverrides(direction, of);
-  const contentAt = async (namespace: string, version: number | undefined): Promise<Content> => {
-    if (version === undefined) return noContent;
-    const asked = { namespace, key, version, stale: true };
-    if (!overrides) return contentOfDocument(await api('GET /documents/{namespace}/{key...}', asked));
+  const contentAt = async (namespace: string, stored: ComparedDocument['source']): Promise<Content> => {
+    if (!stored) return noContent;
+    const asked = { namespace, key, version: stored.version, stale: true };
+    if (!overrides || stored.layers.length === 0)
+      return contentOfDocument(await api('GET /documents/{namespace}/{key...}', asked));
     return contentOf(bytesOf({ text: (await api('GET /source/{namespace}/{key...}', asked)).own }));
   };
   const read = useLive(
-    () =>
-      Promise.all([contentAt(direction.target, of.target?.version), contentAt(direction.source, of.source?.version)]),
+    () => Promise.all([contentAt(direction.target, of.target), contentAt(direction.source, of.source)]),
     [identityOf(of), overrides],
   );
   const change = useChange(read.data?.[0] ?? noContent, read.data?.[1] ?? noContent);

@@ -1,6 +1,6 @@
 /** Decides what a copy writes. A comparison uses the same decision to predict the copy's effect. */
 import { hash } from 'node:crypto';
-import type { LayerMode } from '../../../base/layer-modes.js';
+import { type CopiedPart, type LayerMode, partToCopy } from '../../../base/layer-modes.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { type ConfigVersion, type DocumentName, fullName } from '../../../core/model/config-keys.js';
 import { need, type RequiredPermission } from '../../../core/model/grant.js';
@@ -13,14 +13,8 @@ export interface Direction {
   readonly layers: LayerMode;
 }
 
-/** The parts of a document that a copy writes: its whole value, its overrides, or its overrides and layers. */
-export type CopiedPart = 'value' | 'overrides' | 'layers';
-
 export function copiedPart({ layers }: Direction, from: ConfigVersion, to: ConfigVersion | undefined): CopiedPart {
-  if (!from.source || layers === 'flatten') return 'value';
-  if (!to || layers === 'copy') return 'layers';
-  // Layers often hold what is specific to an environment, so they are replaced only on request.
-  return to.source ? 'overrides' : 'value';
+  return partToCopy({ source: from.source, target: to && { layers: to.source?.layers ?? [] } }, layers);
 }
 
 /** Returns why a document cannot be copied without changing the target's layers, or undefined if it can. */

@@ -1,4 +1,5 @@
 /** Chooses which of the compared documents `config copy` copies. */
+import { type LayerMode, partToCopy } from '../../../../base/layer-modes.js';
 import type { ComparedDocument, CopiedDocument } from '../../../../client/index.js';
 import type { Change } from '../../../folder/changes.js';
 import { notesOf, type Side } from './document-diffs.js';
@@ -8,6 +9,7 @@ export interface PlanOptions {
   readonly delete?: boolean;
   readonly secrets?: boolean;
   readonly limit?: number;
+  readonly layers?: LayerMode;
 }
 
 export interface PlannedCopy extends Change {
@@ -33,8 +35,28 @@ export function planCopy(
     if (leftOut) return { ...planned, ...leftOut };
     if (room-- <= 0) return { ...planned, action: 'skip', note: 'beyond --limit' };
     const action = document.source ? (document.target ? 'change' : 'add') : 'delete';
-    return { ...planned, action, note: notesOf(document, sides).join('; ') || undefined };
+    const differences = document.differences.filter((each) => each !== 'layers');
+    const notes = [...notesOf({ ...document, differences }, sides), ...layerNotes(selection, document, options)];
+    return { ...planned, action, note: notes.join('; ') || undefined };
   });
+}
+
+/** Describes what the copy does about layers, which depends on the mode and not only on how they differ. */
+function layerNotes(selection: Selection, document: ComparedDocument, { layers }: PlanOptions): string[] {
+  const { source, target, differences } = document;
+  if (!source || document.obstacle) return [];
+  const part = partToCopy(document, layers);
+  if (part === 'value') {
+    if (target?.layers.length) return ['removes its layers'];
+    return source.layers.length > 0 ? ['gets the merged value, without layers'] : [];
+  }
+  if (target && !differences.includes('layers')) return [];
+  if (part === 'overrides') return ['keeps its layers and merge rules'];
+  const root = `${selection.source}/`;
+  const moved = source.layers.map((name) =>
+    name.startsWith(root) ? `${selection.target}/${name.slice(root.length)}` : name,
+  );
+  return [`gets the layers ${moved.join(' ')}`];
 }
 
 function reasonToLeave(

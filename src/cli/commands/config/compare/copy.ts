@@ -1,8 +1,8 @@
 import { Argument, type Command, Option } from 'commander';
 import { QuorateError } from '../../../../base/errors.js';
-import { layerModes } from '../../../../base/layer-modes.js';
+import { layerModes, partToCopy } from '../../../../base/layer-modes.js';
 import { limits } from '../../../../base/limits.js';
-import type { Copied, CopyOptions, LayerMode } from '../../../../client/index.js';
+import type { ConfigClient, Copied, CopyOptions } from '../../../../client/index.js';
 import { confirmed } from '../../../auth/prompts.js';
 import { callCommand } from '../../../call.js';
 import { CommandError, CommandExit } from '../../../exit-codes.js';
@@ -37,7 +37,6 @@ import {
 } from './selection.js';
 
 interface Options extends PlanOptions, ChangeOptions, ProposalOptions, StepOptions {
-  readonly layers?: LayerMode;
   readonly release?: boolean;
   readonly dryRun?: boolean;
   readonly diff?: boolean;
@@ -94,6 +93,7 @@ async function copy(selection: Selection, options: Options, session: Session, te
   const plan = planCopy(selection, comparison.documents, options);
   const pending = plan.filter(takesEffect);
   warnIfRestricted(comparison, terminal);
+  if (pending.some(({ action }) => action === 'delete')) await checkSourceExists(config, selection);
   if (hasEmptySide(comparison)) await session.suggestName();
   checkCount(pending);
   await session.announceCluster();
@@ -120,6 +120,16 @@ async function copy(selection: Selection, options: Options, session: Session, te
   reportAdoption(copied.uptake, session.format, terminal);
 }
 
+/** A misspelled source looks like an empty namespace, and `--delete` would empty the target to match it. */
+async function checkSourceExists(config: ConfigClient, { source, target }: Selection): Promise<void> {
+  if ((await config.namespaces()).some(({ name, documents }) => name === source && documents > 0)) return;
+  throw new QuorateError(
+    'CONFIG_NOT_FOUND',
+    `${source} has no documents that you may read, so nothing was deleted from ${target}; check the name, or use "quorate config delete"`,
+    { namespace: source },
+  );
+}
+
 /** A copy is never split, because consumers would see half of it. */
 function checkCount({ length }: readonly PlannedCopy[]): void {
   const max = limits.changesPerPublish;
@@ -134,10 +144,9 @@ function checkCount({ length }: readonly PlannedCopy[]): void {
 async function show(plan: PlannedCopy[], options: Options, { client }: Session, terminal: Terminal): Promise<void> {
   const showsDiffs = options.diff || options.dryRun || terminal.interactive;
   const textOf = async (planned: PlannedCopy): Promise<string> => {
-    const { sides, action } = planned;
+    const { sides, action, document } = planned;
     if (!showsDiffs || action !== 'change') return '';
-    const keepsOverrides = options.layers !== 'flatten' && sides.every(({ stored }) => stored?.layers.length);
-    const part = keepsOverrides ? 'overrides' : 'value';
+    const part = partToCopy(document, options.layers) === 'value' ? 'value' : 'overrides';
     const diff = await diffOf(client.config, sides, part);
     return diff?.differ ? patchText(sides, diff, part, terminal) : '';
   };
