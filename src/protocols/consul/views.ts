@@ -14,6 +14,7 @@ import { problemOutput } from '../../core/model/agent-record-reader.js';
 import { instanceFromVersion, isUsable } from '../../core/model/instance.js';
 import { healthName, statusName } from '../../core/model/instance-status.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
+import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.js';
 import type { Instance } from '../../wire/proto/gen/quorate.js';
 import { intervalOf, timeoutOf, typeOf } from './definitions.js';
 import { idOfNode, nodeOfAddress } from './names.js';
@@ -70,7 +71,9 @@ function buildView(version: KeyVersion): ServiceView {
     weights: { passing: Math.max(1, Math.round(instance.weight / 100)), warning: 1 },
   };
   const of = { node: agent.node, service: agent, createIndex, modifyIndex };
-  const checks = registered ? [...problemChecks(registered), ...(registered.checks ?? [])] : [syntheticCheck(instance)];
+  const checks = registered
+    ? [...problemChecks(registered), ...statusChecks(instance, agent.id), ...(registered.checks ?? [])]
+    : [syntheticCheck(instance)];
   const maintenance = maintenanceOf(instance, agent.id);
   return {
     key: version.key,
@@ -98,6 +101,14 @@ function syntheticCheck(instance: Instance): CheckRecord {
     output: healthReason || `${statusName(status)}, ${healthName(health)}`,
     changedAtMs: healthChangedAtMs,
   };
+}
+
+/** Returns a critical check for a service that another API has drained or taken down without a status override. */
+function statusChecks({ status, mark }: Instance, id: string): readonly CheckRecord[] {
+  if (mark || status === InstanceStatus.UP) return [];
+  return [
+    { id: `_status:${id}`, name: 'Instance status', status: 'critical', output: statusName(status), changedAtMs: 0 },
+  ];
 }
 
 /** Returns a critical check for a service whose stored record is unusable. */

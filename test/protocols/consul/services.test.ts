@@ -189,6 +189,16 @@ describe('a check', () => {
   });
 });
 
+test('a service that is drained through the native API stops passing until it registers again', async () => {
+  await add({ Name: 'web' });
+  const instance = { namespace: 'default', service: 'web', id: 'web_at_localhost' };
+  await consul.api.client.call(registryService.setStatus, { ...instance, status: 2 });
+  expect(await statusOf('web')).toEqual(['_status:web critical']);
+  expect((await consul.get('health/service/web?passing')).json).toEqual([]);
+  await add({ Name: 'web' });
+  expect((await consul.get('health/service/web?passing')).json).toHaveLength(1);
+});
+
 describe('maintenance', () => {
   it("of a service is the same as an operator's status override", async () => {
     await add({ Name: 'web' });
