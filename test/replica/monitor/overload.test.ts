@@ -10,7 +10,10 @@ function setUp() {
   let now = 0;
   const sent: MemberId[] = [];
   const alarms = new Alarms(silentLog, String);
-  const options = { transport: { send: ({ to }: { to: MemberId }) => void sent.push(to) }, scheduler: { now: () => now, wall: () => 0 } };
+  const options = {
+    transport: { send: ({ to }: { to: MemberId }) => void sent.push(to) },
+    scheduler: { now: () => now, wall: () => 0 },
+  };
   const list = [self, other].map((id) => ({ id, name: `n${id}` }));
   const overload = new Overload(self, options, { list }, alarms);
   const run = (ms: number, step = () => {}) => {
