@@ -1,10 +1,5 @@
 import { useMemo } from 'preact/hooks';
 import type { DocumentSummary } from '../../wire/http/documents.js';
-import { usePlace } from '../frame/router.js';
-import { matcher, useParameter } from '../ui/filters.js';
-import { DocumentView } from './document.js';
-import { useDocuments } from './document-list.js';
-import { Documents } from './documents.js';
 import {
   Compare,
   ContentSearch,
@@ -17,7 +12,12 @@ import {
   ReleaseView,
   Schemas,
   SchemaView,
-} from './lazy-views.js';
+} from '../frame/lazy-views.js';
+import { usePlace } from '../frame/router.js';
+import { matcher, useParameter } from '../ui/filters.js';
+import { DocumentView } from './document.js';
+import { useDocuments } from './document-list.js';
+import { Documents } from './documents.js';
 import { fullName } from './names.js';
 import { Tree } from './tree.js';
 

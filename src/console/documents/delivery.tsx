@@ -5,13 +5,11 @@ import { href } from '../frame/router.js';
 import { useSettings } from '../rules/use-rules.js';
 import { count } from '../text/words.js';
 import { Button } from '../ui/button.js';
-import { lazy } from '../ui/lazy.js';
 import { useForceOptions } from './force-options.js';
 import { documentHref, proposalHref, releaseHref } from './names.js';
 import { useAuthor } from './permissions.js';
 import { defaultPlan, type Plan, planProblems, rolloutOf, timesOf } from './plan.js';
-
-const PlanFields = lazy(async () => (await import('./plan-fields.js')).PlanFields);
+import { PlanFields } from './plan-fields.js';
 
 /** The documents that a change affects. */
 export interface Documents {

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { inProgress } from '../data/in-progress.js';
 import { useStore } from '../data/store.js';
+import { Layers } from '../frame/lazy-views.js';
 import { href } from '../frame/router.js';
 import { useSchemas } from '../rules/use-rules.js';
 import { Button } from '../ui/button.js';
@@ -13,7 +14,6 @@ import { DeleteDialog } from './dialogs.js';
 import { Editing } from './editing.js';
 import { download } from './files.js';
 import { History } from './history.js';
-import { Layers } from './lazy-views.js';
 import { type DocumentName, fullName, schemaHref } from './names.js';
 import { ProposalNotices, ReleaseNotice } from './pending.js';
 import { useMayPublish } from './permissions.js';

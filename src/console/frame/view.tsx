@@ -7,13 +7,8 @@ import { ServiceView } from '../services/service.js';
 import { Services } from '../services/services.js';
 import { Button } from '../ui/button.js';
 import { Head } from '../ui/layout.js';
-import { lazy } from '../ui/lazy.js';
+import { Access, Keys, Usage, Webhooks } from './lazy-views.js';
 import { href, navigate, usePlace } from './router.js';
-
-const Access = lazy(async () => (await import('../access/access.js')).Access);
-const Keys = lazy(async () => (await import('../keys/keys.js')).Keys);
-const Usage = lazy(async () => (await import('../usage/usage.js')).Usage);
-const Webhooks = lazy(async () => (await import('../webhooks/webhooks.js')).Webhooks);
 
 /**
  * Renders the view for the current URL. protocols/console/console.ts lists the paths at which members serve the

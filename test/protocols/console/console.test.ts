@@ -38,6 +38,8 @@ it('keeps the scripts of the first view within their budget', async () => {
     total.bytes += (await response.arrayBuffer()).byteLength;
   }
   expect(paths.join()).toContain('/main-');
+  // Without TLS, a browser opens only six connections.
+  expect(paths.length).toBeLessThanOrEqual(5);
   expect(total.bytes).toBeLessThanOrEqual(1.1 * baseline.bytes);
   expect(total.gzipBytes).toBeLessThanOrEqual(1.1 * baseline.gzipBytes);
 });

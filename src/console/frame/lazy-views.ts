@@ -1,4 +1,4 @@
-/** Loaded on demand, so that users who only edit documents never download them. */
+/** The views that are loaded on first use, which keeps them out of the first view's script. */
 import { lazy } from '../ui/lazy.js';
 
 const later = () => import('./later.js');
@@ -16,3 +16,7 @@ export const MasterKeys = lazy(async () => (await later()).MasterKeys);
 export const RedactDialog = lazy(async () => (await later()).RedactDialog);
 export const Layers = lazy(async () => (await later()).Layers);
 export const DraftsView = lazy(async () => (await later()).DraftsView);
+export const Access = lazy(async () => (await later()).Access);
+export const Keys = lazy(async () => (await later()).Keys);
+export const Usage = lazy(async () => (await later()).Usage);
+export const Webhooks = lazy(async () => (await later()).Webhooks);

@@ -3,7 +3,10 @@
  * into more requests.
  */
 
+export { Access } from '../access/access.js';
 export { Compare } from '../compare/compare.js';
+export { DraftsView } from '../documents/drafts-view.js';
+export { Keys } from '../keys/keys.js';
 export { Layers } from '../layers/layers.js';
 export { ProposalView } from '../proposals/proposal.js';
 export { Proposals } from '../proposals/proposals.js';
@@ -15,4 +18,5 @@ export { Schemas } from '../rules/schemas.js';
 export { ContentSearch } from '../search/content-search.js';
 export { MasterKeys } from '../secrets/master-keys.js';
 export { RedactDialog } from '../secrets/redact.js';
-export { DraftsView } from './drafts-view.js';
+export { Usage } from '../usage/usage.js';
+export { Webhooks } from '../webhooks/webhooks.js';
