@@ -1,4 +1,5 @@
 /** A process that runs a share of the fleet. It carries out one order at a time, and replies when it is done. */
+import { setTimeout as pause } from 'node:timers/promises';
 import { until } from '../../test/support/until.js';
 import { inParallel } from '../in-parallel.js';
 import { EtcdProgram } from './etcd-program.js';
@@ -16,13 +17,14 @@ const programs: Program[] = [];
 const agents: Program[] = [];
 
 async function start(order: Extract<Order, { kind: 'programs' | 'agents' }>): Promise<void> {
-  const { kind, store, addresses, count, share, shares } = order;
+  const { kind, store, addresses, count, spreadMs, share, shares } = order;
+  const startedAt = performance.now();
   const launch = (into: Program[], total: number, atOnce: number, planOf: (n: number, count: number) => Plan) =>
-    inParallel(Math.ceil((total - share) / shares), Math.ceil(atOnce / shares), (n) => {
-      const program = new (store === 'etcd' ? EtcdProgram : QuorateProgram)(
-        planOf(n * shares + share, count),
-        addresses,
-      );
+    inParallel(Math.ceil((total - share) / shares), Math.ceil(atOnce / shares), async (n) => {
+      const number = n * shares + share;
+      const waitMs = startedAt + (spreadMs * number) / total - performance.now();
+      if (waitMs > 0) await pause(waitMs);
+      const program = new (store === 'etcd' ? EtcdProgram : QuorateProgram)(planOf(number, count), addresses);
       into.push(program);
       return program.start();
     });

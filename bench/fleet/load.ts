@@ -10,6 +10,8 @@ export type Order =
       readonly addresses: readonly string[];
       /** The number of programs, or of the agents' instances, in all processes together. */
       readonly count: number;
+      /** The start takes at least this long. */
+      readonly spreadMs: number;
       readonly share: number;
       readonly shares: number;
     }
@@ -32,9 +34,10 @@ export class Load {
     this.processes = Array.from({ length }, () => fork(new URL('load-process.ts', import.meta.url)));
   }
 
-  start(kind: 'programs' | 'agents', count: number): Promise<Reply[]> {
+  start(kind: 'programs' | 'agents', count: number, spreadMs = 0): Promise<Reply[]> {
     const { addresses, kind: store } = this.cluster;
-    return this.send((share) => ({ kind, store: store.name, addresses, count, share, shares: this.processes.length }));
+    const shares = this.processes.length;
+    return this.send((share) => ({ kind, store: store.name, addresses, count, spreadMs, share, shares }));
   }
 
   /** Resolves when the order's condition holds in every process. */

@@ -17,6 +17,7 @@ const usageText = `npm run bench -- fleet [options]
   --instances N      additional instances with live leases (default 0)
   --store NAME       run only quorate or etcd
   --checkout DIR     start Quorate's members from another built checkout
+  --start S          spread the start over S seconds (default 0: as fast as possible)
   --idle S           the duration of the idle phase, best a multiple of 10 (default 10)
   --restart          also kill and restart the whole cluster
   --profile DIR      profile one of Quorate's followers, and write a summary and a .cpuprofile per phase to DIR`;
@@ -27,6 +28,7 @@ const { values } = parseArgs({
     instances: { type: 'string', default: '0' },
     store: { type: 'string' },
     checkout: { type: 'string' },
+    start: { type: 'string', default: '0' },
     idle: { type: 'string', default: '10' },
     restart: { type: 'boolean', default: false },
     profile: { type: 'string' },
@@ -91,6 +93,7 @@ async function measure(store: StoreKind, programs: number): Promise<Figures> {
     return await runFleet(cluster, {
       programs,
       instances: Number(values.instances),
+      startMs: 1_000 * Number(values.start),
       idleMs: 1_000 * Number(values.idle),
       restarts: values.restart,
       around: values.profile && store.name === 'quorate' ? await profiling(cluster, values.profile) : (_, run) => run(),
@@ -127,7 +130,8 @@ async function main(): Promise<number> {
   const wanted = stores.filter(({ name }) => (values.store ?? name) === name);
   const sizes = values.programs.split(',').map(Number);
   const isValid = wanted.length > 0 && sizes.every((size) => Number.isInteger(size) && size > 0);
-  if (values.help || !isValid || !(Number(values.instances) >= 0 && Number(values.idle) > 0)) {
+  const isInRange = Number(values.instances) >= 0 && Number(values.start) >= 0 && Number(values.idle) > 0;
+  if (values.help || !isValid || !isInRange) {
     console.log(usageText);
     return values.help ? 0 : 2;
   }

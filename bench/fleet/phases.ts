@@ -16,6 +16,8 @@ export interface FleetOptions {
   readonly programs: number;
   /** Additional instances with live leases, which nobody watches. */
   readonly instances: number;
+  /** The minimum duration of the start. */
+  readonly startMs: number;
   readonly idleMs: number;
   readonly restarts: boolean;
   /** Wraps each phase, to profile it. */
@@ -45,7 +47,7 @@ const settleMs = 2_000;
 const changes = 3;
 
 export async function runFleet(cluster: Cluster, options: FleetOptions): Promise<Figures> {
-  const { programs, instances, idleMs, around } = options;
+  const { programs, instances, startMs, idleMs, around } = options;
   const load = new Load(cluster, programs);
   const cpuSeconds = async () => sum(await Promise.all(cluster.running.map((m) => secondsSinceStart(cluster.pid(m)))));
   const measure = async (act: () => Promise<unknown>, thenMs = settleMs, cpuBefore = cpuSeconds()) => {
@@ -67,7 +69,7 @@ export async function runFleet(cluster: Cluster, options: FleetOptions): Promise
   try {
     await publish(cluster, 0);
     await load.start('agents', instances);
-    const start = await around('start', () => measure(() => load.start('programs', programs)));
+    const start = await around('start', () => measure(() => load.start('programs', programs, startMs)));
     // The first keep-alive opens a stream, which is not part of idling.
     await load.until({ kind: 'renewed', since: 1 });
     await finish('start', start.seconds);
