@@ -35,8 +35,10 @@ export interface ZnodeEvent {
   readonly acl: Acl;
   /** The parent's ACL, or undefined if the parent's children did not change. */
   readonly parentAcl: Acl | undefined;
-  /** The key of the instance that the znode is derived from, or that implies it as a parent. */
+  /** The key of the instance that the znode is derived from. */
   readonly derivedFrom?: Key | undefined;
+  /** The key of the instance whose derived znode creates or removes this znode as its implied parent. */
+  readonly impliedBy?: Key | undefined;
 }
 
 export interface DerivedLink {

@@ -5,7 +5,7 @@ import { EventType, type Znode, ZnodeCode } from '../../core/model/znode.js';
 import type { Client } from './context.js';
 import type { JuteReader } from './jute/reader.js';
 import { Op } from './jute/records.js';
-import { needToSee, sees } from './permissions.js';
+import { needForDerived, needToSee, sees } from './permissions.js';
 import type { Read } from './request.js';
 import { Watch } from './watches.js';
 
@@ -99,9 +99,12 @@ function restorer({ credentials, watcher }: Client, kind: number, missed: Missed
     const { caller } = credentials;
     const isSeen = sees(caller, path);
     const { znodes } = caller.machine;
-    const type = isSeen && missed(znodes.read(path), since, znodes.records.get(path) !== undefined);
-    if (type) watcher.notify(type, path);
-    else if (!isSeen && caller.isAnonymous) watcher.postpone(path, restore);
+    const derived = needForDerived(caller, path);
+    const isReadable = !derived || caller.rights.allows(derived);
+    const node = isReadable ? znodes.read(path) : undefined;
+    const type = isSeen && missed(node, since, znodes.records.get(path) !== undefined);
+    if (caller.isAnonymous && !(isSeen && isReadable)) watcher.postpone(path, restore);
+    else if (type) watcher.notify(type, path);
     else watcher.restore(path, kind);
   };
 }

@@ -155,31 +155,33 @@ export class Watches {
 
   publish(events: readonly ZnodeEvent[]): void {
     if (this.byPath.size === 0) return;
-    for (const { type, path, acl, parentAcl, derivedFrom } of events) {
-      this.trigger(type, path, acl);
-      if (this.recursive.size > 0) this.triggerAncestors(type, path, acl, derivedFrom);
-      if (parentAcl) this.trigger(EventType.childrenChanged, parentOf(path), parentAcl);
+    for (const { type, path, acl, parentAcl, derivedFrom, impliedBy } of events) {
+      this.trigger(type, path, acl, derivedFrom);
+      // An implied parent is not listed for every client, and only a recursive watch would reveal its name.
+      if (this.recursive.size > 0) this.triggerAncestors(type, path, acl, derivedFrom ?? impliedBy);
+      if (parentAcl) this.trigger(EventType.childrenChanged, parentOf(path), parentAcl, derivedFrom);
     }
   }
 
-  private trigger(type: EventType, path: Key, acl: Acl): void {
+  /** @param instance if set, the watches of clients that may not read this instance stay as they are */
+  private trigger(type: EventType, path: Key, acl: Acl, instance: Key | undefined): void {
     const kinds = triggeredBy[type];
     this.events++;
     for (const watcher of this.byPath.of(path)) {
       if (!watcher.has(path, kinds)) continue;
+      if (instance && !mayReadInstance(watcher.credentials.caller, instance)) continue;
       watcher.remove(path, kinds & oneShot);
       watcher.lastEvent = this.events;
       watcher.notify(type, path, acl);
     }
   }
 
-  /** Only these watches would reveal a derived znode's name to a client that may not read its service. */
-  private triggerAncestors(type: EventType, path: Key, acl: Acl, derivedFrom: Key | undefined): void {
+  private triggerAncestors(type: EventType, path: Key, acl: Acl, instance: Key | undefined): void {
     for (let ancestor = path; ancestor !== ROOT; ) {
       ancestor = parentOf(ancestor);
       for (const watcher of this.recursive.of(ancestor)) {
         if (watcher.lastEvent === this.events) continue;
-        if (derivedFrom && !mayReadInstance(watcher.credentials.caller, derivedFrom)) continue;
+        if (instance && !mayReadInstance(watcher.credentials.caller, instance)) continue;
         watcher.lastEvent = this.events;
         watcher.notify(type, path, acl);
       }

@@ -324,7 +324,7 @@ describe('with authentication', () => {
     add('a', { service: 'secret' });
     expect(await childrenOf(reader, '/services')).toEqual(['web']);
     expect(await childrenOf(reader, '/services/secret')).toEqual([]);
-    for (const op of ['exists', 'getData', 'getAcl'] as const)
+    for (const op of ['exists', 'getData', 'getAcl', 'check'] as const)
       expect([await reader.code(op, `${web}/a`), await reader.code(op, '/services/secret/a')]).toEqual([
         'ok',
         'noAuth',
@@ -332,6 +332,24 @@ describe('with authentication', () => {
     expect(await reader.code('create', `${web}/a`, { data: curatorNode() })).toBe('nodeExists');
     deregisterFrom(replica, 'a', 'secret');
     expect(await reader.takeEvents()).toEqual(['/services', web, `${web}/a`].map((path) => `created ${path}`));
+  });
+
+  test('a watch on a derived znode or its parent needs `service read`, also after a reconnect', async () => {
+    const { users, having, add, replica } = await start(basePath());
+    users.enable();
+    const [plain, provider] = [await having(keys), await having(keys, 'service register prod/web')];
+    await announce(provider, `${web}/own`);
+    await plain.must('addWatch', `${web}/a`, { mode: 0 });
+    await plain.must('getChildren', web, { watch: true });
+    const { zxid } = plain;
+    add('a');
+    add('a', { port: 81 });
+    replica.apply(deregister('a'));
+    add('b');
+    await plain.send({ op: 'setWatches', since: zxid, lists: [[], [`${web}/b`], []] });
+    expect(await plain.takeEvents()).toEqual([]);
+    await announce(provider, `${web}/b`);
+    expect(await plain.takeEvents()).toEqual([`created ${web}/b`, `children ${web}`]);
   });
 
   test("turning the setting on registers an existing znode only if its session's user may", async () => {

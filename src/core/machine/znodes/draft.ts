@@ -100,7 +100,7 @@ export class Draft {
       const aclGrowth = bytesOfAcl(record.acl) - bytesOfAcl(this.parts.znodes.records.get(path)?.acl);
       if (aclGrowth > 0) demand.attach(path, aclGrowth);
       const registration = value && discovery.registrationOf(path, value);
-      if (!registration || !discovery.mayRegister(registration.instance)) continue;
+      if (!registration || !discovery.allows('register', registration.instance)) continue;
       const { instance: key, json } = registration;
       if (keys.index.get(key)?.live) replaced.push({ key, json });
       else demand.put(key, json.length);

@@ -66,7 +66,7 @@ export class Transaction {
     const { discovery } = this.parts;
     for (const operation of operations) {
       const registration = 'data' in operation && discovery.registrationOf(operation.path, operation.data);
-      if (registration && !discovery.mayRegister(registration.instance)) return registration.instance;
+      if (registration && !discovery.allows('register', registration.instance)) return registration.instance;
     }
     return undefined;
   }
@@ -116,7 +116,7 @@ export class Transaction {
   private replacesDerived(node: DraftNode, data: Uint8Array | null): boolean {
     const { discovery } = this.parts;
     const registration = this.isSingle && isDerived(node) ? discovery.registrationOf(node.path, data) : undefined;
-    return registration !== undefined && discovery.mayRegister(registration.instance);
+    return registration !== undefined && discovery.allows('register', registration.instance);
   }
 
   private delete(path: Key, version: number): Step {
@@ -135,7 +135,7 @@ export class Transaction {
     const node = this.expect(operation, Permission.write, 'version');
     if (typeof node === 'number') return node;
     const { link } = node.record;
-    if (link && !this.parts.discovery.mayRegister(link.instance)) return ZnodeCode.noAuth;
+    if (link && !this.parts.discovery.allows('register', link.instance)) return ZnodeCode.noAuth;
     this.draft.setData(node, operation.data);
     return node;
   }
@@ -189,6 +189,8 @@ export class Transaction {
     const node = isPath(path) ? this.permitted(path, permission) : ZnodeCode.badArguments;
     if (typeof node === 'number') return node;
     if (permission !== Permission.read && (isReservedPath(path) || isDerived(node))) return ZnodeCode.noAuth;
+    const { link } = node.record;
+    if (link?.kind === 'derived' && !this.parts.discovery.allows('read', link.instance)) return ZnodeCode.noAuth;
     return version === ANY_VERSION || version === node.record[counter] ? node : ZnodeCode.badVersion;
   }
 

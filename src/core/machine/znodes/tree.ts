@@ -171,8 +171,8 @@ export class ZnodeTree {
     for (let path = from; !this.exists(path); path = parentOf(path)) this.remove(path, zxid);
   }
 
-  private remove(path: Key, zxid: number, derivedFrom?: Key): void {
-    this.emitOf(EventType.deleted, path, derivedFrom);
+  private remove(path: Key, zxid: number, impliedBy?: Key): void {
+    this.emitOf(EventType.deleted, path, impliedBy);
     this.records.delete(path);
     this.children.delete(path);
     this.stamp(parentOf(path), stampChildDeleted, zxid);
@@ -189,13 +189,13 @@ export class ZnodeTree {
       if (before.link.digest === link.digest && before.link.format === link.format) return;
       this.records.set(path, { ...before, link });
       this.stamp(path, stampData, zxid);
-      this.emitOf(EventType.dataChanged, path, link.instance);
+      this.emitOf(EventType.dataChanged, path);
     } else if (!this.exists(path)) {
       const service = parentOf(path);
       this.prepareParent(parentOf(service), zxid);
       this.prepareParent(service, zxid, link.instance);
       this.records.set(path, { ...newRecord(zxid, this.clocks().wallMs), link });
-      this.add(path, zxid, link.instance);
+      this.add(path, zxid);
     }
   }
 
@@ -203,14 +203,14 @@ export class ZnodeTree {
    * Makes sure that an ancestor of a derived znode exists and has a record. After a reconnect, Curator's caches list
    * children again only if cversion has changed, so a new parent's counter starts at the zxid rather than at 0.
    */
-  private prepareParent(path: Key, zxid: number, derivedFrom?: Key): void {
+  private prepareParent(path: Key, zxid: number, impliedBy?: Key): void {
     this.displaceDerived(path);
     if (this.exists(path)) {
       if (!this.records.get(path)) this.records.set(path, this.recordOf(path));
       return;
     }
     this.records.set(path, { ...newRecord(zxid, 0), childrenEver: zxid % MAX_FIRST_SEQUENCE });
-    if (derivedFrom) this.add(path, zxid, derivedFrom);
+    if (impliedBy) this.add(path, zxid, impliedBy);
     else this.addWithParents(path, zxid);
   }
 
@@ -219,7 +219,7 @@ export class ZnodeTree {
     const zxid = this.keys.latestRevision;
     const instance = this.records.get(path)?.link?.instance;
     const service = parentOf(path);
-    this.remove(path, zxid, instance);
+    this.remove(path, zxid);
     if (!this.exists(service)) this.remove(service, zxid, instance);
     this.prune(parentOf(service), zxid);
   }
@@ -273,17 +273,16 @@ export class ZnodeTree {
     this.add(path, zxid);
   }
 
-  private add(path: Key, zxid: number, derivedFrom?: Key): void {
+  private add(path: Key, zxid: number, impliedBy?: Key): void {
     this.children.add(path);
     this.stamp(parentOf(path), stampChildCreated, zxid);
-    this.emitOf(EventType.created, path, derivedFrom);
+    this.emitOf(EventType.created, path, impliedBy);
   }
 
   /** Drops a derived znode that is in the way of a new znode at or below its path. The caller then adds the path again. */
   private displaceDerived(path: Key): void {
-    const link = this.records.get(path)?.link;
-    if (link?.kind !== 'derived') return;
-    this.emitOf(EventType.deleted, path, link.instance);
+    if (this.records.get(path)?.link?.kind !== 'derived') return;
+    this.emitOf(EventType.deleted, path);
     this.records.delete(path);
   }
 
@@ -300,10 +299,12 @@ export class ZnodeTree {
     this.records.set(path, record);
   }
 
-  private emitOf(type: EventType, path: Key, derivedFrom?: Key): void {
-    if (this.records.get(path)?.link?.kind === 'hidden') return;
+  private emitOf(type: EventType, path: Key, impliedBy?: Key): void {
+    const link = this.records.get(path)?.link;
+    if (link?.kind === 'hidden') return;
+    const derivedFrom = link?.kind === 'derived' ? link.instance : undefined;
     const parentAcl = type === EventType.dataChanged ? undefined : this.aclOf(parentOf(path));
-    this.emit({ type, path, acl: this.aclOf(path), parentAcl, derivedFrom });
+    this.emit({ type, path, acl: this.aclOf(path), parentAcl, derivedFrom, impliedBy });
   }
 
   private aclOf(path: Key): Acl {

@@ -7,7 +7,7 @@
  */
 import type { BasePath } from '../../../../base/base-paths.js';
 import { ANONYMOUS, type Key, MEMBER, type Principal } from '../../../../base/ids.js';
-import { need } from '../../../model/grant.js';
+import { instancePermission } from '../../../model/instance-permission.js';
 import { defaultHealth, defaultStatus } from '../../../model/instance-status.js';
 import type { KeyVersion } from '../../../model/key-version.js';
 import { parseInstanceKey, REGISTRY_ROOT, selfPreservationKey } from '../../../model/registry-keys.js';
@@ -52,12 +52,11 @@ export class Discovery implements DiscoveryView {
   }
 
   /** A member's own commands never register, because they may rewrite a key whose data a client chose. */
-  mayRegister(instance: Key, principal = this.parts.principal): boolean {
+  allows(verb: 'read' | 'register', instance: Key, principal = this.parts.principal): boolean {
     const { auth, wallMs } = this.parts;
     if (!auth.enabled) return true;
-    const name = parseInstanceKey(instance);
     const rights = principal === MEMBER ? undefined : auth.rightsOf(principal, wallMs);
-    return name !== undefined && rights?.allows(need.service('register', name.namespace, name.service)) === true;
+    return rights?.allows(instancePermission(verb, instance)) === true;
   }
 
   hasSource(instance: Key): boolean {
@@ -141,7 +140,7 @@ export class Discovery implements DiscoveryView {
     const { keys, znodes, bounds } = parts;
     const entry = keys.index.get(path);
     const registration = entry?.live ? this.registrationOf(path, keys.newest(entry).value) : undefined;
-    if (!entry || !registration || !this.mayRegister(registration.instance, principal)) return false;
+    if (!entry || !registration || !this.allows('register', registration.instance, principal)) return false;
     const { instance, json } = registration;
     const isNew = !keys.index.get(instance)?.live;
     const quotaError = isNew

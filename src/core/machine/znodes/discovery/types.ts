@@ -12,8 +12,8 @@ export interface DiscoveryView {
   readonly paths: readonly BasePath[];
   /** Returns the instance that a znode with this data describes, whether or not the caller may register it. */
   registrationOf(path: Key, data: Uint8Array | null): Registration | undefined;
-  /** Returns true if the caller's znodes may register this instance. */
-  mayRegister(instance: Key): boolean;
+  /** Returns true if the caller may see this instance's derived znodes, or register it with a znode. */
+  allows(verb: 'read' | 'register', instance: Key): boolean;
   /** Returns true if a znode registered the instance. */
   hasSource(instance: Key): boolean;
 }
