@@ -11,6 +11,7 @@ export const ROOT = '/' as Key;
 export const systemPaths = ['/zookeeper', '/zookeeper/config', '/zookeeper/quota'] as Key[];
 
 const segments = new RegExp(String.raw`^(?:/(?!\.\.?(?:/|$))[ -.0-~\x80-\xff]+){1,${limits.znodeDepth}}$`);
+const maxShownLength = 512;
 const beyondAscii = /[\x80-\xff]/;
 /** Characters that ZooKeeper forbids. Invalid UTF-8 decodes to U+FFFD, which is in this set. */
 const forbidden = /[\x80-\x9f\ud800-\uf8ff\ufff0-\uffff]/;
@@ -39,6 +40,12 @@ export function isZnode(key: Key): boolean {
 
 export function isBuiltIn(path: Key): boolean {
   return path === ROOT || systemPaths.includes(path);
+}
+
+/** Returns a valid path for a log message, truncated if it is long. */
+export function pathText(path: Key): string {
+  const text = keyBytes(path).toString();
+  return text.length > maxShownLength ? `${text.slice(0, maxShownLength)}…` : text;
 }
 
 export function parentOf(path: Key): Key {

@@ -82,6 +82,13 @@ export function isListed(caller: Caller, path: Key): boolean {
   return below.size === 0;
 }
 
+/** Returns true if the znode has children, but the caller's list of them is empty because of service discovery. */
+export function hasOnlyUnlistedChildren(caller: Caller, path: Key): boolean {
+  const children = caller.machine.znodes.children.of(path);
+  for (const child of children) if (isListed(caller, child)) return false;
+  return children.size > 0;
+}
+
 export function mayReadInstance({ rights }: Caller, instance: Key): boolean {
   return rights.isAdmin || rights.allows(instancePermission('read', instance));
 }

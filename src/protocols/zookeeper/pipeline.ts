@@ -1,5 +1,6 @@
 import { assert, present } from '../../base/assert.js';
 import { QuorateError } from '../../base/errors.js';
+import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { ZnodeWriteCommand } from '../../core/machine/commands/znode-write.js';
 import { asError } from '../../core/machine/failure.js';
@@ -7,13 +8,14 @@ import type { Result, ZnodeOutcome } from '../../core/machine/types.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { instancePath } from '../../core/model/registry-keys.js';
 import { permissionOf, ZnodeCode } from '../../core/model/znode.js';
+import { pathText } from '../../core/model/znode-path.js';
 import type { Waiting } from '../../replica/types.js';
 import type { Caller } from '../../server/call/caller.js';
 import type { Client, Shared } from './context.js';
 import { decodeRequest } from './decode.js';
 import { catchUp } from './handshake.js';
 import type { JuteReader } from './jute/reader.js';
-import { hasNoPermissions } from './permissions.js';
+import { hasNoPermissions, hasOnlyUnlistedChildren } from './permissions.js';
 import type { Read, Request, Write } from './request.js';
 import { encodeWriteReply } from './writes.js';
 
@@ -240,9 +242,33 @@ export class Pipeline {
     if (result.kind === 'error') throw asError(result);
     assert(result.kind === 'znodeWrite', 'a znode write has a znodeWrite result');
     this.shared.calls.replica.announceCommit();
+    const looksEmpty = new Map<Key, boolean>();
     writes.forEach((write, at) => {
-      this.replyToWrite(write, present(result.outcomes[at], 'each write has an outcome'));
+      const outcome = present(result.outcomes[at], 'each write has an outcome');
+      const isNotEmpty = outcome.code === ZnodeCode.notEmpty;
+      this.replyToWrite(write, isNotEmpty ? this.onNotEmpty(write.body, outcome, looksEmpty) : outcome);
     });
+  }
+
+  /**
+   * After NotEmpty, Curator's recursive delete lists the children and tries again. That would never end if the list is
+   * empty, so such a delete gets NoAuth, like that of a derived znode.
+   * @param looksEmpty caches the result by path, so that a batch of deletes scans the children only once
+   */
+  private onNotEmpty(
+    { isMulti, operations }: Write,
+    outcome: ZnodeOutcome,
+    looksEmpty: Map<Key, boolean>,
+  ): ZnodeOutcome {
+    const path = operations[0]?.path;
+    if (isMulti || path === undefined) return outcome;
+    if (!looksEmpty.has(path)) looksEmpty.set(path, hasOnlyUnlistedChildren(this.caller, path));
+    if (!looksEmpty.get(path)) return outcome;
+    const message =
+      `rejected the deletion of the znode ${pathText(path)}: it has children for service instances that ` +
+      'are drained, failing or not readable by the client; deregister them first';
+    this.shared.throttledLog.warn('unlisted', { caller: this.caller.origin.address }, message);
+    return { ...outcome, code: ZnodeCode.noAuth };
   }
 
   private reject(request: Request, code: ZnodeCode): void {

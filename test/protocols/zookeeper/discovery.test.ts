@@ -176,6 +176,18 @@ describe('a znode that describes an instance', () => {
     expect([await reader.takeEvents(), instances()]).toEqual([[`deleted ${web}/a`], []]);
   });
 
+  test('while hidden, fails the deletion of its parent with an error that ends a recursive delete', async () => {
+    const { client, replica, ids, warnings } = await start(basePath());
+    for (const id of ['a', 'b']) await announce(client, `${web}/${id}`);
+    replica.apply(setStatus('a', 'DRAINING', operator));
+    expect(await client.code('delete', web)).toBe('notEmpty');
+    await client.must('delete', `${web}/b`);
+    expect([await client.code('delete', web), ids()]).toEqual(['noAuth', ['a']]);
+    expect(warnings).toEqual([expect.stringMatching(/znode \/services\/web: .*deregister them first/)]);
+    replica.apply(deregister('a'));
+    await client.must('delete', web);
+  });
+
   test("is listed only while it passes its service's checks", async () => {
     const { client, replica } = await start(basePath());
     replica.apply(putService({ checks: [{ tcp: {} }] }));
@@ -330,6 +342,7 @@ describe('with authentication', () => {
         'noAuth',
       ]);
     expect(await reader.code('create', `${web}/a`, { data: curatorNode() })).toBe('nodeExists');
+    expect(await reader.code('delete', '/services/secret')).toBe('noAuth');
     deregisterFrom(replica, 'a', 'secret');
     expect(await reader.takeEvents()).toEqual(['/services', web, `${web}/a`].map((path) => `created ${path}`));
   });
