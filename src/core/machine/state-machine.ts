@@ -487,6 +487,11 @@ export class StateMachine {
     return this.parts.leases.countSessions();
   }
 
+  /** Returns the znodes under base paths that have not become instances since the last call, each with the reason. */
+  takeSkippedZnodes(): ReadonlyMap<Key, string> {
+    return this.discovery.takeSkipped();
+  }
+
   /** Estimates the change in the state's size if the command were applied now. */
   growthOf(command: SingleCommand): Growth {
     return growthOf(this.parts, command);

@@ -187,8 +187,6 @@ export interface ZnodeOutcome {
   readonly code: ZnodeCode;
   /** Names the exceeded quota. The protocol has no room for a message. */
   readonly message?: string;
-  /** The key of an instance that a written znode describes, but that the caller may not register. */
-  readonly unregistered?: Key;
   /** The position of the operation that failed. */
   readonly position: number;
   /** One result per operation. Empty if an operation failed. */

@@ -1,6 +1,7 @@
 /**
  * Replicates this member's `zookeeper.discovery` setting. The record lists each member's base paths, and their union is
  * in effect on all members. A rolling restart therefore adds a path with its first member and removes it with its last.
+ * It also logs the znodes under those paths that do not become instances.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -12,6 +13,7 @@ import { current } from '../../core/machine/kv/range-query.js';
 import { isObject, parseObject } from '../../core/machine/registry/json-object.js';
 import { DISCOVERY_KEY, readBasePaths } from '../../core/machine/znodes/discovery/paths.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
+import { pathText } from '../../core/model/znode-path.js';
 import type { Replica } from '../../replica/types.js';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
 import { type RecordTxn, transactAsMember } from '../../server/call/record-txn.js';
@@ -19,6 +21,8 @@ import { type RecordTxn, transactAsMember } from '../../server/call/record-txn.j
 const checkMs = 1_000;
 /** A new cluster needs a few seconds to determine its feature level. */
 const checksBeforeWarning = 30;
+const checksPerMinute = 60_000 / checkMs;
+const maxSkippedPerMinute = 20;
 
 interface DiscoveryRecord {
   readonly paths: readonly BasePath[];
@@ -33,6 +37,9 @@ export class DiscoveryKeeper {
   private isWriting = false;
   private checksBelowLevel = 0;
   private lastOverruled = '';
+  private checks = 0;
+  /** The warnings about skipped znodes in the current minute. */
+  private readonly logged = new Set<string>();
 
   constructor(
     private readonly replica: Pick<Replica, 'machine' | 'submit' | 'faults' | 'isBehind' | 'memberId' | 'members'>,
@@ -54,6 +61,8 @@ export class DiscoveryKeeper {
   check(): void {
     const { replica } = this;
     if (replica.isBehind || this.isWriting) return;
+    if (++this.checks % checksPerMinute === 0) this.logged.clear();
+    this.warnOfSkipped();
     if (replica.machine.level < since.zookeeperDiscovery) {
       if (this.own.length > 0 && ++this.checksBelowLevel === checksBeforeWarning) this.warnOfLevel();
       return;
@@ -90,6 +99,18 @@ export class DiscoveryKeeper {
     const wanted = entries.toSorted(([a], [b]) => a - b).flatMap(([, paths]) => paths);
     const kept = stored.paths.filter((base) => includes(wanted, base));
     return { paths: readBasePaths([...kept, ...wanted]), members: Object.fromEntries(entries) };
+  }
+
+  private warnOfSkipped(): void {
+    const { logged } = this;
+    for (const [path, reason] of this.replica.machine.takeSkippedZnodes()) {
+      const message =
+        logged.size < maxSkippedPerMinute
+          ? `the znode ${pathText(path)} is not in the service registry: ${reason}`
+          : `more znodes may be missing from the service registry; only ${maxSkippedPerMinute} are logged per minute`;
+      if (!logged.has(message)) this.log.warn({}, message);
+      logged.add(message);
+    }
   }
 
   private warnOfLevel(): void {

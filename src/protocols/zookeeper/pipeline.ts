@@ -6,7 +6,6 @@ import type { ZnodeWriteCommand } from '../../core/machine/commands/znode-write.
 import { asError } from '../../core/machine/failure.js';
 import type { Result, ZnodeOutcome } from '../../core/machine/types.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
-import { instancePath } from '../../core/model/registry-keys.js';
 import { permissionOf, ZnodeCode } from '../../core/model/znode.js';
 import { pathText } from '../../core/model/znode-path.js';
 import type { Waiting } from '../../replica/types.js';
@@ -286,12 +285,6 @@ export class Pipeline {
     if (outcome.message !== undefined) {
       const message = `rejected a ZooKeeper write: ${outcome.message}`;
       this.shared.throttledLog.warn('quota', { caller: this.caller.origin.address }, message);
-    }
-    if (outcome.unregistered !== undefined) {
-      const message =
-        `a ZooKeeper client's instance ${instancePath(outcome.unregistered)} is only a znode and not in the registry: ` +
-        'grant its user `service register` for that service';
-      this.shared.throttledLog.warn('unregistered', { caller: this.caller.origin.address }, message);
     }
     const out = this.beginReply(write, outcome.revision);
     this.endReply(write, encodeWriteReply(out, write.body, outcome), outcome.revision);

@@ -36,8 +36,17 @@ async function start(...paths: readonly BasePath[]) {
     await client.must('auth', '', { scheme: 'token', data: secret });
     return client;
   };
+  // The member's own keeper checks only once a second.
+  const log = { ...silentLog, warn: (_fields: object, message: string) => void member.warnings.push(message) };
+  const keeper = new DiscoveryKeeper(replica, [], log);
   return {
     ...member,
+    skipped() {
+      keeper.check();
+      return member.warnings
+        .splice(0)
+        .map((message) => message.replace(/^the znode (.*?) is not in the service registry/, '$1'));
+    },
     client: await member.open({ timeoutMs: 30_000 }),
     instances,
     ids: () => instances().map(({ id }) => id),
@@ -90,8 +99,8 @@ describe('a znode that describes an instance', () => {
     expect(instances().map(({ address, metadata }) => [address, metadata])).toEqual([['::1', { lane: 'blue' }]]);
   });
 
-  test('anything else stays an ordinary znode', async () => {
-    const { client, ids } = await start(basePath());
+  test('anything else stays an ordinary znode, and the member logs why', async () => {
+    const { client, ids, skipped } = await start(basePath());
     const tooMany = Object.fromEntries(Array.from({ length: 65 }, (_, i) => [`k${i}`, 'v']));
     const invalid = [
       ...['', '{', '[]', 'null', '{}'],
@@ -108,6 +117,30 @@ describe('a znode that describes an instance', () => {
     for (const path of ['/services/flat', `${web}/0/deep`]) await client.must('create', path, { data: curatorNode() });
     expect(await announce(client, '/services2/web/a')).toBe('ok');
     expect(ids()).toEqual([]);
+    expect(skipped()).toEqual([
+      ...[1, 2, 3].map((at) => `${web}/${at}: its data is not a JSON object in UTF-8`),
+      ...[4, 5].map((at) => `${web}/${at}: name, id and address must be strings`),
+      expect.stringContaining('/6: address "a b" must be a host name'),
+      ...[7, 8, 9].map((at) => expect.stringContaining(`/${at}: port and sslPort must be numbers`)),
+      `${web}/10: name, id and address must be strings`,
+      `${web}/11: metadata has 65 entries, but the limit is 64`,
+      expect.stringMatching(/12: its data is 70\d+ bytes, but the limit is 65536 bytes/),
+    ]);
+  });
+
+  test('the warnings about ordinary znodes cover existing keys and quotas, and are bounded', async () => {
+    const { replica, skipped } = await start();
+    replica.apply({ kind: 'putQuota', scope: 'namespace', name: 'prod', limits: { instances: 1 }, unset: [] });
+    for (let i = 0; i < 200; i++) replica.apply(put(`${web}/${i}`, curatorNode()));
+    replica.apply(setBasePaths(basePath()));
+    const warnings = skipped();
+    expect(warnings).toHaveLength(21);
+    expect([warnings[0], warnings[20]]).toEqual([
+      expect.stringMatching(/web\/1: .*quota/),
+      expect.stringContaining('only 20 are logged per minute'),
+    ]);
+    replica.apply(put(`${web}/1`, '{'));
+    expect(skipped()).toEqual([]);
   });
 
   test('names that the registry does not allow are mapped, and a service keeps its name in both directions', async () => {
@@ -318,12 +351,12 @@ describe('with authentication', () => {
   const keys = 'key readwrite /services*';
 
   test('registering needs `service register`', async () => {
-    const { users, having, ids, warnings } = await start(basePath());
+    const { users, having, ids, skipped } = await start(basePath());
     users.enable();
     const [plain, provider] = [await having(keys), await having(keys, 'service register prod/web')];
     expect([await announce(plain, `${web}/a`), await announce(provider, `${web}/b`)]).toEqual(['ok', 'ok']);
     expect([ids(), await childrenOf(plain)]).toEqual([['b'], ['a', 'b']]);
-    expect(warnings).toEqual([expect.stringContaining('prod/web/a is only a znode')]);
+    expect(skipped()).toEqual([`${web}/a: its writer needs the permission \`service register prod/web\``]);
     expect(await plain.code('setData', `${web}/b`, { data: curatorNode({ address: 'other' }) })).toBe('noAuth');
   });
 
@@ -366,14 +399,18 @@ describe('with authentication', () => {
   });
 
   test("turning the setting on registers an existing znode only if its session's user may", async () => {
-    const { users, having, ids, replica } = await start();
+    const { users, having, ids, replica, add, skipped } = await start();
+    add('taken');
     users.enable();
     const [plain, provider] = [await having(keys), await having(keys, 'service register prod/web')];
     await announce(plain, `${web}/a`);
     await announce(provider, `${web}/b`);
     await announce(provider, `${web}/persistent`, curatorNode(), 0);
+    await announce(provider, `${web}/taken`);
     replica.apply(setBasePaths(basePath()));
-    expect(ids()).toEqual(['b']);
+    expect(ids()).toEqual(['b', 'taken']);
+    const reasons = ['a: its writer needs', 'persistent: its creator is unknown', 'taken: another registration'];
+    expect(skipped()).toEqual(reasons.map((reason) => expect.stringContaining(reason)));
   });
 });
 

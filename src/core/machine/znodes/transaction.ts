@@ -56,19 +56,7 @@ export class Transaction {
       return { code: ZnodeCode.quotaExceeded, message, position: first, written: [], revision: parts.keys.revision };
     }
     draft.commit();
-    const outcome = { code: ZnodeCode.ok, position, written, revision: parts.keys.revision };
-    const unregistered = detail && parts.auth.enabled && this.deniedRegistration(operations);
-    return unregistered ? { ...outcome, unregistered } : outcome;
-  }
-
-  /** Returns the key of an instance that one of the operations describes, but that the caller may not register. */
-  private deniedRegistration(operations: readonly ZnodeOperation[]): Key | undefined {
-    const { discovery } = this.parts;
-    for (const operation of operations) {
-      const registration = 'data' in operation && discovery.registrationOf(operation.path, operation.data);
-      if (registration && !discovery.allows('register', registration.instance)) return registration.instance;
-    }
-    return undefined;
+    return { code: ZnodeCode.ok, position, written, revision: parts.keys.revision };
   }
 
   private step(operation: ZnodeOperation): Step {

@@ -19,16 +19,25 @@ import { type JsonObject, parseObject } from '../../registry/json-object.js';
 import { deleteLeased } from '../../registry/status-overrides.js';
 import type { Change } from '../../types.js';
 import { digestOf, hasUriHost, payloadFormatOf } from './derived-data.js';
-import { DISCOVERY_KEY, derivedPath, placeOf, readBasePaths } from './paths.js';
+import { DISCOVERY_KEY, derivedPath, type Place, placeOf, readBasePaths } from './paths.js';
 import { readRegistration, type Source, sourceOf } from './registration.js';
 import { advanceSweep, SWEEP_KEY, startSweep } from './sweep.js';
 import type { DiscoveryView, Registration } from './types.js';
+
+/** Why a sweep does not register a valid znode. */
+const obstacles = {
+  taken: 'another registration has its service and ID; write the znode again to replace that one',
+  unknownCreator: 'its creator is unknown; write it again as a user with `service register`',
+};
+const maxSkipped = 100;
 
 export class Discovery implements DiscoveryView {
   paths: readonly BasePath[] = [];
   /** True while this class writes, so that it does not react to its own changes. */
   private isWriting = false;
   private instancesInRevision = 0;
+  /** The reasons why recent znodes stayed ordinary. They are only for the log, and not part of the replicated state. */
+  private skipped = new Map<Key, string>();
 
   constructor(private readonly getParts: () => Parts) {}
 
@@ -47,8 +56,15 @@ export class Discovery implements DiscoveryView {
 
   registrationOf(path: Key, data: Uint8Array | null): Registration | undefined {
     const place = placeOf(this.paths, path);
-    const json = place?.path === path ? readRegistration(place, data, this.parts.wallMs) : undefined;
-    return place && json && { ...place, json };
+    if (place?.path !== path || !data) return undefined;
+    const json = readRegistration(place, data, this.parts.wallMs);
+    return typeof json === 'string' ? undefined : { ...place, json };
+  }
+
+  takeSkipped(): ReadonlyMap<Key, string> {
+    const { skipped } = this;
+    this.skipped = new Map();
+    return skipped;
   }
 
   /** A member's own commands never register, because they may rewrite a key whose data a client chose. */
@@ -107,7 +123,7 @@ export class Discovery implements DiscoveryView {
     }
     const place = placeOf(this.paths, key);
     const before = this.linkOf(key);
-    const isRegistered = place?.path === key && this.register(key, principal);
+    const isRegistered = place?.path === key && this.register(place, principal);
     if (!isRegistered && before && before.kind !== 'derived') znodes.setLink(key, undefined);
     if (before && before.instance !== place?.instance) this.reconcile(before.instance);
     if (place) this.reconcile(place.instance);
@@ -128,25 +144,29 @@ export class Discovery implements DiscoveryView {
     const before = this.linkOf(key);
     if (before) this.reconcile(before.instance);
     this.reconcile(place.instance);
+    if (this.linkOf(key)) return;
     const entry = keys.index.get(key);
     const lease = entry && leases.get(entry.lease);
-    if (keys.index.get(place.instance)?.live || (auth.enabled && !lease?.session)) return;
-    if (this.register(key, lease?.owner ?? ANONYMOUS)) this.reconcile(place.instance);
+    const isTaken = keys.index.get(place.instance)?.live;
+    const obstacle = isTaken ? obstacles.taken : auth.enabled && !lease?.session ? obstacles.unknownCreator : undefined;
+    if (this.register(place, lease?.owner ?? ANONYMOUS, obstacle)) this.reconcile(place.instance);
   };
 
-  /** Stores the instance that a znode describes. Returns false if the znode stays an ordinary one. */
-  private register(path: Key, principal: Principal): boolean {
+  /**
+   * Stores the instance that a znode describes. Returns false if the znode stays an ordinary one.
+   * @param obstacle a reason to skip the znode even if its data is valid
+   */
+  private register(place: Place, principal: Principal, obstacle?: string): boolean {
     const { parts } = this;
     const { keys, znodes, bounds } = parts;
+    const { path, instance } = place;
     const entry = keys.index.get(path);
-    const registration = entry?.live ? this.registrationOf(path, keys.newest(entry).value) : undefined;
-    if (!entry || !registration || !this.allows('register', registration.instance, principal)) return false;
-    const { instance, json } = registration;
-    const isNew = !keys.index.get(instance)?.live;
-    const quotaError = isNew
-      ? demandOf(parts, principal)?.put(instance, json.length).check()
-      : checkReplacementQuota(parts, [{ key: instance, json }]);
-    if (quotaError) return false;
+    this.skipped.delete(path);
+    if (!entry?.live || entry.valueBytes === 0) return false;
+    const json = readRegistration(place, keys.newest(entry).value, parts.wallMs);
+    if (typeof json === 'string') return this.skip(path, json);
+    const problem = obstacle ?? this.denialOf(place, json, principal);
+    if (problem) return this.skip(path, problem);
     // A revision must fit in one watch message.
     if (this.instancesInRevision === bounds.instancesPerRevision) this.commit();
     this.prepareToWrite(instance);
@@ -155,6 +175,26 @@ export class Discovery implements DiscoveryView {
     storeRegistration(parts, instance, json, entry.lease);
     znodes.setLink(path, { kind: this.linkOf(path)?.kind === 'hidden' ? 'hidden' : 'registered', instance });
     return true;
+  }
+
+  /** Returns the reason if a permission or a quota forbids the registration. */
+  private denialOf(
+    { instance, namespace, service }: Place,
+    json: Uint8Array,
+    principal: Principal,
+  ): string | undefined {
+    const { parts } = this;
+    if (!this.allows('register', instance, principal))
+      return `its writer needs the permission \`service register ${namespace}/${service}\``;
+    const error = parts.keys.index.get(instance)?.live
+      ? checkReplacementQuota(parts, [{ key: instance, json }])
+      : demandOf(parts, principal)?.put(instance, json.length).check();
+    return error?.message;
+  }
+
+  private skip(path: Key, reason: string): false {
+    if (this.skipped.size < maxSkipped) this.skipped.set(path, reason);
+    return false;
   }
 
   /** Brings an instance and all of its znodes into agreement. It is idempotent. */

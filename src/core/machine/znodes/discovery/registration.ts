@@ -25,16 +25,20 @@ export function sourceOf({ zookeeper }: JsonObject): Source | undefined {
   return { path: zookeeper.path as Key, isDisabled: zookeeper.isDisabled === true };
 }
 
-/** Returns the instance's JSON, or undefined if the data does not describe a valid instance. */
-export function readRegistration(place: Place, data: Uint8Array | null, atMs: number): Uint8Array | undefined {
-  const node = data && data.length <= limits.znodeInstanceBytes ? parseObject(withoutBom(data)) : undefined;
-  if (typeof node?.name !== 'string' || typeof node.id !== 'string' || typeof node.address !== 'string')
-    return undefined;
+/** Returns the instance's JSON, or the reason why the data does not describe a valid instance. */
+export function readRegistration(place: Place, data: Uint8Array, atMs: number): Uint8Array | string {
+  if (data.length > limits.znodeInstanceBytes)
+    return `its data is ${data.length} bytes, but the limit is ${limits.znodeInstanceBytes} bytes`;
+  const node = parseObject(withoutBom(data));
+  if (!node) return 'its data is not a JSON object in UTF-8';
+  if (typeof node.name !== 'string' || typeof node.id !== 'string' || typeof node.address !== 'string')
+    return 'name, id and address must be strings';
   const [plain, secure] = [node.port ?? 0, node.sslPort ?? 0];
-  if (!isPort(plain) || !isPort(secure)) return undefined;
+  if (!isPort(plain) || !isPort(secure)) return 'port and sslPort must be numbers from 0 to 65535, or null';
   const address = withoutBrackets(wellFormed(node.address));
   const { instance_status: springStatus, ...metadata } = metadataOf(node.payload);
-  if (!passes(() => checkAddress(address)) || !passes(() => checkMetadata(metadata))) return undefined;
+  const problem = problemOf(() => checkAddress(address)) ?? problemOf(() => checkMetadata(metadata));
+  if (problem) return problem;
   const status = node.enabled === false ? 'DRAINING' : statusOf(springStatus);
   const ports: Record<string, number> = secure > 0 ? { secure } : {};
   const { namespace, service, id, path } = place;
@@ -82,15 +86,15 @@ function statusOf(springStatus = ''): StatusName {
 }
 
 function labelOf(text = ''): string {
-  return passes(() => checkLabel(text, 'label')) ? text : '';
+  return problemOf(() => checkLabel(text, 'label')) ? '' : text;
 }
 
-function passes(check: () => void): boolean {
+function problemOf(check: () => void): string | undefined {
   try {
     check();
-    return true;
+    return undefined;
   } catch (error) {
-    if (error instanceof QuorateError) return false;
+    if (error instanceof QuorateError) return error.message;
     throw error;
   }
 }
