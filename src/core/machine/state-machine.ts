@@ -85,6 +85,7 @@ import type {
 } from './types.js';
 import { WebhookTable, type WebhookView } from './webhooks/table.js';
 import { Discovery } from './znodes/discovery/discovery.js';
+import { bytesToAddPaths } from './znodes/discovery/growth.js';
 import { ZnodeTree } from './znodes/tree.js';
 
 /** A record in a snapshot of the state machine. */
@@ -485,6 +486,11 @@ export class StateMachine {
 
   countSessions(): ReturnType<LeaseTable['countSessions']> {
     return this.parts.leases.countSessions();
+  }
+
+  /** Estimates the memory that these entries of `zookeeper.discovery` would add if they took effect. */
+  bytesToAddBasePaths(paths: Discovery['paths']): number {
+    return bytesToAddPaths(this.parts, paths);
   }
 
   /** Returns the znodes under base paths that have not become instances since the last call, each with the reason. */

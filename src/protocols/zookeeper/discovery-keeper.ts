@@ -6,6 +6,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { BasePath } from '../../base/base-paths.js';
+import { mebibytes } from '../../base/bytes.js';
 import type { Boundary } from '../../base/faults.js';
 import { since } from '../../base/levels.js';
 import type { Log } from '../../base/log.js';
@@ -38,11 +39,16 @@ export class DiscoveryKeeper {
   private checksBelowLevel = 0;
   private lastOverruled = '';
   private checks = 0;
+  /** The check from which to try again after the paths did not fit. The estimate scans keys, so it is rarely repeated. */
+  private retryAt = 0;
   /** The warnings about skipped znodes in the current minute. */
   private readonly logged = new Set<string>();
 
   constructor(
-    private readonly replica: Pick<Replica, 'machine' | 'submit' | 'faults' | 'isBehind' | 'memberId' | 'members'>,
+    private readonly replica: Pick<
+      Replica,
+      'machine' | 'submit' | 'faults' | 'isBehind' | 'memberId' | 'members' | 'space'
+    >,
     private readonly own: readonly BasePath[],
     private readonly log: Log,
   ) {
@@ -68,10 +74,12 @@ export class DiscoveryKeeper {
       return;
     }
     const stored = readRecord(current(replica.machine, DISCOVERY_KEY));
-    if (isDeepStrictEqual(this.updated(stored), stored)) {
+    const updated = this.updated(stored);
+    if (isDeepStrictEqual(updated, stored)) {
       this.warnIfOverruled(stored);
       return;
     }
+    if (this.checks < this.retryAt || !this.fitsQuota(updated)) return;
     this.isWriting = true;
     // After a failure, the next check tries again.
     transactAsMember(
@@ -82,6 +90,20 @@ export class DiscoveryKeeper {
         this.isWriting = false;
       },
     );
+  }
+
+  /** The record is small, but it starts a sweep that every member must apply, whatever memory that takes. */
+  private fitsQuota({ paths }: DiscoveryRecord): boolean {
+    const { usedBytes, quotaBytes = Number.POSITIVE_INFINITY } = this.replica.space;
+    const free = Math.max(0, quotaBytes - usedBytes);
+    const bytes = this.replica.machine.bytesToAddBasePaths(paths);
+    if (bytes <= free) return true;
+    this.retryAt = this.checks + checksPerMinute;
+    const message =
+      `the change of zookeeper.discovery is not in effect, because it needs ${mebibytes(bytes)} of the memory quota ` +
+      `and only ${mebibytes(free)} is free: delete unneeded data, or give the members more memory or a higher quota`;
+    this.log.warn({}, message);
+    return false;
   }
 
   private write(txn: RecordTxn): void {

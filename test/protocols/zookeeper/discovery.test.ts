@@ -440,7 +440,12 @@ describe("the members' settings", () => {
     const log = { ...silentLog, warn: (_fields: object, message: string) => void warnings.push(message) };
     /** Starts a member with these base paths, and returns those in effect afterward. */
     async function restart(id: number, ...own: BasePath[]) {
-      const member = { ...replica, memberId: id as MemberId, submit: replica.submit.bind(replica) };
+      const member = {
+        ...replica,
+        memberId: id as MemberId,
+        space: replica.space,
+        submit: replica.submit.bind(replica),
+      };
       const keeper = new DiscoveryKeeper(member, own, log);
       for (let round = 0; round < 2; round++) {
         keeper.check();
@@ -469,6 +474,23 @@ describe("the members' settings", () => {
     expect(await restart(1, basePath('/services', 'test'))).toEqual([basePath()]);
     expect(present(warnings[0], 'a warning')).toContain('entry for /services is not in effect');
     expect(await restart(2)).toEqual([basePath('/services', 'test')]);
+  });
+
+  test('a path waits until the znodes and instances that it adds fit the memory quota', async () => {
+    const { restart, replica, warnings } = cluster();
+    for (let i = 0; i < 50; i++) {
+      register(replica, { service: 'web', id: `i${i}` });
+      replica.apply(put(`${web}/z${i}`, curatorNode()));
+    }
+    const { memoryBytes } = replica.machine;
+    const estimate = replica.machine.bytesToAddBasePaths([basePath()]);
+    replica.quotaBytes = memoryBytes + estimate - 1;
+    expect(await restart(1, basePath())).toBeUndefined();
+    expect(warnings).toEqual([expect.stringMatching(/not in effect, because it needs 0.2 MiB/)]);
+    replica.quotaBytes = memoryBytes + estimate;
+    expect(await restart(1, basePath())).toEqual([basePath()]);
+    expect((replica.machine.memoryBytes - memoryBytes) / estimate).toBeCloseTo(1, 0);
+    expect(await restart(1), 'removing the path from a full cluster').toBeUndefined();
   });
 
   test('nothing is written below the feature level', () => {

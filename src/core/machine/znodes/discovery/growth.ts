@@ -1,7 +1,10 @@
 /** Estimates the memory that a write adds on the other side: an instance's derived znodes, or a znode's instance. */
+import type { BasePath } from '../../../../base/base-paths.js';
 import type { Key } from '../../../../base/ids.js';
-import { parseInstanceKey } from '../../../model/registry-keys.js';
+import { prefixEnd } from '../../../../base/ranges.js';
+import { parseInstanceKey, REGISTRY_ROOT } from '../../../model/registry-keys.js';
 import { OPEN_ACL } from '../../../model/znode-acl.js';
+import { childPrefix } from '../../../model/znode-path.js';
 import { CHILD_BYTES, memoryOfKey, memoryOfLink, memoryOfZnode, PARENT_BYTES } from '../../footprint.js';
 import type { Parts } from '../../parts.js';
 import { surchargeOf } from '../../surcharge.js';
@@ -18,6 +21,28 @@ export function growthOfDiscovery(parts: Parts, key: Key, value: Uint8Array | nu
     bytes: keys.index.get(instance)?.live ? 0 : memoryOfKey(instance) + bytesOfZnodes(parts, instance, key),
     surcharge: surchargeOf(instance, json) - keys.surcharges.of(instance),
   };
+}
+
+/**
+ * Estimates the memory that the sweep would add if these base paths took effect. It reads no values, so it counts every
+ * instance as usable and every key below a service as a registration.
+ */
+export function bytesToAddPaths({ discovery, keys, znodes }: Parts, paths: readonly BasePath[]): number {
+  const isInEffect = (base: BasePath) =>
+    discovery.paths.some(({ path, namespace }) => path === base.path && namespace === base.namespace);
+  const added = paths.filter((base) => !isInEffect(base));
+  let bytes = added.length > 0 ? znodes.bytesToActivate : 0;
+  const addFor = (prefix: Key, bytesOf: (name: string) => number): void =>
+    keys.index.scan(prefix, prefixEnd(prefix), (key, { live }) => {
+      if (live && key.includes('/', prefix.length)) bytes += bytesOf(key.slice(prefix.length));
+      return true;
+    });
+  for (const { path, namespace } of added) {
+    const root = `${REGISTRY_ROOT}${namespace}/` as Key;
+    addFor(root, (name) => memoryOfLink(root + name) + CHILD_BYTES + memoryOfZnode(`${path}/${name}`, OPEN_ACL));
+    addFor(childPrefix(path), (name) => memoryOfLink(root + name) + memoryOfKey(root + name));
+  }
+  return bytes;
 }
 
 /**
