@@ -179,6 +179,17 @@ test.each(Array.from({ length: Number(process.env.ZNODE_SEEDS ?? 1) }, (_, at) =
   },
 );
 
+test('a store that was salvaged with base paths but no znode records still derives znodes', () => {
+  const driver = new Driver();
+  driver.level = KNOWN_LEVEL;
+  driver.run(setBasePaths(basePath()));
+  driver.storage.znodes.clear();
+  const machine = driver.rebuilt();
+  const command = make.register('a', { address: '10.0.0.1', port: 80 }, '', 3_000);
+  machine.apply(batchFor(machine, [{ command, requestId: '' }]), () => false);
+  expect(pathsOf(machine)).toContain('/services/web/a');
+});
+
 test('the stored form of a registration is part of the feature level, and must not change', () => {
   const driver = new Driver();
   driver.level = KNOWN_LEVEL;

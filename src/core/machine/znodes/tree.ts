@@ -113,7 +113,7 @@ export class ZnodeTree {
     return entry?.live && record !== systemRecord ? this.keys.newest(entry).value : EMPTY_VALUE;
   }
 
-  /** Builds the tree if necessary. Called when a session starts. */
+  /** Builds the tree if necessary. Called when a session starts, and before service discovery changes znodes. */
   activate(): void {
     if (this.isActive) return;
     this.build();

@@ -100,6 +100,8 @@ export class Discovery implements DiscoveryView {
   }
 
   private visit(keys: readonly Key[], step: (key: Key) => void): void {
+    // The tree is missing before the first base path, and if corruption recovery salvaged no znode records.
+    this.parts.znodes.activate();
     this.isWriting = true;
     this.instancesInRevision = 0;
     for (const key of keys) step(key);
@@ -109,9 +111,7 @@ export class Discovery implements DiscoveryView {
   private onPathsChanged(record: KeyVersion): void {
     const before = JSON.stringify(this.paths);
     this.load(record);
-    if (JSON.stringify(this.paths) === before) return;
-    this.parts.znodes.activate();
-    startSweep(this.parts.keys);
+    if (JSON.stringify(this.paths) !== before) startSweep(this.parts.keys);
   }
 
   private readonly onChanged = (key: Key): void => {
