@@ -6,7 +6,7 @@ import type { ConfigVersion } from '../../../core/model/config-keys.js';
 import { CONFIG_ROOT, parseConfigKey } from '../../../core/model/config-keys.js';
 import { namesBelow, need } from '../../../core/model/grant.js';
 import { isSecret } from '../../../core/model/secret.js';
-import { checkConfigKey, checkNamespace } from '../../../core/model/validate.js';
+import { checkConfigKey, checkNamespace, invalidField } from '../../../core/model/validate.js';
 import type { Access } from '../../../server/call/access.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { keysBelow, readBack, readEachKey, walkKeys } from '../../../server/paging/walk.js';
@@ -116,6 +116,9 @@ export function changesFrom({
   readonly namespace: string;
   readonly changes: readonly DocumentChange[];
 }): ConfigChangeIn[] {
+  // The RPC checks this too, but its message names the field `put`, which the HTTP API does not have.
+  const invalid = changes.findIndex((change) => Boolean(change.value) === Boolean(change.delete));
+  if (invalid >= 0) throw invalidField(`changes[${invalid}]`, 'must set exactly one of value and delete');
   return changes.map(({ key, ifVersion, delete: deletes, value, part, ...content }, i) => ({
     namespace,
     key,

@@ -20,6 +20,13 @@ describe('documents', () => {
     await expect(http.call(`PUT ${route}`, { ...first, requestId: 'r2' })).rejects.toMatchObject({ status: 412 });
   });
 
+  it('need either a value or a deletion in each change', async () => {
+    for (const change of [{}, { value: { text: '' }, delete: true as const }])
+      await expect(
+        http.call('POST /documents/{namespace}', { namespace: 'prod', changes: [{ key: 'a', ...change }] }),
+      ).rejects.toMatchObject({ reason: 'INVALID_FIELD', message: expect.stringContaining('one of value and delete') });
+  });
+
   it('are deleted and rolled back with the user as author', async () => {
     publish('prod', 'db/url');
     const user = http.as(users.enable().with('config write prod').secret);
