@@ -12,7 +12,7 @@ export interface TextQuery {
 
 /** The characters shown on each side of a match. Minified JSON is one long line. */
 const contextLength = 80;
-const lineFeed = 0x0a;
+const [lineFeed, carriageReturn] = [0x0a, 0x0d];
 const [dottedI, smallI, capitalSigma, finalSigma, smallSigma] = [0x130, 0x69, 0x3a3, 0x3c2, 0x3c3];
 
 /** Returns undefined for binary data. In text of an unknown encoding, the ASCII characters can still be found. */
@@ -32,13 +32,13 @@ export function matchingLines(text: string, query: TextQuery): Pick<FoundDocumen
   let at = haystack.indexOf(needle);
   while (at >= 0 && lines.length < limits.searchLines) {
     for (let each = lineStart; each < at; each++) {
-      if (text.charCodeAt(each) !== lineFeed) continue;
+      if (!endsLine(text, each)) continue;
       line++;
       lineStart = each + 1;
     }
     const end = at + needle.length;
-    const lineBreak = text.indexOf('\n', end);
-    const lineEnd = lineBreak < 0 ? text.length : lineBreak;
+    let lineEnd = end;
+    while (lineEnd < text.length && !endsLine(text, lineEnd)) lineEnd++;
     lines.push({
       line,
       before: shortenStart(text.slice(lineStart, at)),
@@ -50,6 +50,12 @@ export function matchingLines(text: string, query: TextQuery): Pick<FoundDocumen
     at = haystack.indexOf(needle, lineStart);
   }
   return { lines, moreLines: at >= 0 };
+}
+
+/** Returns true for the last character of LF, CRLF or CR, which are the line endings that the console's editor counts. */
+function endsLine(text: string, at: number): boolean {
+  const unit = text.charCodeAt(at);
+  return unit === lineFeed || (unit === carriageReturn && text.charCodeAt(at + 1) !== lineFeed);
 }
 
 /**

@@ -20,6 +20,7 @@ const found = (text: string, query: string, caseSensitive = false) =>
 
 it('finds literal text by line', () => {
   expect(found('a\r\nHost: x host\r\n\r\nhost', 'host')).toEqual(['2:[Host]: x host', '4:[host]']);
+  expect(found('a\rhost 1\r\rhost 2\rb', 'host')).toEqual(['2:[host] 1', '4:[host] 2']);
   expect(found('Host\nhost', 'host', true)).toEqual(['2:[host]']);
   expect(found('aab\na.*b', 'a.*b')).toEqual(['2:[a.*b]']);
   expect(found('İİİ ÜBER ΟΔΟΣΑ', 'über οδος')).toEqual(['1:İİİ [ÜBER ΟΔΟΣ]Α']);
