@@ -95,7 +95,11 @@ export function History({ name, versions: { kept, newest, next }, subscribers }:
 /** Opens an old version in the editor, to fix a rolled-back release or to propose a rollback that needs review. */
 function EditFrom({ version, newest }: { version: Version; newest: Version | undefined }) {
   const { namespace, key } = version;
-  const draft = useDraft({ namespace, key }, editable(newest), (newest ?? version).contentType);
+  const draft = useDraft(
+    { namespace, key },
+    editable(newest),
+    (newest && exists(newest) ? newest : version).contentType,
+  );
   const isEdited = useDrafts().some(({ name }) => fullName(name) === fullName(version));
   const content = version.own ?? version.content;
   if (!exists(version) || version.content.hidden || Boolean(version.own) !== Boolean(newest?.own)) return null;
