@@ -129,6 +129,12 @@ class Names {
     const keys: string[] = [];
     const options = { ...this.options, keysOnly: true, readableOnly: true, pageSize: 1_000 };
     for await (const { key } of this.client.config.list(namespace, options)) if (keys.push(key) === maxDocuments) break;
+    // The name may be correct and lie beyond the keys that were read.
+    if (keys.length === maxDocuments)
+      for await (const { key } of this.client.config.list(namespace, { ...options, prefix: typed, pageSize: 1 })) {
+        keys.push(key);
+        break;
+      }
     if (kind === 'document') return correct(typed, keys) ?? keys.find((key) => key.startsWith(`${typed}.`));
     if (keys.some((key) => key.startsWith(typed))) return typed;
     const end = typed.endsWith('/') ? 1 : 0;

@@ -157,7 +157,13 @@ it('config list and service list without an argument show everything that the us
   expect(JSON.parse((await user.command('service list --json')).output)).toEqual({
     services: [{ namespace: 'prod', name: 'web', instances: 1, up: 1 }],
   });
-  expect((await user.command('config list prod')).code).toBe(6);
+  const partial = await user.command('config list prod');
+  expect([partial.code, firstColumn(partial)]).toEqual([6, ['prod/web/limits']]);
+  for (const line of ['config list prod --json', 'config list test'])
+    expect(await user.command(line), line).toMatchObject({
+      code: 6,
+      output: expect.not.stringMatching(/documents|DOCUMENT/),
+    });
   for (const group of ['config', 'service']) expect((await command(`${group} list `)).code).toBe(2);
 });
 
@@ -199,6 +205,14 @@ describe('a misspelled name', () => {
     expect(suggested(await command('config get prdo/web/limits'))).toBe('prod/web/limits');
     for (const line of ['get prod/pasword', 'get prod/password', 'list stagign', 'get stagign/web/motd'])
       expect(suggested(await command(`config ${line}`)), line).toBeUndefined();
+  });
+
+  it('is not assumed if the name exists beyond the documents that are read', async () => {
+    const { command, replica } = await startMember();
+    for (let batch = 100; batch <= 200; batch++)
+      replica.apply(publish(Array.from({ length: 100 }, (_, at) => document(`prod/k${batch}-${at}`, '1'))));
+    const outcome = await command('config get prod/k200-7 --version 9');
+    expect([outcome.code, suggested(outcome)]).toEqual([3, undefined]);
   });
 
   it('is compared by edits, however long it is', () => {

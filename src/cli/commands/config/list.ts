@@ -1,5 +1,6 @@
 import { Argument, type Command } from 'commander';
-import type { ConfigClient, ConfigDocument } from '../../../client/index.js';
+import { reasonOf } from '../../../client/errors.js';
+import type { ConfigClient, ConfigDocument, ListOptions } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
 import { documentJson, documentWithValueJson, publication } from '../../document-format.js';
 import { type DocumentName, documentPrefix } from '../../parse.js';
@@ -19,6 +20,8 @@ export function listCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
+If you may read only some documents under the prefix, the table lists those, and the exit code is 6.
+
 Examples:
   quorate config list
   quorate config list prod
@@ -27,21 +30,19 @@ Examples:
     .action((prefix: DocumentName | undefined, options: { values?: boolean }, command: Command) =>
       withClient(command, terminal, async ({ client, format, printResult, suggestName }) => {
         const withValues = format !== undefined && options.values === true;
-        const documents: ConfigDocument[] = [];
-        const listing = { prefix: prefix?.key, keysOnly: !withValues, readableOnly: !prefix };
-        for (const namespace of prefix ? [prefix.namespace] : await namespacesWithDocuments(client.config))
-          for await (const document of client.config.list(namespace, listing)) documents.push(document);
-        printResult({ documents: documents.map(withValues ? documentWithValueJson : documentJson) }, () =>
-          table(
-            ['DOCUMENT', 'VERSION', 'TYPE', 'PUBLISHED', 'AUTHOR', 'COMMENT'],
-            documents.map((document) => [
-              document.name,
-              document.version,
-              document.secret ? `${document.contentType} (secret)`.trim() : document.contentType,
-              ...publication(document),
-            ]),
-          ),
-        );
+        const list = (readableOnly: boolean) =>
+          listDocuments(client.config, prefix, { keysOnly: !withValues, readableOnly });
+        const print = (documents: readonly ConfigDocument[]) =>
+          printResult({ documents: documents.map(withValues ? documentWithValueJson : documentJson) }, () =>
+            documentTable(documents),
+          );
+        const documents = await list(!prefix).catch(async (error: unknown) => {
+          // Scripts rely on a complete list or an error, so the readable part is printed only as a table, before the error.
+          const readable = !format && reasonOf(error) === 'PERMISSION_DENIED' ? await list(true).catch(() => []) : [];
+          if (readable.length > 0) print(readable);
+          throw error;
+        });
+        print(documents);
         if (documents.length > 0) return;
         if (!prefix)
           return hint(terminal, 'there are no documents that you may read; "quorate config put" publishes one');
@@ -49,6 +50,29 @@ Examples:
         hint(terminal, '"quorate config namespaces" lists the namespaces that contain documents');
       }),
     );
+}
+
+async function listDocuments(
+  config: ConfigClient,
+  prefix: DocumentName | undefined,
+  options: ListOptions,
+): Promise<ConfigDocument[]> {
+  const documents: ConfigDocument[] = [];
+  for (const namespace of prefix ? [prefix.namespace] : await namespacesWithDocuments(config))
+    for await (const document of config.list(namespace, { ...options, prefix: prefix?.key })) documents.push(document);
+  return documents;
+}
+
+function documentTable(documents: readonly ConfigDocument[]): string {
+  return table(
+    ['DOCUMENT', 'VERSION', 'TYPE', 'PUBLISHED', 'AUTHOR', 'COMMENT'],
+    documents.map((document) => [
+      document.name,
+      document.version,
+      document.secret ? `${document.contentType} (secret)`.trim() : document.contentType,
+      ...publication(document),
+    ]),
+  );
 }
 
 async function namespacesWithDocuments(config: ConfigClient): Promise<string[]> {
