@@ -35,6 +35,12 @@ export function ReleasePreview({ request }: { request: Request }) {
           crashes there. Add a health check to the service.
         </Notice>
       )}
+      {data.withheld > 0 && (
+        <Notice tone="warn">
+          The preview leaves out {count(data.withheld, 'consumer')} that the release may select. You see the labels of a
+          service's consumers only if you can read that service.
+        </Notice>
+      )}
       <ol class="steps rollout">
         {data.steps.map(({ chosen, of, consumers, unlisted }, at) => {
           const names = consumers.slice(0, maxNames).map(nameOf);

@@ -46,6 +46,11 @@ export function metadataFilter(expression: string, field: string): MetadataFilte
   );
 }
 
+/** Returns the metadata key that a valid expression refers to. */
+export function keyOfExpression(expression: string): string {
+  return new RegExp(keyPattern).exec(expression)?.[0] ?? '';
+}
+
 function among(key: string, values: ReadonlySet<string>, wanted: boolean): MetadataFilter {
   return (metadata) => {
     const value = Object.hasOwn(metadata, key) ? metadata[key] : undefined;

@@ -7,7 +7,7 @@
 import { decodeJson } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
 import { consumerName } from './consumer.js';
-import { type Metadata, metadataFilter } from './expression.js';
+import { keyOfExpression, type Metadata, metadataFilter } from './expression.js';
 
 export const RELEASE_ROOT = '/quorate/release/';
 const ID_DIGITS = 16;
@@ -30,8 +30,8 @@ export interface Audience {
   readonly zones: readonly string[];
   readonly versions: readonly string[];
   /**
-   * Selector expressions (expression.ts) over labels. `zone`, `version` and `instance` are available as implicit
-   * labels.
+   * Selector expressions (expression.ts) over labels. `zone`, `version`, `instance` and `@name` are available as
+   * implicit labels.
    */
   readonly expressions: readonly string[];
 }
@@ -198,6 +198,11 @@ export function attributesOf(candidate: Candidate): Metadata {
     ...labels,
     [NAME_ATTRIBUTE]: consumerName(candidate),
   };
+}
+
+/** Returns the names of the attributes that a step's expressions and `by` refer to. */
+export function attributesUsedBy({ who, by }: Pick<Step, 'who' | 'by'>): string[] {
+  return [by, ...who.expressions.map(keyOfExpression)].filter(Boolean);
 }
 
 export interface Membership {

@@ -7,7 +7,7 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type DocumentName, fullName } from '../../core/model/config-keys.js';
 import { need } from '../../core/model/grant.js';
 import type { ConfigChange } from '../../core/model/publication.js';
-import { isSecret, looksEncrypted } from '../../core/model/secret.js';
+import { isSecret, KEYED_HASH, looksEncrypted } from '../../core/model/secret.js';
 import type { Access } from '../call/access.js';
 import { type DataKey, newKey } from '../secrets/cipher.js';
 import type { RequestedChange } from './publish-request.js';
@@ -84,6 +84,21 @@ export async function encryptSecrets(call: Access, changes: readonly RequestedCh
     } else encrypted.push(change);
   }
   return encrypted;
+}
+
+/**
+ * Replaces encryptSecrets in a dry run, and fails in the same cases. It creates no data key. It computes no keyed hash
+ * either, because a check against a rolled-back version would tell the caller whether a guess of that secret is right.
+ */
+export function simulateEncryption(call: Access, changes: readonly RequestedChange[]): ConfigChange[] {
+  return changes.map((change) => {
+    const { namespace, content } = change;
+    if (content === 'delete' || !content.secret) return change;
+    const newest = call.machine.secrets.newestDataKey(namespace);
+    if (newest) call.keyring.dataKey(newest);
+    else nextDataKey(call, namespace);
+    return { ...change, content: { ...content, sha256: KEYED_HASH } };
+  });
 }
 
 /** @throws QuorateError NO_MASTER_KEY, MASTER_KEY_MISSING */

@@ -3,7 +3,7 @@ import type { Revision } from '../../base/ids.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type ConfigChange, withKeptType } from '../../core/model/publication.js';
 import type { Access } from '../call/access.js';
-import { encryptSecrets, markSecrets, mayBeSecret } from './encrypt.js';
+import { encryptSecrets, markSecrets, mayBeSecret, simulateEncryption } from './encrypt.js';
 import { type Merged, mergeAndCheck } from './merge-and-check.js';
 import type { RequestedChange } from './publish-request.js';
 
@@ -26,10 +26,17 @@ export function needsPreparing(machine: StateMachine, change: RequestedChange): 
   return !rules.isEmpty && (rules.checkedSince(change) > 0 || rules.mergedAt(change) > 0);
 }
 
-/** Merges, validates and encrypts changes against this member's state at the time of the call. */
-export async function prepare(call: Access, requested: readonly RequestedChange[]): Promise<Prepared> {
+/**
+ * Merges, validates and encrypts changes against this member's state at the time of the call.
+ * @param dryRun writes nothing and leaves secrets in plain text, so the result must only be checked, never submitted
+ */
+export async function prepare(
+  call: Access,
+  requested: readonly RequestedChange[],
+  { dryRun = false } = {},
+): Promise<Prepared> {
   const preparedAt = call.revision;
   const typed = requested.map((change) => withKeptType(change, call.machine));
   const { changes, merged } = await mergeAndCheck(call, markSecrets(call, typed));
-  return { changes: await encryptSecrets(call, changes), preparedAt, merged };
+  return { changes: await (dryRun ? simulateEncryption : encryptSecrets)(call, changes), preparedAt, merged };
 }

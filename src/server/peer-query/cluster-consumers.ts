@@ -1,17 +1,33 @@
 import { limits } from '../../base/limits.js';
 import type { Replica } from '../../replica/types.js';
-import { type CandidateSource, type ConsumerList, mergeWatches } from '../config/canary/consumer-list.js';
+import {
+  type CandidateSource,
+  type ConsumerList,
+  mergeWatches,
+  type RanksQuery,
+  type WatchRow,
+} from '../config/canary/consumer-list.js';
 import { PeerQuerier, type PeerResponses } from './peer-querier.js';
 import { mayHaveClients } from './unresponsive-members.js';
 
-/** Returns a consumer source that queries all members. */
-export function clusterConsumers(replica: Pick<Replica, 'members' | 'peerQueries'>): CandidateSource {
+/**
+ * Returns a consumer source that queries all members.
+ * @param isCandidate narrows `candidates`, before the watches that share a consumer name are merged
+ */
+export function clusterConsumers(
+  replica: Pick<Replica, 'members' | 'peerQueries'>,
+  isCandidate: (row: WatchRow, query: RanksQuery) => boolean = () => true,
+): CandidateSource {
   const isTooLong = (list: readonly unknown[]) => list.length > limits.consumersPerRelease;
-  const merge = ({ answers, silent }: PeerResponses<'candidates' | 'releaseWatches'>): ConsumerList => {
+  const merge = (
+    { answers, silent }: PeerResponses<'candidates' | 'releaseWatches'>,
+    isKept: (row: WatchRow) => boolean = () => true,
+  ): ConsumerList => {
     const parts = [...answers.values()];
+    const rows = parts.flat().filter(isKept);
     return {
-      followers: mergeWatches(parts.flat()),
-      knownRanks: new Set(parts.flat().map(({ place }) => place)),
+      followers: mergeWatches(rows),
+      knownRanks: new Set(rows.map(({ place }) => place)),
       tooMany: parts.some(isTooLong),
       silent: mayHaveClients(replica, silent),
     };
@@ -28,7 +44,8 @@ export function clusterConsumers(replica: Pick<Replica, 'members' | 'peerQueries
         silent: mayHaveClients(replica, silent),
       };
     },
-    candidates: async (query) => merge(await new PeerQuerier(replica, 'candidates').queryEach(() => query)),
+    candidates: async (query) =>
+      merge(await new PeerQuerier(replica, 'candidates').queryEach(() => query), (row) => isCandidate(row, query)),
     followers: async (namespace, id, step) =>
       merge(await new PeerQuerier(replica, 'releaseWatches').queryEach(() => ({ namespace, id, step }))),
   };

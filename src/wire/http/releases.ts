@@ -128,6 +128,9 @@ export const ReleasePreview = z
       .describe('Names that several processes share, and clients with several instances of one service.'),
     silent: z.array(z.string()).readonly().describe('Members whose consumers are not counted.'),
     unmonitored: count.describe('Number of Nacos and Apollo consumers that have no instance with a health check.'),
+    withheld: count.describe(
+      'Number of consumers left out of the steps that use labels, because the caller cannot read their service.',
+    ),
   })
   .meta({ id: 'ReleasePreview' });
 export type ReleasePreview = z.infer<typeof ReleasePreview>;

@@ -117,9 +117,15 @@ export interface ReleasePreview {
    * their crashes.
    */
   readonly unmonitored: number;
+  /**
+   * The number of consumers that are left out of the steps that select or group by label, because the caller may not
+   * read their service. The release itself may select them.
+   */
+  readonly withheld: number;
 }
 
-export function plainPreview({ rollout, steps, shared, silent, unmonitored }: PreviewReleaseResponse): ReleasePreview {
+export function plainPreview(response: PreviewReleaseResponse): ReleasePreview {
+  const { rollout, steps, shared, silent, unmonitored, withheld } = response;
   const plain = ({ name, processes, instances }: PreviewedConsumer) => ({ name, processes, instances });
   const asked = plainRollout(rollout).steps;
   return {
@@ -133,6 +139,7 @@ export function plainPreview({ rollout, steps, shared, silent, unmonitored }: Pr
     shared: shared.map(plain),
     silent,
     unmonitored,
+    withheld,
   };
 }
 

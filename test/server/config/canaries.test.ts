@@ -323,6 +323,15 @@ it('lists the candidates of a release with their labels, and selects them by nam
   expect([...new Set(await canaries())]).toEqual(['job', 'prod/api/1']);
 });
 
+it('rejects @name until all members know it', async () => {
+  const { config, replica } = await fleet(since.releaseTargets - 1);
+  const release = (step: object) => config.release(name, '2', { steps: [step], byHand: true });
+  for (const step of [{ expressions: ['@name != a'] }, { by: '@name' }])
+    await expect(release(step)).rejects.toMatchObject({ reason: 'LEVEL_NOT_KNOWN' });
+  await release({ expressions: ['name=@name'] });
+  expect(replica.machine.releases.openCount).toBe(1);
+});
+
 it('bounds the list of candidates, and finds the rest with a filter', async () => {
   const rows = names(5_000).map((name, i) => ({
     consumer: { ...anonymous, name, labels: { host: name, [`label${i % 60}`]: 'on' } },

@@ -227,6 +227,21 @@ describe('a copy', () => {
     expect((await config.get('prod/b.json'))?.json()).toEqual({ port: 2 });
   });
 
+  it('of a secret needs the master key, in a dry run too', async () => {
+    const { config, serve, rootAt, keyFile } = await startMember();
+    await config.put('staging/a', 'plain');
+    await config.put('prod/a', 'hunter2', secret);
+    const keyless = rootAt(await serve(`${keyFile}.missing`));
+    await expect(
+      keyless.http.call('POST /copy/{source}/{target}', {
+        source: 'staging',
+        target: 'prod',
+        documents: [{ key: 'a' }],
+        dryRun: true,
+      }),
+    ).rejects.toMatchObject({ reason: 'MASTER_KEY_MISSING' });
+  });
+
   it('rejects what one publication cannot hold, and other bad requests', async () => {
     const { config } = await startMember();
     for (const key of ['a', 'b']) await config.put(`staging/${key}`, Buffer.alloc(limits.configValueBytes));

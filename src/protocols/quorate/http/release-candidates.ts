@@ -5,14 +5,13 @@ import { checkAtMost, invalidField } from '../../../core/model/validate.js';
 import { runAsync, waitForLevel } from '../../../server/call/async-call.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { listCandidates } from '../../../server/config/canary/candidate-list.js';
+import { mayReadLabels } from '../../../server/config/canary/label-access.js';
 import { keysWithDependents } from '../../../server/config/canary/plan.js';
 import { PeerQuerier } from '../../../server/peer-query/peer-querier.js';
 import { mayHaveClients } from '../../../server/peer-query/unresponsive-members.js';
 import type { ReleaseCandidates } from '../../../wire/http/releases.js';
 import type { Input } from '../../../wire/http/routes.js';
-import { serviceNameOf } from './catalog.js';
 import { requireDocument } from './documents.js';
-import { mayReadService } from './listed-service.js';
 
 /** Lists the consumers that a release of the documents could select. */
 export function onListCandidates(
@@ -30,8 +29,7 @@ export function onListCandidates(
     );
     const querier = new PeerQuerier(call.replica, 'identities');
     const { answers, silent } = await querier.queryEach(() => ({ namespace, keys }));
-    const mayRead = (service: string) => mayReadService(call.rights, serviceNameOf(service));
-    const list = await listCandidates([...answers.values()], q, mayRead);
+    const list = await listCandidates([...answers.values()], q, (service) => mayReadLabels(call.rights, service));
     call.reply({ ...list, silent: mayHaveClients(call.replica, silent) });
   });
 }

@@ -56,12 +56,12 @@ function identityOf({ name, service, instance, zone, version, labels }: Consumer
 /**
  * Merges the members' consumers by name, and counts them by service and label.
  * @param search words that a listed consumer, service or label value must contain
- * @param mayReadService decides whose labels are shown, because they are usually a copy of the instance's metadata
+ * @param mayReadLabels decides whether the labels of a service's consumers are shown
  */
 export async function listCandidates(
   parts: readonly Identities[],
   search: string,
-  mayReadService: (service: string) => boolean,
+  mayReadLabels: (service: string) => boolean,
 ): Promise<Omit<ReleaseCandidates, 'silent'>> {
   const words = [...new Set(search.toLowerCase().split(/\s+/))].filter(Boolean);
   const matches = (text: string) => {
@@ -79,7 +79,7 @@ export async function listCandidates(
     const { service } = consumer;
     const name = consumerName(consumer);
     names.add(name);
-    const isWithheld = service !== '' && Object.keys(consumer.labels).length > 0 && !mayReadService(service);
+    const isWithheld = Object.keys(consumer.labels).length > 0 && !mayReadLabels(service);
     if (isWithheld) withheld++;
     const attributes = Object.entries(attributesOf(isWithheld ? { ...consumer, labels: {} } : consumer)).filter(
       ([label]) => label !== NAME_ATTRIBUTE && label !== 'instance',

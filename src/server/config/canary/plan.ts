@@ -8,6 +8,8 @@ import type { DocumentName } from '../../../core/model/config-keys.js';
 import type { ConsumerInstance } from '../../../core/model/consumer.js';
 import {
   type Admission,
+  attributesUsedBy,
+  NAME_ATTRIBUTE,
   NO_PLACE,
   pinnedPlaces,
   type Release,
@@ -15,6 +17,7 @@ import {
   type Step,
 } from '../../../core/model/release.js';
 import { limitFor, type ReleasePlan, type Rollout, select } from '../../../core/model/rollout.js';
+import { featureLevelError } from '../../call/level.js';
 import type { CandidateSource, ConsumerSource, Coverage, ReleaseConsumer } from './consumer-list.js';
 import { forEachConsumer, groupsOf, instanceOf, minStepMs } from './evidence.js';
 
@@ -44,7 +47,7 @@ export interface PlannedStep {
   readonly of: number;
 }
 
-/** @throws QuorateError INVALID_FIELD if a step is too short for a health check to fail */
+/** @throws QuorateError INVALID_FIELD if a step is too short for a health check to fail; LEVEL_NOT_KNOWN */
 export async function planRelease(
   host: Host,
   consumers: CandidateSource,
@@ -52,6 +55,9 @@ export async function planRelease(
   { steps, guard }: Rollout,
 ): Promise<Planned> {
   const { namespace } = present(documents[0], 'a release has at least one document');
+  // Older members do not know the attribute, so members would disagree about who is a canary.
+  if (host.machine.level < since.releaseTargets && steps.flatMap(attributesUsedBy).includes(NAME_ATTRIBUTE))
+    throw featureLevelError();
   const keys = keysWithDependents(host.machine, namespace, documents);
   if (host.machine.level < since.canaryAccuracy)
     return planByLimits(host, consumers, namespace, keys, { steps, guard });

@@ -1,7 +1,7 @@
 /** The output of `config release --dry-run`, and the warnings that precede a release. */
 import type { PreviewedConsumer, ReleasePreview, StepPreview } from '../../../../client/index.js';
 import { formatStepSize } from '../../../release-text.js';
-import { escapeControls } from '../../../table.js';
+import { counted, escapeControls } from '../../../table.js';
 
 const maxWarnings = 5;
 
@@ -20,12 +20,21 @@ function stepLines({ step, chosen, of, consumers, unlisted }: StepPreview, index
   ];
 }
 
-export function warningsOf({ steps: [first], shared, unmonitored }: ReleasePreview): string[] {
+export function warningsOf({ steps: [first], shared, unmonitored, withheld }: ReleasePreview): string[] {
   const warnings = shared.slice(0, maxWarnings).map(sharedText);
   if (shared.length > maxWarnings) warnings.push(`${shared.length - maxWarnings} more consumer names are shared`);
-  if (first && first.of > 1 && first.chosen === first.of && (first.step.count || (first.step.percent ?? 100) < 100))
+  if (withheld > 0)
+    warnings.push(
+      `the preview leaves out ${counted(withheld, 'consumer')} that the release may select: their labels need "service read"`,
+    );
+  else if (
+    first &&
+    first.of > 1 &&
+    first.chosen === first.of &&
+    (first.step.count || (first.step.percent ?? 100) < 100)
+  )
     warnings.push(`the first step reaches all ${first.of} processes of its audience`);
-  if (first?.of === 0) warnings.push('no consumer matches the first step, so the release waits until one does');
+  else if (first?.of === 0) warnings.push('no consumer matches the first step, so the release waits until one does');
   if (unmonitored > 0)
     warnings.push(
       `no health check covers ${unmonitored} Nacos or Apollo ${unmonitored === 1 ? 'consumer' : 'consumers'}, so canary analysis detects only crashes there: add one with "quorate service set SERVICE --check …"`,

@@ -69,7 +69,7 @@ function ignoreUnsupported(error: unknown): undefined {
 }
 
 function printPreview(preview: ReleasePreview, session: Session, terminal: Terminal): void {
-  warnAboutAudience(preview.silent, preview.steps[0]?.of ?? 0, session, terminal);
+  warnAboutAudience(preview.silent, (preview.steps[0]?.of ?? 0) + preview.withheld, session, terminal);
   session.printResult(preview, () => previewText(preview));
 }
 

@@ -1,11 +1,10 @@
 /** Previews a canary release without starting it (dry run). */
 
-import { isProvisional } from '../../../../base/errors.js';
 import { since } from '../../../../base/levels.js';
 import { limits } from '../../../../base/limits.js';
-import { asError } from '../../../../core/machine/failure.js';
 import { need } from '../../../../core/model/grant.js';
-import { forceFlagsOf, requiredPermissions, withKeptTypes } from '../../../../core/model/publication.js';
+import { forceFlagsOf, requiredPermissions } from '../../../../core/model/publication.js';
+import type { Step } from '../../../../core/model/release.js';
 import { invalidField } from '../../../../core/model/validate.js';
 import type { Access } from '../../../../server/call/access.js';
 import { readBarrier, runAsync, waitForLevel } from '../../../../server/call/async-call.js';
@@ -14,9 +13,9 @@ import { featureLevelError } from '../../../../server/call/level.js';
 import type { UnaryCall } from '../../../../server/call/unary-call.js';
 import type { ReleaseConsumer } from '../../../../server/config/canary/consumer-list.js';
 import { forEachConsumer, isUnmonitored } from '../../../../server/config/canary/evidence.js';
+import { mayReadLabels, usesLabels } from '../../../../server/config/canary/label-access.js';
 import { type Planned, planRelease } from '../../../../server/config/canary/plan.js';
-import { needsPreparing, prepare } from '../../../../server/config/prepare.js';
-import type { PublishRequest } from '../../../../server/config/publish-request.js';
+import { dryRun } from '../../../../server/config/dry-run.js';
 import { clusterConsumers } from '../../../../server/peer-query/cluster-consumers.js';
 import type { PreviewReleaseRequest, PreviewReleaseResponseIn } from '../../../../wire/proto/gen/quorate.js';
 import type { PreviewedConsumer } from '../../../../wire/proto/plain-release.js';
@@ -39,21 +38,29 @@ export function onPreviewRelease(
     await readBarrier(call);
     // The CLI requests a preview before every release, so fail immediately instead of waiting for a cluster upgrade.
     if (call.machine.level < since.canaryAccuracy) throw featureLevelError();
-    if (!skipChecks) await checkRelease(call, requested);
-    const planned = await planRelease(call, clusterConsumers(call.replica), changes, rollout);
+    if (!skipChecks) await dryRun(call, { kind: 'releaseBegin', ...requested });
+    // Whether a step selects a consumer would let the caller test guesses of labels that it may not read.
+    const visible = clusterConsumers(
+      call.replica,
+      ({ service }, { step }) => mayReadLabels(call.rights, service) || !usesLabels(step),
+    );
+    const planned = await planRelease(call, visible, changes, rollout);
+    const withheld = await countWithheld(call, namespace, planned);
     const mayRead = planned.keys.every((key) => call.rights.allows(need.document('read', namespace, key)));
     const unmonitored = rollout.guard ? await countUnmonitored(call, planned) : 0;
     const header = headerOf(call.replica, call.revision);
-    call.reply({ header, rollout: rolloutMessage(rollout), ...previewOf(planned, mayRead), unmonitored });
+    call.reply({ header, rollout: rolloutMessage(rollout), ...previewOf(planned, mayRead), unmonitored, withheld });
   });
 }
 
-async function checkRelease(call: Access, requested: PublishRequest): Promise<void> {
-  const publication = requested.changes.some((change) => needsPreparing(call.machine, change))
-    ? { ...requested, ...(await prepare(call, requested.changes)) }
-    : withKeptTypes(requested, call.machine);
-  const rejection = call.machine.checkRelease(publication);
-  if (rejection && !isProvisional(rejection.reason)) throw asError(rejection);
+/** Counts the consumers that the preview leaves out, whether or not their labels match. */
+async function countWithheld(call: Access, namespace: string, { keys, plan }: Planned): Promise<number> {
+  if (call.rights.isAdmin) return 0;
+  const hidden = clusterConsumers(call.replica, ({ service }) => !mayReadLabels(call.rights, service));
+  const query = ({ who }: Step) =>
+    hidden.candidates({ namespace, keys, salt: plan.salt, step: { who: { ...who, expressions: [] }, by: '' } });
+  const found = await Promise.all(plan.steps.filter(usesLabels).map(query));
+  return new Set(found.flatMap(({ followers }) => followers.map(({ name }) => name))).size;
 }
 
 async function countUnmonitored(call: Access, { steps }: Planned): Promise<number> {
