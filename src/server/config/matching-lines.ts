@@ -52,7 +52,7 @@ export function matchingLines(text: string, query: TextQuery): Pick<FoundDocumen
   return { lines, moreLines: at >= 0 };
 }
 
-/** Returns true for the last character of LF, CRLF or CR, which are the line endings that the console's editor counts. */
+/** Returns true for the last character of LF, CRLF or CR. The console's editor counts lines the same way. */
 function endsLine(text: string, at: number): boolean {
   const unit = text.charCodeAt(at);
   return unit === lineFeed || (unit === carriageReturn && text.charCodeAt(at + 1) !== lineFeed);

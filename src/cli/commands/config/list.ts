@@ -37,7 +37,7 @@ Examples:
             documentTable(documents),
           );
         const documents = await list(!prefix).catch(async (error: unknown) => {
-          // Scripts rely on a complete list or an error, so the readable part is printed only as a table, before the error.
+          // Scripts rely on a complete list or an error, so print the readable part only as a table, and still fail.
           const readable = !format && reasonOf(error) === 'PERMISSION_DENIED' ? await list(true).catch(() => []) : [];
           if (readable.length > 0) print(readable);
           throw error;
