@@ -154,6 +154,8 @@ export const limits = {
   /** The longest backoff between delivery attempts, and the longest `Retry-After` that is honored. */
   webhookBackoffMs: 60_000,
   webhookRetryAfterMs: 900_000,
+  /** How long the leader waits for a silent member before it notifies webhooks. This allows for a restart. */
+  webhookUnreachableMs: 30_000,
   /** Maximum members in a cluster, and maximum voting members. */
   members: 32,
   voters: 7,

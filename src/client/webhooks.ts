@@ -1,6 +1,7 @@
 /** Manages webhooks (see docs/guides/webhooks.md). */
 
 import { present } from '../base/assert.js';
+import { limits } from '../base/limits.js';
 import type { WebhookFormat } from '../base/webhooks.js';
 import {
   type ListWebhooksResponse,
@@ -124,9 +125,16 @@ export class WebhooksClient {
     return this.connection.unary(procedures.list, {}, options);
   }
 
-  /** Sends one test message, ahead of the backlog. A failed delivery is reported in the result, and not thrown. */
+  /**
+   * Sends one test message, ahead of the backlog. A failed delivery is reported in the result, and not thrown. The 15 s
+   * that a receiver has to respond are added to the client's timeout.
+   */
   async test(name: string, options?: CallOptions): Promise<WebhookTest> {
-    return this.connection.unary(procedures.test, { name }, options);
+    const { connection } = this;
+    // A hedged request would send the message again from another member.
+    const hedgeAfterMs = limits.webhookTimeoutMs + connection.ring.tuning.hedgeAfterMs;
+    const timeoutMs = options?.timeoutMs ?? limits.webhookTimeoutMs + connection.timeoutMs;
+    return connection.unary({ ...procedures.test, hedgeAfterMs }, { name }, { ...options, timeoutMs });
   }
 
   private requestOf(name: string, { format, events = [], namespaces = [], secret }: WebhookOptions = {}) {

@@ -1,20 +1,32 @@
 /** Real members deliver to a receiver on loopback. The tests share one cluster, and each has its own webhook. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { connectWith } from '../../src/client/client.js';
 import type { QuorateClient } from '../../src/client/index.js';
+import { authority, memberTexts } from '../support/certificates.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate } from '../support/command.js';
 import { until } from '../support/until.js';
 import { isSignedWith, WebhookReceiver } from '../support/webhook-receiver.js';
 
 const brokenRoute = 'server/http/http-server#HttpServer.sendNotFound';
+const privateCa = await authority('receivers');
 let cluster: TestCluster;
 let client: QuorateClient;
 let receiver: WebhookReceiver;
 beforeAll(async () => {
   receiver = await WebhookReceiver.start();
-  cluster = await TestCluster.start({ settings: 'quota: 2MiB\naudit: { mode: always }', faults: [brokenRoute] });
+  cluster = await TestCluster.prepare({
+    settings: 'quota: 2MiB\naudit: { mode: always }',
+    faults: [brokenRoute],
+    limits: { webhookUnreachableMs: 1_000 },
+  });
+  const caFile = path.join(cluster.directory, 'private-ca.pem');
+  writeFileSync(caFile, privateCa.cert);
+  vi.stubEnv('NODE_EXTRA_CA_CERTS', caFile);
+  for (const { name } of cluster.members) cluster.boot(name);
+  await cluster.leader();
   client = cluster.client();
 });
 afterEach(async () => {
@@ -23,6 +35,7 @@ afterEach(async () => {
   receiver.respond = (response) => response.end();
 });
 afterAll(async () => {
+  vi.unstubAllEnvs();
   await cluster?.stop();
   await receiver?.close();
 });
@@ -115,6 +128,28 @@ it('isolates and reports a broken and a hanging receiver, without disclosing the
   ]);
 });
 
+it('sends one test message to a slow receiver, and waits as long as for a delivery', async () => {
+  await client.webhooks.create('slow', receiver.url(), { events: ['config'] });
+  const impatient = connectWith({ endpoints: cluster.endpoints, timeoutMs: 300 }, { hedgeAfterMs: 50 });
+  onTestFinished(() => impatient.close());
+  receiver.respond = (response) => setTimeout(() => response.end(), 600);
+  expect(await impatient.webhooks.test('slow')).toMatchObject({ status: 200 });
+  expect(receiver.requests).toHaveLength(1);
+});
+
+it('delivers over HTTPS to a receiver with a private CA, and verifies its host name', async () => {
+  const secure = await WebhookReceiver.start(await memberTexts(privateCa, 'receiver'));
+  onTestFinished(() => secure.close());
+  const { secret } = await client.webhooks.create('secure', secure.url(), { events: ['config'] });
+  await client.config.put('prod/d', 'x');
+  await drained('secure');
+  expect(secure.requests.map((request) => isSignedWith(secret, request))).toEqual([true]);
+
+  await client.webhooks.update('secure', { url: `https://other.localhost:${secure.port}/` });
+  expect((await client.webhooks.test('secure')).error).toContain('certificate is for another host');
+  expect(secure.requests).toHaveLength(1);
+});
+
 it("reports an outage that came through Consul's API, and a follower's local alarm", async () => {
   await client.webhooks.create('oncall', receiver.url(), { events: ['service', 'alarm'] });
   const service = { Name: 'shop', Check: { TTL: '1h', Status: 'passing' } };
@@ -130,7 +165,7 @@ it("reports an outage that came through Consul's API, and a follower's local ala
   expect(raised).toMatchObject({ type: 'alarm.raised', data: { member: follower } });
 });
 
-it('keeps delivering while the cluster is full', async () => {
+it('keeps delivering while the cluster is full, and reports a member that dies', async () => {
   await client.webhooks.create('oncall', receiver.url(), { events: ['alarm'] });
   let isFull = false;
   const bulk = client.bulk({ onRefused: () => (isFull = true) });
@@ -138,5 +173,10 @@ it('keeps delivering while the cluster is full', async () => {
     for (let i = 0; i < 500; i++) await bulk.put(Buffer.from(`key ${key++}`), Buffer.from('v'));
   await bulk.close();
   await until('the alarm arrives', () => receiver.payloads().some(({ data }) => data.kind === 'nospace'));
+  const [victim = ''] = cluster.others(await cluster.leader());
+  await cluster.kill(victim);
+  await until('the failure arrives', () =>
+    receiver.payloads().some(({ data }) => data.kind === 'unreachable' && data.member === victim),
+  );
   await drained('oncall');
 });

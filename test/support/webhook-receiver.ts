@@ -1,7 +1,14 @@
-/** An HTTP server on loopback that records the requests of webhooks. */
+/** An HTTP or HTTPS server on loopback that records the requests of webhooks. */
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer, type IncomingHttpHeaders, type ServerResponse } from 'node:http';
+import {
+  createServer,
+  type IncomingHttpHeaders,
+  type RequestListener,
+  type Server,
+  type ServerResponse,
+} from 'node:http';
+import { createServer as createTlsServer, type ServerOptions } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { freePort } from './ports.js';
 
@@ -23,7 +30,8 @@ export class WebhookReceiver {
   readonly requests: Received[] = [];
   /** Tests replace this to fail or to hang. */
   respond: (response: ServerResponse, request: Received) => void = (response) => response.end('ok');
-  private readonly server = createServer((request, response) => {
+  private readonly server: Server;
+  private readonly record: RequestListener = (request, response) => {
     text(request).then(
       (body) => {
         const received = { path: request.url ?? '', headers: request.headers, body };
@@ -33,18 +41,23 @@ export class WebhookReceiver {
       // The member was killed while it was sending.
       () => {},
     );
-  });
+  };
 
-  private constructor(readonly port: number) {}
+  private constructor(
+    readonly port: number,
+    private readonly tls: ServerOptions | undefined,
+  ) {
+    this.server = tls ? createTlsServer(tls, this.record) : createServer(this.record);
+  }
 
-  static async start(): Promise<WebhookReceiver> {
-    const receiver = new WebhookReceiver(await freePort());
+  static async start(tls?: ServerOptions): Promise<WebhookReceiver> {
+    const receiver = new WebhookReceiver(await freePort(), tls);
     await receiver.listen();
     return receiver;
   }
 
   url(path = '/hook'): string {
-    return `http://127.0.0.1:${this.port}${path}`;
+    return `${this.tls ? 'https' : 'http'}://127.0.0.1:${this.port}${path}`;
   }
 
   /** Returns the JSON payloads sent to a path, including duplicates. */

@@ -1,11 +1,12 @@
 /** Alarms are not replicated state. The leader collects them from all members, and reports the changes as events. */
+import { limits } from '../../base/limits.js';
 import { type AlarmData, alarmName } from '../../core/model/webhook-event.js';
 import { localAlarmKinds } from '../../replica/monitor/alarms.js';
 import type { Replica } from '../../replica/types.js';
 import { submitReport } from './report.js';
 
 export interface AlarmReporterOptions {
-  readonly replica: Pick<Replica, 'machine' | 'submit' | 'members' | 'memberName'>;
+  readonly replica: Pick<Replica, 'machine' | 'submit' | 'members' | 'memberId' | 'memberName' | 'followers'>;
   /** Returns the alarms that each responding member knows of, by member name. */
   readonly queryAlarms: () => Promise<ReadonlyMap<string, readonly AlarmData[]>>;
   readonly now: () => number;
@@ -19,18 +20,21 @@ const inheritedClearAfterMs = 60_000;
 export class AlarmReporter {
   /** When each alarm counts as cleared, unless it is seen again. */
   private clearAt = new Map<string, number>();
+  /** When the leader first missed each silent member, by name. */
+  private silentSince = new Map<string, number>();
 
   constructor(private readonly options: AlarmReporterOptions) {}
 
   /** Call this while the member is not the leader. */
   reset(): void {
     this.clearAt.clear();
+    this.silentSince.clear();
   }
 
   async round(): Promise<void> {
     const { replica, queryAlarms, now } = this.options;
     const answers = await queryAlarms();
-    const current = new Map<string, AlarmData>();
+    const current = new Map(this.unreachableMembers().map((alarm) => [alarmName(alarm), alarm]));
     // The alarm about failing webhooks is not an event, or one broken receiver would affect the others.
     for (const [name, alarms] of answers)
       for (const alarm of alarms)
@@ -50,5 +54,20 @@ export class AlarmReporter {
     const raised = [...current.values()];
     const cleared = [...clearAt].flatMap(([name, at]) => (at <= now() ? name : []));
     if (raised.length + cleared.length > 0) await submitReport(replica, { report: 'alarms', raised, cleared }, now());
+  }
+
+  /** Only webhooks get these as alarms. The status, the console and the metrics show each member's state instead. */
+  private unreachableMembers(): AlarmData[] {
+    const { replica, now } = this.options;
+    const responding = new Set([replica.memberId, ...replica.followers().map(({ id }) => id)]);
+    // A member without a name has never started.
+    const silent = replica.members.filter(({ id, name }) => name !== '' && !responding.has(id));
+    this.silentSince = new Map(silent.map(({ name }) => [name, this.silentSince.get(name) ?? now()]));
+    return [...this.silentSince].flatMap(([member, since]) => {
+      const silentMs = Math.round(now() - since);
+      const message = `${member} does not respond to the leader; start it, check its network, or replace it`;
+      const alarm = { kind: 'unreachable', member, message, sinceMs: Date.now() - silentMs };
+      return silentMs < limits.webhookUnreachableMs ? [] : alarm;
+    });
   }
 }

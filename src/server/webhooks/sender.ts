@@ -122,7 +122,10 @@ function drain(sent: ClientRequest, response: IncomingMessage): void {
 /** Uses only the error's code, because Node's messages name the host. */
 function causeOf(error: Error): string {
   const code = 'code' in error && typeof error.code === 'string' ? error.code : 'unknown error';
-  if (/CERT|SIGNATURE|ISSUER/.test(code)) return `the receiver's TLS certificate is not trusted (${code})`;
+  if (/SELF_SIGNED|LEAF_SIGNATURE|UNABLE_TO_GET_ISSUER/.test(code))
+    return `the receiver's TLS certificate is not trusted (${code}): for a private CA, set NODE_EXTRA_CA_CERTS on the members`;
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return `the receiver's TLS certificate is for another host (${code})`;
+  if (/CERT|SIGNATURE|ISSUER/.test(code)) return `the receiver's TLS certificate is not valid (${code})`;
   if (code === 'EPROTO' || code.startsWith('ERR_SSL_'))
     return `the TLS handshake failed (${code}): check that the receiver serves HTTPS on this port`;
   if (code.startsWith('HPE_')) return `the response is not valid HTTP (${code})`;

@@ -45,6 +45,20 @@ describe("the leader's report of alarms", () => {
     for (let i = 0; i < 3; i++) expect(await activeAfter(100_000, { n1: [] })).toEqual(['snapshot/n2']);
   });
 
+  it('has a member that stays silent, once across a change of leader, but not one that restarts quickly', async () => {
+    const all = replica.followers();
+    const withSilent = (ms: number, ...ids: number[]) => {
+      replica.followers = () => all.filter(({ id }) => !ids.includes(id));
+      return activeAfter(ms, { n1: [] });
+    };
+    for (const ms of [0, 29_000]) expect(await withSilent(ms, 2, 3)).toEqual([]);
+    await withSilent(500, 3);
+    expect(await withSilent(500, 2, 3)).toEqual(['unreachable/n3']);
+    reporter.reset();
+    for (const ms of [0, 29_000, 1_000, 60_000]) expect(await withSilent(ms, 3)).toEqual(['unreachable/n3']);
+    expect(await withSilent(3_000)).toEqual([]);
+  });
+
   it('gives a new leader time to detect a problem again', async () => {
     await activeAfter(0, { n1: [alarm('clock', 'n2')] });
     reporter.reset();

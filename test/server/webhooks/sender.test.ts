@@ -1,6 +1,4 @@
-import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
-import { createServer } from 'node:https';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { WebhookSender } from '../../../src/server/webhooks/sender.js';
 import { referenceSecret, webhook } from '../../core/machine/webhook-builders.js';
@@ -80,11 +78,10 @@ it('explains an https:// URL for a receiver that serves plain HTTP', async () =>
 });
 
 it('verifies certificates', async () => {
-  const port = await freePort();
-  const server = createServer(await memberTexts(await authority(), 'n1'), (_request, response) => response.end());
-  onTestFinished(() => void server.close());
-  await once(server.listen(port, '127.0.0.1'), 'listening');
-  expect((await send(`https://127.0.0.1:${port}/`)).error).toMatch(/TLS certificate is not trusted/);
+  const untrusted = await WebhookReceiver.start(await memberTexts(await authority(), 'n1'));
+  onTestFinished(() => untrusted.close());
+  expect((await send(untrusted.url())).error).toMatch(/TLS certificate is not trusted .*NODE_EXTRA_CA_CERTS/);
+  expect(untrusted.requests).toEqual([]);
 });
 
 it.each([{ deny: ['127.0.0.0/8', '::1'] }, { allow: ['192.0.2.0/24'] }, { ports: [[1, 1] as const] }])(

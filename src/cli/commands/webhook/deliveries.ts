@@ -10,7 +10,7 @@ import { webhookCommand } from './webhook-command.js';
 export function testCommand(terminal: Terminal): Command {
   const help = `
 The member that serves the request sends one signed "webhook.test" message, ahead
-of the backlog. The exit code is 0 only if the receiver accepts it.
+of the backlog. The exit code is 0 only if the receiver accepts it within 15 s.
 
 Examples:
   quorate webhook test deploys`;
