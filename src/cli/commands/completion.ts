@@ -13,11 +13,8 @@ export function completionCommand(program: Program, terminal: Terminal): Command
     .addHelpText(
       'after',
       `
-Add the line for your shell to
-/.bashrc,
-/.zshrc or
-/.config/fish/config.fish. Document and service names come from the cluster that the command would connect to.
-Completion never prompts for a password.
+Add the line for your shell to ~/.bashrc, ~/.zshrc or ~/.config/fish/config.fish. The names of documents, keys and
+services come from the cluster that the command would connect to. Completion never prompts for a password.
 
 Examples:
   source <(quorate completion bash)
