@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import type { AuditEntry } from '../../wire/http/access.js';
 import type { Bytes } from '../../wire/http/common.js';
 import type { KeyDetails as Details, KeyValue } from '../../wire/http/keys.js';
+import type { Lease } from '../../wire/http/services.js';
 import { contentOf } from '../documents/content.js';
 import { download } from '../documents/files.js';
 import { hrefWith, navigate } from '../frame/router.js';
@@ -66,7 +67,7 @@ function Facts({ current, consul, writes }: Details) {
       <Fact name="Size">{size(current.size)}</Fact>
       <Fact name="Lease">
         {lease && <span class="mono">{lease.id}</span>}
-        {lease ? `, ${duration(lease.remainingMs)} left of ${duration(lease.ttlMs)}` : 'none'}
+        {lease ? `, ${expiryText(lease)}` : 'none'}
       </Fact>
       <Fact name="Consul">{consul && `flags ${consul.flags}${consul.locked ? ', locked by a session' : ''}`}</Fact>
       <Fact name="Version">{number(current.version)}</Fact>
@@ -79,6 +80,10 @@ function Facts({ current, consul, writes }: Details) {
       </Fact>
     </dl>
   );
+}
+
+function expiryText({ neverExpires, remainingMs, ttlMs }: Lease): string {
+  return neverExpires ? 'a Consul session without a TTL' : `${duration(remainingMs)} left of ${duration(ttlMs)}`;
 }
 
 function Earlier({ current, earlier, writes }: Details) {

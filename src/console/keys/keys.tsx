@@ -42,7 +42,7 @@ const columns: Column<KeyValue>[] = [
     class: 'num',
     cellClass: 'quiet',
     width: '112px',
-    cell: ({ lease }) => lease && duration(lease.ttlMs),
+    cell: ({ lease }) => lease && (lease.neverExpires ? 'no expiry' : duration(lease.ttlMs)),
   },
 ];
 

@@ -6,6 +6,7 @@ import { asError } from '../../core/machine/failure.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import { maxDurationMs } from '../../core/model/agent-record-reader.js';
 import { need } from '../../core/model/grant.js';
+import { UNLIMITED_TTL_MS } from '../../core/model/unlimited-ttl.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import { KeyPages } from '../../server/paging/key-pages.js';
 import { lostSince } from './agent-leases.js';
@@ -27,7 +28,6 @@ import {
   checkSessionId,
   createSession,
   endSession,
-  foreverMs,
   newSessionId,
   parseSession,
   type SessionRecord,
@@ -67,7 +67,7 @@ function onCreate(request: ConsulRequest): void {
   const ttlMs = ttlOf(ttl);
   const lockDelayMs = delayOf(wanted.LockDelay);
   const { call } = request;
-  const leaseMs = ttlMs === 0 ? foreverMs : 2 * ttlMs;
+  const leaseMs = ttlMs === 0 ? UNLIMITED_TTL_MS : 2 * ttlMs;
   const session = {
     id: newSessionId(),
     name,

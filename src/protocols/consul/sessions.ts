@@ -36,8 +36,6 @@ export interface SessionRecord {
   readonly delayLease: LeaseId;
 }
 
-/** The lease TTL for sessions that never expire: 100 years. */
-export const foreverMs = 100 * 365 * 86_400_000;
 /** Longer lock delays are capped at this value. */
 const maxDelayMs = 60_000;
 /** The check that a session depends on by default. */

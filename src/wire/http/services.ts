@@ -127,7 +127,12 @@ export const Instance = Endpoint.extend({
 export type Instance = z.infer<typeof Instance>;
 
 export const Lease = z
-  .object({ id: z.string().describe('The lease ID in hex, as etcdctl shows it.'), ttlMs: count, remainingMs: count })
+  .object({
+    id: z.string().describe('The lease ID in hex, as etcdctl shows it.'),
+    ttlMs: count,
+    remainingMs: count,
+    neverExpires: z.boolean().optional().describe('Set for a Consul session without a TTL.'),
+  })
   .meta({ id: 'Lease' });
 export type Lease = z.infer<typeof Lease>;
 

@@ -5,6 +5,7 @@ import { asBuffer } from '../../../base/bytes.js';
 import { QuorateError } from '../../../base/errors.js';
 import type { LeaseId } from '../../../base/ids.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
+import { UNLIMITED_TTL_MS } from '../../../core/model/unlimited-ttl.js';
 import type { Access } from '../../../server/call/access.js';
 import type { Bytes, Merged } from '../../../wire/http/common.js';
 import type { Lease } from '../../../wire/http/services.js';
@@ -70,7 +71,9 @@ export function idFrom({ id }: { readonly id: string }): number {
 
 export function leaseJson(machine: StateMachine, id: LeaseId): Lease | undefined {
   const times = machine.leaseTimes(id);
-  return times && { id, ttlMs: times.ttlMs, remainingMs: Math.floor(times.remainingMs) };
+  if (!times) return undefined;
+  const { ttlMs, remainingMs } = times;
+  return { id, ttlMs, remainingMs: Math.floor(remainingMs), ...(ttlMs === UNLIMITED_TTL_MS && { neverExpires: true }) };
 }
 
 /** Returns the token for the page that starts at this cursor. The cursor is a binary string. */
