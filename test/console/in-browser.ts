@@ -37,6 +37,11 @@ export async function expectAccessible(page: Page): Promise<void> {
   expect(await axeFindings(page), page.url()).toEqual([]);
 }
 
+/** Waits until the keyboard focus is in the view. Removing the focused element would leave it on the body. */
+export function expectFocusInView(page: Page): Promise<void> {
+  return page.locator('main:focus-within').waitFor();
+}
+
 async function print(page: Page): Promise<void> {
   const text = await page.innerText('body', { timeout: 5_000 }).catch(String);
   console.error(`${page.url()} shows:\n${text.slice(0, 2_000)}`);

@@ -1,4 +1,4 @@
-import type { Page } from 'playwright-core';
+import type { Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { connect, type QuorateClient } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
@@ -7,6 +7,7 @@ import {
   describeInBrowser,
   editorText,
   expectAccessible,
+  expectFocusInView,
   follow,
   logIn,
   press,
@@ -17,6 +18,7 @@ import {
 describeInBrowser('raw keys, roles and tokens in the console', (visit) => {
   let cluster: TestCluster;
   let root: QuorateClient;
+  let session: string;
   let http: HttpApi;
   beforeAll(async () => {
     cluster = await TestCluster.start({ members: 1 });
@@ -25,7 +27,8 @@ describeInBrowser('raw keys, roles and tokens in the console', (visit) => {
     await auth.addUser('ann', { password: 'password of ann', roles: ['web'] });
     await auth.enable('boss', 'password of boss');
     root = connect({ endpoints: cluster.endpoints, user: 'boss', password: 'password of boss' });
-    http = new HttpApi(cluster.member('n1').client).as((await root.auth.login('boss', 'password of boss')).session);
+    ({ session } = await root.auth.login('boss', 'password of boss'));
+    http = new HttpApi(cluster.member('n1').client).as(session);
   });
   afterAll(async () => {
     await root?.close();
@@ -74,6 +77,7 @@ describeInBrowser('raw keys, roles and tokens in the console', (visit) => {
     await press(page, 'Delete');
     await press(page, 'Delete key');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await expectFocusInView(page);
 
     await Promise.all([put('app/a', ''), put('app/b', '')]);
     await page.getByLabel('Key prefix').fill('app/');
@@ -98,6 +102,9 @@ describeInBrowser('raw keys, roles and tokens in the console', (visit) => {
     await put('app/hex', 'c');
     await sees(page, 'Your edits are preserved.');
     expect(await digits()).toBe('62 0');
+    await press(page, 'Compare changes');
+    await press(page, 'Continue editing');
+    await expectFocusInView(page);
   });
 
   it("shows a new token's secret once, revokes it, and ends a copy of the session at logout", async () => {
@@ -129,6 +136,52 @@ describeInBrowser('raw keys, roles and tokens in the console', (visit) => {
     await press(page, 'Log out');
     await sees(page, 'Log in to test');
     await expect(copy.call('GET /cluster', {})).rejects.toMatchObject({ status: 401 });
+  });
+
+  it('warns if a logout is not confirmed, although the login page is already shown', async () => {
+    const page = await (await visit(cluster.endpoints)).open('/keys');
+    const logOut = async (respond: (route: Route) => Promise<void>) => {
+      await logIn(page, 'ann');
+      await page.getByLabel('User menu for ann').click();
+      await page.route('**/session', async (route) => {
+        if (route.request().method() !== 'DELETE') return route.continue();
+        await route.fetch();
+        await sees(page, 'Log in to test');
+        await respond(route);
+      });
+      await press(page, 'Log out');
+    };
+    await logOut((route) => route.abort());
+    await sees(page, 'You may still be logged in');
+    await expectAccessible(page);
+    await logOut((route) => route.fulfill({ json: { pending: true } }));
+    await sees(page, 'This member keeps trying to end it, unless it restarts.');
+  });
+
+  it('shows that a Consul session without a TTL does not expire', async () => {
+    const consul = (route: string, body: string) =>
+      fetch(`http://${cluster.endpoints[0]}/v1/${route}`, {
+        method: 'PUT',
+        headers: { 'x-consul-token': session },
+        body,
+      });
+    const { ID } = (await (await consul('session/create', '{"Behavior":"delete"}')).json()) as { ID: string };
+    await consul(`kv/shared/lock?acquire=${ID}`, '');
+    const page = await (await visit(cluster.endpoints)).open('/keys?key=shared/lock');
+    await logIn(page, 'ann');
+    await sees(page, 'a Consul session without a TTL');
+    await sees(page, 'no expiry');
+  });
+
+  it('sends no request for a name that the browser would resolve to another route', async () => {
+    for (const role of ['.', 'grants']) await root.auth.addRole(role, ['metrics']);
+    const page = await (await visit(cluster.endpoints)).open(
+      `/login?next=${encodeURIComponent('/access?view=roles&role=.')}`,
+    );
+    await logIn(page, 'boss');
+    await press(page, 'Revoke metrics');
+    await sees(page, 'A URL cannot contain the name "."');
+    for (const role of ['.', 'grants']) await root.auth.deleteRole(role);
   });
 
   it('manages roles and grants, and keeps the last administrator', async () => {

@@ -3,7 +3,7 @@ import { connect, type QuorateClient } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
 import { isSignedWith, WebhookReceiver } from '../support/webhook-receiver.js';
-import { describeInBrowser, expectAccessible, follow, logIn, press, sees } from './in-browser.js';
+import { describeInBrowser, expectAccessible, expectFocusInView, follow, logIn, press, sees } from './in-browser.js';
 
 describeInBrowser('the webhooks view', (visit) => {
   let cluster: TestCluster;
@@ -24,7 +24,7 @@ describeInBrowser('the webhooks view', (visit) => {
   });
 
   it('lets an administrator manage a webhook, and shows others only that it fails', async () => {
-    const page = await (await visit(cluster.endpoints)).open('/webhooks');
+    const page = await (await visit(cluster.endpoints)).open('/login?next=/webhooks');
     const dialog = page.getByRole('dialog');
     const submit = async (button: string) => {
       await press(dialog, button);
@@ -81,5 +81,6 @@ describeInBrowser('the webhooks view', (visit) => {
     await press(page, 'Remove');
     await submit('Remove webhook');
     await sees(page, 'There are no webhooks yet');
+    await expectFocusInView(page);
   });
 });

@@ -44,11 +44,18 @@ export class ApiError extends Error {
   }
 }
 
-/** @throws ApiError */
-export async function api<Name extends RouteName>(route: Name, input: Input<Name>): Promise<Output<Name>> {
+/**
+ * @param waitMs How long the member may wait for someone else. It is added to the timeout.
+ * @throws ApiError
+ */
+export async function api<Name extends RouteName>(route: Name, input: Input<Name>, waitMs = 0): Promise<Output<Name>> {
   const [url, request] = requestOf(route, input);
   try {
-    const response = await fetch(url, { ...request, cache: 'no-store', signal: AbortSignal.timeout(timeoutMs) });
+    const response = await fetch(url, {
+      ...request,
+      cache: 'no-store',
+      signal: AbortSignal.timeout(timeoutMs + waitMs),
+    });
     if (response.ok) return await response.json();
     throw await failureOf(response);
   } catch (error) {
@@ -61,6 +68,9 @@ function requestOf(route: RouteName, input: object): [string, RequestInit] {
   const fields = new Map(Object.entries(input).filter(([, value]) => value !== undefined));
   const path = `/api/v1${pattern}`.replace(/\{(\w+)\.*\}/g, (_, name: string) => {
     const value = encodeURIComponent(fields.get(name));
+    // Browsers resolve these segments, even if they are percent-encoded, so the request would reach another route.
+    if (value === '.' || value === '..')
+      throw new ApiError(`A URL cannot contain the name "${value}": use the CLI`, 400);
     fields.delete(name);
     return value;
   });

@@ -5,7 +5,7 @@ import { paused, useNotLive } from '../data/live.js';
 import { SessionContext, session, useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
 import { Login } from '../login/login.js';
-import { PendingLogout } from '../login/pending-logout.js';
+import { LogoutWarning } from '../login/logout.js';
 import { Search } from '../search/search.js';
 import { number } from '../text/words.js';
 import { Loading } from '../ui/loading.js';
@@ -68,7 +68,7 @@ function Main() {
   }, [path, query.get('view')]);
   return (
     <main id="main" ref={main} tabIndex={-1} class={useNotLive() ? 'stale' : undefined}>
-      <PendingLogout />
+      <LogoutWarning />
       <View key={segments[0]} />
     </main>
   );

@@ -1,8 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { api } from '../data/api.js';
-import { sessionChanged, useSession } from '../data/session.js';
+import { useSession } from '../data/session.js';
 import { useWrite } from '../data/use-write.js';
-import { isLogoutPending } from '../login/pending-logout.js';
+import { logOut } from '../login/logout.js';
 import { list } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Icon } from '../ui/icon.js';
@@ -74,16 +73,9 @@ export function Menu() {
             Log out
           </Button>
         )}
-        {logout.error && <p role="alert">You are still logged in. {logout.error.message}</p>}
       </div>
     </details>
   );
-}
-
-async function logOut(): Promise<void> {
-  const { pending = false } = await api('DELETE /session', {});
-  isLogoutPending.set(pending);
-  sessionChanged();
 }
 
 function Theme() {

@@ -3,6 +3,7 @@ import { mergeChanges, Side } from '../documents/conflict.js';
 import type { Content } from '../documents/content.js';
 import { useChange } from '../documents/diff.js';
 import { Button } from '../ui/button.js';
+import { recoverFocus } from '../ui/focus.js';
 import { Notice } from '../ui/notice.js';
 import type { KeyBase, KeyDraft } from './key-drafts.js';
 
@@ -34,7 +35,10 @@ export function KeyConflict({ draft, newest, writer, isSaving, onSave, onEdit, o
   const merged = both?.overruled.length === 0 ? both : undefined;
   const view = useRef<HTMLDivElement>(null);
   // The button that led here is gone, so keyboard focus would otherwise restart at the top of the page.
-  useLayoutEffect(() => view.current?.focus(), []);
+  useLayoutEffect(() => {
+    view.current?.focus();
+    return recoverFocus;
+  }, []);
   const result = merged?.after ?? draft.content;
   const actions = (
     <>

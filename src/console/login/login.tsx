@@ -11,7 +11,7 @@ import { Icon } from '../ui/icon.js';
 import { useTitle } from '../ui/layout.js';
 import { Notice } from '../ui/notice.js';
 import { TextField } from '../ui/text-field.js';
-import { isLogoutPending, PendingLogout } from './pending-logout.js';
+import { LogoutWarning, logoutProblem } from './logout.js';
 
 /** The login page. Shown at /login?next=, and in place of any view that requires authentication. */
 export function Login() {
@@ -28,7 +28,7 @@ export function Login() {
       <div class="alone">
         <Icon name="q" class="mark" />
         <h1>Log in to {cluster}</h1>
-        <PendingLogout />
+        <LogoutWarning />
         <Form />
         {!isSecureContext && <p class="hint">This connection is not encrypted: your password is sent in plain text.</p>}
         {may.status && (
@@ -86,13 +86,13 @@ async function logIn(user: string, password: string): Promise<void> {
   const now = await api('GET /session', {});
   if (now.usersOn && now.user === undefined)
     throw new ApiError(`The password is correct, but the browser is blocking cookies from ${location.host}`, 401);
-  isLogoutPending.set(false);
+  logoutProblem.set(undefined);
   sessionChanged();
 }
 
 /** Prevents open redirects by accepting only console paths. */
 function ownPath(next: string): string {
-  return /^\/(services|config|keys|members|access)([/?]|$)/.test(next) && isDecodable(next) ? next : '/';
+  return /^\/(services|config|keys|members|usage|webhooks|access)([/?]|$)/.test(next) && isDecodable(next) ? next : '/';
 }
 
 function isDecodable(path: string): boolean {

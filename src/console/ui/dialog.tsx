@@ -1,17 +1,17 @@
 import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
+import { recoverFocus } from './focus.js';
 
 /** Returns a ref for a native modal dialog that is open while it is rendered. Focus is restored when it closes. */
 export function useModal() {
   const ref = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
     const dialog = ref.current;
-    const opener = document.activeElement;
     dialog?.showModal();
     return () => {
       dialog?.close();
       // The dialog's action may have removed the button that opened it.
-      if (!opener?.isConnected) document.querySelector('main')?.focus({ preventScroll: true });
+      recoverFocus();
     };
   }, []);
   return ref;

@@ -3,6 +3,7 @@ import type { Webhook } from '../../wire/http/webhooks.js';
 import { api } from '../data/api.js';
 import { useLive } from '../data/use-live.js';
 import { useWrite } from '../data/use-write.js';
+import { setQuery } from '../frame/router.js';
 import { count } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Checkbox } from '../ui/checkbox.js';
@@ -93,6 +94,7 @@ export function RemoveDialog({ webhook: { name, backlog }, onClose }: { webhook:
       harms
       whether="the webhook was removed"
       send={(requestId) => api('DELETE /webhooks/{name}', { name, requestId })}
+      onDone={() => setQuery({ webhook: undefined })}
       onClose={onClose}
     >
       <p>

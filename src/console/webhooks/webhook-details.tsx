@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { limits } from '../../base/limits.js';
 import { webhookFormats } from '../../base/webhooks.js';
 import type { Webhook, WebhookTest } from '../../wire/http/webhooks.js';
 import { api } from '../data/api.js';
@@ -21,7 +22,7 @@ export function WebhookDetails({ webhook }: { webhook: Webhook }) {
   const close = () => setDialog(undefined);
   const sendTest = () => {
     setTested(undefined);
-    test.run(() => api('POST /webhooks/{name}/test', { name }).then(setTested));
+    test.run(() => api('POST /webhooks/{name}/test', { name }, limits.webhookTimeoutMs).then(setTested));
   };
   const setPaused = (paused: boolean) =>
     write.run((requestId) => api('PUT /webhooks/{name}', { name, paused, requestId }));
@@ -29,17 +30,7 @@ export function WebhookDetails({ webhook }: { webhook: Webhook }) {
   return (
     <Section title={`Webhook ${name}`} class="webhook">
       {error && (
-        <Notice
-          tone="warn"
-          title={sentence(error)}
-          actions={
-            !paused && (
-              <Button writes onClick={() => setPaused(false)}>
-                Retry now
-              </Button>
-            )
-          }
-        >
+        <Notice tone="warn" title={sentence(error)}>
           {count(webhook.failedAttempts, 'attempt has', 'attempts have')} failed since{' '}
           <Time at={webhook.failingSinceMs} as="clock" />.{' '}
           {paused ? 'The webhook was paused.' : 'Later events wait for this one.'}
@@ -76,6 +67,13 @@ export function WebhookDetails({ webhook }: { webhook: Webhook }) {
         <Button onClick={() => setDialog('credentials')}>Show URL and secret</Button>
         <Button writes onClick={() => setPaused(!paused)}>
           {paused ? 'Resume' : 'Pause'}
+        </Button>
+        <Button
+          writes
+          disabled={paused ? 'The webhook is paused' : !error && 'No delivery is failing'}
+          onClick={() => setPaused(false)}
+        >
+          Retry now
         </Button>
         <Button writes disabled={backlog === 0 && 'The backlog is empty'} onClick={() => setDialog('skip')}>
           Skip events

@@ -446,7 +446,7 @@ export const routes = {
     {},
     z.object({
       pending: flag.describe(
-        'Other members still accept the session. This member keeps trying to replicate the logout.',
+        'Other members still accept the session. This member keeps trying to replicate the logout, until it restarts.',
       ),
     }),
   ),
