@@ -107,10 +107,12 @@ it('isolates and reports a broken and a hanging receiver, without disclosing the
   const metrics = await (await http('/metrics')).text();
   expect(metrics).toContain('quorate_webhook_backlog_events{webhook="hangs"} 2');
 
-  const auditFiles = readdirSync(cluster.directory, { recursive: true, encoding: 'utf8' }).filter((file) =>
-    /audit.*\.jsonl$/.test(file),
-  );
-  const audit = () => auditFiles.map((file) => readFileSync(path.join(cluster.directory, file), 'utf8')).join();
+  // List the files each time, because a member creates one only when it writes its first block.
+  const audit = () =>
+    readdirSync(cluster.directory, { recursive: true, encoding: 'utf8' })
+      .filter((file) => /audit.*\.jsonl$/.test(file))
+      .map((file) => readFileSync(path.join(cluster.directory, file), 'utf8'))
+      .join();
   await until('all is audited', () => ['add', 'test', 'reveal'].every((verb) => audit().includes(`webhook ${verb}`)));
   const allKeys = await http('/v3/kv/range', { method: 'POST', body: '{"key":"AA==","range_end":"AA=="}' });
   const { kvs } = (await allKeys.json()) as { kvs: { value?: string }[] };
