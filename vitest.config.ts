@@ -25,10 +25,16 @@ const long = [
  * each in its own process.
  */
 const longAlone = [
-  'test/e2e/{overload,pause,slow-disks}.test.ts',
-  'test/core/machine/footprint.test.ts',
+  'test/e2e/{overload,pause}.test.ts',
   'test/docs/examples.test.ts',
   'test/protocols/etcd/membership.test.ts',
+];
+
+/** Like `longAlone`, but too slow for `.ci/run`. `npm run verify -- slow` runs only these. */
+const slow = [
+  'test/e2e/{catch-up,lost-data,platforms,slow-disks,tls}.test.ts',
+  'test/core/machine/footprint.test.ts',
+  'test/demo/demo.test.ts',
 ];
 
 /** Files that fake timers, mock a module or count open sockets, so each needs its own process. */
@@ -79,10 +85,11 @@ export default defineConfig({
     },
     projects: [
       project('quick-alone', alone, [], { isolate: true }),
-      project('quick-processes', processes, [...long, ...longAlone]),
-      project('quick-shared', ['test/**/*.test.ts'], [...alone, ...processes, ...long, ...longAlone]),
-      project('long', long, longAlone),
+      project('quick-processes', processes, [...long, ...longAlone, ...slow]),
+      project('quick-shared', ['test/**/*.test.ts'], [...alone, ...processes, ...long, ...longAlone, ...slow]),
+      project('long', long, [...longAlone, ...slow]),
       project('long-alone', longAlone, [], { isolate: true, sequence: { groupOrder: 1 } }),
+      project('slow', slow, [], { isolate: true, sequence: { groupOrder: 2 } }),
     ],
   },
 });

@@ -15,6 +15,10 @@ const languageExample = (name, needs) => [
 export const tasks = {
   verify: {
     compat: ['Compatibility with every release (5 min; needs a full clone)', ts('test/compat/main.ts')],
+    slow: [
+      'The slowest files of test:all, which .ci/run leaves out (3 min)',
+      [...vitest('vitest.config.ts'), '--project', 'slow'],
+    ],
     install: [
       "Both npm packages and the archive, installed in every supported way, and Go and Java code from the .proto files (10 min; needs a registry, Go, Java, Maven and Debian's protobuf-compiler and libarchive-tools)",
       vitest('test/install/vitest.config.ts'),
