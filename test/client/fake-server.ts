@@ -21,6 +21,7 @@ import {
 } from '../../src/wire/proto/gen/quorate.js';
 import { ErrorInfo, RetryInfo, Status } from '../../src/wire/proto/gen/rpc.js';
 import type { Method } from '../../src/wire/proto/schema.js';
+import { freePort } from '../support/ports.js';
 
 /** A unary call received by a fake member. */
 export interface FakeCall<Res extends object> {
@@ -63,6 +64,8 @@ export class FakeMember {
 
   static async start(): Promise<FakeMember> {
     const member = new FakeMember();
+    // A reserved port, so that no other test's server answers on it while this member is killed.
+    member.port = await freePort();
     await member.listen();
     return member;
   }
@@ -76,10 +79,10 @@ export class FakeMember {
     const server = new Server();
     for (const register of this.registrations) register(server);
     this.server = server;
-    this.port = await new Promise<number>((resolve, reject) => {
-      server.bindAsync(`127.0.0.1:${this.port}`, ServerCredentials.createInsecure(), (error, port) => {
+    await new Promise<void>((resolve, reject) => {
+      server.bindAsync(`127.0.0.1:${this.port}`, ServerCredentials.createInsecure(), (error) => {
         if (error) reject(error);
-        else resolve(port);
+        else resolve();
       });
     });
   }
