@@ -9,6 +9,7 @@ export type MetadataFilter = (metadata: Metadata) => boolean;
 
 /** The metadata keys that an expression can refer to. For other keys, use the selector's `metadata` field. */
 const keyPattern = '[^\\s=!(),]+';
+const firstKey = new RegExp(keyPattern);
 const presence = new RegExp(`^(!?)\\s*(${keyPattern})$`);
 const comparison = new RegExp(`^(${keyPattern})\\s*(!?=)(?!=)\\s*(.*)$`, 's');
 const membership = new RegExp(`^(${keyPattern})\\s+(in|notin)\\s*\\(([^()]*)\\)$`, 's');
@@ -48,7 +49,7 @@ export function metadataFilter(expression: string, field: string): MetadataFilte
 
 /** Returns the metadata key that a valid expression refers to. */
 export function keyOfExpression(expression: string): string {
-  return new RegExp(keyPattern).exec(expression)?.[0] ?? '';
+  return firstKey.exec(expression)?.[0] ?? '';
 }
 
 function among(key: string, values: ReadonlySet<string>, wanted: boolean): MetadataFilter {
