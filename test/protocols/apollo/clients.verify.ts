@@ -96,20 +96,21 @@ describe.skipIf(missingJava).each(['off', 'on'])("Apollo's Java client with auth
     expect(errors).toContain('apollo.publicNamespaces: [infra/T.db]');
   });
 
-  it.runIf(authentication === 'on')('rejects a client with a wrong access key', async () => {
-    await writeKeyFile(cluster.directory);
-    await command('secrets', 'use', 'fuzz');
-    await root.config.put('apollo-keys/pro/shop', accessKey, { secret: true });
-    await command('role', 'add', 'shop', '--grant', 'config read pro/shop/*', '--grant', 'config read pro/infra/*');
-    await command('user', 'add', 'apollo/pro/shop', '--role', 'shop', '--no-password');
-    await root.auth.enable('root', password);
-    root = connect({ endpoints: cluster.endpoints, token: (await root.auth.login('root', password)).session });
-    const stranger = new Readers(cluster);
-    onTestFinished(() => stranger.endAll());
-    const program = stranger.launch('stranger', '127.0.0.4', { 'apollo.access-key.secret': 'wrong' });
-    await stranger.untilUp(program, () => stranger.output.includes('Init Apollo Local Config failed'));
-    expect(stranger.output).toMatch(/code: 401/);
-  });
+  if (authentication === 'on')
+    it('rejects a client with a wrong access key', async () => {
+      await writeKeyFile(cluster.directory);
+      await command('secrets', 'use', 'fuzz');
+      await root.config.put('apollo-keys/pro/shop', accessKey, { secret: true });
+      await command('role', 'add', 'shop', '--grant', 'config read pro/shop/*', '--grant', 'config read pro/infra/*');
+      await command('user', 'add', 'apollo/pro/shop', '--role', 'shop', '--no-password');
+      await root.auth.enable('root', password);
+      root = connect({ endpoints: cluster.endpoints, token: (await root.auth.login('root', password)).session });
+      const stranger = new Readers(cluster);
+      onTestFinished(() => stranger.endAll());
+      const program = stranger.launch('stranger', '127.0.0.4', { 'apollo.access-key.secret': 'wrong' });
+      await stranger.untilUp(program, () => stranger.output.includes('Init Apollo Local Config failed'));
+      expect(stranger.output).toMatch(/code: 401/);
+    });
 
   it('reads every format, its cluster, and a public namespace with overrides', async () => {
     const key: Properties = authentication === 'on' ? { 'apollo.access-key.secret': accessKey } : {};

@@ -42,5 +42,7 @@ test.skipIf(isMissing)("kazoo's tests pass", async () => {
   });
   console.log(output);
   expect(code).toBe(0);
+  // docs/compatibility/zookeeper.md lists the 11 tests that cannot apply. Any other skip means that a package is missing.
+  if (!process.env.PYTEST_ADDOPTS) expect(output).toMatch(/ passed, 11 skipped/);
   for (const name of cluster.started) expect(cluster.output(name)).not.toContain('this is a bug');
 });

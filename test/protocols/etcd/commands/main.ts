@@ -33,7 +33,7 @@ if (missing === undefined) {
 }
 
 function besideEtcd(members: number): Promise<Comparison> {
-  const options = { etcdctl: buildEtcdctl(), whole: !values.short, tell: console.log };
+  const options = { etcdctl: buildEtcdctl(), whole: !values.short, print: console.log };
   const startOther = values.against === 'etcd' ? startPinnedEtcd : startQuorate;
   return withStore(startPinnedEtcd(members), (etcd) =>
     withStore(startOther(members), (other) => compareCommands(etcd, other, options)),
@@ -41,7 +41,7 @@ function besideEtcd(members: number): Promise<Comparison> {
 }
 
 function besideRecording(): Promise<Comparison> {
-  console.log('Go is not installed: only the recorded commands are compared');
-  const options = { etcdctl: 'etcdctl', whole: false, tell: console.log };
+  console.log('NOT COMPARED WITH ETCD: Go is not installed, so only the recorded commands are compared');
+  const options = { etcdctl: 'etcdctl', whole: false, print: console.log };
   return withStore(startQuorate(1), (ours) => compareCommands('recorded', ours, options));
 }

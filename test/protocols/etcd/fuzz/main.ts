@@ -33,7 +33,7 @@ function besideEtcd(): Promise<FuzzResult> {
     requests: Number(values.requests),
     seed: Number(values.seed),
     session: values.session === undefined ? undefined : Number(values.session),
-    tell: console.log,
+    print: console.log,
     shrinking: true,
   };
   const startOther = () => (values.against === 'etcd' ? startPinnedEtcd(1) : startQuorate(members));
@@ -41,6 +41,6 @@ function besideEtcd(): Promise<FuzzResult> {
 }
 
 function besideRecording(): Promise<FuzzResult> {
-  console.log('Go is not installed: only the recorded sessions are compared');
+  console.log('NOT COMPARED WITH ETCD: Go is not installed, so only the recorded sessions are compared');
   return withStore(startQuorate(members), (ours) => fuzz('recorded', ours, recordedRun));
 }

@@ -1,5 +1,5 @@
 /** Runs random sessions on two stores until they differ or the request count is reached. */
-import { record, recorded } from '../recorded.js';
+import { type record, recorded } from '../recorded.js';
 import type { Store } from '../store.js';
 import { Wire } from '../wire.js';
 import { generate, sessionSeed } from './generator.js';
@@ -22,7 +22,7 @@ export interface FuzzOptions {
   readonly session?: number;
   readonly print?: (line: string) => void;
   readonly shrinking?: boolean;
-  readonly recording?: boolean;
+  readonly record?: typeof record;
 }
 
 export interface FuzzResult {
@@ -78,7 +78,7 @@ async function sessions(pairOf: (session: number) => Pair, options: FuzzOptions)
       const shortest = short ? ['minimized steps:', ...report(short.steps, short.difference)] : [];
       return { requests, problems: [`session ${session}; ${again}`, ...report(steps, difference), ...shortest] };
     }
-    if (options.recording) record(recordingOf(session), transcript);
+    options.record?.(recordingOf(session), transcript);
     if (session % 10 === 9) print(`${requests} requests, no difference`);
     if (only !== undefined) break;
   }
