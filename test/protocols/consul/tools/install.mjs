@@ -63,40 +63,17 @@ const programs = {
     run(path.join(place, 'bin/pip'), ['install', '--quiet', ...packages], place);
     link('patroni', path.join(place, 'bin/patroni'));
   },
-  /**
-   * Built without its 190 ACME DNS providers, which make up a third of the 15-minute build. From 3.7 on, the Go module
-   * is incomplete and does not build on its own.
-   */
+  /** From conda-forge, because Traefik's Go module is incomplete and does not build on its own. */
   traefik(place) {
-    const module = 'github.com/traefik/traefik/v3';
-    const { Dir } = JSON.parse(run('go', ['mod', 'download', '-json', `${module}@v3.6.12`], place));
-    // Build from a copy, because Go's module cache is read-only and `go install` rejects modules with replace
-    // directives.
-    const source = path.join(place, 'source');
-    run('cp', ['-R', Dir, source], place);
-    run('chmod', ['-R', 'u+w', source], place);
-    mkdirSync(path.join(source, 'pkg/nodns'));
-    writeFileSync(path.join(source, 'pkg/nodns/dns.go'), noNameServers);
-    const user = path.join(source, 'pkg/provider/acme/provider.go');
-    const text = readFileSync(user, 'utf8');
-    writeFileSync(user, text.replace('"github.com/go-acme/lego/v4/providers/dns"', `"${module}/pkg/nodns"`));
-    run('go', ['build', '-o', path.join(place, 'traefik'), './cmd/traefik'], source);
-    link('traefik', path.join(place, 'traefik'));
+    const prefix = path.join(place, 'conda');
+    run(
+      'micromamba',
+      ['create', '-q', '-y', '-p', prefix, '--override-channels', '-c', 'conda-forge', 'traefik=3.7.1'],
+      place,
+    );
+    link('traefik', path.join(prefix, 'bin/traefik'));
   },
 };
-
-const noNameServers = `package dns
-
-import (
-	"errors"
-
-	"github.com/go-acme/lego/v4/challenge"
-)
-
-func NewDNSChallengeProviderByName(string) (challenge.Provider, error) {
-	return nil, errors.New("built without clients of name servers")
-}
-`;
 
 /** Runs a command and returns its stdout. Its stderr is passed through. */
 function run(command, args, cwd, env = {}) {
