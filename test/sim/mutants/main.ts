@@ -13,8 +13,8 @@ import { Copy } from './plant.js';
 import { inOrder } from './pool.js';
 import { hunt, simulate, type Verdict } from './run.js';
 
-/** The time limit for one mutant. */
-const limitMs = 15 * 60_000;
+/** The time limit for one mutant. It only catches hangs, and allows for a run at low priority on a busy host. */
+const limitMs = 45 * 60_000;
 
 const { values } = parseArgs({
   options: {

@@ -41,7 +41,8 @@ export async function simulate(
 
 /** Runs the unit tests that are expected to fail. */
 export async function runTests(copy: Copy, test: string, limitMs: number): Promise<Verdict> {
-  copy.write('vitest.config.ts', 'export default {};\n');
+  // With the default timeouts, a busy host could fail a test, which would count as detecting the mutant.
+  copy.write('vitest.config.ts', 'export default { test: { testTimeout: 300_000, hookTimeout: 300_000 } };\n');
   const ended = await node(copy.directory, ['node_modules/vitest/vitest.mjs', 'run', test, '--reporter=json'], limitMs);
   if (ended.code === 0) return { kind: 'survived' };
   const failed = /"numFailedTests":(\d+)/.exec(ended.output)?.[1];
