@@ -2,19 +2,23 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
-import { defaults, tasks } from './tasks.mjs';
+import path from 'node:path';
+import { programDirectories } from './installed.mjs';
+import { defaults, tasksOf } from './tasks.mjs';
 
 const [group, ...words] = process.argv.slice(2);
-const named = tasks[group];
+const tasks = tasksOf(group);
 if (words[0]?.startsWith('-') && defaults[group]) words.unshift(defaults[group]);
 const [name, ...options] = words;
+const task = tasks.find((each) => each.name === name);
 
 if (name === undefined || name === '--help' || name === '-h') console.log(usage());
-else if (!Object.hasOwn(named, name)) {
+else if (task === undefined) {
   console.error(`unknown name ${JSON.stringify(name)}\n\n${usage()}`);
   process.exitCode = 2;
 } else {
-  const [, ...commands] = named[name];
+  process.env.PATH = [process.env.PATH, ...programDirectories].join(path.delimiter);
+  const commands = [...task.commands];
   const last = commands.pop();
   for (const command of [['node', 'tools/build.mjs'], ...commands, [...last, ...options]]) {
     process.exitCode = await run(command);
@@ -23,8 +27,8 @@ else if (!Object.hasOwn(named, name)) {
 }
 
 function usage() {
-  const width = Math.max(...Object.keys(named).map(({ length }) => length));
-  const rows = Object.entries(named).map(([each, [description]]) => `  ${each.padEnd(width)}  ${description}`);
+  const width = Math.max(...tasks.map((each) => each.name.length));
+  const rows = tasks.map((each) => `  ${each.name.padEnd(width)}  ${each.description}`);
   return [`npm run ${group} -- NAME [OPTIONS]`, '', ...rows].join('\n');
 }
 

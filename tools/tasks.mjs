@@ -1,6 +1,7 @@
 /**
  * The tasks of `npm run verify`, `npm run bench` and `npm run example`. A task is a description followed by its
- * commands, which run in order after a build. The last command receives the task's options.
+ * commands, which run in order after a build. The last command receives the task's options. Settings for
+ * `npm run verify -- all`, such as prerequisites, go before the commands; tasks.d.mts describes them.
  */
 
 const ts = (file) => ['node', '--import', 'tsx', file];
@@ -12,96 +13,138 @@ const languageExample = (name, needs) => [
   [...ts('examples/languages/main.ts'), name],
 ];
 
-export const tasks = {
+const tasks = {
   verify: {
-    compat: ['Compatibility with every release (5 min; needs a full clone)', ts('test/compat/main.ts')],
-    slow: [
-      'The slowest files of test:all, which .ci/run leaves out (3 min)',
-      [...vitest('vitest.config.ts'), '--project', 'slow'],
+    all: [
+      'Installs the prerequisites, runs the tasks below that have not yet passed, and prints one table (2 h; needs root, Debian and micromamba)',
+      ts('tools/verify/main.ts'),
+    ],
+    mutants: [
+      'The simulator detects every mutant (30 min)',
+      { background: true },
+      [...ts('test/sim/main.ts'), '--mutants'],
+    ],
+    planted: ['The chaos tests detect every planted bug (6 min)', [...ts('test/chaos/main.ts'), '--planted']],
+    compat: [
+      'Compatibility with every release (5 min; needs a full clone)',
+      { needs: ['full-clone'] },
+      ts('test/compat/main.ts'),
     ],
     install: [
       "Both npm packages and the archive, installed in every supported way, and Go and Java code from the .proto files (10 min; needs a registry, Go, Java, Maven and Debian's protobuf-compiler and libarchive-tools)",
+      { needs: ['go', 'java', 'protoc', 'bsdtar'] },
       vitest('test/install/vitest.config.ts'),
     ],
     deploy: [
       'docs/operations/deploy.md on hosts in network namespaces; parts: systemd, slow-links, container, compose, kubernetes (15 min; needs root)',
+      { needs: ['root', 'iproute2', 'podman', 'compose', 'kubernetes'] },
       ...deploymentImages,
       withoutNetwork(vitest('test/deploy/vitest.config.ts')),
     ],
     manifests: [
       'The Helm chart, its rollout and scheduling on a real control plane, and the alert rules; parts: chart, rollout, alerts; --update regenerates deploy/kubernetes (4 min; needs root, helm, promtool and Kubernetes)',
+      { needs: ['root', 'iproute2', 'kubernetes', 'helm', 'promtool'] },
       withoutNetwork(vitest('test/deploy/manifests/vitest.config.ts')),
     ],
     console: [
       'Screenshots and accessibility checks of every view; --to DIR, --only NAMES (3 min; needs Chromium)',
+      { needs: ['chromium'] },
       ts('test/console/pictures/main.ts'),
     ],
     disk: [
       'A member on a small file system that writes or another program fill up (2 min; needs root)',
+      { needs: ['root'] },
       ['unshare', '--mount', ...vitest('test/disk/vitest.config.ts')],
     ],
     dns: [
       'HAProxy, nginx and BIND find instances by DNS (1 min)',
+      { needs: ['dns-programs'] },
       vitest('test/protocols/dns/programs/vitest.config.ts'),
     ],
     envoy: [
       "Every xDS resource against Envoy's API definitions, with go-control-plane (1 min; needs Go)",
+      { needs: ['go'] },
       ts('test/protocols/xds/envoy/main.ts'),
     ],
     xds: [
       'Load balancing, drains and failover with unmodified gRPC xDS clients, without and with authentication and TLS; parts: go, java, python, node; -t PATTERN selects tests (10 min; needs Linux, Go 1.26, Java 17, Maven and Python 3.10)',
+      { needs: ['iproute2', 'go', 'java', 'python'] },
       ts('test/protocols/xds/clients/main.ts'),
     ],
     languages: [
       'The Python, Go and Java examples, without and with TLS and authentication; parts: python, go, java (4 min; needs Python 3.10, Go 1.22, Java 17 and Maven)',
+      { needs: ['go', 'java', 'python'] },
       [...ts('examples/languages/main.ts'), '--both'],
     ],
     spring: [
       "Merged layers against Spring Boot's own loaders; --files FOLDER uses yours (needs Java 17 and Maven)",
+      { needs: ['java'] },
       ts('test/server/config/worker/spring/main.ts'),
     ],
     consul: [
       "Consul's clients, and programs written for it; test/protocols/consul/tools/install.mjs installs those (5 min)",
+      { needs: ['go', 'java', 'python', 'python-consul', 'postgresql', 'consul', 'consul-tools'] },
       ts('test/protocols/consul/clients/main.ts'),
       vitest('test/protocols/consul/tools/vitest.config.ts'),
     ],
     'consul-compare': [
       'The same requests to Quorate and to a real Consul, which test/protocols/consul/judge/build.mjs builds with Go; two hosts need root',
+      { needs: ['root', 'iproute2', 'go', 'consul'] },
       ts('test/protocols/consul/compare/main.ts'),
     ],
     agent: [
       "`quorate agent` beside Consul's client agents on two hosts, with a killed host and a killed server (2 min; needs root and Consul)",
+      { needs: ['root', 'iproute2', 'go', 'consul'] },
       ts('test/protocols/consul/compare/agents/main.ts'),
     ],
     'etcd-compare': [
       'The same etcdctl commands on Quorate and on etcd 3.7.4 (2 min; needs Go)',
+      { needs: ['go', 'etcd'] },
       ts('test/protocols/etcd/commands/main.ts'),
     ],
-    'etcd-fuzz': ['The same with 100,000 random requests (needs Go)', ts('test/protocols/etcd/fuzz/main.ts')],
-    'etcd-auth': ['The same with users and permissions (needs Go)', ts('test/protocols/etcd/auth/main.ts')],
+    'etcd-fuzz': [
+      'The same with 100,000 random requests (needs Go)',
+      { needs: ['go', 'etcd'] },
+      ts('test/protocols/etcd/fuzz/main.ts'),
+    ],
+    'etcd-auth': [
+      'The same with users and permissions (needs Go)',
+      { needs: ['go', 'etcd'] },
+      ts('test/protocols/etcd/auth/main.ts'),
+    ],
     'etcd-record': [
-      "Records etcd's responses for npm test, after the requests or etcd's version change (1 min; needs Go)",
+      "Records etcd's responses for npm test, after the requests or etcd's version change; --check only compares (1 min; needs Go)",
+      { needs: ['go', 'etcd', 'debian-etcd'], options: ['--check'] },
       ts('test/protocols/etcd/record.ts'),
     ],
     kubernetes: [
       'A Kubernetes API server while the leader is killed; --etcd runs it on etcd (1 min)',
+      { needs: ['kubernetes'] },
       ts('test/protocols/etcd/applications/kubernetes.ts'),
     ],
-    patroni: ['The same for Patroni (1 min)', ts('test/protocols/etcd/applications/patroni.ts')],
+    patroni: [
+      'The same for Patroni (1 min)',
+      { needs: ['postgresql', 'python', 'patroni'] },
+      ts('test/protocols/etcd/applications/patroni.ts'),
+    ],
     eureka: [
       "Netflix's and Spring Cloud's clients, and a real Eureka (3 min; needs Java 17 and Maven)",
+      { needs: ['java'] },
       vitest('test/protocols/eureka/vitest.config.ts'),
     ],
     apollo: [
       "Apollo's Java client after an import, through a canary release and killed members (2 min; needs Java 17 and Maven)",
+      { needs: ['java'] },
       vitest('test/protocols/apollo/vitest.config.ts'),
     ],
     nacos: [
       "Nacos' SDKs and frameworks, with authentication off and on; parts: java32, java25, java20, java14, go, python, node, spring, dubbo, tls; --auth off|on (10 min; needs Java 17, Maven, Go 1.24 and Python 3.10)",
+      { needs: ['go', 'java', 'python'] },
       ts('test/protocols/nacos/clients/main.ts'),
     ],
     zookeeper: [
       "kazoo, zkCli, Curator, Kafka, Spring Cloud, Dubbo, and a real ZooKeeper (7 min; needs Maven and Debian's zookeeper and python3-{kazoo,pure-sasl,pytest,mock,objgraph,gevent})",
+      { needs: ['java', 'zookeeper'] },
       vitest('test/protocols/zookeeper/vitest.config.ts'),
     ],
   },
@@ -157,6 +200,13 @@ export const tasks = {
     java: languageExample('java', 'Java 17 and Maven'),
   },
 };
+
+export function tasksOf(group) {
+  return Object.entries(tasks[group]).map(([name, [description, ...rest]]) => {
+    const [settings, ...commands] = Array.isArray(rest[0]) ? [{}, ...rest] : rest;
+    return { name, description, commands, ...settings };
+  });
+}
 
 /** The task that runs when there are options but no name. */
 export const defaults = { bench: 'etcd' };

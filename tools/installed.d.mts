@@ -1,0 +1,2 @@
+export const condaPrefix: string;
+export const patroniPrefix: string;

@@ -1,0 +1,81 @@
+/** The prerequisites that tasks.mjs can name: how to check for each, and how to install it. */
+import path from 'node:path';
+import { condaPrefix, patroniPrefix } from '../installed.mjs';
+import type { Command } from '../tasks.mjs';
+import type { Prerequisite } from './runner.js';
+
+type Recipe = Omit<Prerequisite, 'name'>;
+
+const shell = (script: string): Command => ['sh', '-ec', script];
+const onPath = (programs: string) => shell(`for program in ${programs}; do command -v $program; done`);
+const hasPackages = (packages: string) =>
+  shell(`for name in ${packages}; do dpkg -s $name | grep 'ok installed'; done`);
+
+function debian(packages: string, check = hasPackages(packages)): Recipe {
+  const install = `apt-get install -qy --no-install-recommends -o DPkg::Lock::Timeout=300 ${packages}`;
+  return { check, install: [shell(`apt-get update -q || true; DEBIAN_FRONTEND=noninteractive ${install}`)] };
+}
+
+function conda(packages: string, check: Command): Recipe {
+  const script = `if [ -d "$0/conda-meta" ]; then action=install; else action=create; fi
+    micromamba $action -q -y -p "$0" --override-channels -c conda-forge ${packages}`;
+  return { check, install: [[...shell(script), condaPrefix]] };
+}
+
+function virtualEnvironment(python: string, prefix: string, ...requirements: string[]): Command[] {
+  return [
+    [python, '-m', 'venv', prefix],
+    [path.join(prefix, 'bin/pip'), 'install', '--quiet', ...requirements],
+  ];
+}
+
+const build = (...args: string[]): Recipe => ({ install: [['node', ...args]], background: true });
+
+const recipes: Record<string, Recipe> = {
+  root: { check: ['unshare', '--net', '--mount', 'true'] },
+  'full-clone': { check: shell('test "$(git rev-parse --is-shallow-repository)" = false') },
+
+  bsdtar: debian('libarchive-tools', onPath('bsdtar')),
+  chromium: debian('chromium', shell('test -x "$CHROMIUM_PROGRAM" || command -v chromium')),
+  'debian-etcd': debian('etcd-server etcd-client', onPath('etcd etcdctl')),
+  'dns-programs': debian('bind9 bind9-dnsutils haproxy nginx', onPath('named dig haproxy nginx')),
+  iproute2: debian('iproute2', onPath('ip')),
+  java: debian('default-jdk-headless maven', onPath('javac mvn')),
+  podman: debian('podman runc catatonit debootstrap vde2 netavark aardvark-dns iptables'),
+  postgresql: debian('postgresql', shell('test -x "$(pg_config --bindir)/postgres"')),
+  promtool: debian('prometheus', onPath('promtool')),
+  protoc: debian('protobuf-compiler libprotobuf-dev'),
+  python: debian('python3-venv', ['/usr/bin/python3', '-c', 'import ensurepip']),
+  zookeeper: debian(
+    'zookeeper python3-kazoo python3-pure-sasl python3-pytest python3-mock python3-objgraph python3-gevent',
+  ),
+
+  compose: conda('docker-compose=5', onPath('docker-compose')),
+  go: conda('go-nocgo=1.26', onPath('go')),
+  helm: conda('kubernetes-helm=4', onPath('helm')),
+  kubernetes: conda(
+    'kubernetes-server=1.34 kubernetes-client=1.34',
+    onPath('kube-apiserver kube-controller-manager kube-scheduler kubectl'),
+  ),
+
+  patroni: {
+    check: ['patroni', '--version'],
+    install: virtualEnvironment('/usr/bin/python3', patroniPrefix, 'patroni[etcd3]==4.1.5', 'psycopg[binary]==3.2.13'),
+  },
+  'python-consul': {
+    check: ['examples/compute/.venv/bin/python', '-c', 'import flask, consul'],
+    install: virtualEnvironment('python3', 'examples/compute/.venv', '-r', 'examples/compute/requirements.txt'),
+  },
+
+  consul: build('test/protocols/consul/judge/build.mjs'),
+  'consul-tools': build('test/protocols/consul/tools/install.mjs'),
+  etcd: build('--import', 'tsx', 'test/protocols/etcd/judge/build.ts'),
+};
+
+const prerequisites = new Map(Object.entries(recipes).map(([name, recipe]) => [name, { name, ...recipe }]));
+
+export function prerequisite(name: string): Prerequisite {
+  const found = prerequisites.get(name);
+  if (found === undefined) throw new Error(`unknown prerequisite "${name}"; add it to tools/verify/prerequisites.ts`);
+  return found;
+}
