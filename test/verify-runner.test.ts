@@ -41,7 +41,11 @@ describe.skipIf(missingTool('git', 'git') ?? missingTool('ps', 'procps'))('the r
   let runner: Runner;
 
   const shell = (script: string) => ['sh', '-c', script];
-  const job = (name: string, script: string, ...needs: Prerequisite[]): Job => ({ name, command: shell(script), needs });
+  const job = (name: string, script: string, ...needs: Prerequisite[]): Job => ({
+    name,
+    command: shell(script),
+    needs,
+  });
   const table = (...names: string[]) => tableOf(names, results, sourceOf(checkout));
   const read = (file: string) => readFileSync(path.join(directory, file), 'utf8');
 

@@ -1,0 +1,48 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: '23 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+
+jobs:
+  verify:
+    name: All verify tasks and planted bugs
+    runs-on: ubuntu-latest
+    timeout-minutes: 330
+    # The tasks install Debian's packages, and create network namespaces, mounts and containers.
+    container:
+      image: node:24-bookworm
+      options: --privileged --init
+      # Podman's overlay storage cannot be on the container's own overlay file system.
+      volumes:
+        - cache:/cache
+    env:
+      XDG_CACHE_HOME: /cache
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          # The compatibility checks build the releases from history.
+          fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+          generate-run-shell: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: npm ci
+      - run: npm run verify -- all
+        # Leaves time to publish the results.
+        timeout-minutes: 300
+      - if: ${{ !cancelled() }}
+        run: npm run --silent verify -- all --report >> "$GITHUB_STEP_SUMMARY"
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v7
+        with:
+          name: verify-results
+          path: verify-results
