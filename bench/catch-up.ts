@@ -5,8 +5,8 @@
  *    npm run bench -- catch-up [--writes 200000]
  */
 import { parseArgs } from 'node:util';
+import { until } from 'quorate/testing';
 import { TestCluster } from '../test/support/cluster.js';
-import { until } from '../test/support/until.js';
 
 const { values } = parseArgs({ options: { writes: { type: 'string', default: '200000' } } });
 const writes = Number(values.writes);

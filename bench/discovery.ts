@@ -13,8 +13,8 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import 'quorate/grpc';
+import { until } from 'quorate/testing';
 import { TestCluster } from '../test/support/cluster.js';
-import { until } from '../test/support/until.js';
 
 const { values } = parseArgs({
   options: {

@@ -5,9 +5,9 @@
  *    npm run bench -- eureka [--instances 5000] [--seconds 20]
  */
 import { parseArgs } from 'node:util';
+import { until } from 'quorate/testing';
 import { Rest } from '../test/protocols/eureka/rest.js';
 import { TestCluster } from '../test/support/cluster.js';
-import { until } from '../test/support/until.js';
 import { steadyCost } from './steady-cost.js';
 
 const { values } = parseArgs({

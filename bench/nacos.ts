@@ -6,11 +6,11 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { until } from 'quorate/testing';
 import { present } from '../src/base/assert.js';
 import { NacosClient } from '../test/protocols/nacos/client.js';
 import { listen, named, publish, query } from '../test/protocols/nacos/listening.js';
 import { TestCluster } from '../test/support/cluster.js';
-import { until } from '../test/support/until.js';
 import { parseInteger } from './arguments.js';
 import { inParallel } from './in-parallel.js';
 import { median } from './loads/samples.js';

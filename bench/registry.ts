@@ -8,10 +8,10 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { until } from 'quorate/testing';
 import { InstanceStatus } from '../src/wire/proto/gen/quorate/v1/InstanceStatus.js';
 import { registryService } from '../src/wire/proto/gen/quorate.js';
 import { TestCluster } from '../test/support/cluster.js';
-import { until } from '../test/support/until.js';
 import { inParallel } from './in-parallel.js';
 import { Connections, call, type HeartbeatCounts, Owner, repeated, watchService } from './registry-callers.js';
 import { usage } from './usage.js';

@@ -4,12 +4,12 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { until } from 'quorate/testing';
 import { table } from '../src/cli/table.js';
 import { resourceTypes, typeUrls } from '../src/protocols/xds/resources.js';
 import { DiscoveryRequest, DiscoveryResponse } from '../src/wire/proto/gen/xds.js';
 import { adsMethod, nodeOf } from '../test/protocols/xds/ads-client.js';
 import { TestCluster } from '../test/support/cluster.js';
-import { until } from '../test/support/until.js';
 import { Connection } from './driver/connection.js';
 import { prefixed } from './driver/frames.js';
 import { usage } from './usage.js';

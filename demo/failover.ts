@@ -5,8 +5,8 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { connect } from 'quorate';
+import { startCluster } from 'quorate/testing';
 import { badRelease, limitsDocument } from './bad-release.js';
-import { Cluster } from './cluster.js';
 import { Consumer } from './consumer.js';
 import { Load, type Phase } from './load.js';
 import { ProviderRun } from './runs.js';
@@ -16,8 +16,8 @@ const ms = (duration: number) => `${Math.round(duration)} ms`;
 
 export async function failover(): Promise<number> {
   say('starting a cluster of three members');
-  const cluster = await Cluster.start('demo');
-  cleanUps.push(() => cluster.stop());
+  const cluster = await startCluster({ members: 3, settings: { cluster: 'demo' } });
+  cleanUps.push(() => cluster.dispose());
   const quorate = connect({ endpoints: cluster.endpoints });
   cleanUps.push(async () => quorate.close());
   say(`the cluster is ready; the leader is ${await leader()}`);
@@ -72,8 +72,7 @@ export async function failover(): Promise<number> {
   await pause(1_000);
 
   load.phase('leader killed');
-  const oldLeader = await leader();
-  cluster.kill(oldLeader);
+  const oldLeader = await cluster.killLeader();
   const leaderKilled = performance.now();
   say(`the leader ${oldLeader} was killed with SIGKILL`);
   await quorate.config.put('demo/note', `${oldLeader} is dead`, { author: 'demo' });
@@ -104,7 +103,7 @@ export async function failover(): Promise<number> {
   }
 
   function provider(id: string): Promise<ProviderRun> {
-    return ProviderRun.start(id, cluster.endpoints);
+    return ProviderRun.start(id, cluster.endpoints.join(','));
   }
 }
 

@@ -7,6 +7,8 @@ import { cleanUps } from './story.js';
 
 const quorate = fileURLToPath(new URL('../dist/cli/main.js', import.meta.url));
 const provider = fileURLToPath(new URL('provider.ts', import.meta.url));
+/** The Node.js options that load TypeScript here. Under npx, tsx cannot be imported by name. */
+const loader = process.execArgv.filter((option) => !option.startsWith('--inspect'));
 
 export class ProviderRun {
   private readonly output: string[] = [];
@@ -18,7 +20,7 @@ export class ProviderRun {
   static async start(id: string, endpoints: string): Promise<ProviderRun> {
     const options = ['--service', 'demo/compute', '--id', id, '--port', 'auto', '--ttl', '2s', '--check', 'grpc'];
     options.push('--check-interval', '500ms');
-    const program = ['--', process.execPath, '--import', 'tsx', provider];
+    const program = ['--', process.execPath, ...loader, provider];
     const child = spawn(process.execPath, [quorate, 'run', ...options, '--endpoints', endpoints, ...program], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });

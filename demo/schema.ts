@@ -1,5 +1,5 @@
 /**
- * A minimal schema for `config.bind`, so that the provider and the consumer run from the installed package without a
+ * A minimal schema for `config.bind`, so that the demo runs from the installed package without a
  * schema library. An application would pass a zod, Valibot or ArkType schema instead.
  */
 import type { StandardSchema } from 'quorate';

@@ -14,7 +14,8 @@ const layers: Readonly<Record<string, string>> = {
   protocols: 'base wire net core storage replica server',
   member: 'base wire net core storage replica server protocols',
   client: 'base wire net',
-  cli: 'base wire net core storage replica server protocols member client',
+  testing: 'base',
+  cli: 'base wire net core storage replica server protocols member client testing',
   console: 'base wire/http',
 };
 
@@ -266,5 +267,22 @@ describe.each(Object.entries(pure))('src/%s is pure', (folder, packages) => {
   it('uses no clock, randomness, timers or I/O', () => {
     const wrong = own.flatMap((file) => (file.code.match(impure) ?? []).map((found) => `${file.path}: ${found}`));
     expect(wrong).toEqual([]);
+  });
+});
+
+describe('outside src', () => {
+  const importsOf = (...folders: string[]) =>
+    folders
+      .flatMap(sourceFiles)
+      .flatMap((file) => importedFiles(file, true).map((target) => `${file.path} -> ${target}`));
+
+  it('the demo and the tools do not import test', () => {
+    expect(importsOf('demo', 'tools').filter((edge) => edge.includes('-> test/'))).toEqual([]);
+  });
+
+  it('benchmarks and examples take ports and polling from quorate/testing', () => {
+    expect(importsOf('bench', 'examples').filter((edge) => /test\/support\/(?:ports|until)\.ts$/.test(edge))).toEqual(
+      [],
+    );
   });
 });

@@ -10,6 +10,7 @@ import { packageFile } from '../src/base/package.js';
 import { runOrThrow } from './compat/processes.js';
 import { publicProtoFiles } from './compat/raw.js';
 import { freePort } from './support/ports.js';
+import { parseSource, resolveImport, sourceFiles } from './support/source-files.js';
 
 interface Manifest {
   readonly files: readonly string[];
@@ -52,7 +53,9 @@ const dependencies = Object.keys(read<Manifest>('package.json').dependencies);
 test('the server is published only in the bundle, in one format', () => {
   const files = published();
   expect(files).toEqual(expect.arrayContaining(['bin/quorate.cjs', 'cli/main.js', 'client/index.js']));
-  expect(files.filter((file) => !/^(?:base|bin|client|console|net|wire)\//.test(file))).toEqual(['cli/main.js']);
+  expect(files.filter((file) => !/^(?:base|bin|client|console|net|testing|wire)\//.test(file))).toEqual([
+    'cli/main.js',
+  ]);
   expect(files.filter((file) => file.endsWith('.map'))).toEqual([]);
   expect(files.filter((file) => /\bLevelStore ?= ?class\b/.test(text(`dist/${file}`)))).toHaveLength(1);
 });
@@ -77,6 +80,20 @@ test('the published files import only dependencies', () => {
     .flatMap((file) => [...text(`dist/${file}`).matchAll(imports)].map(([, name = '']) => name));
   expect(names).toContain('level');
   expect(new Set(names.filter((name) => !isBuiltin(name) && !dependencies.includes(name)))).toEqual(new Set());
+});
+
+test('the packaged sources import only each other, the package and its dependencies', () => {
+  const sources = read<Manifest>('package.json').files.flatMap((entry) => {
+    if (entry.endsWith('.ts')) return [parseSource(entry, text(entry))];
+    return entry === 'dist' || path.extname(entry) ? [] : sourceFiles(entry);
+  });
+  const available = ['quorate', ...dependencies, ...sources.map((source) => source.path)];
+  expect(available).toContain('demo/main.ts');
+  const imported = sources.flatMap((source) =>
+    source.imports.map(({ specifier }) => resolveImport(source.path, specifier) ?? specifier),
+  );
+  const isAvailable = (name: string) => isBuiltin(name) || available.some((each) => `${name}/`.startsWith(`${each}/`));
+  expect(imported.filter((name) => !isAvailable(name))).toEqual([]);
 });
 
 test.each(['cjs', 'esm'] as const)('the client runs in an esbuild bundle in %s format', async (format) => {

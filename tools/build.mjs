@@ -14,7 +14,7 @@ const steps = {
   types: { reads: ['proto'], makes: ['src/wire/proto/gen'], run: generateTypes },
   modules: {
     reads: ['src', 'tsconfig.json', 'tsconfig.build.json'],
-    makes: ['dist/client', 'dist/cli/start.js'],
+    makes: ['dist/client', 'dist/testing', 'dist/cli/start.js'],
     state: 'dist/.tsbuildinfo',
     run: () => node('node_modules/typescript/bin/tsc', '-p', 'tsconfig.build.json'),
   },

@@ -1,6 +1,6 @@
 /**
  * Builds the npm package `quorate-client` in dist/quorate-client, and packs it into the current directory. It has the
- * same entry points as `quorate`, without the server and the CLI.
+ * same entry points as `quorate`, without the server, the CLI and `/testing`.
  */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
@@ -14,7 +14,9 @@ const name = 'quorate-client';
 const target = path.join(dist, name);
 /** grpc-js must be the application's own copy, because `quorate/grpc` registers a resolver with it. */
 const dependencies = ['@grpc/grpc-js', 'protobufjs'];
-const entryPoints = Object.values(manifest.exports);
+// `quorate/testing` needs the server.
+const { './testing': _, ...exports } = manifest.exports;
+const entryPoints = Object.values(exports);
 
 const readme = `# ${name}
 
@@ -75,7 +77,7 @@ for (const file of withImports(entryPoints.map(({ types }) => path.posix.relativ
   write(`dist/${file}`, readFileSync(path.join(dist, file), 'utf8').replace("'@grpc/proto-loader'", "'protobufjs'"));
 }
 
-const { version, license, type, engines, exports } = manifest;
+const { version, license, type, engines } = manifest;
 const clientManifest = {
   name,
   version,

@@ -32,8 +32,9 @@ export function shippedFiles() {
   // tsc leaves the output of deleted sources behind.
   const hasSource = (file) => existsSync(path.join(root, 'src', file.replace(/\.(?:js|d\.ts)$/, '.ts')));
   const client = filesIn('client').filter((file) => /\.(?:js|d\.ts)$/.test(file) && hasSource(file));
+  const testing = ['testing/index.js', 'testing/index.d.ts', 'testing/reaper.js'];
   return [
-    ...withImports([...client, 'bin/quorate.cjs', 'bin/reading-thread.js', 'bin/content-thread.js']),
+    ...withImports([...client, ...testing, 'bin/quorate.cjs', 'bin/reading-thread.js', 'bin/content-thread.js']),
     'bin/LICENSES.txt',
     'cli/main.js',
     ...filesIn('console').filter((file) => /\.(?:gz|txt)$/.test(file)),

@@ -1,14 +1,13 @@
 /** A cluster of etcd or Quorate processes with fresh data. The processes are always killed on exit. */
 
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { rmSync } from 'node:fs';
-import { cp, mkdtemp, rm } from 'node:fs/promises';
+import { cp } from 'node:fs/promises';
 import path from 'node:path';
+import { until } from 'quorate/testing';
 import { CertificateFolder } from '../../src/cli/pki/folder.js';
+import { removeDirectory, temporaryDirectory } from '../../src/testing/cleanup.js';
+import { membersOnFreePorts } from '../../src/testing/layout.js';
+import { MemberProcesses } from '../../src/testing/member-processes.js';
 import { kvService, maintenanceService } from '../../src/wire/proto/gen/etcd.js';
-import { freePorts } from '../../test/support/ports.js';
-import { until } from '../../test/support/until.js';
 import { ask } from '../driver/ask.js';
 import { encrypted, sessions } from '../driver/connection.js';
 import { usage } from '../usage.js';
@@ -16,7 +15,6 @@ import { enableUsers } from './users.js';
 
 const startMs = 180_000;
 const statusTimeoutMs = 2_000;
-const keptOutput = 16_384;
 
 export interface MemberPlan {
   readonly name: string;
@@ -45,18 +43,11 @@ export interface StoreKind {
   readonly environment?: Readonly<Record<string, string>>;
 }
 
-/** Clusters that are not stopped yet. */
-const clusters = new Set<Cluster>();
-
-/** Kill all members when this process exits. */
-process.on('exit', () => {
-  for (const cluster of clusters) cluster.stopSync();
-});
+// Lets the benchmarks' exit handlers run.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => process.exit(130));
 
 export class Cluster {
-  private readonly processes = new Map<string, ChildProcess>();
-  private output = '';
+  private readonly processes = new MemberProcesses();
 
   private constructor(
     readonly kind: StoreKind,
@@ -66,16 +57,12 @@ export class Cluster {
 
   /** Starts the members and waits until they agree on a leader. The cluster's directory is created in `parent`. */
   static async start(kind: StoreKind, parent: string, count = 3): Promise<Cluster> {
-    const directory = await mkdtemp(path.join(parent, `bench-${kind.name}-`));
-    const ports = await freePorts(2 * count);
-    const members = Array.from({ length: count }, (_, i) => ({
-      name: `n${i + 1}`,
-      client: `127.0.0.1:${ports[i]}`,
-      peer: `127.0.0.1:${ports[count + i]}`,
-      data: path.join(directory, 'data', `n${i + 1}`),
+    const directory = temporaryDirectory(`bench-${kind.name}-`, parent);
+    const members = (await membersOnFreePorts(count)).map((member) => ({
+      ...member,
+      data: path.join(directory, 'data', member.name),
     }));
     const cluster = new Cluster(kind, directory, members);
-    clusters.add(cluster);
     try {
       if (kind.encrypts) await certify(path.join(directory, 'certs'), members);
       await kind.prepare(directory, members);
@@ -83,7 +70,7 @@ export class Cluster {
       await cluster.leader();
       if (kind.hasUsers) await enableUsers(cluster.addresses);
     } catch (error) {
-      const { output } = cluster;
+      const output = cluster.processes.output();
       await cluster.stop();
       throw new Error(`${kind.name} failed to start:\n${output}`, { cause: error });
     }
@@ -95,13 +82,12 @@ export class Cluster {
    * two may run at a time.
    */
   async copy(kind: StoreKind): Promise<Cluster> {
-    const directory = await mkdtemp(path.join(path.dirname(this.directory), `bench-${kind.name}-`));
+    const directory = temporaryDirectory(`bench-${kind.name}-`, path.dirname(this.directory));
     const members = this.members.map((member) => ({
       ...member,
       data: path.join(directory, path.relative(this.directory, member.data)),
     }));
     const cluster = new Cluster(kind, directory, members);
-    clusters.add(cluster);
     await cp(this.directory, directory, { recursive: true });
     return cluster;
   }
@@ -111,7 +97,7 @@ export class Cluster {
   }
 
   get running(): MemberPlan[] {
-    return this.members.filter(({ name }) => isRunning(this.processes.get(name)));
+    return this.members.filter(({ name }) => this.processes.isRunning(name));
   }
 
   others(member: MemberPlan): MemberPlan[] {
@@ -125,33 +111,18 @@ export class Cluster {
   }
 
   pid(member: MemberPlan): number {
-    const pid = this.processes.get(member.name)?.pid;
-    if (pid === undefined) throw new Error(`${member.name} was never started`);
-    return pid;
+    return this.processes.pid(member.name);
   }
 
   boot(member: MemberPlan): void {
-    const [program = '', ...args] = this.kind.command(this.directory, this.members, member);
-    const child = spawn(program, args, {
-      stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...this.kind.environment },
-    });
-    const collect = (chunk: Buffer) => {
-      this.output = (this.output + chunk.toString()).slice(-keptOutput);
-    };
-    child.stdout.on('data', collect);
-    child.stderr.on('data', collect);
-    child.on('error', (error) => collect(Buffer.from(error.message)));
-    this.processes.set(member.name, child);
+    const command = this.kind.command(this.directory, this.members, member);
+    this.processes.start(member.name, command, { env: this.kind.environment });
   }
 
   /** Sends a signal and, if `ended` is set, waits for the process to exit. */
   async signal(member: MemberPlan, signal: NodeJS.Signals, ended = true): Promise<void> {
-    const child = this.processes.get(member.name);
-    if (!child || !isRunning(child)) return;
-    const exit = once(child, 'exit');
-    child.kill(signal);
-    if (ended) await exit;
+    if (ended) await this.processes.stop(member.name, signal);
+    else this.processes.get(member.name).signal(signal);
   }
 
   /** The leader that all running members agree on. */
@@ -187,16 +158,9 @@ export class Cluster {
 
   /** Kills every process and removes the data. */
   async stop(): Promise<void> {
-    await Promise.all(this.members.map((member) => this.signal(member, 'SIGKILL')));
-    await rm(this.directory, { recursive: true, force: true });
+    await this.processes.killAll();
+    await removeDirectory(this.directory);
     for (const address of this.addresses) sessions.delete(address);
-    clusters.delete(this);
-  }
-
-  /** A synchronous stop(), for use while this process is exiting. */
-  stopSync(): void {
-    for (const child of this.processes.values()) child.kill('SIGKILL');
-    rmSync(this.directory, { recursive: true, force: true });
   }
 }
 
@@ -207,8 +171,4 @@ async function certify(directory: string, members: readonly MemberPlan[]): Promi
     await folder.addMember(name);
     encrypted.add(client);
   }
-}
-
-function isRunning(child: ChildProcess | undefined): boolean {
-  return child !== undefined && child.pid !== undefined && child.exitCode === null && child.signalCode === null;
 }

@@ -1,8 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { memberGcFlags } from '../../src/base/memory.js';
+import { settingsFileIn, writeSettingsFile } from '../../src/testing/layout.js';
 import type { StoreKind } from './cluster.js';
 
 /** The root of this checkout. */
@@ -47,11 +48,12 @@ export function quorateWith({
     },
     async prepare(directory, members) {
       await mkdir(path.join(directory, 'data'), { recursive: true });
-      // JSON is YAML.
-      const list = members.map(({ name, client, peer }) => `  - ${JSON.stringify({ name, client, peer })}\n`);
-      await writeFile(
-        settingsPath(directory),
-        `cluster: bench\nmembers:\n${list.join('')}data: data\nlog: { format: json }\n${encrypts ? 'tls: {}\n' : ''}${settings}\n`,
+      const addresses = members.map(({ name, client, peer }) => ({ name, client, peer }));
+      writeSettingsFile(
+        directory,
+        'bench',
+        addresses,
+        `data: data\nlog: { format: json }\n${encrypts ? 'tls: {}\n' : ''}${settings}`,
       );
     },
     command(directory, _members, { name }) {
@@ -64,14 +66,10 @@ export function quorateWith({
         '--name',
         name,
         '--settings',
-        settingsPath(directory),
+        settingsFileIn(directory),
       ];
     },
   };
 }
 
 export const quorate = quorateWith({});
-
-function settingsPath(directory: string): string {
-  return path.join(directory, 'cluster.yml');
-}

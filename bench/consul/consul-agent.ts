@@ -3,8 +3,7 @@ import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { freePorts } from '../../test/support/ports.js';
-import { until } from '../../test/support/until.js';
+import { freePorts, until } from 'quorate/testing';
 import { Api } from './api.js';
 
 /** A real single-server Consul that keeps its data on disk. */

@@ -2,7 +2,7 @@
  * Milliseconds from the start of a write on one member to the last byte of each blocking query's response on another.
  */
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
-import { until } from '../../test/support/until.js';
+import { until } from 'quorate/testing';
 import type { Api, ApiResponse } from './api.js';
 import { Waiter } from './waiter.js';
 

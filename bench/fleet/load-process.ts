@@ -1,6 +1,6 @@
 /** A process that runs a share of the fleet. It carries out one order at a time, and replies when it is done. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { until } from '../../test/support/until.js';
+import { until } from 'quorate/testing';
 import { inParallel } from '../in-parallel.js';
 import { EtcdProgram } from './etcd-program.js';
 import type { Order, Reply } from './load.js';

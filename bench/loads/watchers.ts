@@ -1,6 +1,7 @@
 /** Watches that count their events. Each change is numbered, and none may be missing, duplicated or out of order. */
+
+import { until } from 'quorate/testing';
 import { type WatchRequestIn, watchService } from '../../src/wire/proto/gen/etcd.js';
-import { until } from '../../test/support/until.js';
 import { type Connection, openAll } from '../driver/connection.js';
 import { Fields } from '../driver/fields.js';
 import { prefixed } from '../driver/frames.js';

@@ -1,9 +1,9 @@
 /** The well-behaved team: a steady mix of requests, registrations that it keeps alive, and instances that die. */
 import { createServer } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
+import { until } from 'quorate/testing';
 import { messageOf } from '../../src/client/errors.js';
 import type { Health, QuorateClient } from '../../src/client/index.js';
-import { until } from '../../test/support/until.js';
 import { Samples } from '../loads/samples.js';
 import { listen } from './listen.js';
 import { namespace } from './rows.js';

@@ -1,7 +1,7 @@
 /** Starts and stops the CPU profile of a member that runs with agent.mjs, and reports it. */
 import { copyFile, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { until } from '../../test/support/until.js';
+import { until } from 'quorate/testing';
 import type { Cluster, MemberPlan } from '../cluster/cluster.js';
 import type { QuorateOptions } from '../cluster/quorate.js';
 import { type CpuProfile, summarize } from './cpu-profile.js';

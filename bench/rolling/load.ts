@@ -3,8 +3,8 @@
  * gets), a watch of all puts, and a registration with a watch on it. The clients use default settings.
  */
 import { randomUUID } from 'node:crypto';
+import { until } from 'quorate/testing';
 import { type ConnectOptions, connect, type QuorateClient } from '../../src/client/index.js';
-import { until } from '../../test/support/until.js';
 
 export interface LoadReport {
   readonly calls: number;

@@ -1,6 +1,6 @@
 /** Kills the leader and measures the time until the next acknowledged write. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { until } from '../../test/support/until.js';
+import { until } from 'quorate/testing';
 import type { Cluster, MemberPlan } from '../cluster/cluster.js';
 import { type Connection, openAll } from '../driver/connection.js';
 import { Status } from '../driver/status.js';

@@ -1,8 +1,8 @@
 /** Memory, disk size and restart time with a million keys. */
 import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
+import { until } from 'quorate/testing';
 import { kvService, type TxnRequestIn } from '../../src/wire/proto/gen/etcd.js';
-import { until } from '../../test/support/until.js';
 import type { Cluster, MemberPlan } from '../cluster/cluster.js';
 import { ask } from '../driver/ask.js';
 import { prefixed } from '../driver/frames.js';

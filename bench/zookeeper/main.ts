@@ -6,6 +6,7 @@
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { until } from 'quorate/testing';
 import { OPEN_ACL } from '../../src/core/model/znode-acl.js';
 import { Op, writeAcl } from '../../src/protocols/zookeeper/jute/records.js';
 import type { JuteWriter } from '../../src/protocols/zookeeper/jute/writer.js';
@@ -13,7 +14,6 @@ import { Mode } from '../../test/protocols/zookeeper/calls.js';
 import { Client } from '../../test/protocols/zookeeper/client.js';
 import { missingZooKeeper, RealZooKeeper } from '../../test/protocols/zookeeper/real-zookeeper.js';
 import { TestCluster } from '../../test/support/cluster.js';
-import { until } from '../../test/support/until.js';
 import { median } from '../loads/samples.js';
 import { summarize } from '../profile/cpu-profile.js';
 import { report } from '../profile/report.js';

@@ -1,14 +1,14 @@
 /** `npm run demo -- --broken`: runs the shop until Ctrl-C and reports when a fault is fixed. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { Cluster } from '../cluster.js';
+import { startCluster } from 'quorate/testing';
 import { cleanUps, say } from '../story.js';
 import { breakShop, faults } from './faults.js';
 import { Shop } from './shop.js';
 
 export async function brokenShop(): Promise<never> {
   say("starting a cluster of three members and the shop's services");
-  const cluster = await Cluster.start('shop');
-  cleanUps.push(() => cluster.stop());
+  const cluster = await startCluster({ members: 3, settings: { cluster: 'shop' } });
+  cleanUps.push(() => cluster.dispose());
   const shop = new Shop(cluster.endpoints);
   cleanUps.push(() => shop.close());
   await shop.open();
@@ -16,7 +16,7 @@ export async function brokenShop(): Promise<never> {
 
   say(`the shop is taking orders, but it has ${faults.length} problems:\n`);
   for (const { complaint } of faults) console.log(`  - ${complaint}`);
-  console.log(`\nFind and fix them in the console: http://${cluster.endpoints.split(',')[0]}/`);
+  console.log(`\nFind and fix them in the console: http://${cluster.endpoints[0]}/`);
   console.log('Press Ctrl-C to stop the demo and remove its data.\n');
 
   for (let before = faults; ; await pause(100)) {

@@ -1,6 +1,6 @@
 /** The shop's configuration documents, with some version history. */
 import type { QuorateClient } from 'quorate';
-import { z } from 'zod';
+import { property, schema } from '../schema.js';
 
 export const json = { contentType: 'application/json' };
 const yaml = { contentType: 'application/yaml' };
@@ -9,7 +9,15 @@ const pretty = (value: unknown) => `${JSON.stringify(value, undefined, 2)}\n`;
 /** The valid database hosts. They are only names; nothing connects to them. */
 export const databases = ['db-a.shop.example', 'db-b.shop.example'] as const;
 
-export const databaseSchema = z.object({ zones: z.record(z.string(), z.object({ host: z.string() })) });
+export const bannerSchema = schema('text', (value) => (typeof value === 'string' ? value : undefined));
+
+/** Yields the database host of each zone. */
+export const databaseSchema = schema('"zones" with a "host" for each zone', (value) => {
+  const zones = property(value, 'zones');
+  if (typeof zones !== 'object' || zones === null) return undefined;
+  const hosts = new Map(Object.entries(zones).map(([zone, database]) => [zone, property(database, 'host')]));
+  return [...hosts.values()].every((host) => typeof host === 'string') ? hosts : undefined;
+});
 
 export function databaseText({ hostOfB = databases[0], pool }: { hostOfB?: string; pool: number }): string {
   return pretty({

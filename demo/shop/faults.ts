@@ -1,6 +1,6 @@
 /** The shop's faults. Spoiler warning: stop reading if you want to find them in the console. */
 import type { Instance } from 'quorate';
-import { until } from '../../test/support/until.js';
+import { until } from 'quorate/testing';
 import { databaseText, json } from './documents.js';
 import type { Shop } from './shop.js';
 

@@ -14,11 +14,9 @@ import {
   type RegistryView,
   ServicePicker,
 } from 'quorate';
-import { z } from 'zod';
+import { freePorts, until } from 'quorate/testing';
 import { fetchFrom } from '../../examples/fetch.js';
-import { freePorts } from '../../test/support/ports.js';
-import { until } from '../../test/support/until.js';
-import { databaseSchema, databases, publishDocuments } from './documents.js';
+import { bannerSchema, databaseSchema, databases, publishDocuments } from './documents.js';
 
 const namespace = 'prod';
 
@@ -106,14 +104,14 @@ export class Shop {
 
   private async programOf({ config }: QuorateClient, service: Service, zone: string): Promise<Program> {
     if (service === 'web') {
-      const banner = config.bind(namespace, { key: 'web/banner.txt' }, z.string());
+      const banner = config.bind(namespace, { key: 'web/banner.txt' }, bannerSchema);
       await banner.ready();
       return { metadata: { config: 'prod/web/banner.txt' }, answer: () => banner.current };
     }
     if (service === 'checkout') {
       const database = config.bind(namespace, { key: 'checkout/database.json' }, databaseSchema);
       await database.ready();
-      const isReady = () => databases.some((host) => host === database.current.zones[zone]?.host);
+      const isReady = () => databases.some((host) => host === database.current.get(zone));
       return { metadata: { config: 'prod/checkout/database.json' }, isReady };
     }
     return {};

@@ -4,14 +4,9 @@
  *
  *   npm run example:compute [-- --consul]     --consul: use the server already on Consul's port instead
  */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { freePorts } from '../../test/support/ports.js';
-import { until } from '../../test/support/until.js';
+import { startCluster, type TemporaryCluster, until } from 'quorate/testing';
 import { Programs } from './programs.js';
 import { findPython, makePython } from './python.js';
 import { Services } from './services.js';
@@ -23,12 +18,12 @@ const providerPorts = [5051, 5052, 5053];
 
 const { values: options } = parseArgs({ options: { consul: { type: 'boolean', default: false } } });
 const programs = new Programs((line) => console.error(line));
-let directory: string | undefined;
+let cluster: TemporaryCluster | undefined;
 let ended: Promise<void> | undefined;
 
 function end(code: number): void {
   ended ??= programs.stop().then(async () => {
-    if (directory !== undefined) await rm(directory, { recursive: true, force: true });
+    await cluster?.dispose();
     process.exit(code);
   });
 }
@@ -46,7 +41,7 @@ try {
 
 async function start(): Promise<void> {
   const python = findPython() ?? (await installed());
-  const leader = options.consul ? undefined : await startCluster();
+  const leader = options.consul ? undefined : await startMembers();
   const services = new Services(programs, python, consulAddress);
   const consumer = await services.consumer(consumerPort);
   const [provider] = await Promise.all(providerPorts.map((port) => services.provider(port)));
@@ -72,24 +67,15 @@ function installed(): Promise<string> {
   return makePython(programs);
 }
 
-async function startCluster(): Promise<{ readonly name: string; readonly pid: string }> {
+async function startMembers(): Promise<{ readonly name: string; readonly pid: number }> {
   if (await isTaken())
     throw new Error(
       `${consulAddress} is already in use; run "npm run example:compute -- --consul" to use the server that listens there`,
     );
   console.log('starting a cluster of three members');
-  directory = await mkdtemp(path.join(tmpdir(), 'quorate-example-'));
-  const ports = await freePorts(6);
-  const members = ['n1', 'n2', 'n3'].map(
-    (name, i) => `  - { name: ${name}, client: "127.0.0.1:${ports[i]}", peer: "127.0.0.1:${ports[i + 3]}" }\n`,
-  );
-  const settings = path.join(directory, 'cluster.yml');
-  await writeFile(settings, `cluster: example\nmembers:\n${members.join('')}consul: { address: "${consulAddress}" }\n`);
-  const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
-  const { said } = await programs.start('cluster', [process.execPath, main, 'up', '--settings', settings], /^ready: /);
-  const [, name = ''] = /^ready: leader (\w+)/.exec(said.at(-1) ?? '') ?? [];
-  const [, pid = ''] = new RegExp(`^${name} +\\| started as process (\\d+)$`, 'm').exec(said.join('\n')) ?? [];
-  return { name, pid };
+  cluster = await startCluster({ members: 3, settings: { cluster: 'example', consul: { address: consulAddress } } });
+  const name = await cluster.leader();
+  return { name, pid: cluster.pid(name) };
 }
 
 function isTaken(): Promise<boolean> {

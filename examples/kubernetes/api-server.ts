@@ -7,10 +7,9 @@ import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
+import { freePorts, until } from 'quorate/testing';
 import type { Store } from '../../test/protocols/etcd/store.js';
-import { freePorts } from '../../test/support/ports.js';
 import { Programs } from '../../test/support/programs.js';
-import { until } from '../../test/support/until.js';
 import type { Application } from '../on-cluster.js';
 
 const program = 'kube-apiserver';

@@ -2,11 +2,10 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { freePort, until } from 'quorate/testing';
 import { connect, type QuorateClient } from '../../src/client/index.js';
 import { stop } from '../../test/compat/processes.js';
 import { TestCluster } from '../../test/support/cluster.js';
-import { freePort } from '../../test/support/ports.js';
-import { until } from '../../test/support/until.js';
 import { Greeter } from './greeter.js';
 import type { Language } from './languages.js';
 

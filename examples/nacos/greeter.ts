@@ -1,12 +1,11 @@
 /** One running process of the Spring application. */
 
+import { freePort, until } from 'quorate/testing';
 import { hasEnded } from '../../test/compat/processes.js';
 import type { Deployment } from '../../test/protocols/nacos/clients/deployment.js';
 import { Program } from '../../test/protocols/nacos/clients/program.js';
 import { spring } from '../../test/protocols/nacos/clients/toolchains.js';
 import type { Properties } from '../../test/support/java.js';
-import { freePort } from '../../test/support/ports.js';
-import { until } from '../../test/support/until.js';
 
 export class Greeter extends Program {
   private constructor(

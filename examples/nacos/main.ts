@@ -1,10 +1,10 @@
 /** `npm run example -- nacos`: a bad canary reaches one of four Spring processes, and is rolled back. */
 import assert from 'node:assert/strict';
+import { until } from 'quorate/testing';
 import { Deployment } from '../../test/protocols/nacos/clients/deployment.js';
 import { spring } from '../../test/protocols/nacos/clients/toolchains.js';
 import { quorate } from '../../test/support/command.js';
 import { missingJava } from '../../test/support/java.js';
-import { until } from '../../test/support/until.js';
 import { Greeter } from './greeter.js';
 
 const document = 'default/greeter.properties';

@@ -3,10 +3,9 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { freePorts, until } from 'quorate/testing';
 import { TestCluster } from '../../test/support/cluster.js';
 import { quorate } from '../../test/support/command.js';
-import { freePorts } from '../../test/support/ports.js';
-import { until } from '../../test/support/until.js';
 import { WebServer } from './web-server.js';
 
 const document = 'prod/nginx/nginx.conf';

@@ -4,11 +4,11 @@ import { get } from 'node:http';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
+import { until } from 'quorate/testing';
 import { shellWord } from '../../src/base/shell-word.js';
 import type { TestCluster } from '../../test/support/cluster.js';
 import { quorate, type RunningCommand, start } from '../../test/support/command.js';
 import { Programs } from '../../test/support/programs.js';
-import { until } from '../../test/support/until.js';
 
 export class WebServer {
   sync: RunningCommand | undefined;

@@ -4,10 +4,9 @@ import { randomUUID } from 'node:crypto';
 import { chown, copyFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { freePorts, until } from 'quorate/testing';
 import type { Store } from '../../test/protocols/etcd/store.js';
-import { freePorts } from '../../test/support/ports.js';
 import { Programs } from '../../test/support/programs.js';
-import { until } from '../../test/support/until.js';
 import type { Application } from '../on-cluster.js';
 
 export interface Server {

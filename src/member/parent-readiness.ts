@@ -1,5 +1,5 @@
+import { type ReadyResponse, readyQuery, stopRequest } from '../base/parent-channel.js';
 import type { Replica } from '../replica/types.js';
-import { type ReadyResponse, readyQuery, stopRequest } from './parent-channel.js';
 import { requestTermination } from './termination-signals.js';
 
 const readTimeoutMs = 1_000;

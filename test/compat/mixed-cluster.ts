@@ -1,19 +1,17 @@
 /** Runs members as separate processes that can be restarted with either version on the same data. */
 import type { ChildProcess } from 'node:child_process';
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { type MemberAddresses, settingsFileIn } from '../../src/testing/layout.js';
+import { MemberProcesses } from '../../src/testing/member-processes.js';
 import { eventually, expectEqual } from './checks.js';
-import { otherPorts } from './ports.js';
-import { hasEnded, launch, stop } from './processes.js';
+import { stop, track } from './processes.js';
 import { Raw } from './raw.js';
 import type { Version, Versions } from './versions.js';
 
-export interface MemberSettings {
-  readonly name: string;
-  readonly client: string;
-  readonly peer: string;
-  readonly dns?: string;
-}
+export { membersOnFreePorts } from '../../src/testing/layout.js';
+
+export type MemberSettings = MemberAddresses;
 
 /** Recorded data contains the members' addresses, in which the peer port is the client port plus 50. */
 export function memberAt(name: string, port: number): MemberSettings {
@@ -25,16 +23,6 @@ export function membersAt(port: number, count = 3): MemberSettings[] {
   return Array.from({ length: count }, (_, i) => memberAt(`n${i + 1}`, port + i));
 }
 
-/** Returns members n1, n2, … on free ports, for checks that need no recorded address. */
-export async function membersOnFreePorts(count = 3): Promise<MemberSettings[]> {
-  const ports = await otherPorts(2 * count);
-  return Array.from({ length: count }, (_, i) => ({
-    name: `n${i + 1}`,
-    client: `127.0.0.1:${ports[i]}`,
-    peer: `127.0.0.1:${ports[count + i]}`,
-  }));
-}
-
 interface Status {
   readonly leader_name: string;
   readonly applied_index: string;
@@ -43,7 +31,7 @@ interface Status {
 }
 
 export class MixedCluster {
-  private readonly processes = new Map<string, ChildProcess>();
+  private readonly processes = new MemberProcesses();
   private readonly raws = new Map<string, Raw>();
 
   /** Writes a settings file unless the directory already has one. */
@@ -64,7 +52,7 @@ export class MixedCluster {
   }
 
   private get settingsFile(): string {
-    return path.join(this.directory, 'cluster.yml');
+    return settingsFileIn(this.directory);
   }
 
   get endpoints(): string {
@@ -91,12 +79,9 @@ export class MixedCluster {
 
   /** @param options the flags to use instead of the settings file, for a member that joined */
   start(name: string, version: Version, options: readonly string[] = ['--settings', this.settingsFile]): ChildProcess {
-    const log = openSync(this.logOf(name), 'a');
+    const logFile = path.join(this.directory, `${name}.log`);
     const command = [...this.versions[version].command, 'member', '--name', name, ...options];
-    const child = launch(command, { cwd: this.directory, stdio: ['ignore', log, log] });
-    closeSync(log);
-    this.processes.set(name, child);
-    return child;
+    return track(this.processes.start(name, command, { cwd: this.directory, logFile }).child);
   }
 
   async up(version: Version): Promise<void> {
@@ -106,32 +91,29 @@ export class MixedCluster {
 
   /** Waits until a member is ready. Throws with its last log lines if it exits instead. */
   async ready(name: string): Promise<void> {
-    const child = this.processes.get(name);
+    const member = this.processes.get(name);
     await eventually(
       `${name} is ready`,
-      async () => (child && hasEnded(child)) || (await fetch(`http://${this.address(name)}/readyz`)).ok,
+      async () => !member.alive || (await fetch(`http://${this.address(name)}/readyz`)).ok,
     );
-    if (child && hasEnded(child))
-      throw new Error(`${name} exited with code ${child.exitCode}: ${this.lastLogLines(name)}`);
+    if (!member.alive) throw new Error(`${name} exited with code ${member.child.exitCode}: ${this.lastLogLines(name)}`);
   }
 
   lastLogLines(name: string): string {
-    return readFileSync(this.logOf(name), 'utf8').trim().split('\n').slice(-2).join(' ').slice(-300);
-  }
-
-  private logOf(name: string): string {
-    return path.join(this.directory, `${name}.log`);
+    return this.processes.output(name).trim().split('\n').slice(-2).join(' ').slice(-300);
   }
 
   async stop(name: string): Promise<number | null> {
-    const child = this.processes.get(name);
-    return child ? stop(child) : null;
+    if (!this.processes.names.includes(name)) return null;
+    const { child, exited } = this.processes.get(name);
+    await stop(child);
+    return (await exited).code ?? null;
   }
 
   async down(): Promise<void> {
     for (const raw of this.raws.values()) raw.close();
     this.raws.clear();
-    await Promise.all([...this.processes.values()].map((child) => stop(child)));
+    await Promise.all(this.processes.names.map((name) => this.stop(name)));
   }
 
   statuses(withStateHash = false): Promise<Status[]> {

@@ -2,6 +2,7 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
+import { killOnExit } from '../../src/testing/cleanup.js';
 
 /** The grace period before a process is killed. */
 const stopMs = 60_000;
@@ -26,6 +27,12 @@ export interface RunOptions {
 export function launch(command: readonly string[], options: SpawnOptions): ChildProcess {
   const [program = '', ...args] = command;
   const child = spawn(program, args, options);
+  killOnExit(child);
+  return track(child);
+}
+
+/** Includes a process in `killAll()`. */
+export function track(child: ChildProcess): ChildProcess {
   running.add(child);
   child.once('exit', () => running.delete(child));
   child.once('error', () => running.delete(child));

@@ -1,13 +1,12 @@
 /** A three-member cluster on free ports, run by an installed `quorate` command. */
-import type { ChildProcess } from 'node:child_process';
-import { mkdtempSync, writeFileSync } from 'node:fs';
-import path from 'node:path';
-import { collect, hasEnded, launch, runOrThrow, stop } from '../compat/processes.js';
-import { freePorts } from '../support/ports.js';
+import { temporaryDirectory } from '../../src/testing/cleanup.js';
+import { membersOnFreePorts, writeSettingsFile } from '../../src/testing/layout.js';
+import { MemberProcesses } from '../../src/testing/member-processes.js';
+import { runOrThrow } from '../compat/processes.js';
 import { until } from '../support/until.js';
 
 export class InstalledCluster {
-  private up: ChildProcess | undefined;
+  private processes = new MemberProcesses();
 
   private constructor(
     private readonly command: string,
@@ -17,20 +16,19 @@ export class InstalledCluster {
 
   /** @param parent the directory in which to create the cluster's own */
   static async create(command: string, parent: string): Promise<InstalledCluster> {
-    const directory = mkdtempSync(path.join(parent, 'cluster-'));
-    const addresses = (await freePorts(6)).map((port) => `127.0.0.1:${port}`);
-    const members = [0, 1, 2].map((at) => ({ name: `n${at + 1}`, client: addresses[at], peer: addresses[at + 3] }));
-    writeFileSync(path.join(directory, 'cluster.yml'), JSON.stringify({ cluster: 'installed', members }));
-    return new InstalledCluster(command, directory, addresses.slice(0, 3).join(','));
+    const directory = temporaryDirectory('cluster-', parent);
+    const members = await membersOnFreePorts();
+    writeSettingsFile(directory, 'installed', members);
+    return new InstalledCluster(command, directory, members.map(({ client }) => client).join(','));
   }
 
   async start(): Promise<void> {
-    const up = launch([this.command, 'up'], { cwd: this.directory });
-    this.up = up;
-    const [output, errors] = [collect(up.stdout), collect(up.stderr)];
+    // Discards the ready line of an earlier run.
+    this.processes = new MemberProcesses();
+    const up = this.processes.start('up', [this.command, 'up'], { cwd: this.directory });
     await until('the cluster is ready', () => {
-      if (hasEnded(up)) throw new Error(`quorate up exited:\n${output()}${errors()}`);
-      return /^ready: /m.test(output());
+      if (!up.alive) throw new Error(`quorate up exited:\n${this.processes.output()}`);
+      return /^ready: /m.test(this.processes.output());
     });
   }
 
@@ -40,6 +38,6 @@ export class InstalledCluster {
   }
 
   async stop(): Promise<void> {
-    if (this.up) await stop(this.up);
+    await this.processes.stop('up', 'SIGTERM');
   }
 }

@@ -1,6 +1,5 @@
 /** Installs Quorate outside the checkout in each supported way, then runs a cluster and the README's example. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { createConnection } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -8,7 +7,6 @@ import { build } from 'esbuild';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { collect, hasEnded, launch, runOrThrow, stop } from '../compat/processes.js';
 import { Page, root } from '../docs/page.js';
-import { freePort } from '../support/ports.js';
 import { until } from '../support/until.js';
 import { InstalledCluster } from './cluster.js';
 import { installedSize } from './size.js';
@@ -63,6 +61,11 @@ async function expectExampleToRun(project: string, name: string, cluster: Instal
   expect(await runOrThrow([process.execPath, 'example.mjs'], { cwd: project })).toBe('hello\ns1\n');
 }
 
+async function compile(project: string, file: string): Promise<void> {
+  const tsc = [process.execPath, path.join(root, 'node_modules/typescript/bin/tsc'), file, '--strict'];
+  await runOrThrow([...tsc, '--module', 'nodenext', '--target', 'es2023', '--types', 'node'], { cwd: project });
+}
+
 /** Compiles against the declarations, including their own imports, and runs from bundles without node_modules. */
 async function expectLibraryToWork(project: string, name: string, cluster: InstalledCluster): Promise<void> {
   await expectExampleToRun(project, name, cluster);
@@ -89,8 +92,7 @@ async function expectLibraryToWork(project: string, name: string, cluster: Insta
     }
     void main();`,
   );
-  const tsc = [process.execPath, path.join(root, 'node_modules/typescript/bin/tsc'), 'app.ts', '--strict'];
-  await runOrThrow([...tsc, '--module', 'nodenext', '--target', 'es2023', '--types', 'node'], { cwd: project });
+  await compile(project, 'app.ts');
   const programs = [path.join(project, 'app.js')];
   for (const format of ['cjs', 'esm'] as const) {
     const outfile = path.join(work, format === 'cjs' ? 'bundle.cjs' : 'bundle.mjs');
@@ -116,24 +118,22 @@ async function expectServerToWork(cluster: InstalledCluster): Promise<void> {
   await cluster.quorate('certs', 'ca');
 }
 
-async function expectDemoProviderToRun(project: string, cluster: InstalledCluster): Promise<void> {
-  const port = await freePort();
-  const provider = launch(
-    [process.execPath, '--import', import.meta.resolve('tsx'), 'node_modules/quorate/demo/provider.ts'],
-    { cwd: project, env: { ...process.env, PORT: String(port), QUORATE_ENDPOINTS: cluster.endpoints } },
-  );
-  onTestFinished(async () => void (await stop(provider)));
-  const errors = collect(provider.stderr);
-  await until('the provider listens', () => {
-    if (hasEnded(provider)) throw new Error(`the provider exited:\n${errors()}`);
-    return accepts(port);
-  });
+async function expectTestingGuideToRun(project: string): Promise<void> {
+  writeFileSync(path.join(project, 'guide.ts'), new Page('docs/guides/testing.md').blocks('ts').join('\n'));
+  await compile(project, 'guide.ts');
+  expect(await runOrThrow([process.execPath, 'guide.js'], { cwd: project })).toBe('false\nhello\n');
 }
 
-function accepts(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = createConnection(port, '127.0.0.1', () => socket.end(() => resolve(true)));
-    socket.once('error', () => resolve(false)).resume();
+/** As under npx, tsx is not installed in the project. */
+async function expectDemosToRun(project: string): Promise<void> {
+  const demo = [path.join(root, 'node_modules/.bin/tsx'), 'node_modules/quorate/demo/main.ts'];
+  expect(await runOrThrow(demo, { cwd: project })).toContain('Nothing failed.');
+  const shop = launch([...demo, '--broken'], { cwd: project });
+  onTestFinished(async () => void (await stop(shop)));
+  const [output, errors] = [collect(shop.stdout), collect(shop.stderr)];
+  await until('the shop is open', () => {
+    if (hasEnded(shop)) throw new Error(`the demo exited:\n${errors()}`);
+    return output().includes('the shop is taking orders');
   });
 }
 
@@ -142,8 +142,10 @@ for (const source of ['npm pack', 'a git URL'] as const) {
     const project = await projectWith(`quorate from ${source}`, sources[source]);
     const cluster = await startCluster(path.join(project, 'node_modules/.bin/quorate'));
     await expectLibraryToWork(project, 'quorate', cluster);
-    await expectDemoProviderToRun(project, cluster);
     await expectServerToWork(cluster);
+    await cluster.stop();
+    await expectTestingGuideToRun(project);
+    if (source === 'npm pack') await expectDemosToRun(project);
   });
 
   test(`quorate from ${source}, globally`, async () => {
@@ -161,8 +163,11 @@ test.each([
   ['quorate', 'quorate@file:'],
 ])('the client package, imported as %s', async (name, alias) => {
   const project = await projectWith(`quorate-client as ${name}`, alias + clientTarball);
-  const { dependencies } = JSON.parse(readFileSync(path.join(project, 'node_modules', name, 'package.json'), 'utf8'));
+  const { dependencies, exports } = JSON.parse(
+    readFileSync(path.join(project, 'node_modules', name, 'package.json'), 'utf8'),
+  );
   expect(Object.keys(dependencies)).toEqual(['@grpc/grpc-js', 'protobufjs']);
+  expect(Object.keys(exports)).toEqual(['.', './grpc', './parsers']);
   const licenses = readFileSync(path.join(project, 'node_modules', name, 'dist/client/LICENSES.txt'), 'utf8');
   expect(licenses.match(/^\S+(?= \d+\.\d+\.\d+ \()/gm)).toEqual(['smol-toml', 'yaml']);
   await expectLibraryToWork(project, name, await startCluster(path.join(root, 'dist/bin/quorate.cjs')));

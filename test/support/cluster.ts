@@ -1,8 +1,5 @@
-/** Runs real member processes on free loopback ports. The processes are stopped by pid even if the test fails. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+/** The core of `quorate/testing`, with what Quorate's own tests add: TLS, joining members and fault injection. */
+import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { limits } from '../../src/base/limits.js';
@@ -10,7 +7,16 @@ import { replaceFile } from '../../src/base/replace-file.js';
 import { CertificateFolder } from '../../src/cli/pki/folder.js';
 import { connectWith } from '../../src/client/client.js';
 import { connect, type QuorateClient, type TlsOptions } from '../../src/client/index.js';
-import { freeNacosPort, freePorts } from './ports.js';
+import { removeDirectory, temporaryDirectory } from '../../src/testing/cleanup.js';
+import {
+  type MemberAddresses,
+  membersOnFreePorts,
+  optionalListeners,
+  settingsFileIn,
+  writeSettingsFile,
+} from '../../src/testing/layout.js';
+import { MemberProcesses } from '../../src/testing/member-processes.js';
+import { freePorts } from './ports.js';
 import { until } from './until.js';
 
 const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
@@ -22,17 +28,7 @@ const wallClock = new URL('wall-clock.mjs', import.meta.url).href;
 const injectedFaults = new URL('injected-faults.mjs', import.meta.url).href;
 const slowSyncs = new URL('slow-syncs.mjs', import.meta.url).href;
 
-export interface TestMember {
-  readonly name: string;
-  readonly client: string;
-  readonly peer: string;
-  /** The member's DNS address, if the `dns` option is set. */
-  readonly dns?: string;
-  /** The member's Nacos HTTP address, if the `nacos` option is set. */
-  readonly nacos?: string;
-  /** The member's xDS address, if the `xds` option is set. */
-  readonly xds?: string;
-}
+export type TestMember = MemberAddresses;
 
 /**
  * Raft timer presets: fast for most tests, the defaults for benchmarks, and slow for tests in which host load must not
@@ -84,8 +80,7 @@ export interface TestClusterOptions {
 }
 
 export class TestCluster {
-  private readonly processes = new Map<string, ChildProcess>();
-  private readonly outputs = new Map<string, string>();
+  private readonly processes = new MemberProcesses();
   private readonly clients: QuorateClient[] = [];
   /** Names of the members that join an existing cluster when they boot. */
   private readonly joining = new Set<string>();
@@ -108,7 +103,7 @@ export class TestCluster {
       for (const { name } of cluster.members) cluster.boot(name);
       await cluster.leader();
     } catch (error) {
-      const output = [...cluster.outputs.values()].join('');
+      const output = cluster.processes.output();
       await cluster.stop();
       throw new Error(`the cluster did not start:\n${output}`, { cause: error });
     }
@@ -133,17 +128,9 @@ export class TestCluster {
     tls = false,
     logLevel = 'info',
   }: TestClusterOptions = {}): Promise<TestCluster> {
-    const directory = await mkdtemp(path.join(tmpdir(), 'quorate-'));
-    const ports = await freePorts(((dns ? 3 : 2) + Number(xds)) * count);
-    const nacosPorts = nacos ? await Promise.all(Array.from({ length: count }, freeNacosPort)) : [];
-    const members = Array.from({ length: count }, (_, i) => ({
-      name: `n${i + 1}`,
-      client: `${host}:${ports[i]}`,
-      peer: `${host}:${ports[count + i]}`,
-      ...(dns ? { dns: `${host}:${ports[2 * count + i]}` } : {}),
-      ...(nacos ? { nacos: `${host}:${nacosPorts[i]}` } : {}),
-      ...(xds ? { xds: `${host}:${ports.at(-1 - i)}` } : {}),
-    }));
+    const directory = temporaryDirectory();
+    const listeners = optionalListeners.filter((listener) => ({ dns, nacos, xds })[listener]);
+    const members = await membersOnFreePorts(count, listeners, host);
     const certificates = tls ? new CertificateFolder(path.join(directory, 'certs')) : undefined;
     const cluster = new TestCluster(
       ...([directory, members, detours, changedLimits, canBeSlow, openFiles, certificates, faults] as const),
@@ -152,17 +139,17 @@ export class TestCluster {
     for (const { name } of members) await certificates?.addMember(name);
     await cluster.setSyncDelay(0);
     if (faults) await cluster.injectFaults([]);
-    // JSON is valid YAML.
-    const list = members.map((member) => `  - ${JSON.stringify(member)}\n`);
-    await writeFile(
-      cluster.settingsPath,
-      `cluster: ${clusterName}\nmembers:\n${list.join('')}data: data\nlog: { format: json, level: ${logLevel} }\n${raftSettings[timers]}\n${tls ? `tls: ${JSON.stringify(tls === true ? {} : tls)}\n` : ''}${settings}\n`,
+    writeSettingsFile(
+      directory,
+      clusterName,
+      members,
+      `data: data\nlog: { format: json, level: ${logLevel} }\n${raftSettings[timers]}\n${tls ? `tls: ${JSON.stringify(tls === true ? {} : tls)}\n` : ''}${settings}`,
     );
     return cluster;
   }
 
   get settingsPath(): string {
-    return path.join(this.directory, 'cluster.yml');
+    return settingsFileIn(this.directory);
   }
 
   /** Makes exactly these methods throw in all members. They must be listed in the `faults` option. */
@@ -269,39 +256,27 @@ export class TestCluster {
     const syncs = this.slowSyncs ? { QUORATE_SYNC_MS: this.syncMsPath } : {};
     const bounds = this.limits ? { QUORATE_LIMITS: JSON.stringify(this.limits) } : {};
     const line = [process.execPath, ...imports, ...args, ...flags];
-    const limit = this.openFiles === undefined ? '' : `ulimit -n ${this.openFiles}; `;
-    const child = spawn('sh', ['-c', `${limit}exec "$@"`, 'sh', ...line], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...detour, ...bounds, ...syncs, ...faults },
-    });
-    this.processes.set(name, child);
-    const collect = (chunk: Buffer) => {
-      this.outputs.set(name, ((this.outputs.get(name) ?? '') + chunk.toString()).slice(-65_536));
-    };
-    child.stdout.on('data', collect);
-    child.stderr.on('data', collect);
+    const limit = this.openFiles === undefined ? [] : ['sh', '-c', `ulimit -n ${this.openFiles}; exec "$@"`, 'sh'];
+    this.processes.start(name, [...limit, ...line], { env: { ...detour, ...bounds, ...syncs, ...faults } });
   }
 
   /** Whether the member's process is running. */
   isRunning(name: string): boolean {
-    const child = this.processes.get(name);
-    return child !== undefined && child.exitCode === null && child.signalCode === null;
+    return this.processes.isRunning(name);
   }
 
   /** Names of all members that were ever started. */
   get started(): string[] {
-    return [...this.processes.keys()];
+    return this.processes.names;
   }
 
   /** A member's output, across restarts. */
   output(name: string): string {
-    return this.outputs.get(name) ?? '';
+    return this.processes.output(name);
   }
 
   pid(name: string): number {
-    const pid = this.processes.get(name)?.pid;
-    if (pid === undefined) throw new Error(`${name} is not running`);
-    return pid;
+    return this.processes.pid(name);
   }
 
   /**
@@ -309,13 +284,10 @@ export class TestCluster {
    * it.
    */
   async signal(name: string, signal: NodeJS.Signals): Promise<number | null> {
-    const child = this.processes.get(name);
-    if (!child || child.exitCode !== null || child.signalCode !== null) return child?.exitCode ?? null;
-    const ended = once(child, 'exit');
-    child.kill(signal);
-    if (signal === 'SIGSTOP' || signal === 'SIGCONT') return null;
-    await ended;
-    return child.exitCode;
+    if (!this.isRunning(name) || (signal !== 'SIGSTOP' && signal !== 'SIGCONT'))
+      return this.processes.stop(name, signal);
+    this.processes.get(name).signal(signal);
+    return null;
   }
 
   kill(name: string): Promise<number | null> {
@@ -323,10 +295,7 @@ export class TestCluster {
   }
 
   async exitCode(name: string): Promise<number | null> {
-    const child = this.processes.get(name);
-    if (!child) throw new Error(`${name} was never started`);
-    if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
-    return child.exitCode;
+    return (await this.processes.get(name).exited).code ?? null;
   }
 
   /** Returns a client for the named members (default: all). It is closed when the cluster stops. */
@@ -374,7 +343,7 @@ export class TestCluster {
   /** Kills every process and removes the data. */
   async stop(): Promise<void> {
     await Promise.all(this.clients.map((client) => client.close()));
-    await Promise.all([...this.processes.keys()].map((name) => this.kill(name)));
-    await rm(this.directory, { recursive: true, force: true });
+    await this.processes.killAll();
+    await removeDirectory(this.directory);
   }
 }

@@ -3,11 +3,11 @@ import type { Command } from 'commander';
 import { globalOptionsGroup } from '../../src/cli/call.js';
 import { program } from '../../src/cli/program.js';
 import { pathOf, tree } from '../../src/cli/subcommands.js';
-import { FakeTerminal } from '../../test/cli/fake-terminal.js';
+import { processTerminal } from '../../src/cli/terminal.js';
 import { codeBlock, page } from './markdown.js';
 
 export async function cliReference(): Promise<string> {
-  const commands = tree(await program(new FakeTerminal()));
+  const commands = tree(await program(processTerminal()));
   return page('CLI reference', 'the help texts in src/cli', [
     '`quorate help COMMAND` prints the same text. Every command that connects to a cluster also accepts the\n' +
       'connection and output options, which are listed once, under [quorate](#quorate).',

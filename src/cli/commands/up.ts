@@ -1,12 +1,13 @@
 import { existsSync } from 'node:fs';
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { shellWord } from '../../base/shell-word.js';
 import { loadSettings, type Settings } from '../../member/settings/settings.js';
+import type { ClusterOptions } from '../../testing/cluster.js';
 import { defaultSettingsFile } from '../call.js';
 import { consoleAddress } from '../console-address.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { defaultSettings, settingsText, writeSettings } from '../initial-settings.js';
-import { filePath } from '../parse.js';
+import { filePath, list, positive } from '../parse.js';
 import { aborted } from '../run/signals.js';
 import { hint, type Terminal } from '../terminal.js';
 import { Fleet } from '../up/fleet.js';
@@ -16,10 +17,18 @@ import { assertAddressesFree } from '../up/taken-address.js';
 /** Members still running after this time are killed. It is just under Docker's 10-second stop timeout. */
 const graceMs = 9_500;
 
+interface Options extends Pick<ClusterOptions, 'members' | 'listeners'> {
+  readonly settings?: string;
+  readonly temp?: boolean;
+}
+
 export function upCommand(terminal: Terminal): Command {
   return new Command('up')
     .description('run a local cluster: start all members in a settings file on this host until Ctrl-C')
     .option('--settings <file>', 'settings file (default: cluster.yml, created if missing)', filePath)
+    .addOption(new Option('--temp', 'run a temporary cluster on free ports, for tests').conflicts('settings'))
+    .option('--members <count>', 'with --temp: number of members (default: 1)', positive)
+    .option('--listeners <list>', 'with --temp: additional ports to open, from dns, nacos and xds', list)
     .addHelpText(
       'after',
       `
@@ -28,11 +37,21 @@ When the cluster is ready, prints its endpoints and the URL of the web console:
   console: http://127.0.0.1:7101/
 A member that exits is reported but not restarted. Restart it with "quorate member --name …".
 
+With --temp, prints only one line of JSON, with the fields endpoints, url, leader, directory and members. The
+cluster stops and its data is removed when this command or its parent process exits, or when a pipe on
+standard input is closed.
+
 Examples:
   quorate up
-  quorate up --settings staging.yml`,
+  quorate up --settings staging.yml
+  quorate up --temp --members 3`,
     )
-    .action((options: { settings?: string }) => up(options.settings, terminal));
+    .action(async ({ settings, temp, members, listeners }: Options, command: Command) => {
+      if (temp) return (await import('../up/temporary.js')).upTemporary({ members, listeners }, terminal);
+      if (members || listeners)
+        command.error('error: --members and --listeners need --temp; otherwise the settings file lists the members');
+      return up(settings, terminal);
+    });
 }
 
 async function up(named: string | undefined, terminal: Terminal): Promise<void> {

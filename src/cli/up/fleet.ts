@@ -3,11 +3,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { ExitCode } from '../../base/errors.js';
 import { heapPerMember } from '../../base/memory.js';
-import type { ReadyResponse } from '../../member/parent-channel.js';
+import type { ReadyResponse } from '../../base/parent-channel.js';
 import type { Settings } from '../../member/settings/settings.js';
+import { type Exit, MemberProcess, memberCommandLine } from '../../testing/member-process.js';
+import { errorMessageOf } from '../../testing/output.js';
 import type { Terminal } from '../terminal.js';
-import { errorMessageOf, prettyPrinter } from './log-line.js';
-import { type Exit, MemberProcess } from './member-process.js';
+import { prettyPrinter } from './log-line.js';
 import { prefixOf } from './prefix.js';
 
 export class Fleet {
@@ -28,12 +29,14 @@ export class Fleet {
     const heap = heapPerMember(names.length);
     this.members = names.map((name, position) => {
       const prefix = prefixOf(names, position, terminal.colours);
-      const member = new MemberProcess(name, settings.file, heap, (line) => {
+      const onLine = (line: string) => {
         // During shutdown, members log that they are losing each other. A terminal shows only errors; log files get
         // all.
         if (this.stopping && terminal.interactive && errorMessageOf(line) === undefined) return;
         for (const shown of translate(line).split('\n')) terminal.write(`${prefix}${shown}\n`);
-      });
+      };
+      const command = memberCommandLine(name, settings.file, heap, nodeOptions());
+      const member = new MemberProcess(name, command, { supervised: true, onLine });
       terminal.write(`${prefix}started as process ${member.pid ?? 'unknown'}\n`);
       return member;
     });
@@ -89,6 +92,11 @@ export class Fleet {
     const rest = left === 0 ? 'no members are running' : `${left} of ${this.members.length} members are still running`;
     this.terminal.writeError(`${exit.name} has stopped (${exit.how}); ${rest}`);
   }
+}
+
+/** Returns the Node.js options of this process that members should inherit, such as --max-old-space-size. */
+function nodeOptions(): string[] {
+  return process.execArgv.filter((option) => !option.startsWith('--inspect'));
 }
 
 /** Settings and port errors stop the whole cluster. If one member has corrupt data, the others can still run. */

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { printable } from '../../../src/cli/printable.js';
-import { errorMessageOf, prettyPrinter } from '../../../src/cli/up/log-line.js';
+import { prettyPrinter } from '../../../src/cli/up/log-line.js';
+import { errorMessageOf } from '../../../src/testing/output.js';
 
 describe('errorMessageOf', () => {
   it('extracts the error message from each log format', () => {

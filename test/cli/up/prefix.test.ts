@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { printable } from '../../../src/cli/printable.js';
-import { Lines, prefixOf } from '../../../src/cli/up/prefix.js';
+import { prefixOf } from '../../../src/cli/up/prefix.js';
+import { Lines } from '../../../src/testing/output.js';
 
 describe('prefixOf', () => {
   it('aligns the names', () => {

@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import { killOnExit } from '../../../src/testing/cleanup.js';
 import { until } from '../../support/until.js';
 
 const main = fileURLToPath(new URL('../../../dist/cli/main.js', import.meta.url));
@@ -13,6 +14,7 @@ export class UpProcess {
 
   constructor(settings: string) {
     this.child = spawn(process.execPath, [main, 'up', '--settings', settings], { stdio: ['ignore', 'pipe', 'pipe'] });
+    killOnExit(this.child);
     this.child.stdout?.on('data', (bytes: Buffer) => {
       this.stdout += bytes.toString();
     });

@@ -1,14 +1,23 @@
-/** One member as a child process of `quorate up`. */
+/** One member as a child process, for `quorate up` and for every test cluster. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { memberGcFlags, withHeap } from '../../base/memory.js';
-import { packageFile } from '../../base/package.js';
-import { platform } from '../../base/platform.js';
-import { type ReadyResponse, readyQuery, stopRequest } from '../../member/parent-channel.js';
-import { errorMessageOf } from './log-line.js';
-import { Lines } from './prefix.js';
+import { memberGcFlags, withHeap } from '../base/memory.js';
+import { packageFile } from '../base/package.js';
+import { type ReadyResponse, readyQuery, stopRequest } from '../base/parent-channel.js';
+import { platform } from '../base/platform.js';
+import { errorMessageOf, Lines } from './output.js';
 
-const main = packageFile('dist/cli/main.js');
+export interface ProcessOptions {
+  /**
+   * Adds an IPC channel, which answers `poll()` and makes the member stop if this process dies. A separate process
+   * group keeps Ctrl-C from reaching the member, so that this process controls the shutdown order.
+   */
+  readonly supervised?: boolean;
+  readonly cwd?: string;
+  /** Added to this process's environment. */
+  readonly env?: NodeJS.ProcessEnv;
+  readonly onLine: (line: string) => void;
+}
 
 export interface Exit {
   readonly name: string;
@@ -22,40 +31,23 @@ export interface Exit {
 
 export class MemberProcess {
   readonly exited: Promise<Exit>;
-  private readonly child: ChildProcess;
+  readonly child: ChildProcess;
   private running = true;
   private response: ReadyResponse | undefined;
   private isPending = false;
   private errorMessage: string | undefined;
 
-  /**
-   * Starts the member. The IPC channel makes the member stop if `up` dies. A separate process group keeps Ctrl-C from
-   * reaching the member, so that `up` controls the shutdown order.
-   */
   constructor(
     readonly name: string,
-    settingsFile: string,
-    /** The heap limit in bytes, unless a Node.js option already sets one. */
-    heap: number,
-    onLine: (line: string) => void,
+    [program = '', ...args]: readonly string[],
+    { supervised = false, cwd, env, onLine }: ProcessOptions,
   ) {
-    this.child = spawn(
-      process.execPath,
-      [
-        ...memberGcFlags,
-        ...withHeap(nodeOptions(), heap, process.env.NODE_OPTIONS ?? ''),
-        main,
-        'member',
-        '--name',
-        name,
-        '--settings',
-        settingsFile,
-      ],
-      {
-        stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-        detached: true,
-      },
-    );
+    this.child = spawn(program, args, {
+      cwd,
+      env: { ...process.env, ...env },
+      stdio: supervised ? ['ignore', 'pipe', 'pipe', 'ipc'] : ['ignore', 'pipe', 'pipe'],
+      detached: supervised,
+    });
     this.child.on('message', (response: ReadyResponse) => {
       this.response = response;
       this.isPending = false;
@@ -97,9 +89,14 @@ export class MemberProcess {
     return this.response;
   }
 
-  signal(signal: 'SIGTERM' | 'SIGKILL'): void {
+  /** Makes `poll()` return undefined until the next response arrives. */
+  discardResponse(): void {
+    this.response = undefined;
+  }
+
+  signal(signal: NodeJS.Signals): void {
     if (!this.running) return;
-    if (signal === 'SIGTERM' && !platform.hasSignals) this.child.send(stopRequest, () => {});
+    if (signal === 'SIGTERM' && !platform.hasSignals && this.child.connected) this.child.send(stopRequest, () => {});
     else this.child.kill(signal);
   }
 
@@ -114,7 +111,13 @@ export class MemberProcess {
   }
 }
 
-/** Returns the Node.js options of this process that members should inherit, such as --max-old-space-size. */
-function nodeOptions(): string[] {
-  return process.execArgv.filter((option) => !option.startsWith('--inspect'));
+/** @param heap the heap limit in bytes, unless a Node.js option already sets one */
+export function memberCommandLine(
+  name: string,
+  settingsFile: string,
+  heap: number,
+  nodeOptions: readonly string[] = [],
+): string[] {
+  const node = [process.execPath, ...memberGcFlags, ...withHeap(nodeOptions, heap, process.env.NODE_OPTIONS ?? '')];
+  return [...node, packageFile('dist/cli/main.js'), 'member', '--name', name, '--settings', settingsFile];
 }

@@ -1,0 +1,32 @@
+/** Detects that the program that started this one is gone. */
+import { fstatSync } from 'node:fs';
+
+const pollMs = 200;
+
+/** Calls the listener when the parent process has exited. */
+export function onParentExit(listener: () => void): void {
+  const parent = process.ppid;
+  const timer = setInterval(() => {
+    // An orphan gets a new parent, except on Windows.
+    if (process.ppid === parent && exists(parent)) return;
+    clearInterval(timer);
+    listener();
+  }, pollMs).unref();
+}
+
+/**
+ * Calls the listener when standard input ends, if it is a pipe. Unlike the parent's ID, a pipe also reaches through a
+ * wrapper such as npx or a shell.
+ */
+export function onInputClosed(listener: () => void): void {
+  const input = fstatSync(0);
+  if (input.isFIFO() || input.isSocket()) process.stdin.once('end', listener).once('error', listener).resume().unref();
+}
+
+function exists(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return !(error instanceof Error && 'code' in error && error.code === 'ESRCH');
+  }
+}

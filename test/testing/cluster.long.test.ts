@@ -1,0 +1,65 @@
+import { Resolver } from 'node:dns/promises';
+import { existsSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { connect } from '../../src/client/index.js';
+import { type ClusterOptions, startCluster } from '../../src/testing/index.js';
+import { alive } from '../cli/up/up-process.js';
+import { collect, launch, stop } from '../compat/processes.js';
+import { until } from '../support/until.js';
+
+async function start(options: ClusterOptions) {
+  const cluster = await startCluster(options);
+  const quorate = connect({ endpoints: cluster.endpoints, timeoutMs: 60_000 });
+  onTestFinished(async () => {
+    await quorate.close();
+    await cluster.dispose();
+  });
+  return { cluster, quorate };
+}
+
+test('a cluster fails over, restarts with its data, and is disposed', async () => {
+  const { cluster, quorate } = await start({
+    members: 3,
+    settings: { raft: { heartbeat: '100ms', election: '500ms' } },
+  });
+  await quorate.config.put('prod/a', 'kept');
+  const first = await cluster.killLeader();
+  expect(alive(cluster.pid(first))).toBe(false);
+  expect(await cluster.killLeader()).not.toBe(first);
+  await expect(cluster.leader()).rejects.toThrow('1 of 3 members are running');
+  await expect(cluster.kill('n9')).rejects.toThrow('the members are n1, n2, n3');
+  for (const { name } of cluster.members) await cluster.kill(name);
+  for (const { name } of cluster.members) await cluster.restart(name);
+  expect((await quorate.config.get('prod/a'))?.text()).toBe('kept');
+  expect(readFileSync(path.join(cluster.directory, 'n1.log'), 'utf8')).toContain('"level":"info"');
+
+  await cluster[Symbol.asyncDispose]();
+  expect(cluster.members.filter(({ name }) => alive(cluster.pid(name)))).toEqual([]);
+  expect(existsSync(cluster.directory)).toBe(false);
+  await expect(cluster.restart('n1')).rejects.toThrow('disposed');
+});
+
+test('the additional listeners are open', async () => {
+  const { cluster, quorate } = await start({ listeners: ['dns', 'nacos', 'xds'] });
+  await quorate.registry.register({ namespace: 'default', service: 'web', id: 'w', address: '127.0.0.1', port: 80 });
+  const resolver = new Resolver();
+  resolver.setServers(cluster.members.map(({ dns = '' }) => dns));
+  expect(await resolver.resolve4('web.service.consul')).toEqual(['127.0.0.1']);
+  expect((await fetch(`http://${cluster.members[0]?.nacos}/nacos/v1/ns/instance/list?serviceName=web`)).status).toBe(
+    200,
+  );
+});
+
+test('concurrent processes get different ports', async () => {
+  const script = `import { freePorts } from 'quorate/testing';
+    console.log((await freePorts(200)).join()); process.stdin.resume();`;
+  const outputs = [1, 2, 3, 4].map(() => {
+    const child = launch([process.execPath, '--input-type=module', '-e', script], {});
+    onTestFinished(async () => void (await stop(child)));
+    return collect(child.stdout);
+  });
+  await until('all have their ports', () => outputs.every((output) => output().endsWith('\n')));
+  // Without locks, about 12 would collide.
+  expect(new Set(outputs.flatMap((output) => output().trim().split(','))).size).toBe(800);
+});
