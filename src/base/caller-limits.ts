@@ -1,6 +1,6 @@
 /** Limits on the memory that clients can make a member use: the `limits` section of cluster.yml. */
-import { getHeapStatistics } from 'node:v8';
 import { limits } from './limits.js';
+import { heapLimit } from './memory.js';
 
 const KiB = 1024;
 const MiB = 1024 * KiB;
@@ -35,10 +35,7 @@ export interface CallerLimits {
 export type ConfiguredLimits = { readonly [Name in keyof CallerLimits]?: number | undefined };
 
 /** Fills in the defaults, some of which scale with V8's heap limit. */
-export function callerLimits(
-  configured: ConfiguredLimits = {},
-  heapBytes = getHeapStatistics().heap_size_limit,
-): CallerLimits {
+export function callerLimits(configured: ConfiguredLimits = {}, heapBytes = heapLimit()): CallerLimits {
   const heapShare = (divisor: number) => Math.floor(heapBytes / divisor / MiB) * MiB;
   return {
     requestBufferBytes: configured.requestBufferBytes ?? Math.min(256 * MiB, heapShare(4)),

@@ -1,5 +1,6 @@
 /** Derives a member's heap size and data quota from the available memory. */
 import { totalmem } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
 
 const MiB = 1024 * 1024;
 
@@ -8,7 +9,7 @@ const heapShare = 0.6;
 /** The minimum heap size that a member needs to start. */
 const minHeapBytes = 128 * MiB;
 
-/** The part of V8's heap limit taken by the young generation, which holds no long-lived data. */
+/** The part of `heapLimit()` that stands for the young generation, which holds no long-lived data. */
 const youngGenerationBytes = 48 * MiB;
 /** Heap reserved for code, caches, connections and in-flight requests: a third of the heap, clamped to these bounds. */
 const minOverheadBytes = 40 * MiB;
@@ -60,7 +61,55 @@ export function withHeap(options: readonly string[], heapBytes: number, environm
   return isSpecified ? options : [...options, `--max-old-space-size=${heapBytes / MiB}`];
 }
 
-/** Returns the data quota in bytes (see core/machine/footprint.ts) for a given V8 heap limit. */
+/** The facts about a process that determine the size of its heap. */
+interface Runtime {
+  /** V8's `heap_size_limit`: the sum of both generations. */
+  readonly limit: number;
+  /** NODE_OPTIONS, followed by the options on the command line. */
+  readonly options: string;
+  readonly nodeMajor: number;
+  readonly memory: number;
+}
+
+function thisRuntime(): Runtime {
+  return {
+    limit: getHeapStatistics().heap_size_limit,
+    options: [process.env.NODE_OPTIONS ?? '', ...process.execArgv].join(' '),
+    nodeMajor: Number.parseInt(process.versions.node, 10),
+    memory: availableMemory(),
+  };
+}
+
+/**
+ * Returns the heap limit from which all memory budgets derive. V8's own figure includes a young generation of up to
+ * 192 MiB, depending on the Node.js version, so it can be more than twice the space for long-lived data.
+ */
+export function heapLimit(runtime = thisRuntime()): number {
+  return heapLimitFor(Math.min(runtime.limit, oldGenerationOf(runtime)));
+}
+
+/** Returns the `heapLimit()` of a process that is started with this --max-old-space-size, in bytes. */
+export function heapLimitFor(oldGenerationBytes: number): number {
+  return oldGenerationBytes + youngGenerationBytes;
+}
+
+/** V8 does not report the limit of either generation, so this follows the flags in their order of precedence. */
+function oldGenerationOf({ limit, options, nodeMajor, memory }: Runtime): number {
+  const flag = (name: string): number => {
+    const uses = options.replaceAll('_', '-').matchAll(new RegExp(`--${name}[= ]"?([\\d.]+)`, 'g'));
+    return Number([...uses].at(-1)?.[1] ?? 0);
+  };
+  const oldMiB = Math.floor((flag('max-old-space-size-percentage') * memory) / 100 / MiB) || flag('max-old-space-size');
+  if (oldMiB > 0) return oldMiB * MiB;
+  // The young generation is three semi-spaces, whose size V8 may round up to a power of two.
+  const semiSpaceMiB = flag('max-semi-space-size');
+  if (semiSpaceMiB > 0) return limit - 3 * 2 ** Math.ceil(Math.log2(semiSpaceMiB)) * MiB;
+  if (nodeMajor <= 22) return limit - youngGenerationBytes;
+  // Later versions size the young generation in proportion to the heap. This is an upper bound.
+  return limit - Math.max(youngGenerationBytes, Math.min(192 * MiB, limit / 5));
+}
+
+/** Returns the data quota in bytes (see core/machine/footprint.ts) for a given `heapLimit()`. */
 export function quotaOf(heapBytes: number): number {
   return Math.max(MiB, Math.floor(usableHeap(heapBytes) * dataShare));
 }

@@ -2,13 +2,13 @@
 
 import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
-import { getHeapStatistics } from 'node:v8';
 import { parseAddress } from '../base/address.js';
 import { present } from '../base/assert.js';
 import { type Component, every } from '../base/components.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { MemberId } from '../base/ids.js';
 import type { Log } from '../base/log.js';
+import { heapLimit } from '../base/memory.js';
 import { packageVersion } from '../base/package.js';
 import type { Release } from '../core/model/release.js';
 import { DivergedLog } from '../core/raft/accepted-loss.js';
@@ -52,7 +52,7 @@ const filesCheckMs = 5_000;
 const heartbeatTicks = 4;
 
 const clock = { now: () => performance.now(), wall: Date.now };
-const { heap_size_limit: heapBytes } = getHeapStatistics();
+const heapBytes = heapLimit();
 
 export interface MemberContext {
   readonly settings: Settings;

@@ -1,9 +1,9 @@
 /** Runs one member until a signal, its removal from the cluster, or a fatal failure. */
 
-import { getHeapStatistics } from 'node:v8';
 import { startInOrder, stopInReverse } from '../base/components.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
+import { heapLimit } from '../base/memory.js';
 import { openMemberTls } from '../net/tls/member-tls.js';
 import type { Verified } from '../storage/leveldb-files/open-files.js';
 import { assertNotOutdated } from '../storage/outdated.js';
@@ -58,7 +58,7 @@ export class Member {
 
   async run(): Promise<ExitCode> {
     const { settings, self, log, fail, onRemoved } = this;
-    const memoryBudget = holdingOf(settings.quotaBytes, getHeapStatistics().heap_size_limit);
+    const memoryBudget = holdingOf(settings.quotaBytes, heapLimit());
     const tls = settings.tls && openMemberTls(settings.tls, settings.clusterName, self.name, log);
     assertNotOutdated(self.dataDirectory);
     const opening = { onFatal: fail, verified: this.files };

@@ -1,8 +1,12 @@
-import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
 import {
   availableMemory,
+  heapLimit,
+  heapLimitFor,
   heapMiBFor,
   heapPerMember,
   maxStartupDataOf,
@@ -10,6 +14,7 @@ import {
   quotaOf,
   withHeap,
 } from '../../src/base/memory.js';
+import { freePorts } from '../support/ports.js';
 
 const MiB = 1024 ** 2;
 const GiB = 1024 * MiB;
@@ -60,4 +65,34 @@ test('Node.js accepts the garbage collector flags', () => {
 
 test.each(['deploy/systemd/quorate.service', 'deploy/Containerfile'])('%s passes the same flags', (file) => {
   expect(readFileSync(file, 'utf8').match(/--(?:no|heap)-[\w=-]+/g)).toEqual(memberGcFlags);
+});
+
+// The limits are those that each version reports.
+test.each([
+  [20, '--max-old-space-size=128', 176, 128],
+  [24, '--max-old-space-size=128', 320, 128],
+  [26, '"--max_old_space_size=128"', 224, 128],
+  [24, '--max-old-space-size=4000 --max-old-space-size=128', 320, 128],
+  [24, '--max-old-space-size-percentage=1 --max-old-space-size=4000', 355, 163],
+  [20, '--max-heap-size=512 --max-semi-space-size=64', 512, 320],
+  [20, '', 4144, 4096],
+  [24, '', 4288, 4096],
+])('Node.js %i with "%s" and a limit of %i MiB has %i MiB for long-lived data', (nodeMajor, options, limit, old) => {
+  expect(heapLimit({ limit: limit * MiB, options, nodeMajor, memory: 16 * GiB })).toBe(heapLimitFor(old * MiB));
+});
+
+test.each(['', '--max-semi-space-size=64'])('a member with a 128 MiB heap rejects a 150 MiB quota %s', async (flag) => {
+  const directory = mkdtempSync(path.join(tmpdir(), 'quorate-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const [client, peer] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  const settings = { cluster: 'small', quota: '150MiB', members: [{ name: 'n1', client, peer }] };
+  writeFileSync(path.join(directory, 'cluster.yml'), JSON.stringify(settings));
+  const ran = spawnSync(process.execPath, [path.resolve('dist/cli/main.js'), 'member', '--name', 'n1'], {
+    cwd: directory,
+    env: { ...process.env, NODE_OPTIONS: `--max-old-space-size=128 ${flag}` },
+    encoding: 'utf8',
+    timeout: 30_000,
+  });
+  expect(ran.stdout + ran.stderr).toMatch(/can hold only (89|90)/);
+  expect(ran.status).toBe(78);
 });

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { heapPerMember, maxStartupDataOf } from '../../../base/memory.js';
+import { heapLimitFor, heapPerMember, maxStartupDataOf } from '../../../base/memory.js';
 import { joinSettings } from '../../../member/settings/join.js';
 import { loadJoinFile } from '../../../member/settings/join-file.js';
 import { loadSettings, type Settings } from '../../../member/settings/settings.js';
@@ -51,7 +51,7 @@ Examples:
         name,
         data,
         ...(data === undefined && {
-          maxBytes: maxStartupDataOf(heapPerMember(name === undefined ? loaded.members.length : 1)),
+          maxBytes: maxStartupDataOf(heapLimitFor(heapPerMember(name === undefined ? loaded.members.length : 1))),
         }),
       });
       const { revision } = summary.state;
