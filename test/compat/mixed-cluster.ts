@@ -36,7 +36,7 @@ export class MixedCluster {
 
   /** Writes a settings file unless the directory already has one. */
   constructor(
-    private readonly versions: Versions,
+    readonly versions: Versions,
     readonly directory: string,
     readonly members: readonly MemberSettings[],
     settings: object = {},

@@ -18,6 +18,7 @@ import type { Version } from '../versions.js';
 const programs = [
   { name: 'surface', file: 'surface.js', since: '0.1.0' },
   { name: 'features', file: 'features.mjs', since: '0.2.0' },
+  { name: 'tenants', file: 'tenants.mjs', since: '0.3.0' },
 ];
 
 export async function client(play: Play): Promise<void> {

@@ -45,7 +45,8 @@ async function observe(versions: Versions, version: Version) {
   const session = new Session(command, cluster, 'n1');
   await createMasterKey(session);
   await cluster.up(version);
-  for (const step of [writeRecords, readRecords, ...Object.values(resumeSteps), callTheRest]) await step(session);
+  for (const step of [writeRecords, readRecords, ...Object.values(resumeSteps(versions.release)), callTheRest])
+    await step(session);
   const metrics = await request(session.address, { method: 'GET', path: '/metrics' });
   const openApi = await request(session.address, { method: 'GET', path: openApiPath });
   session.requests.push(`GET ${openApiPath}`);

@@ -50,7 +50,7 @@ export async function rolling({ versions, checks }: Play): Promise<void> {
   for (const { name } of members) await upgrade.replace(name, 'old');
   await checks.check('after the downgrade all members have the same state', () => cluster.expectSameState());
   if (session)
-    for (const [name, step] of Object.entries(resumeSteps))
+    for (const [name, step] of Object.entries(resumeSteps(versions.release)))
       await checks.check(`after the downgrade ${name}`, () => step(session));
   await cluster.down();
 }

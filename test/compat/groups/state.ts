@@ -45,7 +45,7 @@ export async function state({ versions, checks }: Play): Promise<void> {
     await expectDump(checks, what, contents, cluster.raw('n1'));
   };
   const expectUsable = async (what: string, cluster: MixedCluster) => {
-    for (const [name, step] of Object.entries(resumeSteps))
+    for (const [name, step] of Object.entries(resumeSteps(versions.release)))
       await checks.check(`${what}: ${name}`, () => step(sessionAt(cluster)));
   };
 

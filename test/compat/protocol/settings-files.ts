@@ -1,6 +1,7 @@
 /** Starts a member with cluster.yml files that use every key and value format of each release. */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { freeNacosPort } from '../../support/ports.js';
 import { certify } from '../certify.js';
 import { eventually, expectEqual } from '../checks.js';
 import type { Play } from '../group.js';
@@ -15,7 +16,7 @@ interface SettingsFile {
   /** The host on which to probe the client port for readiness. */
   readonly host: string;
   readonly data: string;
-  readonly text: (ports: readonly number[]) => string;
+  readonly text: (ports: readonly number[], nacosPort: number) => string;
 }
 
 const certifiedCluster = 'added';
@@ -91,6 +92,39 @@ secrets: {keys: other.keys}
 snapshots: {directory: snapshots, every: 1h, keep: 2}
 `,
   },
+  {
+    release: '0.3.0',
+    title: 'every added key',
+    ...{ member: 'n1', host: '127.0.0.1', data: 'data/n1' },
+    text: ([client, peer, xds], nacos) => `cluster: ${certifiedCluster}
+members:
+  - {name: n1, client: "127.0.0.1:${client}", peer: "127.0.0.1:${peer}", xds: "127.0.0.1:${xds}", nacos: "127.0.0.1:${nacos}"}
+tls: {xds: {clients: none, plain: [127.0.0.0/8]}}
+disk: {reserve: 16MiB, warning: off}
+limits:
+  requestBuffers: 64MiB
+  responseBuffers: auto
+  gatewayResponse: 8MiB
+  requestElements: 60000
+  watchMemory: 64MiB
+  connectionsPerAddress: 100
+  consulRecord: 64KiB
+  zookeeperRequest: 2MiB
+  zookeeperReply: 16MiB
+retention: {deletedDocuments: 30d}
+checks: {allow: [127.0.0.0/8], deny: [127.0.0.9], ports: [443, 8000-8999]}
+webhooks: {allow: [127.0.0.0/8], deny: [127.0.0.9], ports: [443]}
+etcd: {enabled: false}
+consul: {enabled: true, mounts: [{prefix: config/, namespace: prod}]}
+eureka: {enabled: false}
+apollo: {enabled: true, publicNamespaces: [infra/TEST1.db]}
+zookeeper: {enabled: true, discovery: [{path: /services, namespace: prod, format: spring}]}
+nacos: {namespace: prod, namespaces: {5f3c9a1e: staging}}
+xds: {advertise: "localhost:${xds}"}
+prometheus: {enabled: false}
+console: {enabled: false}
+`,
+  },
 ];
 
 export async function settingsFiles({ versions, checks }: Play): Promise<void> {
@@ -101,7 +135,7 @@ export async function settingsFiles({ versions, checks }: Play): Promise<void> {
     mkdirSync(directory, { recursive: true });
     const ports = await otherPorts(7);
     await certify(path.join(directory, 'certs'), certifiedCluster, [member]);
-    writeFileSync(path.join(directory, 'cluster.yml'), text(ports));
+    writeFileSync(path.join(directory, 'cluster.yml'), text(ports, await freeNacosPort()));
     await checks.check(`cluster.yml: ${title}`, async () => {
       const child = launch([...versions.new.command, 'member', '--name', member], { cwd: directory });
       const output = collect(child.stdout);

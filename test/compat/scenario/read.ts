@@ -36,6 +36,17 @@ const nativePaths = [
   'key?key=leased',
 ];
 
+const nativePathsSince030 = [
+  'webhooks',
+  'webhooks/chat?reveal=true',
+  'quotas',
+  'tokens',
+  'compare/hooked/prod',
+  'search/contents?q=blue',
+  'services/prod/routed/settings',
+  'source/prod/spring.json',
+];
+
 const consulPaths = [
   'agent/services',
   'agent/checks',
@@ -57,6 +68,7 @@ const znodes = ['/app', '/app/job-0000000000', '/app/owner', '/read-only', '/con
 
 export async function readRecords(session: Session): Promise<void> {
   for (const path of nativePaths) await session.http(`GET /api/v1/${path}`);
+  if (session.has('0.3.0')) for (const path of nativePathsSince030) await session.http(`GET /api/v1/${path}`);
   for (const path of consulPaths) await session.http(`GET /v1/${path}`);
   for (const path of eurekaPaths) await session.http(`GET /eureka/${path}`);
   await session.cli('token list --for ann --json');

@@ -28,6 +28,7 @@ const commandLines = [
 ];
 
 export async function callTheRest(session: Session): Promise<void> {
+  if (session.has('0.3.0')) await callAdditionsOf030(session);
   for (const line of commandLines) await session.cli(line);
   await session.cli('config put prod/web/bad.json {} --content-type application/json', { code: 4 });
   await session.cli('user delete nobody', { code: 3 });
@@ -54,4 +55,35 @@ export async function callTheRest(session: Session): Promise<void> {
   await session.http('DELETE /v1/kv/txn');
   await session.http('PUT /v1/agent/check/deregister/disk');
   await session.http('DELETE /eureka/apps/BILLING/b1');
+}
+
+async function callAdditionsOf030(session: Session): Promise<void> {
+  await session.http('PUT /api/v1/key', { key: 'raw/a', value: { text: 'x' } });
+  for (const line of [
+    'kv put raw/b x',
+    'kv get raw/a',
+    'kv ls raw/',
+    'quota list',
+    'webhook list',
+    'config search blue',
+  ])
+    await session.cli(`${line} --json`);
+  await session.http('DELETE /api/v1/key', { key: 'raw/a' });
+  await session.http('DELETE /api/v1/keys', { prefix: 'raw/' });
+
+  await session.http('POST /api/v1/purge/prod', { key: 'deleted' });
+  await session.http('POST /api/v1/releases/prod/preview', { changes: [{ key: 'plain', value: { text: 'x' } }] });
+  await session.http('POST /api/v1/releases/prod/candidates', { keys: ['plain'] });
+
+  await session.http('POST /api/v1/roles', { role: 'hosts' });
+  for (const method of ['POST', 'DELETE'])
+    await session.http(`${method} /api/v1/roles/hosts/grants`, { grants: ['node write *'] });
+  await session.http('DELETE /api/v1/roles/hosts', {});
+  await session.http('POST /api/v1/tokens', { user: 'ann', name: 'laptop' });
+  await session.http('DELETE /api/v1/tokens/ann/laptop', {});
+
+  await session.http('GET /api/v1/usage?by=namespace&limit=1');
+  await session.http('DELETE /api/v1/quotas/namespace', { name: 'small' });
+  for (const action of ['test', 'skip']) await session.http(`POST /api/v1/webhooks/chat/${action}`, {});
+  await session.http('DELETE /api/v1/webhooks/chat', {});
 }

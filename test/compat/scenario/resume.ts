@@ -6,10 +6,42 @@ import { Mode } from '../../protocols/zookeeper/calls.js';
 import { Client } from '../../protocols/zookeeper/client.js';
 import { expectEqual } from '../checks.js';
 import { expectContains } from '../difference.js';
+import { isAtLeast, type Release } from '../releases.js';
 import type { Session } from './session.js';
 import { json, password, secret } from './write.js';
 
-export const resumeSteps: Readonly<Record<string, (session: Session) => Promise<void>>> = {
+type Steps = Readonly<Record<string, (session: Session) => Promise<void>>>;
+
+export function resumeSteps(release: Release): Steps {
+  return isAtLeast(release, '0.3.0') ? { ...stepsSince030, ...steps } : steps;
+}
+
+const stepsSince030: Steps = {
+  async 'a quota rejects one more document'(session) {
+    const rejected = await session.http('PUT /api/v1/documents/small/second', json({}), { status: 429 });
+    expectContains(rejected, { reason: 'QUOTA_EXCEEDED' });
+  },
+
+  async 'a webhook adds to its backlog'(session) {
+    await session.http('PUT /api/v1/documents/hooked/second', json({}));
+    expectContains(await session.http('GET /api/v1/webhooks'), { webhooks: [{ backlog: 2 }] });
+  },
+
+  async 'a put without routing keeps the traffic split'(session) {
+    await session.http('PUT /api/v1/services/prod/routed/settings', { policy: 'least_request' });
+    expectContains(await session.http('GET /api/v1/services/prod/routed/settings'), {
+      routing: { split: [{ version: 'v2', percent: 5 }] },
+    });
+  },
+
+  async "a layer is still merged with Spring's rules"(session) {
+    await session.http('PUT /api/v1/documents/shared/spring.json', json({ pool: { 'max-size': 1, idle: 3 } }));
+    const merged = await session.http('GET /api/v1/config/prod/spring.json');
+    expectEqual(JSON.stringify(merged).match(/\d/g)?.sort(), ['2', '3']);
+  },
+};
+
+const steps: Steps = {
   async 'a schema rejects an invalid document'(session) {
     const rejected = await session.http('PUT /api/v1/documents/prod/web/bad.json', json({ limit: 'x' }), {
       status: 412,

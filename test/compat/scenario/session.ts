@@ -6,6 +6,7 @@ import { wordsOf } from '../cli/command-line.js';
 import type { MixedCluster } from '../mixed-cluster.js';
 import { run } from '../processes.js';
 import { request } from '../protocol/request.js';
+import { isAtLeast } from '../releases.js';
 
 interface HttpOptions {
   readonly status?: number;
@@ -62,6 +63,11 @@ export class Session {
     // Output without --json is for people, and may change.
     if (line.includes('--json')) this.note(`quorate ${line}`, parsed);
     return parsed;
+  }
+
+  /** Whether the release under test has the features of `version`. */
+  has(version: string): boolean {
+    return isAtLeast(this.cluster.versions.release, version);
   }
 
   /** Writes a file to the directory in which command lines run. */

@@ -20,6 +20,7 @@ export function json(value: object) {
 export async function writeRecords(session: Session): Promise<void> {
   for (const write of [documents, secrets, releases, proposals, users, services, etcd, consul, eureka, zooKeeper])
     await write(session);
+  if (session.has('0.3.0')) for (const write of [webhooks, quotas, routing, springLayers, sasl]) await write(session);
 }
 
 /** Call it before the members start, so that they all load the key. */
@@ -137,4 +138,37 @@ async function zooKeeper(session: Session): Promise<void> {
     // Disconnect without closing the session, so that its ephemeral node stays.
     client.wire.socket.destroy();
   }
+}
+
+/** The webhook is paused before its first event, so that its backlog stays. */
+async function webhooks(session: Session): Promise<void> {
+  const settings = { name: 'chat', url: 'http://127.0.0.1:1/hook', events: ['config.*'], namespaces: ['hooked'] };
+  await session.http('POST /api/v1/webhooks', settings);
+  await session.http('PUT /api/v1/webhooks/chat', { paused: true });
+  await session.http('POST /api/v1/documents/hooked', { changes: [{ key: 'first', value: { text: 'x' } }] });
+}
+
+async function quotas(session: Session): Promise<void> {
+  await session.http('PUT /api/v1/quotas/namespace', { name: 'small', limits: { documents: 1 } });
+  await session.http('PUT /api/v1/quotas/user', { name: 'ann', limits: { leases: 10 } });
+  await session.http('POST /api/v1/copy/hooked/small', {
+    documents: [{ key: 'first', sourceVersion: 1, targetVersion: 0 }],
+  });
+}
+
+async function routing(session: Session): Promise<void> {
+  await session.http('PUT /api/v1/services/prod/routed/settings', {
+    routing: { hashHeader: 'x-user', split: [{ version: 'v2', percent: 5 }] },
+  });
+}
+
+async function springLayers(session: Session): Promise<void> {
+  session.writeFile('own.json', '{"pool":{"maxSize":2}}');
+  await session.http('PUT /api/v1/documents/shared/spring.json', json({ pool: { 'max-size': 1, idle: 1 } }));
+  await session.cli('config put prod/spring.json --file own.json --layer shared/spring.json --merge spring --json');
+}
+
+async function sasl(session: Session): Promise<void> {
+  session.writeFile('sasl', `sasl ${password}`);
+  await session.cli('user sasl-password ann --new-password-file sasl --json');
 }

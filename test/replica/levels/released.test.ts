@@ -6,19 +6,22 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { index, term } from '../../../src/base/ids.js';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
+import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
 import { boundsAt } from '../../../src/core/machine/bounds.js';
 import type { Entry } from '../../../src/core/raft/types.js';
 import { releases } from '../../compat/releases.js';
 import { type Replayed, replay } from './replay.js';
 
-const levels = [...new Set(releases.map(({ level }) => level))];
+const highestLevels = [...new Set(releases.map(({ level }) => level))];
+const frozen = Math.max(...highestLevels);
+/** Levels 2 to 8 have no recordings of their own. */
+const levels = [1, ...Array.from({ length: frozen - 8 }, (_, i) => 9 + i)];
 /**
  * Each recording was made by record.ts with the first release of its feature level. The random commands cover level 1,
  * and the scenario covers later features.
  */
 const recordings = levels.flatMap((level) =>
-  level === 1 ? ['level-1'] : [`level-${level}`, `level-${level}-scenario`],
+  level > 1 && highestLevels.includes(level) ? [`level-${level}`, `level-${level}-scenario`] : [`level-${level}`],
 );
 
 interface Recorded {
@@ -61,4 +64,24 @@ test.each(levels)('the limits of feature level %i are unchanged', (level) => {
     webhookOutages: 10_000,
   });
   expect(KNOWN_LEVEL).toBeGreaterThanOrEqual(level);
+});
+
+test('no feature is added to a released level, or moved from one', () => {
+  const featuresOf = (level: number) => Object.entries(since).flatMap(([name, at]) => (at === level ? [name] : []));
+  expect(Array.from({ length: frozen }, (_, i) => `${i + 1}: ${featuresOf(i + 1).join(' ')}`)).toEqual([
+    '1: first',
+    '2: level deferredSelfPreservation statusOverrides instanceTakeover noSpace tlsChecks ownedRecords users peerQueries',
+    '3: schemas',
+    '4: releases',
+    '5: canaryAnalysis',
+    '6: layers',
+    '7: proposals',
+    '8: secrets',
+    '9: znodes',
+    '10: stableHistory canaryAccuracy springMerge stickyContentType masterKeyAlarm',
+    '11: leaseOwners registryTxn checkOptions',
+    '12: agents',
+    '13: quotas serviceRouting readReplicas',
+    '14: logout webhooks sasl importedZxids releaseTargets lockoutCheck zookeeperDiscovery',
+  ]);
 });
