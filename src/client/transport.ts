@@ -1,7 +1,7 @@
 /**
  * The transport interface for calls to one member. Applications use grpc-js (grpc-js-transport.ts). The CLI uses a
  * lighter transport, because loading grpc-js and making one call adds nearly twice Node's own startup time.
- * test/client/transport.test.ts tests both against this contract.
+ * test/client/transport.long.test.ts tests both against this contract.
  */
 import type { SentMetadata } from '../net/grpc/call-headers.js';
 import type { Method } from '../wire/proto/schema.js';

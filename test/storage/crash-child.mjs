@@ -1,5 +1,5 @@
 /**
- * The process that crash.test.ts kills. It writes to the store forever and prints the expected state before each write
+ * The process that crash.long.test.ts kills. It writes to the store forever and prints the expected state before each write
  * ("try") and after it completes ("done"). All data is a function of index and term, so the next process can verify it.
  * Arguments: the directory, the seed, and a JSON array of the allowed initial states.
  */

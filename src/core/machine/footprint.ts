@@ -3,7 +3,7 @@
  * is the key and version index, the leases, and the per-instance state for health checks and DNS.
  *
  * The size is computed from record counts and never measured, so all members get the same number at the same log index,
- * even after a restart. The costs are upper bounds measured with 64-bit Node 20. test/core/machine/footprint.test.ts
+ * even after a restart. The costs are upper bounds measured with 64-bit Node 20. test/core/machine/footprint.isolated.long.test.ts
  * checks them against V8's real usage.
  *
  * Never raise these flat charges: an upgrade would push a nearly full cluster over its quota. Large records pay extra

@@ -1,5 +1,5 @@
 /**
- * Checks the recording that test/protocols/eureka/sloppy.test.ts uses against a real Eureka. `-- --update` records it
+ * Checks the recording that test/protocols/eureka/sloppy.long.test.ts uses against a real Eureka. `-- --update` records it
  * again.
  */
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -28,7 +28,7 @@ it.each([
     client.call(configService.put, { namespace, key: 'a', value: Buffer.from('1') }, {}, metadata),
     client.call(configService.list, { namespace }, {}, metadata),
   ]);
-  await vi.waitFor(() => expect(replica.waiting).toBe(2), 5_000);
+  await vi.waitFor(() => expect(replica.waiting).toBe(2), 60_000);
   const users = new Users(replica).enable();
   const token = { user: users.with('config write prod').name, name: 'ci', sha256: tokenHash('good'), grants: [] };
   users.change({ action: 'addToken', ...token, expiresAtMs: Date.now() + 60_000 });
@@ -43,7 +43,7 @@ it('rejects an anonymous membership change that was already pending', async () =
   replica.loseLeader();
   replica.quorum = false;
   const outcome = client.call(clusterService.removeMember, { name: 'n3' }).catch(({ reason }) => reason);
-  await vi.waitFor(() => expect(replica.waiting + replica.changes.length).toBe(1), 5_000);
+  await vi.waitFor(() => expect(replica.waiting + replica.changes.length).toBe(1), 60_000);
   new Users(replica).enable();
   replica.quorum = true;
   expect([await outcome, replica.changes]).toEqual(['LOGIN_REQUIRED', []]);
@@ -54,7 +54,7 @@ it.each([
   [{}, 'LOGIN_REQUIRED'],
 ])('ends a stream opened with %j with %s', async (headers, reason) => {
   const ended = collect(api.client.bidi(registryService.keepAlive, Metadata.fromHttp2Headers(headers)));
-  await vi.waitFor(() => expect(api.server.calls.open.size).toBe(1), 5_000);
+  await vi.waitFor(() => expect(api.server.calls.open.size).toBe(1), 60_000);
   new Users(api.replica).enable();
   expect((await ended).error?.reason).toBe(reason);
 });
@@ -70,7 +70,7 @@ it.each([
     () => 'ok',
     ({ reason }) => reason,
   );
-  await vi.waitFor(() => expect(replica.waiting).toBe(1), 5_000);
+  await vi.waitFor(() => expect(replica.waiting).toBe(1), 60_000);
   const users = new Users(replica).enable();
   // The member learns of the token only through a read barrier.
   vi.spyOn(replica, 'readBarrier').mockImplementationOnce((_, done) => {

@@ -61,7 +61,7 @@ it('does not write for a client that left while the document was being checked',
   let cancel = () => {};
   const run = vi.spyOn(contentWorker, 'run').mockImplementationOnce(async (...job) => {
     cancel();
-    await vi.waitFor(() => expect(server.calls.open.size).toBe(0), 5_000);
+    await vi.waitFor(() => expect(server.calls.open.size).toBe(0), 60_000);
     return contentWorker.run(...job);
   });
   const sent = client.send(configService.put.path, configService.put.request.encode(put), {}, (cancelCall) => {

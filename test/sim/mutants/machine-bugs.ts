@@ -308,7 +308,7 @@ export const machineBugs: readonly Mutant[] = [
     ],
     seeds: 0,
     unit: {
-      test: 'test/core/machine/rebuild.test.ts',
+      test: 'test/core/machine/rebuild.long.test.ts',
       because: 'a run has fewer keys than one entry scrubs',
     },
   },

@@ -245,7 +245,7 @@ export const watchBugs: readonly Mutant[] = [
     ],
     seeds: 0,
     unit: {
-      test: 'test/storage/memory.test.ts',
+      test: 'test/storage/memory.long.test.ts',
       because: 'one history read returns 256 KiB, which is more than a run writes',
     },
   },

@@ -19,7 +19,7 @@ import {
 import { grpc, http, type Row } from './row.js';
 
 const value = Buffer.from('1');
-/** Permissions on an existing release are tested in test/server/config/releases.test.ts. */
+/** Permissions on an existing release are tested in test/server/config/releases.long.test.ts. */
 export const noRelease = { fails: /has no release/, lists: true } as const;
 /** Permissions on an existing proposal are tested in test/server/config/review.test.ts. */
 export const noProposal = { fails: /proposal \d+ does not exist/, lists: true } as const;

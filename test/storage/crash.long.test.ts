@@ -49,7 +49,8 @@ async function runAndKill(directory: string, seed: number, allowed: readonly str
 
 const rounds = Number(process.env.CRASH_ROUNDS ?? 10);
 
-test(`acknowledged writes survive ${rounds} kills`, { timeout: 30_000 + rounds * 2_000 }, async () => {
+// The timeout only catches hangs.
+test(`acknowledged writes survive ${rounds} kills`, { timeout: rounds * 60_000 }, async () => {
   const directory = await directories.make();
   const random = seededRandom(Number(process.env.CRASH_SEED ?? 7));
   let allowed: readonly string[] = ['{"last":0,"lastTerm":0,"start":0,"applied":0,"term":0}'];

@@ -56,7 +56,7 @@ describe('under load', () => {
   });
 });
 
-describe('members', { timeout: 60_000 }, () => {
+describe('members', () => {
   it('stop when removed, the leader after a handover, and the last voter cannot be removed', async () => {
     cluster = await TestCluster.start();
     const client = cluster.client();

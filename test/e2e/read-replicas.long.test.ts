@@ -51,7 +51,7 @@ beforeAll(async () => {
     await client.registry.view('prod', 'checked').ready();
     received.push(await follow(client));
   }
-}, 60_000);
+});
 
 afterAll(async () => {
   await Promise.all([admin, ...clients].map((client) => client.close()));
@@ -104,7 +104,7 @@ it('a plain learner gets no clients and no checks', async () => {
   expect(await subscribersOnLearner()).toBe(0);
 });
 
-it('a read replica gets its share of both, and drains and adoption see its clients', { timeout: 60_000 }, async () => {
+it('a read replica gets its share of both, and drains and adoption see its clients', async () => {
   await admin.cluster.setReadReplica('r1', true);
   await untilShared();
   await untilCheckers('n1,r1');
@@ -129,7 +129,7 @@ it('the voter takes over from a killed replica, which is one again after its res
   await expectNothingLost();
 });
 
-it('a replica that is cut off ends its streams and rejects even stale reads', { timeout: 60_000 }, async () => {
+it('a replica that is cut off ends its streams and rejects even stale reads', async () => {
   const replica = cluster.pinned('r1');
   const read = () => replica.config.get(document, { consistency: 'serializable', timeoutMs: 200 }).catch(() => false);
   await cluster.signal('n1', 'SIGSTOP');
@@ -141,7 +141,7 @@ it('a replica that is cut off ends its streams and rejects even stale reads', { 
   await expectNothingLost();
 });
 
-it('clients and checks leave a learner that is unmarked, also during a release', { timeout: 60_000 }, async () => {
+it('clients and checks leave a learner that is unmarked, also during a release', async () => {
   await admin.config.put('prod/flag', 'old');
   const views = clients.map(({ config }) => config.view({ namespace: 'prod', key: 'flag' }));
   await Promise.all(views.map((view) => view.ready()));

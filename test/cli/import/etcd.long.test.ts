@@ -120,12 +120,12 @@ const sources = [
   ...(missingEtcd() ? [] : [{ name: 'etcd', startSource: () => EtcdCluster.start(1) }]),
 ];
 
-describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
+describe.each(sources)('from $name', ({ startSource }) => {
   let source: Awaited<ReturnType<typeof startSource>>;
   beforeAll(async () => {
     source = await startSource();
     sourceClient = new Side(source.endpoints[0] ?? '');
-  }, 60_000);
+  });
   afterAll(async () => {
     sourceClient.server.close();
     await source.stop();

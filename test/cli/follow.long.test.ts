@@ -48,5 +48,5 @@ describe('on an idle cluster', () => {
     const lines = ['config watch prod', 'config watch prod --json', 'service watch prod', 'service watch prod --json'];
     for (const result of await Promise.all(lines.map((line) => quorate(line, { interrupted: () => signal }))))
       expect(result).toEqual({ code: 0, errors: '', output: expect.not.stringContaining('progress') });
-  }, 20_000);
+  });
 });

@@ -1,0 +1,61 @@
+/**
+ * Summarizes a run of the pipeline: `node .ci/report.mjs DIRECTORY STEP…`. Each named step must have left STEP.json in
+ * the directory, as a Vitest report or as `{ passed, failed }`. Any step that failed has left STEP.failed.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+
+const [directory, ...names] = process.argv.slice(2);
+
+function readStep(name) {
+  try {
+    const report = JSON.parse(readFileSync(path.join(directory, `${name}.json`), 'utf8'));
+    const { passed = report.numPassedTests, failed = report.numFailedTests, testResults = [] } = report;
+    const files = testResults.map((file) => ({ ...file, name: path.relative('.', file.name) }));
+    return { passed, failed: failed || Number(passed === 0), files };
+  } catch {
+    return { passed: 0, failed: 1, files: [] };
+  }
+}
+
+function printList(title, lines) {
+  console.log([title, ...lines].join('\n  '));
+}
+
+const steps = new Map(names.map((name) => [name, readStep(name)]));
+// An uncaught error can fail a step without failing any of its tests.
+for (const { name, ext } of readdirSync(directory).map(path.parse))
+  if (ext === '.failed' && !steps.get(name)?.failed) steps.set(name, { ...readStep(name), failed: 1 });
+
+const files = [...steps.values()].flatMap((step) => step.files);
+const seconds = ({ startTime, endTime }) => Math.round((endTime - startTime) / 1000);
+const slowest = files.toSorted((a, b) => seconds(b) - seconds(a)).slice(0, 20);
+printList(
+  'slowest test files:',
+  slowest.map((file) => `${seconds(file)} s ${file.name}`),
+);
+
+const testsWhere = (matches) =>
+  files.flatMap(({ name, assertionResults }) =>
+    assertionResults.filter(({ status }) => matches(status)).map(({ fullName }) => `${name}: ${fullName}`),
+  );
+const skipped = new Set(testsWhere((status) => status !== 'passed' && status !== 'failed'));
+printList(`skipped tests: ${skipped.size}`, [...skipped].sort());
+const failures = testsWhere((status) => status === 'failed');
+if (failures.length > 0) printList('failed tests:', failures);
+
+// A file that no Vitest project matches would otherwise go unnoticed.
+const ran = new Set(files.map(({ name }) => name));
+const missed = readdirSync('test', { recursive: true })
+  .map((file) => path.join('test', file))
+  .filter((file) => file.endsWith('.test.ts') && !file.includes('node_modules') && !ran.has(file));
+if (missed.length > 0) printList('test files that did not run:', missed);
+
+printList(
+  'steps (passed/failed):',
+  [...steps].map(([name, { passed, failed }]) => `${name}: ${passed}/${failed}`),
+);
+const total = (count) => [...steps.values()].reduce((sum, step) => sum + step[count], 0);
+const failed = total('failed') + missed.length;
+console.log(`${total('passed')} passed, ${failed} failed`);
+process.exitCode = failed === 0 ? 0 : 1;
