@@ -35,6 +35,9 @@ export async function installRelease(parent: string, release: Release, checkout:
   const directory = path.join(work, 'old');
   mkdirSync(directory, { recursive: true });
   symlinkSync(await releasedModules(release), path.join(directory, 'node_modules'));
+  // The programs import zod, which releases from 0.3.0 on bundle instead of installing.
+  mkdirSync(path.join(work, 'node_modules'));
+  symlinkSync(path.join(root, 'node_modules/zod'), path.join(work, 'node_modules/zod'));
   const old = installedIn(directory);
   return { release, work, old, new: checkout, methods: new OldMethods(path.join(old.packageDirectory, 'proto')) };
 }

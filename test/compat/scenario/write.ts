@@ -163,9 +163,9 @@ async function routing(session: Session): Promise<void> {
 }
 
 async function springLayers(session: Session): Promise<void> {
-  session.writeFile('own.json', '{"pool":{"maxSize":2}}');
+  await session.http('PUT /api/v1/documents/prod/spring.json', json({ pool: { maxSize: 2 } }));
   await session.http('PUT /api/v1/documents/shared/spring.json', json({ pool: { 'max-size': 1, idle: 1 } }));
-  await session.cli('config put prod/spring.json --file own.json --layer shared/spring.json --merge spring --json');
+  await session.cli('config layers prod/spring.json shared/spring.json --merge spring --json');
 }
 
 async function sasl(session: Session): Promise<void> {
