@@ -1,4 +1,4 @@
-/** A member of a release does not check its own key file, so upgraded members raise the alarm for it. */
+/** A member of 0.2.0 does not check its own key file, so upgraded members raise the alarm for it. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { withNewKey } from '../../../src/server/secrets/key-file.js';
@@ -11,6 +11,7 @@ interface Status {
 }
 
 export async function masterKey({ versions, checks }: Play): Promise<void> {
+  if (versions.release.version !== '0.2.0') return;
   const directory = path.join(versions.work, 'master-key');
   const cluster = new MixedCluster(versions, directory, await membersOnFreePorts());
   const file = (name: string) => path.join(directory, name);
