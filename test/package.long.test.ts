@@ -54,7 +54,9 @@ test('the server is published only in the bundle, in one format', () => {
   const files = published();
   expect(files).toEqual(expect.arrayContaining(['bin/quorate.cjs', 'cli/main.js', 'client/index.js']));
   expect(files.filter((file) => !/^(?:base|bin|client|console|net|testing|wire)\//.test(file))).toEqual([
+    'LICENSES.txt',
     'cli/main.js',
+    'sbom.cdx.json',
   ]);
   expect(files.filter((file) => file.endsWith('.map'))).toEqual([]);
   expect(files.filter((file) => /\bLevelStore ?= ?class\b/.test(text(`dist/${file}`)))).toHaveLength(1);

@@ -6,7 +6,10 @@ import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { root } from './project.mjs';
+import { installedPackages, nativeLibraries } from './components.mjs';
+import { licensesOf } from './licenses.mjs';
+import { manifest, root } from './project.mjs';
+import { sbomOf } from './sbom.mjs';
 import { shippedFiles } from './shipped.mjs';
 
 /** The steps, in order. `reads` and `makes` are files or directories; `state` is the tool's incremental build file. */
@@ -27,6 +30,11 @@ const steps = {
     reads: ['src'],
     makes: ['dist/cli/main.js', 'dist/bin'],
     run: () => node('tools/bundle.mjs'),
+  },
+  sbom: {
+    reads: ['dist/bin/packages.json', 'dist/console/packages.json'],
+    makes: ['dist/sbom.cdx.json', 'dist/LICENSES.txt'],
+    run: listComponents,
   },
   published: { reads: ['src'], makes: ['dist/.npmignore'], run: listPublishedFiles },
 };
@@ -52,6 +60,19 @@ function generateTypes() {
   node('tools/definitions.mjs', 'nacos', 'camel', ...protos('proto/nacos'));
   node('tools/definitions.mjs', 'xds', 'camel', ...protos('proto/xds'));
   node('tools/definitions.mjs', 'reflection', 'camel', ...protos('proto/grpc/reflection/v1'));
+}
+
+function listComponents() {
+  const bundledIn = (folder) => JSON.parse(readFileSync(`dist/${folder}/packages.json`, 'utf8'));
+  const native = nativeLibraries();
+  const dependency = installedPackages(Object.keys(manifest.dependencies));
+  const heading = `The binaries of the classic-level package contain these libraries. See bin/LICENSES.txt and
+console/LICENSES.txt for the bundled packages. Each package in node_modules has its own license file.`;
+  writeFileSync('dist/LICENSES.txt', licensesOf(native, heading));
+  // Only a check: the archive ships these packages with their own license files.
+  licensesOf(dependency);
+  const parts = { server: bundledIn('bin'), console: bundledIn('console'), native, dependency };
+  writeFileSync('dist/sbom.cdx.json', sbomOf(manifest, parts));
 }
 
 /** Makes `npm pack` skip everything else in `dist`. */

@@ -6,6 +6,7 @@
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { build, transform } from 'esbuild';
+import { bundledPackages } from './components.mjs';
 import { licensesOf } from './licenses.mjs';
 import { manifest, root } from './project.mjs';
 
@@ -45,9 +46,11 @@ async function bundle() {
     `${name}.js`,
     await threadLauncher(chunkOf(source)),
   ]);
+  const packages = bundledPackages(Object.keys(metafile.inputs));
   const files = [
     ...(await Promise.all([...scripts, ...threadFiles])),
-    ['LICENSES.txt', licensesOf(Object.keys(metafile.inputs))],
+    ['LICENSES.txt', licensesOf(packages)],
+    ['packages.json', JSON.stringify(packages)],
     ['quorate.cjs', await mainLauncher(chunkOf('src/cli/start.ts'))],
     // Service units and scripts refer to this path. It is an ES module, and so starts slightly slower.
     [

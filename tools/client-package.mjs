@@ -6,8 +6,10 @@ import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { builtinModules } from 'node:module';
 import path from 'node:path';
 import { build } from 'esbuild';
+import { bundledPackages, installedPackages } from './components.mjs';
 import { licensesOf } from './licenses.mjs';
 import { manifest, npm, root } from './project.mjs';
+import { sbomOf } from './sbom.mjs';
 import { dist, withImports } from './shipped.mjs';
 
 const name = 'quorate-client';
@@ -70,7 +72,8 @@ const { metafile } = await build({
   metafile: true,
   logLevel: 'warning',
 });
-write('dist/client/LICENSES.txt', licensesOf(Object.keys(metafile.inputs)));
+const bundled = bundledPackages(Object.keys(metafile.inputs));
+write('dist/client/LICENSES.txt', licensesOf(bundled));
 
 for (const file of withImports(entryPoints.map(({ types }) => path.posix.relative('dist', types)))) {
   // Generated types take only `Long` from proto-loader, which is not a dependency here.
@@ -89,6 +92,7 @@ const clientManifest = {
   dependencies: Object.fromEntries(dependencies.map((each) => [each, manifest.dependencies[each]])),
 };
 write('package.json', `${JSON.stringify(clientManifest, undefined, 2)}\n`);
+write('dist/sbom.cdx.json', sbomOf(clientManifest, { client: bundled, dependency: installedPackages(dependencies) }));
 write('README.md', readme);
 cpSync(path.join(root, 'LICENSE'), path.join(target, 'LICENSE'));
 process.stdout.write(npm(['pack', target, '--loglevel=error'], process.cwd()));

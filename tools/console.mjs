@@ -6,6 +6,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
+import { bundledPackages } from './components.mjs';
 import { licensesOf } from './licenses.mjs';
 import { root } from './project.mjs';
 
@@ -70,4 +71,6 @@ const page = readFileSync(path.join(root, source, 'index.html'), 'utf8')
   .replace(/"\.\/([^"]+)"/g, (_, entry) => `"${urls[entry]}"`)
   .replace('</head>', `${preloads.join('')}</head>`);
 write(new Map([...plain.files, ...app.files, ['index.html', page]]));
-writeFileSync(path.join(target, 'LICENSES.txt'), licensesOf(app.inputs));
+const packages = bundledPackages([...plain.inputs, ...app.inputs]);
+writeFileSync(path.join(target, 'LICENSES.txt'), licensesOf(packages));
+writeFileSync(path.join(target, 'packages.json'), JSON.stringify(packages));

@@ -35,6 +35,8 @@ export function shippedFiles() {
   const testing = ['testing/index.js', 'testing/index.d.ts', 'testing/reaper.js'];
   return [
     ...withImports([...client, ...testing, 'bin/quorate.cjs', 'bin/reading-thread.js', 'bin/content-thread.js']),
+    'LICENSES.txt',
+    'sbom.cdx.json',
     'bin/LICENSES.txt',
     'cli/main.js',
     ...filesIn('console').filter((file) => /\.(?:gz|txt)$/.test(file)),

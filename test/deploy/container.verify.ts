@@ -1,5 +1,6 @@
 /** Runs the image of deploy/Containerfile on three hosts, with the commands of docs/operations/deploy.md. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { schemaErrors } from '../install/sbom.js';
 import { Hosts } from '../support/hosts.js';
 import { Desk } from './desk.js';
 import { underLoad } from './load.js';
@@ -49,6 +50,12 @@ test('the image adds little to its base and does not run as root', async () => {
   console.log(`${Math.round(added / 1e6)} MB on top of the base`);
   expect(added).toBeLessThan(60e6);
   expect(await podman('exec', 'n1', 'id', '-u')).toBe('10001\n');
+});
+
+test('the image has the SBOM and the licenses of the native libraries', async () => {
+  const read = (file: string) => podman('exec', 'n1', 'cat', `/opt/quorate/dist/${file}`);
+  expect(schemaErrors(JSON.parse(await read('sbom.cdx.json')))).toEqual([]);
+  expect(await read('LICENSES.txt')).toMatch(/^leveldb .*^snappy /ms);
 });
 
 test('SIGTERM stops the leader gracefully, and it restarts with its volume', async () => {

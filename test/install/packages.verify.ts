@@ -9,6 +9,7 @@ import { collect, hasEnded, launch, runOrThrow, stop } from '../compat/processes
 import { Page, root } from '../docs/page.js';
 import { until } from '../support/until.js';
 import { InstalledCluster } from './cluster.js';
+import { expectAuditable } from './sbom.js';
 import { installedSize } from './size.js';
 
 const work = mkdtempSync(path.join(tmpdir(), 'quorate-install-'));
@@ -140,6 +141,7 @@ async function expectDemosToRun(project: string): Promise<void> {
 for (const source of ['npm pack', 'a git URL'] as const) {
   test(`quorate from ${source}, as a library`, async () => {
     const project = await projectWith(`quorate from ${source}`, sources[source]);
+    expectAuditable(path.join(project, 'node_modules/quorate'), 'quorate');
     const cluster = await startCluster(path.join(project, 'node_modules/.bin/quorate'));
     await expectLibraryToWork(project, 'quorate', cluster);
     await expectServerToWork(cluster);
@@ -168,6 +170,7 @@ test.each([
   );
   expect(Object.keys(dependencies)).toEqual(['@grpc/grpc-js', 'protobufjs']);
   expect(Object.keys(exports)).toEqual(['.', './grpc', './parsers']);
+  expectAuditable(path.join(project, 'node_modules', name), 'quorate-client');
   const licenses = readFileSync(path.join(project, 'node_modules', name, 'dist/client/LICENSES.txt'), 'utf8');
   expect(licenses.match(/^\S+(?= \d+\.\d+\.\d+ \()/gm)).toEqual(['smol-toml', 'yaml']);
   await expectLibraryToWork(project, name, await startCluster(path.join(root, 'dist/bin/quorate.cjs')));
@@ -184,6 +187,7 @@ test.each(['tar', 'bsdtar'])('the archive, built with %s', async (tar) => {
   const listing = (await runOrThrow(['tar', '-tvzf', archive])).trim().split('\n');
   expect(listing.filter((line) => !line.includes(' 0/0 ') || /classic-level\/deps|\.map$/.test(line))).toEqual([]);
   await runOrThrow(['tar', '-xzf', archive, '--strip-components=1'], { cwd: directory });
+  expectAuditable(directory, 'quorate');
   const cluster = await startCluster(path.join(directory, 'dist/cli/main.js'));
   await expectExampleToRun(directory, 'quorate', cluster);
   await expectServerToWork(cluster);
