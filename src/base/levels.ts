@@ -107,6 +107,13 @@ export const since = {
   lockoutCheck: 14,
   /** Znodes under the base paths of `zookeeper.discovery` and service instances are derived from each other. */
   zookeeperDiscovery: 14,
+  /**
+   * An instance records that its checks have never passed. Self-preservation does not put such an instance into service,
+   * and does not count the expiry of a withdrawn one.
+   */
+  instanceConditions: 15,
+  /** Several processes can share one instance, which stays registered while one of them lives. */
+  sharedInstances: 15,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -10,8 +10,9 @@
  * `trafficShares` combines steps 3 and 4 for clients that only take a weight per instance.
  */
 import type { PolicyName } from './balancing-policy.js';
+import { conditionOf, isInService, type Vitals } from './condition.js';
 
-/** Panic threshold: health checks are ignored if less than this fraction of the UP instances is passing. */
+/** Panic threshold: health checks are ignored if less than this fraction of the instances is still in service. */
 const panicThreshold = 0.5;
 
 /** The overprovisioning factor. Traffic spills over once a zone's capacity is below an even share divided by this. */
@@ -66,11 +67,12 @@ export interface VersionGroup<T> {
 }
 
 /**
- * Selects the instances that should receive traffic: those that are UP and pass their health checks. If fewer than half
- * of the UP instances pass, all UP instances are selected (panic mode), because the checks are probably wrong and the
- * remaining few could not carry the load. Draining, starting and down instances are never selected.
+ * Selects the instances that should receive traffic: those that are in service. If health checks have taken more than
+ * half of them out, those are selected too (panic mode), because the checks are probably wrong and the remaining few
+ * could not carry the load. An instance that has never passed carried no load, so it is selected only if none is in
+ * service. Instances whose status is not UP are never selected.
  */
-export function preferred<Instance extends { readonly status: string; readonly health: string }>(
+export function preferred<Instance extends Vitals>(
   instances: Iterable<Instance>,
 ): {
   readonly chosen: readonly Instance[];
@@ -78,9 +80,11 @@ export function preferred<Instance extends { readonly status: string; readonly h
 } {
   const up: Instance[] = [];
   for (const instance of instances) if (instance.status === 'UP') up.push(instance);
-  const passing = up.filter(({ health }) => health === 'PASSING');
-  const panic = passing.length < up.length * panicThreshold;
-  return { chosen: panic ? up : passing, panic };
+  const inService = up.filter((instance) => isInService(conditionOf(instance)));
+  if (inService.length === 0) return { chosen: up, panic: up.length > 0 };
+  const established = up.filter((instance) => conditionOf(instance) !== 'starting' && !instance.neverPassed);
+  const panic = inService.length < established.length * panicThreshold;
+  return { chosen: panic ? established : inService, panic };
 }
 
 /**

@@ -1,4 +1,6 @@
 /** The client's representation of service instances. */
+
+import { conditionOf, isInService } from '../base/condition.js';
 import type { StatusMark__Output as StatusMarkMessage } from '../wire/proto/gen/quorate/v1/StatusMark.js';
 import type {
   Instance as InstanceMessage,
@@ -77,6 +79,8 @@ export interface Instance extends Required<InstanceData> {
   readonly registeredAtMs: number;
   /** The instance's health, as observed by the cluster. */
   readonly health: Health;
+  /** True if the health is FAILING and the checks have never passed. Panic mode leaves such an instance out. */
+  readonly neverPassed?: boolean;
   /** Explains the health, for example by naming the check that timed out. */
   readonly healthReason: string;
   /** When the health last changed, in Unix milliseconds. */
@@ -142,8 +146,8 @@ export const healthNumber = { PASSING: 1, FAILING: 2, SUSPECT: 3, UNCHECKED: 4 }
 >;
 
 /** Returns true if an instance should receive requests: its status is UP and its health is PASSING or SUSPECT. */
-export function isUsable({ status, health }: Pick<Instance, 'status' | 'health'>): boolean {
-  return status === 'UP' && (health === 'PASSING' || health === 'SUSPECT');
+export function isUsable(instance: Pick<Instance, 'status' | 'health'>): boolean {
+  return isInService(conditionOf(instance));
 }
 
 export function instanceOf(message: InstanceMessage): Instance {
@@ -169,6 +173,7 @@ export function instanceOf(message: InstanceMessage): Instance {
     healthChangedAtMs: message.healthChangedAtMs,
     statusReason: message.statusReason,
     statusChangedAtMs: message.statusChangedAtMs,
+    ...(message.neverPassed && { neverPassed: true }),
     ...(message.mark && { mark: markOf(message.mark) }),
   };
 }

@@ -20,7 +20,7 @@ interface KeptLease {
   dueAt: number;
   sentAt: number;
   readonly instance: InstanceRef;
-  readonly onEnded: (how: Ended) => void;
+  readonly onEnded: (how: Ended, sharedEndpoint?: string) => void;
 }
 
 /** Why a lease is no longer renewed: it expired, or a newer registration replaced the instance. */
@@ -47,7 +47,12 @@ export class KeepAlives implements Closable, Movable {
   }
 
   /** @param onEnded Called once if the lease no longer keeps the instance registered. Renewal then stops. */
-  keep(lease: string, ttlMs: number, { namespace, service, id }: InstanceRef, onEnded: (how: Ended) => void): void {
+  keep(
+    lease: string,
+    ttlMs: number,
+    { namespace, service, id }: InstanceRef,
+    onEnded: (how: Ended, sharedEndpoint?: string) => void,
+  ): void {
     if (this.leases.size === 0) {
       if (!this.connection.adopt(this)) return;
       this.endpoint = this.connection.ring.preferred;
@@ -141,7 +146,7 @@ export class KeepAlives implements Closable, Movable {
       lease.sentAt = 0;
     } else {
       this.forget(response.lease);
-      lease.onEnded(response.replaced ? 'replaced' : 'lost');
+      lease.onEnded(response.replaced ? 'replaced' : 'lost', response.sharedEndpoint);
     }
     if (this.leases.size > 0) this.schedule();
   }

@@ -33,13 +33,24 @@ export interface RegistrationOptions extends CallOptions {
    * `closed`, and its methods fail with LEASE_MISMATCH.
    */
   readonly onReplaced?: () => void;
+  /**
+   * Whether processes that register the same ID, address and port, such as the workers of one server, share the instance
+   * instead of replacing each other. It then stays in service while one of them does. Default: true, unless
+   * `onReplaced` is set.
+   */
+  readonly shared?: boolean;
+}
+
+/** @internal A program with `onReplaced` may rely on that call to hand its port over to a successor. */
+export function isShared(options: RegistrationOptions | undefined): boolean {
+  return options?.shared ?? options?.onReplaced === undefined;
 }
 
 /** The registry client methods that a registration uses. */
 export interface RegistryCalls {
   grant(
     instance: InstanceData,
-    options: CallOptions & { ttlMs?: number; lease?: string },
+    options: CallOptions & { ttlMs?: number; lease?: string; shared?: boolean },
   ): Promise<{ readonly lease: string; readonly ttlMs: number }>;
   deregister(ref: InstanceRef, options: CallOptions & { lease?: string }): Promise<unknown>;
   setStatus(ref: InstanceRef, status: InstanceStatus, options: CallOptions & { lease?: string }): Promise<unknown>;
@@ -134,7 +145,7 @@ export class Registration {
   /** Updates any of the instance's data except its namespace, service and ID. */
   async update(changes: Partial<Omit<InstanceData, keyof InstanceRef>>, options?: CallOptions): Promise<void> {
     await this.change(changes, 'LEASE_NOT_FOUND', options, (data) =>
-      this.calls.grant(data, { ...options, lease: this.leaseId }),
+      this.calls.grant(data, { ...options, lease: this.leaseId, shared: isShared(this.options) }),
     );
   }
 
@@ -210,9 +221,12 @@ export class Registration {
   }
 
   private keep(): void {
-    this.keepAlives.keep(this.leaseId, this.ttlMs, this.data, (how) =>
-      how === 'replaced' ? this.onReplaced() : this.onLost(),
-    );
+    this.keepAlives.keep(this.leaseId, this.ttlMs, this.data, (how, sharedEndpoint) => {
+      // After an outage, another worker may have registered again first.
+      const canJoin = isShared(this.options) && sharedEndpoint === `${this.data.address}:${this.data.port}`;
+      if (how === 'replaced' && !canJoin) this.onReplaced();
+      else this.onLost();
+    });
   }
 
   private onLost(): void {
@@ -250,7 +264,7 @@ export class Registration {
     while (sent !== this.data && !this.ending && !this.connection.closed) {
       const data = this.data;
       try {
-        const granted = await this.calls.grant(data, { ttlMs: this.ttlMs, lease });
+        const granted = await this.calls.grant(data, { ttlMs: this.ttlMs, lease, shared: isShared(this.options) });
         lease = granted.lease;
         this.leaseId = granted.lease;
         this.accept(data);

@@ -29,7 +29,7 @@ import { allInstances, instancePageOf } from './instance-pages.js';
 import { KeepAlives } from './keep-alive.js';
 import type { CallOptions, ReadOptions } from './options.js';
 import { readMessage } from './read.js';
-import { Registration, type RegistrationOptions } from './registration.js';
+import { isShared, Registration, type RegistrationOptions } from './registration.js';
 import { type RegistrySelection, registryFollower, registryViewModel } from './registry-watch.js';
 import {
   type BalancingSettings,
@@ -49,6 +49,8 @@ export interface GrantOptions extends CallOptions {
   readonly ttlMs?: number;
   /** An existing lease to attach the instance to. By default, a new lease is created. */
   readonly lease?: string;
+  /** Shares the instance with other shared registrations of its ID, address and port. Default: false. */
+  readonly shared?: boolean;
 }
 
 /** The lease that an instance was attached to, and the revision of the registration. */
@@ -146,7 +148,7 @@ export class RegistryClient {
    * @throws QuorateError INVALID_NAME, INVALID_FIELD, INVALID_TTL
    */
   async register(instance: InstanceData, options?: RegistrationOptions): Promise<Registration> {
-    const granted = await this.grant(instance, options);
+    const granted = await this.grant(instance, { ...options, shared: isShared(options) });
     const registration = new Registration(this, this.keepAlives, this.connection, instance, granted, options, () =>
       this.registrations.delete(registration),
     );
@@ -163,6 +165,7 @@ export class RegistryClient {
       instance: instanceMessage(instance),
       ttlMs: options?.ttlMs ?? 10_000,
       lease: options?.lease,
+      shared: options?.shared,
       requestId: this.connection.nextRequestId(),
     };
     return this.connection.unary(procedures.register, request, options);

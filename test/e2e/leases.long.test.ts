@@ -48,6 +48,19 @@ describe('leases', () => {
     await second.close();
   });
 
+  it('keep an instance that three workers registered until the last one closes', async () => {
+    const join = () => cluster.client().registry.register(instance('pm2'), { ttlMs });
+    const [oldest, middle, newest] = [await join(), await join(), await join()];
+    await newest.close();
+    expect(await ids()).toEqual(['pm2']);
+    await cluster.client().registry.deregister(instance('pm2'));
+    await until('both register again', () => [oldest, middle].every(({ state }) => state === 'reregistered'));
+    await middle.close();
+    expect(await ids()).toEqual(['pm2']);
+    await oldest.close();
+    expect(await ids()).toEqual([]);
+  });
+
   it('survive a leader failure while they are renewed, and still expire on time otherwise', async () => {
     const client = cluster.client();
     const states: string[] = [];

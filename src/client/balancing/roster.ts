@@ -43,7 +43,7 @@ export class Roster {
     return [...this.items.values()];
   }
 
-  /** True in panic mode: more than half of the UP instances are unhealthy, so requests go to all of them. */
+  /** True in panic mode: most instances fail their checks, so they receive requests anyway. */
   get panic(): boolean {
     return this.isPanicking;
   }

@@ -52,6 +52,8 @@ export const boundsAt: BoundsAt = () => first;
 export const OVERRIDE_RETENTION_MS = 86_400_000;
 /** How many superseded registrations an instance remembers. An older registration can take the instance over again. */
 export const MAX_FORMER_LEASES = 16;
+/** How many registrations can share an instance, besides the one whose lease it is attached to. */
+export const MAX_SHARERS = 255;
 
 /** Canary analysis rolls a release back after this many consecutive bad results. */
 export const MAX_BAD_RESULTS = 2;

@@ -2,7 +2,7 @@
 
 import { AssertionFailure } from '../../base/assert.js';
 import { decodeJson } from '../../base/bytes.js';
-import { Health } from '../../wire/proto/gen/quorate/v1/Health.js';
+import { type Condition, conditionOf, isInService } from '../../base/condition.js';
 import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.js';
 import type { StatusMark__Output as StatusMark } from '../../wire/proto/gen/quorate/v1/StatusMark.js';
 import type { Instance } from '../../wire/proto/gen/quorate.js';
@@ -11,6 +11,7 @@ import { checkHealthChecks, type HealthCheckJson, healthCheckFromJson, healthChe
 import {
   checkStatus,
   type HealthName,
+  healthName,
   healthOfName,
   type StatusName,
   statusName,
@@ -63,6 +64,7 @@ interface InstanceJson {
   };
   readonly ownStatus?: StatusName;
   readonly ownStatusReason?: string;
+  readonly neverPassed?: boolean;
   /** The live leases of superseded registrations. Internal to the state machine. */
   readonly formerLeases?: readonly string[];
   /** Present if the instance was registered through Consul's API. */
@@ -168,6 +170,7 @@ export function instanceFromVersion(version: KeyVersion): Instance {
     mark: json.mark === undefined ? null : markFromJson(json.mark),
     ownStatus: json.ownStatus === undefined ? InstanceStatus.STATUS_UNSPECIFIED : statusOfName(json.ownStatus),
     ownStatusReason: json.ownStatusReason ?? '',
+    neverPassed: json.neverPassed === true,
   };
 }
 
@@ -175,9 +178,15 @@ function markFromJson({ status, reason = '', operatorName, setAtMs }: NonNullabl
   return { status: statusOfName(status), reason, operatorName, setAtMs: Number(setAtMs) };
 }
 
-/** Returns true if the instance may receive traffic: its status is UP and its health is PASSING or SUSPECT. */
-export function isUsable({ status, health }: Pick<Instance, 'status' | 'health'>): boolean {
-  return status === InstanceStatus.UP && (health === Health.PASSING || health === Health.SUSPECT);
+type InstanceVitals = Pick<Instance, 'status' | 'health'> & Partial<Pick<Instance, 'mark'>>;
+
+export function conditionOfInstance({ status, health, mark }: InstanceVitals): Condition {
+  return conditionOf({ status: statusName(status) ?? '', health: healthName(health) ?? '', mark });
+}
+
+/** Returns true if the instance may receive traffic. */
+export function isUsable(instance: InstanceVitals): boolean {
+  return isInService(conditionOfInstance(instance));
 }
 
 function parse({ key, value }: KeyVersion): InstanceJson {

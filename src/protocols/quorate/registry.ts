@@ -2,6 +2,7 @@
 
 import { QuorateError } from '../../base/errors.js';
 import { NO_LEASE } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import { need } from '../../core/model/grant.js';
 import { checkHealthChecksSupported } from '../../core/model/health-check.js';
@@ -63,7 +64,8 @@ function onRegister(request: RegisterRequest, call: UnaryCall<RegisterResponseIn
   const lease = request.lease === '' ? NO_LEASE : checkLease(request.lease);
   if (lease === NO_LEASE) checkTtl(request.ttlMs);
   const { namespace, service, id } = instance;
-  const json = instanceJson(instance, Date.now());
+  const isShared = request.shared && call.machine.level >= since.sharedInstances;
+  const json = instanceJson(instance, Date.now(), isShared ? { shared: true } : undefined);
   call.submit(
     { kind: 'register', namespace, service, instance: id, json, lease, ttlMs: request.ttlMs },
     requestId,

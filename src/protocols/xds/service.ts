@@ -22,6 +22,7 @@ interface Registered extends Omit<Reachable, 'ip'> {
   readonly host: Host | undefined;
   readonly status: string;
   readonly health: string;
+  readonly neverPassed: boolean;
 }
 
 export interface ServiceListener {
@@ -75,6 +76,7 @@ export class Service {
       createRevision,
       status: statusName(instance.status) ?? '',
       health: healthName(instance.health) ?? '',
+      neverPassed: instance.neverPassed,
     });
   }
 

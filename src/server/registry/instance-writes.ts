@@ -21,9 +21,10 @@ export function resultOfWrite(
   const known = storedInstance(machine, key);
   const { namespace = '', service = '' } = parseInstanceKey(key) ?? {};
   const serviceChecks = machine.service(namespace, service)?.settings.checked ?? false;
-  if (action === 'update') return withResults(parseObject(json) ?? {}, known, serviceChecks, atMs);
+  const context = { serviceChecks, level: machine.level };
+  if (action === 'update') return withResults(parseObject(json) ?? {}, known, context, atMs);
   const mark = current(machine, overrideKey(key));
-  return registered(json, known, { serviceChecks, mark: mark && parseOverride(mark.value), formerLeases: [] });
+  return registered(json, known, { ...context, mark: mark && parseOverride(mark.value), formerLeases: [] });
 }
 
 /** Returns true if the write would change only the registration time. Skipping it avoids waking watchers. */

@@ -14,7 +14,7 @@ const blank = instanceOf(InstanceMessages.decode(Buffer.alloc(0)));
 const ids = (list: readonly Instance[]) => list.map(({ id }) => id).join('');
 const passing = (from: string) => [...from].map((id) => instance(id, 'UP', 'PASSING'));
 
-test('prefers instances that are UP and PASSING', () => {
+test('prefers instances that are UP, and PASSING or SUSPECT', () => {
   const others = [
     instance('x', 'DRAINING', 'PASSING'),
     instance('y', 'STARTING', 'PASSING'),
@@ -24,15 +24,15 @@ test('prefers instances that are UP and PASSING', () => {
     instance('s', 'UP', 'SUSPECT'),
   ];
   const { chosen, panic } = preferred([...others, ...passing('abc')]);
-  expect(ids(chosen)).toBe('abc');
+  expect(ids(chosen)).toBe('sabc');
   expect(panic).toBe(false);
 });
 
 test('uses all UP instances if fewer than half are passing (panic mode)', () => {
-  const rest = [instance('f', 'UP', 'FAILING'), instance('s', 'UP', 'SUSPECT'), instance('x', 'DRAINING', 'PASSING')];
+  const rest = [instance('f', 'UP', 'FAILING'), instance('g', 'UP', 'FAILING'), instance('x', 'DRAINING', 'PASSING')];
   expect(preferred([...passing('ab'), ...rest])).toMatchObject({ panic: false });
   const { chosen, panic } = preferred([...passing('a'), ...rest]);
-  expect(ids(chosen)).toBe('afs');
+  expect(ids(chosen)).toBe('afg');
   expect(panic).toBe(true);
   expect(preferred([])).toEqual({ chosen: [], panic: false });
   expect(ids(preferred([instance('x', 'DRAINING', 'PASSING')]).chosen)).toBe('');
@@ -78,4 +78,17 @@ test('uses a named port instead of the main port, and skips instances without it
     instance('b', 'UP', 'PASSING', { ports: { metrics: 9100 } }),
   ]);
   expect(roster.list).toMatchObject([{ name: '[::1]:9000', host: '::1', port: 9000 }]);
+});
+
+test('preserved instances do not start panic mode', () => {
+  const suspects = [...'stuv'].map((id) => instance(id, 'UP', 'SUSPECT'));
+  expect(ids(preferred([...passing('a'), instance('f', 'UP', 'FAILING'), ...suspects]).chosen)).toBe('astuv');
+});
+
+test('an instance that never passed is picked only if no other passes', () => {
+  const failing = (from: string, more = {}) => [...from].map((id) => instance(id, 'UP', 'FAILING', more));
+  const added = [instance('u', 'UP', 'UNCHECKED'), ...failing('mn', { neverPassed: true })];
+  expect(ids(preferred([...passing('ab'), ...added]).chosen)).toBe('ab');
+  expect(ids(preferred([...passing('a'), ...failing('fg'), ...added]).chosen)).toBe('afg');
+  expect(ids(preferred(added).chosen)).toBe('umn');
 });

@@ -91,6 +91,7 @@ test('decodes a stored instance with the lease and revisions of its key', () => 
     mark: null,
     ownStatus: 0,
     ownStatusReason: '',
+    neverPassed: false,
   });
 });
 
@@ -117,6 +118,7 @@ test('decodes the fields that the state machine adds: health, reasons, timestamp
     mark: { status: 3, reason: '', operatorName: 'ann', setAtMs: 102 },
     ownStatus: 4,
     ownStatusReason: '',
+    neverPassed: false,
   });
 });
 

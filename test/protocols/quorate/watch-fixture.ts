@@ -172,6 +172,7 @@ function instance(service: string, id: string, fields: Partial<Instance>): Insta
     mark: null,
     ownStatus: 0,
     ownStatusReason: '',
+    neverPassed: false,
     ...fields,
   };
 }

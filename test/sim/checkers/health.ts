@@ -1,9 +1,10 @@
 /**
  * Checks instance health. A check result applies only to the registration that was checked. An instance held by
- * self-preservation is suspect, or stays failing if it was failing when its lease expired. No other instance is
+ * self-preservation is suspect, or failing if it was not passing when its lease expired. No other instance is
  * suspect.
  */
 import type { LeaseId } from '../../../src/base/ids.js';
+import { since } from '../../../src/base/levels.js';
 import type { Applied } from '../../../src/core/machine/types.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import type { World } from '../world.js';
@@ -26,16 +27,16 @@ export class HealthChecker {
   constructor(private readonly world: World) {}
 
   /** Called the first time any member applies an entry. */
-  onApplied({ writes, changes }: Applied): void {
+  onApplied({ meta, writes, changes }: Applied): void {
     for (const write of writes) if (write.kind === 'lease' && write.lease?.ofMachine) this.ofMachine.add(write.id);
     for (const { changes: ofRevision } of changes)
       for (const { current } of ofRevision) {
         const [, root, name] = /^\/quorate\/(registry|guard)\/(.*)$/.exec(current.key) ?? [];
-        if (root !== undefined && name !== undefined && !current.deleted) this.onInstance(name, current);
+        if (root !== undefined && name !== undefined && !current.deleted) this.onInstance(name, current, meta.level);
       }
   }
 
-  private onInstance(name: string, { value, lease, modRevision }: KeyVersion): void {
+  private onInstance(name: string, { value, lease, modRevision }: KeyVersion, level: number): void {
     const text = Buffer.from(value).toString();
     const health = /"health":"(\w+)"/.exec(text)?.[1] ?? 'PASSING';
     const ended = /"lease":"([^"]*)"/.exec(text)?.[1];
@@ -49,7 +50,8 @@ export class HealthChecker {
       this.wrong(`${name} on lease ${ended ?? lease} has the health of lease ${checked} at ${modRevision}`);
     if (!held && health === 'SUSPECT') this.wrong(`${name} is suspect on lease ${lease} at ${modRevision}`);
     if (!held || !before) return;
-    const right = before.held || before.health === 'FAILING' ? before.health : 'SUSPECT';
+    const fails = before.health === 'FAILING' || (before.health === 'UNCHECKED' && level >= since.instanceConditions);
+    const right = before.held ? before.health : fails ? 'FAILING' : 'SUSPECT';
     if (health !== right)
       this.wrong(`${name} is held as ${health} at revision ${modRevision}, but was ${before.health}`);
   }

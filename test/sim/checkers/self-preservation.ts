@@ -1,9 +1,10 @@
 /**
  * Checks self-preservation using only the applied changes. Leases that expire together must not empty a service,
  * instances are held only after a mass expiry and no longer than the hold time, and every expired instance is either
- * listed or remembered.
+ * listed or remembered, unless it was withdrawn.
  */
 import type { Key, LeaseId, Revision } from '../../../src/base/ids.js';
+import { since } from '../../../src/base/levels.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
 import {
   NO_SETTINGS,
@@ -20,6 +21,8 @@ class Service {
   /** The listed instances. For a held instance, the value is the cluster time by which it must be released. */
   readonly listed = new Map<string, number | undefined>();
   readonly ended = new Set<string>();
+  /** The instances that were draining or overridden when they were last stored. */
+  readonly withdrawn = new Set<string>();
   /** Whether enough instances recovered, or self-preservation was disabled, since the hold began. */
   mayRelease = false;
 
@@ -54,6 +57,7 @@ function isOver({ guard, listed, ended, suspects }: Service): boolean {
 export class SelfPreservationChecker {
   /** How many times self-preservation was triggered. */
   trips = 0;
+  private level = 0;
   private readonly services = new Map<string, Service>();
   private readonly internalLeases = new Set<LeaseId>();
 
@@ -71,6 +75,7 @@ export class SelfPreservationChecker {
 
   /** Called the first time any member applies an entry. */
   onApplied(batch: Batch, { meta, writes, changes }: Applied): void {
+    this.level = meta.level;
     for (const write of writes) if (write.kind === 'lease' && write.lease?.ofMachine) this.internalLeases.add(write.id);
     for (const { changes: ofRevision } of changes) this.onRevision(ofRevision, meta.clock, batch.runs.length === 0);
     for (const [name, service] of this.services) {
@@ -91,6 +96,10 @@ export class SelfPreservationChecker {
       if (!place) continue;
       const service = this.of(place.service);
       if (!before.has(place.service)) before.set(place.service, new Before(service));
+      if (place.root === 'registry' && !current.deleted) {
+        const { status, mark } = JSON.parse(Buffer.from(current.value).toString());
+        service.withdrawn[status === 'DRAINING' || mark ? 'add' : 'delete'](place.id);
+      }
       if (place.root === 'service') service.guard = parseSettings(current.value).guard;
       else if (place.root === 'guard') {
         if (current.deleted) service.ended.delete(place.id);
@@ -106,11 +115,12 @@ export class SelfPreservationChecker {
   /** @param alone the entry had no commands, so every change was caused by an expiry */
   private compare(name: string, was: Before, service: Service, clock: number, alone: boolean): void {
     const { listed, ended, guard } = service;
+    const isExempt = (id: string) => this.level >= since.instanceConditions && service.withdrawn.has(id);
     for (const id of ended)
       if (listed.has(id)) this.world.violated('guards', `${name}/${id} is both listed and remembered as expired`);
     if (alone && !guard.off)
       for (const [id, until] of was.listed)
-        if (until === undefined && !listed.has(id) && !ended.has(id))
+        if (until === undefined && !listed.has(id) && !ended.has(id) && !isExempt(id))
           this.world.violated('guards', `${name}/${id} expired but was not remembered`);
     if (alone && !service.mayRelease)
       for (const [id, until] of was.listed)
@@ -125,7 +135,7 @@ export class SelfPreservationChecker {
     if (service.suspects === 0) return;
     this.trips++;
     const cut = [...listed].filter(([id, until]) => until !== undefined && was.listed.has(id)).length;
-    const all = was.ended.size + was.listed.size;
+    const all = was.ended.size + [...was.listed.keys()].filter((id) => listed.has(id) || !isExempt(id)).length;
     if (!isEmptied(guard, was.ended.size + cut, all))
       this.world.violated(
         'guards',

@@ -110,8 +110,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/commands/register.ts',
-        find: 'older.includes(lease.id) && leases.getClientLease(before))',
-        replace: 'older.includes(lease.id) && leases.getClientLease(before) === undefined)',
+        find: 'isSuperseded(lease.id, replaced) && leases.getClientLease(before))',
+        replace: 'isSuperseded(lease.id, replaced) && leases.getClientLease(before) === undefined)',
       },
     ],
     seeds: 0,
@@ -212,8 +212,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/registry/instance-json.ts',
-        find: "return healthOf(held) === 'FAILING' ? objectBytes(held) : changedHealth(held, 'SUSPECT', reason, atMs);",
-        replace: "return changedHealth(held, 'SUSPECT', reason, atMs);",
+        find: "if (healthOf(held) === 'FAILING') return objectBytes(held);",
+        replace: '',
       },
     ],
     seeds: 180,

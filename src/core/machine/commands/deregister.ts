@@ -4,6 +4,7 @@ import { instanceKey, selfPreservationKey } from '../../model/registry-keys.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import type { Parts } from '../parts.js';
 import { checkOwner, instanceNotFound, removeIfIdle } from '../registry/ownership.js';
+import { leaveShared } from '../registry/sharing.js';
 import { deleteLeased } from '../registry/status-overrides.js';
 import type { CommandType } from './command-type.js';
 
@@ -36,6 +37,11 @@ export const deregister: CommandType<'deregister', DeregisterCommand> = {
     const key = listedEntry?.live ? listed : selfPreservationKey(listed);
     const entry = keys.index.get(key);
     if (!entry?.live) return instanceNotFound(command);
+    if (leaveShared(parts, listed, command.lease)) {
+      removeIfIdle(parts, command.lease, false);
+      keys.commit();
+      return { kind: 'deregister' };
+    }
     const error = checkOwner(parts, entry, command.lease);
     if (error !== undefined) return error;
     removeInstance(parts, key, entry);

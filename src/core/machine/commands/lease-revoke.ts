@@ -2,6 +2,7 @@ import type { LeaseId } from '../../../base/ids.js';
 import { need } from '../../model/grant.js';
 import { missingForLease } from '../auth/lease-rights.js';
 import { leaseNotFound } from '../leases/grant.js';
+import { handOverInstances } from '../registry/sharing.js';
 import { deleteLeased } from '../registry/status-overrides.js';
 import type { CommandType } from './command-type.js';
 
@@ -18,6 +19,7 @@ export const leaseRevoke: CommandType<'leaseRevoke', LeaseRevokeCommand> = {
     const { keys, leases } = parts;
     const lease = leases.get(id);
     if (lease === undefined) return leaseNotFound(id);
+    handOverInstances(parts, lease);
     for (const key of [...lease.keys].sort()) {
       const entry = keys.index.get(key);
       if (entry !== undefined) deleteLeased(parts, key, entry);

@@ -13,6 +13,7 @@ import { checkPutQuota, checkReplacementQuota, checkUserQuota } from '../quotas/
 import { formerLeases, registered } from '../registry/instance-json.js';
 import { type JsonObject, parseObject } from '../registry/json-object.js';
 import { leaseMismatch, removeIfIdle } from '../registry/ownership.js';
+import { joinShared, otherSharers, sharersJoinedBy } from '../registry/sharing.js';
 import { overrideOf } from '../registry/status-overrides.js';
 import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
@@ -41,7 +42,7 @@ export const register: CommandType<'register', RegisterCommand> = {
   /**
    * Registers or replaces an instance, on the given lease or a new one. The newest registration wins. A superseded
    * registration keeps its lease, so its client does not treat the lease as expired and register again, and it cannot
-   * reclaim the instance with an update.
+   * reclaim the instance with an update. Registrations that share the instance (sharing.ts) supersede none of the others.
    */
   apply(parts, command) {
     const { keys, leases } = parts;
@@ -57,7 +58,7 @@ export const register: CommandType<'register', RegisterCommand> = {
       const granted = grant(parts, NO_LEASE, command.ttlMs, 'registration');
       if (granted.kind === 'error') return granted;
       lease = granted.lease;
-    } else if (lease.id !== before && older.includes(lease.id) && leases.getClientLease(before))
+    } else if (isSuperseded(lease.id, replaced) && leases.getClientLease(before))
       return leaseMismatch(lease.id, before);
     storeRegistration(parts, key, command.json, lease.id, replaced);
     // The lease quota never rejects registering again. A user at that quota loses the leases of the earlier registrations
@@ -90,6 +91,10 @@ interface Replaced {
   readonly older: readonly LeaseId[];
 }
 
+function isSuperseded(lease: LeaseId, { known, before, older }: Replaced): boolean {
+  return lease !== before && older.includes(lease) && formerLeases(known).includes(lease);
+}
+
 function replacedAt(parts: Parts, key: Key): Replaced {
   const { keys, level } = parts;
   const entry = keys.index.get(key);
@@ -108,21 +113,26 @@ export function storeRegistration(
   { known, before, older } = replacedAt(parts, key),
 ): void {
   const { keys, services, level } = parts;
+  const sharers = sharersJoinedBy(parts, key, registration, lease);
+  const joined = new Set([lease, ...sharers.map((each) => each.lease)]);
   const json = registered(registration, known, {
+    level,
     serviceChecks: services.get(serviceOf(key, REGISTRY_ROOT.length))?.settings.checked ?? false,
     mark: level >= since.statusOverrides && overrideOf(parts, key),
-    formerLeases: older.filter((each) => each !== lease),
+    formerLeases: older.filter((each) => !joined.has(each)).slice(0, MAX_FORMER_LEASES),
   });
-  keys.put(key, json, lease);
+  if (sharers.length > 0) joinShared(parts, key, json, lease, sharers);
+  else keys.put(key, json, lease);
   if (!older.includes(before)) removeIfIdle(parts, before, true);
   clearExpiryRecord(parts, key);
 }
 
 /** Returns the live leases of the instance's current and superseded registrations, newest first. */
 function olderLeases({ leases }: Parts, known: JsonObject | undefined, before: LeaseId): readonly LeaseId[] {
-  return [before, ...formerLeases(known)]
+  const sharers = otherSharers(known).map(({ lease }) => lease);
+  return [before, ...sharers, ...formerLeases(known)]
     .filter((id) => leases.getClientLease(id)?.ofRegistration)
-    .slice(0, MAX_FORMER_LEASES);
+    .slice(0, MAX_FORMER_LEASES + sharers.length);
 }
 
 /** Deletes the self-preservation record of an instance that has registered again. */

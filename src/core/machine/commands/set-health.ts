@@ -37,7 +37,9 @@ export const setHealth: CommandType<'setHealth', SetHealthCommand> = {
     if (entry?.live && entry.lease === lease) {
       const serviceChecks = services.get(`${namespace}/${service}`)?.settings.checked ?? false;
       const { value } = keys.newest(entry);
-      const json = failsByResults(value, level) ? undefined : withHealth(value, health, reason, atMs, serviceChecks);
+      const json = failsByResults(value, level)
+        ? undefined
+        : withHealth(value, health, reason, atMs, { serviceChecks, level });
       if (json !== undefined) keys.put(key, json, entry.lease);
       keys.commit();
     }

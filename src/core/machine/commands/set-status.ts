@@ -7,6 +7,7 @@ import type { Parts } from '../parts.js';
 import { withStatus } from '../registry/instance-json.js';
 import { withOverride, withReportedStatus } from '../registry/instance-status-json.js';
 import { checkOwner, instanceNotFound } from '../registry/ownership.js';
+import { setSharerStatus } from '../registry/sharing.js';
 import { overrideOf, setOverride } from '../registry/status-overrides.js';
 import type { Result } from '../types.js';
 import type { CommandType } from './command-type.js';
@@ -48,6 +49,10 @@ export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
     const entry = keys.index.get(key);
     if (!entry?.live) return instanceNotFound(command);
     const { status, reason, atMs, lease = NO_LEASE } = command;
+    if (setSharerStatus(parts, key, lease, status)) {
+      keys.commit();
+      return { kind: 'setStatus' };
+    }
     const error = supportsOverrides ? checkOwner(parts, entry, lease) : undefined;
     if (error !== undefined) return error;
     const { value } = keys.newest(entry);

@@ -81,7 +81,7 @@ function setNodeFault(parts: Parts, { index, reason, atMs }: NodeFault, written:
  * Rewrites an instance's JSON with `change`. Returns false if there is no such instance, or `change` returns undefined.
  */
 function update(
-  { keys, services }: Parts,
+  { keys, services, level }: Parts,
   key: Key,
   atMs: number,
   change: (known: JsonObject) => JsonObject | undefined,
@@ -91,7 +91,7 @@ function update(
   const instance = known && change(known);
   if (!entry || !known || !instance) return false;
   const serviceChecks = services.get(serviceOf(key, REGISTRY_ROOT.length))?.settings.checked ?? false;
-  keys.put(key, withResults(instance, known, serviceChecks, atMs), entry.lease);
+  keys.put(key, withResults(instance, known, { serviceChecks, level }, atMs), entry.lease);
   return true;
 }
 

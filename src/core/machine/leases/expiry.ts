@@ -15,9 +15,11 @@ import { REGISTRY_ROOT, SELF_PRESERVATION_ROOT, selfPreservationKey, serviceOf }
 import type { KeyEntry } from '../kv/key-index.js';
 import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
-import { suspected } from '../registry/instance-json.js';
+import { conditionOfJson, suspected } from '../registry/instance-json.js';
+import { parseObject } from '../registry/json-object.js';
 import { wouldTrigger } from '../registry/service-settings.js';
 import type { ServiceState } from '../registry/services.js';
+import { handOverInstances } from '../registry/sharing.js';
 import { deleteLeased, renewIfListed } from '../registry/status-overrides.js';
 import { grant } from './grant.js';
 import type { Lease } from './leases.js';
@@ -66,9 +68,9 @@ class Expiry {
    * @returns the units of work done, counted against the per-entry limit
    */
   expireClientLease(lease: Lease): number {
-    const { keys, leases, services, bounds, level, discovery } = this.parts;
-    // An instance that a znode registered ends with that znode. ZooKeeper's clients could not see it as suspect.
-    for (const key of [...lease.keys].filter((each) => discovery.hasSource(each)).sort())
+    const { keys, leases, services, bounds, level } = this.parts;
+    handOverInstances(this.parts, lease);
+    for (const key of [...lease.keys].filter((each) => this.isExempt(each)).sort())
       deleteLeased(this.parts, key, present(keys.index.get(key), 'a leased key must be in the index'));
     const names = [...lease.keys].sort();
     const fates = this.fatesOf(names);
@@ -107,6 +109,16 @@ class Expiry {
     return 1 + waiting.length;
   }
 
+  /** Whether the key is an instance that self-preservation neither counts nor keeps. */
+  private isExempt(key: Key): boolean {
+    const { keys, level, discovery } = this.parts;
+    // An instance that a znode registered ends with that znode. ZooKeeper's clients could not see it as suspect.
+    if (discovery.hasSource(key)) return true;
+    // Stopping a drained instance is a planned change, even if nothing deregisters it.
+    const entry = level >= since.instanceConditions && key.startsWith(REGISTRY_ROOT) ? keys.index.get(key) : undefined;
+    return entry !== undefined && conditionOfJson(parseObject(keys.newest(entry).value) ?? {}) === 'withdrawn';
+  }
+
   /** Decides, per service, how self-preservation treats the expiring instances among these keys. */
   private fatesOf(names: readonly Key[]): ReadonlyMap<string, Fate> {
     const { services } = this.parts;
@@ -133,7 +145,7 @@ class Expiry {
     const { guard } = state.settings;
     // The reason is stored in replicated state and must stay byte for byte.
     const reason = `its lease of ${lease.ttlMs} ms was not renewed, as those of most of its service`;
-    const json = suspected(keys.newest(entry).value, lease.id, reason, wallMs);
+    const json = suspected(keys.newest(entry).value, lease.id, reason, wallMs, this.parts.level);
     // If the revision is full, store only a self-preservation record. Still list one instance per service as suspect,
     // because that makes later revisions relist the rest.
     if (fate === 'suspect' && (this.suspectsLeft > 0 || state.suspects === 0)) {

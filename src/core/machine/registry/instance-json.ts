@@ -2,9 +2,10 @@
  * Updates the health, reason and timestamp fields in an instance's JSON. src/core/model/instance.ts defines the format.
  */
 
+import { type Condition, conditionOf } from '../../../base/condition.js';
 import type { LeaseId } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
-import { defaultHealth } from '../../model/instance-status.js';
+import { defaultHealth, defaultStatus } from '../../model/instance-status.js';
 import { registeredStatus, type StatusMark } from './instance-status-json.js';
 import { type JsonObject, objectBytes, parseObject } from './json-object.js';
 import { isHeldOnLostHost, reportedFault } from './reported-health.js';
@@ -18,10 +19,14 @@ interface Added {
   readonly statusChangedAtMs: unknown;
 }
 
-/** The state that affects a registration, apart from its JSON. */
-export interface RegistrationContext {
+/** The state that affects an instance's health, apart from its JSON. */
+export interface HealthContext {
+  readonly level: number;
   /** True if the service has default checks, which apply to instances without their own. */
   readonly serviceChecks: boolean;
+}
+
+export interface RegistrationContext extends HealthContext {
   /** The operator's status override, or false if the feature level does not support overrides. */
   readonly mark: StatusMark | undefined | false;
   /** The live leases of this instance's superseded registrations, newest first. */
@@ -32,21 +37,33 @@ function healthOf(instance: JsonObject): unknown {
   return instance.health ?? defaultHealth;
 }
 
+export function conditionOfJson({ status, health, mark }: JsonObject): Condition {
+  const nameOf = (value: unknown) => (typeof value === 'string' ? value : '');
+  return conditionOf({ status: nameOf(status ?? defaultStatus), health: nameOf(health ?? defaultHealth), mark });
+}
+
+function hasPassed(instance: JsonObject): boolean {
+  return instance.health !== 'UNCHECKED' && instance.neverPassed !== true;
+}
+
+/** Returns the `neverPassed` field for an instance that gets this health. */
+function neverPassedField(health: unknown, before: JsonObject | undefined, level: number): JsonObject {
+  if (level < since.instanceConditions) return {};
+  return { neverPassed: (health === 'FAILING' && !(before && hasPassed(before))) || undefined };
+}
+
 /**
  * Adds health and status fields to a registration. An instance without checks starts as PASSING, and any other as
  * UNCHECKED. Re-registering the same endpoint with the same checks keeps the known health.
  * @param known the registration being replaced
  */
-export function registered(
-  json: Uint8Array,
-  known: JsonObject | undefined,
-  { serviceChecks, mark, formerLeases }: RegistrationContext,
-): Uint8Array {
+export function registered(json: Uint8Array, known: JsonObject | undefined, context: RegistrationContext): Uint8Array {
+  const { mark, formerLeases } = context;
   const instance = parseObject(json);
   if (instance === undefined) return json;
   return objectBytes(
     instance,
-    initialHealth(instance, known, serviceChecks, instance.registeredAtMs),
+    healthFields(instance, known, context, instance.registeredAtMs),
     mark === false ? statusSince(instance, known) : registeredStatus(instance, known, mark),
     formerLeases.length > 0 ? { formerLeases } : {},
   );
@@ -56,15 +73,26 @@ export function registered(
 export function withResults(
   instance: JsonObject,
   known: JsonObject | undefined,
-  serviceChecks: boolean,
+  context: HealthContext,
   atMs: number,
 ): Uint8Array {
-  return objectBytes(instance, initialHealth(instance, known, serviceChecks, text(atMs)));
+  return objectBytes(instance, healthFields(instance, known, context, text(atMs)));
 }
 
 /** Returns true if the instance's stored check results make it fail. The service's checks must not override that. */
 export function failsByResults(json: Uint8Array, level: number): boolean {
   return level >= since.registryTxn && reportedFault(parseObject(json) ?? {}) !== undefined;
+}
+
+function healthFields(
+  instance: JsonObject,
+  known: JsonObject | undefined,
+  context: HealthContext,
+  at: unknown,
+): JsonObject {
+  const fields = initialHealth(instance, known, context.serviceChecks, at);
+  const before = known && sameEndpoint(known, instance) ? known : undefined;
+  return { ...fields, ...neverPassedField(fields.health, before, context.level) };
 }
 
 function initialHealth(
@@ -148,32 +176,34 @@ export function withHealth(
   health: 'PASSING' | 'FAILING',
   reason: string,
   atMs: number,
-  serviceChecks: boolean,
+  { serviceChecks, level }: HealthContext,
 ): Uint8Array | undefined {
   const instance = parseObject(json);
   if (instance === undefined || (instance.checks === undefined && !serviceChecks)) return undefined;
   if (isHeld(instance) || isHeldOnLostHost(instance) || healthOf(instance) === health) return undefined;
-  return changedHealth(instance, health, reason, atMs);
+  return changedHealth(instance, health, reason, atMs, level);
 }
 
 /** Resets an instance that no longer has any checks to PASSING. Returns undefined if nothing changes. */
-export function withoutChecks(json: Uint8Array, atMs: number): Uint8Array | undefined {
+export function withoutChecks(json: Uint8Array, atMs: number, level: number): Uint8Array | undefined {
   const instance = parseObject(json);
   if (instance === undefined || instance.checks !== undefined) return undefined;
   if (isHeld(instance) || isHeldOnLostHost(instance) || healthOf(instance) === 'PASSING') return undefined;
   // The reason is stored in replicated state and must stay byte for byte.
-  return changedHealth(instance, 'PASSING', 'the service has no checks any more', atMs);
+  return changedHealth(instance, 'PASSING', 'the service has no checks any more', atMs, level);
 }
 
 /**
  * Returns the record that self-preservation keeps for an expired instance. It includes the expired lease, so the owner
- * can still deregister. The health becomes SUSPECT, unless it was already FAILING.
+ * can still deregister. The health becomes SUSPECT, unless the checks were failing or had never passed.
  */
-export function suspected(json: Uint8Array, lease: LeaseId, reason: string, atMs: number): Uint8Array {
+export function suspected(json: Uint8Array, lease: LeaseId, reason: string, atMs: number, level: number): Uint8Array {
   const instance = parseObject(json);
   if (instance === undefined) return json;
   const held = { ...instance, lease };
-  return healthOf(held) === 'FAILING' ? objectBytes(held) : changedHealth(held, 'SUSPECT', reason, atMs);
+  if (healthOf(held) === 'FAILING') return objectBytes(held);
+  const health = level < since.instanceConditions || hasPassed(held) ? 'SUSPECT' : 'FAILING';
+  return changedHealth(held, health, reason, atMs, level);
 }
 
 /** Returns the expired lease with which the owner of a suspect instance can still deregister it. */
@@ -186,7 +216,7 @@ export function formerLeases(known: JsonObject | undefined): readonly LeaseId[] 
   return (known?.formerLeases ?? []) as readonly LeaseId[];
 }
 
-function changedHealth(instance: JsonObject, health: string, reason: string, atMs: number): Uint8Array {
+function changedHealth(instance: JsonObject, health: string, reason: string, atMs: number, level: number): Uint8Array {
   const {
     health: _,
     healthReason: _reason,
@@ -202,6 +232,7 @@ function changedHealth(instance: JsonObject, health: string, reason: string, atM
     healthChangedAtMs: text(atMs),
     statusReason,
     statusChangedAtMs,
+    ...neverPassedField(health, instance, level),
   });
 }
 

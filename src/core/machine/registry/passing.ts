@@ -53,7 +53,7 @@ function resetBatch({ keys, bounds, level, wallMs }: Parts, service: string, fro
   });
   for (const { key, entry } of found) {
     if (failsByResults(keys.newest(entry).value, level)) continue;
-    const json = withoutChecks(keys.newest(entry).value, wallMs);
+    const json = withoutChecks(keys.newest(entry).value, wallMs, level);
     if (json !== undefined) keys.put(key, json, entry.lease);
   }
   const cursor = cursorOf(service);

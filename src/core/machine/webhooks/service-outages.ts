@@ -4,12 +4,12 @@
  */
 import type { Key } from '../../../base/ids.js';
 import { prefixRange } from '../../../base/ranges.js';
-import { defaultHealth, defaultStatus } from '../../model/instance-status.js';
 import { parseInstanceKey, servicePrefix } from '../../model/registry-keys.js';
 import type { WebhookEvent } from '../../model/webhook-event.js';
 import { RecordMap } from '../auth/record-map.js';
 import type { Journal } from '../kv/journal.js';
 import type { Parts } from '../parts.js';
+import { conditionOfJson } from '../registry/instance-json.js';
 import { parseObject } from '../registry/json-object.js';
 import type { Change } from '../types.js';
 
@@ -119,5 +119,5 @@ function healthyBefore({ keys }: Parts, { namespace, service, changes }: Changed
 
 function isHealthy(json: Uint8Array): boolean {
   const instance = parseObject(json);
-  return !!instance && (instance.status ?? defaultStatus) === 'UP' && (instance.health ?? defaultHealth) === 'PASSING';
+  return !!instance && conditionOfJson(instance) === 'serving';
 }

@@ -16,6 +16,7 @@ import type { Instance, InstanceEvent } from '../../../wire/http/services.js';
 export interface ListedInstance {
   readonly status: StatusName;
   readonly health: HealthName;
+  readonly neverPassed: boolean;
   /** The endpoint as `address:port`. */
   readonly endpoint: string;
   readonly createRevision: number;
@@ -58,7 +59,7 @@ export function listedOf(stored: KeyVersion): ListedInstance {
     mark,
     ownStatus: mark ? nameOf(instance.ownStatus) : status,
   };
-  return { status, health, endpoint: `${address}:${port}`, createRevision, own };
+  return { status, health, neverPassed: instance.neverPassed, endpoint: `${address}:${port}`, createRevision, own };
 }
 
 function nameOf(status: number): StatusName {

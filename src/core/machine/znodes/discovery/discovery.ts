@@ -6,15 +6,16 @@
  * - A *derived* znode shows any other usable instance. It has a metadata record, but no key.
  */
 import type { BasePath } from '../../../../base/base-paths.js';
+import { isInService } from '../../../../base/condition.js';
 import { ANONYMOUS, type Key, MEMBER, type Principal } from '../../../../base/ids.js';
 import { instancePermission } from '../../../model/instance-permission.js';
-import { defaultHealth, defaultStatus } from '../../../model/instance-status.js';
 import type { KeyVersion } from '../../../model/key-version.js';
 import { parseInstanceKey, REGISTRY_ROOT, selfPreservationKey } from '../../../model/registry-keys.js';
 import type { DerivedLink, InstanceLink } from '../../../model/znode.js';
 import { storeRegistration } from '../../commands/register.js';
 import type { Parts } from '../../parts.js';
 import { checkReplacementQuota, demandOf } from '../../quotas/demand.js';
+import { conditionOfJson } from '../../registry/instance-json.js';
 import { type JsonObject, parseObject } from '../../registry/json-object.js';
 import { deleteLeased } from '../../registry/status-overrides.js';
 import type { Change } from '../../types.js';
@@ -274,6 +275,6 @@ export class Discovery implements DiscoveryView {
   }
 }
 
-function isUsable({ status = defaultStatus, health = defaultHealth }: JsonObject): boolean {
-  return status === 'UP' && (health === 'PASSING' || health === 'SUSPECT');
+function isUsable(instance: JsonObject): boolean {
+  return isInService(conditionOfJson(instance));
 }

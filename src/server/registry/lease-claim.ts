@@ -1,0 +1,25 @@
+/** Tells the holder of a lease whether its instance is still registered. */
+import type { Key, LeaseId } from '../../base/ids.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import { parseObject } from '../../core/machine/registry/json-object.js';
+import { otherSharers } from '../../core/machine/registry/sharing.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
+
+export interface LeaseClaim {
+  /** `own` includes a lease that shares the instance, and an expired one whose instance self-preservation retains. */
+  readonly state: 'own' | 'replaced' | 'gone';
+  /** The `address:port` of the registration that replaced it, if that one is shared. */
+  readonly sharedEndpoint?: string;
+}
+
+export function claimOf(machine: StateMachine, key: Key, lease: LeaseId): LeaseClaim {
+  if (machine.leaseOf(key) === lease) return { state: 'own' };
+  const version = current(machine, key);
+  const instance = version && parseObject(version.value);
+  if (!instance) return { state: 'gone' };
+  if (instance.lease === lease) return { state: 'own' };
+  if (instance.lease === undefined && otherSharers(instance).some((each) => each.lease === lease))
+    return { state: 'own' };
+  if (instance.shared !== true) return { state: 'replaced' };
+  return { state: 'replaced', sharedEndpoint: `${instance.address}:${instance.port ?? 0}` };
+}
