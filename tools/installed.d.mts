@@ -1,2 +1,3 @@
 export const condaPrefix: string;
+export const envoyPrefix: string;
 export const patroniPrefix: string;

@@ -5,9 +5,15 @@ import path from 'node:path';
 const cache = path.join(process.env.XDG_CACHE_HOME || path.join(homedir(), '.cache'), 'quorate-verify');
 
 export const condaPrefix = path.join(cache, 'conda');
+export const envoyPrefix = path.join(cache, 'envoy');
 
 /** Under root, Patroni runs as `nobody`, who cannot read root's home directory. */
 export const patroniPrefix = process.getuid?.() === 0 ? '/var/cache/quorate-patroni' : path.join(cache, 'patroni');
 
 /** Directories to append to PATH. Debian installs servers in sbin, which is not on an ordinary user's PATH. */
-export const programDirectories = ['/usr/sbin', path.join(condaPrefix, 'bin'), path.join(patroniPrefix, 'bin')];
+export const programDirectories = [
+  '/usr/sbin',
+  path.join(condaPrefix, 'bin'),
+  path.join(envoyPrefix, 'bin'),
+  path.join(patroniPrefix, 'bin'),
+];

@@ -62,9 +62,10 @@ const tasks = {
       vitest('test/protocols/dns/programs/vitest.config.ts'),
     ],
     envoy: [
-      "Every xDS resource against Envoy's API definitions, with go-control-plane (1 min; needs Go)",
-      { needs: ['go'] },
+      "Requests through a real Envoy, and every xDS resource against Envoy's API definitions (2 min; needs Go and Envoy)",
+      { needs: ['go', 'python', 'envoy'] },
       ts('test/protocols/xds/envoy/main.ts'),
+      vitest('test/protocols/xds/envoy/vitest.config.ts'),
     ],
     xds: [
       'Load balancing, drains and failover with unmodified gRPC xDS clients, without and with authentication and TLS; parts: go, java, python, node; -t PATTERN selects tests (10 min; needs Linux, Go 1.26, Java 17, Maven and Python 3.10)',

@@ -38,3 +38,15 @@ export function nameOf(namespace: string, service: string): string {
   const labels = namespace.split('.').length;
   return labels === 1 && !zoneSuffix.test(name) ? name : `${name}.${labels}.quorate`;
 }
+
+/** Returns the lowercase host names that select a service. Only services that differ in case have one in common. */
+export function hostNamesOf(namespace: string, service: string, defaultNamespace: string): string[] {
+  const [ownNamespace, ownService] = [namespace.toLowerCase(), service.toLowerCase()];
+  const full = `${ownService}.${ownNamespace}`;
+  const stems = namespace === defaultNamespace ? [full, ownService] : [full];
+  const names = stems.flatMap((stem) => [stem, `${stem}.service.quorate`]);
+  return [...new Set([...names, `${full}.${namespace.split('.').length}.quorate`])].filter((name) => {
+    const target = parseTarget(name, ownNamespace);
+    return target?.namespace === ownNamespace && target.service === ownService;
+  });
+}

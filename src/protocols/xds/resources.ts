@@ -16,10 +16,12 @@ import {
   PickFirst,
   RouteConfiguration,
   type RouteIn,
+  type RouteRetryPolicyIn,
+  type VirtualHostIn,
   WrrLocality,
 } from '../../wire/proto/gen/xds.js';
 import type { ClientKind } from './client.js';
-import { allServices } from './names.js';
+import { allServices, hostNamesOf, nameOf } from './names.js';
 
 const urlPrefix = 'type.googleapis.com/envoy.';
 
@@ -40,6 +42,12 @@ export interface Balancing {
   readonly routing: Routing;
 }
 
+export interface NamedService {
+  readonly namespace: string;
+  readonly name: string;
+  readonly balancing: Balancing;
+}
+
 const overAds = { ads: {}, resourceApiVersion: 2 };
 const edsCluster = 3;
 const lbPolicy = { roundRobin: 0, leastRequest: 1, ringHash: 2 };
@@ -47,6 +55,44 @@ const lbPolicy = { roundRobin: 0, leastRequest: 1, ringHash: 2 };
 const unlimited = { value: 2 ** 31 - 1 };
 /** The largest ring that gRPC clients build. The default of 1,024 entries is too coarse for a share of a few percent. */
 const minimumRingSize = { value: 4_096 };
+
+/**
+ * gRPC clients stay connected to every instance, and skip those that they cannot reach. Envoy connects on demand, so it
+ * needs a health check for that. Outlier detection is not enough, because it ejects only a third of the instances.
+ */
+const skipUnreachable: ClusterIn = {
+  healthChecks: [
+    {
+      tcpHealthCheck: {},
+      timeout: { seconds: 2 },
+      interval: { seconds: 2 },
+      // The default of 60 s would also delay the first check after a service's first request.
+      noTrafficInterval: { seconds: 10 },
+      unhealthyThreshold: { value: 2 },
+      healthyThreshold: { value: 1 },
+    },
+  ],
+  // Otherwise Envoy keeps calling a drained instance for as long as it passes the check.
+  ignoreHealthOnHostRemoval: true,
+  commonLbConfig: {
+    // The default of 50% would call dead instances. With 0, requests would fail while all await their first check.
+    healthyPanicThreshold: { value: 1 },
+    ignoreNewHostsUntilFirstHc: true,
+    updateMergeWindow: {},
+  },
+};
+
+/** A service exists only while it has instances or settings. Envoy's own 404 would look like the service's response. */
+const anyOtherHost: VirtualHostIn = {
+  name: '_unavailable',
+  domains: ['*'],
+  routes: [
+    {
+      match: { prefix: '' },
+      directResponse: { status: 503, body: { inlineString: 'no instances are available for this host name' } },
+    },
+  ],
+};
 
 const encodings = new WeakMap<Balancing, RecentMap<string, Buffer>>();
 const encodingsPerService = 32;
@@ -80,33 +126,48 @@ export function routesOf(name: string, balancing: Balancing, kind: ClientKind): 
 }
 
 /** Returns routes that select a service by the request's host name. */
-export function routesOfAll(services: ReadonlyMap<string, Balancing>, kind: ClientKind): Buffer {
+export function routesOfAll(services: readonly NamedService[], kind: ClientKind, defaultNamespace: string): Buffer {
   // Envoy ignores the case of domains, and rejects all routes if a domain appears twice. The lowercase name wins.
-  const sorted = [...services].sort(([a], [b]) => (a < b ? -1 : 1));
-  const byDomain = new Map(sorted.map((entry) => [entry[0].toLowerCase(), entry]));
-  const parts = [...byDomain].map(([domain, [name, balancing]]) =>
-    cached(balancing, `host ${kind} ${name}`, () => {
-      const host = { name, domains: [domain, `${domain}:*`], routes: [routeTo(name, balancing, kind)] };
-      return RouteConfiguration.encode({ virtualHosts: [host] });
-    }),
-  );
+  const sorted = services.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const distinct = new Map(sorted.map((service) => [service.name.toLowerCase(), service]));
+  const parts = [...distinct.values()].map(({ namespace, name: service, balancing }) => {
+    const name = nameOf(namespace, service);
+    return cached(balancing, `host ${kind} ${name}`, () => {
+      const domains = hostNamesOf(namespace, service, defaultNamespace).flatMap((host) => [host, `${host}:*`]);
+      return RouteConfiguration.encode({ virtualHosts: [{ name, domains, routes: [routeTo(name, balancing, kind)] }] });
+    });
+  });
+  const rest = RouteConfiguration.encode({ name: allServices, virtualHosts: [anyOtherHost] });
   // Concatenating protobuf messages merges them.
-  return resourceOf('routes', Buffer.concat([RouteConfiguration.encode({ name: allServices }), ...parts]));
+  return resourceOf('routes', Buffer.concat([...parts, rest]));
 }
 
 function routeTo(cluster: string, { policy, routing: { hashHeader, retry } }: Balancing, kind: ClientKind): RouteIn {
-  const retryOn = retry?.codes.map((code) => code.toLowerCase().replaceAll('_', '-')) ?? [];
-  // A gRPC client reports these failures as UNAVAILABLE. Envoy has separate conditions for them.
-  if (kind === 'envoy' && retryOn.includes('unavailable')) retryOn.push('connect-failure', 'refused-stream');
   return {
     match: { prefix: '' },
     route: {
       cluster,
       // A timeout of 0 disables Envoy's default of 15 s, which would end long-lived streams.
       timeout: kind === 'envoy' ? {} : null,
-      retryPolicy: retry && { retryOn: retryOn.join(','), numRetries: { value: retry.maxAttempts - 1 } },
+      retryPolicy: retry && retriesOf(retry, kind),
       hashPolicy: policy === 'consistent_hash' && hashHeader !== '' ? [{ header: { headerName: hashHeader } }] : [],
     },
+  };
+}
+
+function retriesOf({ codes, maxAttempts }: NonNullable<Routing['retry']>, kind: ClientKind): RouteRetryPolicyIn {
+  const conditions = codes.map((code) => code.toLowerCase().replaceAll('_', '-'));
+  const numRetries = { value: maxAttempts - 1 };
+  if (kind !== 'envoy') return { retryOn: conditions.join(','), numRetries };
+  // A gRPC client reports these failures as UNAVAILABLE. Envoy has separate conditions for them.
+  if (conditions.includes('unavailable')) conditions.push('connect-failure', 'refused-stream', 'reset');
+  const typedConfig = extension('retry.host.previous_hosts.v3.PreviousHostsPredicate');
+  return {
+    retryOn: conditions.join(','),
+    numRetries,
+    retryHostPredicate: [{ name: 'envoy.retry_host_predicates.previous_hosts', typedConfig }],
+    // Each attempt is one step on the hash ring, where an instance can have many consecutive entries.
+    hostSelectionRetryMaxAttempts: 100,
   };
 }
 
@@ -135,6 +196,8 @@ function outliersOf(kind: ClientKind): OutlierDetectionIn {
     enforcingFailurePercentage: { value: 100 },
     failurePercentageMinimumHosts: { value: outlierDetection.minInstances },
     failurePercentageRequestVolume: { value: outlierDetection.minRequests },
+    // An instance that fails every request still passes a TCP check.
+    successfulActiveHealthCheckUnejectHost: kind === 'envoy' ? { value: false } : null,
   };
 }
 
@@ -170,6 +233,7 @@ function envoyCluster(policy: PolicyName): ClusterIn {
     consistent_hash: lbPolicy.ringHash,
   };
   return {
+    ...skipUnreachable,
     lbPolicy: policies[policy] ?? lbPolicy.roundRobin,
     circuitBreakers: { thresholds: [{ ...limits, maxRetries: unlimited }] },
     typedExtensionProtocolOptions: [

@@ -19,6 +19,7 @@ import {
   cached,
   clusterOf,
   listenerOf,
+  type NamedService,
   type ResourceType,
   resourceTypes,
   routesOf,
@@ -59,8 +60,6 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
   /** The other requested names, each of which has been logged or audited. */
   private unserved = new Set<string>();
   private unfollowNamespace: (() => void) | undefined;
-  /** The clusters that changed in the unanswered response. Envoy waits for their endpoints before it uses them. */
-  private warming: readonly string[] = [];
   private readonly retainedBytes = { names: 0, wildcard: 0 };
   /** A pending read barrier, and the revision that the last one reached. Older state is never sent. */
   private barrier: Waiting | undefined;
@@ -100,8 +99,12 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
       else this.onAck(type);
     }
     const names = resourceNames.map((name) => bounded(name, limits.xdsNameLength));
-    if (subscription.setNames(names)) this.namesChanged = true;
-    if (subscription.isStale || subscription.mustRespond || this.subscriptions.endpoints.isStale) this.wake();
+    const { cluster, endpoints, routes } = this.subscriptions;
+    if (subscription.setNames(names)) {
+      this.namesChanged = true;
+      cluster.isStale ||= type === 'routes' && cluster.isWildcard;
+    }
+    if (subscription.isStale || subscription.mustRespond || endpoints.isStale || routes.isStale) this.wake();
   }
 
   onHalfClose(): void {
@@ -158,13 +161,9 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
   // ---- requests ----
 
   private onAck(type: ResourceType): void {
-    const { endpoints } = this.subscriptions;
     if (this.subscriptions[type].rejection !== undefined) this.call.replica.subscribers.all.changes.services++;
     this.subscriptions[type].rejection = undefined;
     if (type === 'endpoints') for (const watch of this.watches.values()) watch.onAck();
-    if (type !== 'cluster') return;
-    for (const name of this.warming) endpoints.isStale = endpoints.sent.delete(name) || endpoints.isStale;
-    this.warming = [];
   }
 
   private onNack(type: ResourceType, detail: string): void {
@@ -278,6 +277,8 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
   private respond(type: ResourceType): void {
     const subscription = this.subscriptions[type];
     if (this.isFull || subscription.isWaiting || !(subscription.isStale || subscription.mustRespond)) return;
+    // Envoy applies routes at once, and fails their requests until it has warmed and acknowledged their clusters.
+    if (type === 'routes' && this.client.kind === 'envoy' && this.subscriptions.cluster.isWaiting) return;
     subscription.isStale = false;
     const resources = type === 'endpoints' ? this.changedEndpoints() : this.changedResources(type);
     if (!resources) return;
@@ -325,7 +326,11 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
     sent.clear();
     for (const [name, resource] of current) sent.set(name, digestOf(resource));
     if (!isDue) return undefined;
-    if (type === 'cluster' && this.client.kind === 'envoy') this.warming = changed.map(([name]) => name);
+    if (type === 'cluster' && this.client.kind === 'envoy') {
+      // Envoy neither uses nor acknowledges a changed cluster until it has received the endpoints again.
+      const { endpoints } = this.subscriptions;
+      for (const [name] of changed) endpoints.isStale = endpoints.sent.delete(name) || endpoints.isStale;
+    }
     return isComplete ? [...current.values()] : changed.map(([, resource]) => resource);
   }
 
@@ -333,8 +338,12 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
     const { kind } = this.client;
     const { names, isWildcard } = this.subscriptions[type];
     // The wildcard for listeners is empty, because a proxy's listeners are its owner's to define.
-    const services = isWildcard && type === 'cluster' ? this.readableServices() : new Map<string, Balancing>();
-    for (const name of names) {
+    const wantsAll = isWildcard && type === 'cluster';
+    const services = new Map<string, Balancing>();
+    for (const { namespace, name, balancing } of wantsAll ? this.readableServices() : [])
+      services.set(nameOf(namespace, name), balancing);
+    // Envoy never requests a cluster by name, so the wildcard also covers the clusters of the routes that it names.
+    for (const name of wantsAll ? [...names, ...this.subscriptions.routes.names] : names) {
       const watch = this.watches.get(name);
       if (watch) services.set(name, watch.service.balancing);
     }
@@ -346,12 +355,12 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
       ]),
     );
     if (type === 'routes' && names.has(allServices))
-      resources.set(allServices, routesOfAll(this.readableServices(), kind));
+      resources.set(allServices, routesOfAll(this.readableServices(), kind, this.context.namespace));
     return resources;
   }
 
-  /** Returns the services in the client's namespace that it may read, by resource name. */
-  private readableServices(): Map<string, Balancing> {
+  /** Returns the services in the client's namespace that it may read. */
+  private readableServices(): NamedService[] {
     const { namespace } = this.client;
     const { rights } = this.call;
     const services = this.directory
@@ -359,6 +368,6 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
       .filter(({ name }) => rights.allows(permissionFor({ namespace, service: name })));
     checkAtMost(`the namespace ${namespace}`, services.length, 'services', limits.xdsNames);
     this.retain('wildcard', services.length * bytesPerService);
-    return new Map(services.map(({ name, balancing }) => [nameOf(namespace, name), balancing]));
+    return services;
   }
 }

@@ -154,21 +154,57 @@ describe('Envoy', () => {
     add(3, { service: 'Web' });
     expect(names(await client.accept())).toEqual(['web.prod', 'Web.prod']);
     const { virtualHosts } = RouteConfiguration.decode(await get('routes', envoy, '_services'));
+    const domains = ['web.prod', 'web.prod.service.quorate', 'web.prod.1.quorate'].flatMap((host) => [
+      host,
+      `${host}:*`,
+    ]);
     expect(virtualHosts).toMatchObject([
-      { domains: ['web.prod', 'web.prod:*'], routes: [{ route: { cluster: 'web.prod', timeout: { seconds: 0 } } }] },
+      { domains, routes: [{ route: { cluster: 'web.prod', timeout: { seconds: 0 } } }] },
+      { domains: ['*'], routes: [{ directResponse: { status: 503 } }] },
     ]);
     deregister(replica, '1', 'web');
     expect(names(await client.accept())).toEqual(['Web.prod']);
   });
 
-  it('gets the endpoints again after their cluster has changed', async () => {
+  it('gets a named route only after it has acknowledged the cluster', async () => {
+    const client = (await start()).connect(envoy).request('cluster');
+    expect(names(await client.accept())).toEqual([]);
+    const clusters = await client.request('routes', '_admin._tcp.web.prod').next();
+    expect([names(clusters), await client.settle()]).toEqual([['_admin._tcp.web.prod'], []]);
+    client.answer(clusters);
+    expect((await client.next()).type).toBe('routes');
+  });
+
+  it('is the only client that gets health checks and retry predicates', async () => {
+    const { get, configure } = await start();
+    await configure({ routing: { retry: { maxAttempts: 3 } } });
+    for (const agent of ['envoy', 'gRPC Go', 'gRPC Java']) {
+      const { healthChecks, ignoreHealthOnHostRemoval } = Cluster.decode(await get('cluster', { agent }));
+      const hasPredicate = (await get('routes', { agent })).includes('PreviousHostsPredicate');
+      expect([healthChecks.length > 0, ignoreHealthOnHostRemoval, hasPredicate]).toEqual(
+        Array(3).fill(agent === 'envoy'),
+      );
+    }
+  });
+
+  it('never gets a domain twice', async () => {
+    const { add, get } = await start();
+    for (const service of ['a', 'A', 'a.default', 'a.default.service.quorate'])
+      add(1, { namespace: 'default', service });
+    const { virtualHosts } = RouteConfiguration.decode(await get('routes', { agent: 'envoy' }, '_services'));
+    const domains = virtualHosts.flatMap((host) => host.domains);
+    expect(domains).toEqual([...new Set(domains)]);
+    expect(virtualHosts[0]?.domains).toEqual(expect.arrayContaining(['a', 'a.default', 'a.service.quorate']));
+  });
+
+  it('gets the endpoints of a changed cluster again, before it acknowledges the cluster', async () => {
     const { add, connect, configure } = await start();
     add(1);
     const client = connect(envoy).request('cluster');
     await client.accept();
     await client.request('endpoints', 'web.prod').accept();
     await configure({ policy: 'least_request' });
-    expect((await client.accept()).type).toBe('cluster');
+    expect((await client.next()).type).toBe('cluster');
     expect(addressesIn(await client.accept())).toEqual(['10.0.0.1:80']);
   });
 });

@@ -194,7 +194,10 @@ describe('with authentication', () => {
   it("filters Envoy's clusters and routes", async () => {
     const { connect, secret } = await secured();
     const client = connect({ token: secret, agent: 'envoy', cluster: 'prod' });
-    for (const response of [await client.request('cluster').next(), await client.request('routes', '_services').next()])
+    for (const response of [
+      await client.request('cluster').accept(),
+      await client.request('routes', '_services').next(),
+    ])
       expect(new Set(String(Buffer.concat(response.resources)).match(/(?:web|db)\.prod/g))).toEqual(
         new Set(['web.prod']),
       );

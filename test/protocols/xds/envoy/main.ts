@@ -1,10 +1,8 @@
 /**
- * Validates the resources of a real member, and the guide's Envoy bootstrap file, with go-control-plane. This stands in
- * for Envoy, and misses the checks that Envoy makes in code.
+ * Validates the resources of a real member, and the guide's Envoy bootstrap file, with go-control-plane. Unlike Envoy,
+ * it rejects unknown fields, and it also covers the resources for gRPC clients.
  */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import path from 'node:path';
 import { parse } from 'yaml';
 import { policyNames } from '../../../../src/base/balancing-policy.js';
 import { type ResourceType, resourceOf, resourceTypes } from '../../../../src/protocols/xds/resources.js';
@@ -12,6 +10,7 @@ import { Cluster } from '../../../../src/wire/proto/gen/xds.js';
 import { runOrThrow } from '../../../compat/processes.js';
 import { TestCluster } from '../../../support/cluster.js';
 import { AdsClient } from '../ads-client.js';
+import { guideBootstrap } from './envoy.js';
 
 const here = import.meta.dirname;
 const inputs: { readonly what: string; readonly line: string }[] = [];
@@ -48,8 +47,7 @@ try {
   await cluster.stop();
 }
 
-const guide = readFileSync(path.join(here, '../../../../docs/guides/xds.md'), 'utf8');
-const bootstrap = parse(/^## Envoy$[\s\S]*?^```yaml\n([\s\S]*?)^```/m.exec(guide)?.[1] ?? '');
+const bootstrap = parse(guideBootstrap());
 inputs.push({ what: "the guide's bootstrap file", line: `bootstrap ${JSON.stringify(bootstrap)}` });
 
 // The validator must be able to fail: on a missing name, an unknown field, and an unknown type in a nested Any.
@@ -78,7 +76,7 @@ for (const expected of [
   '"maxConnections":2147483647,"maxPendingRequests":2147483647,"maxRequests":2147483647,"maxRetries":2147483647',
   '"useDownstreamProtocolConfig":{"httpProtocolOptions":{},"http2ProtocolOptions":{}}',
   '"enforcingConsecutive5xx":0,"enforcingSuccessRate":0',
-  '"timeout":"0s","retryPolicy":{"retryOn":"unavailable,connect-failure,refused-stream","numRetries":3}',
+  '"timeout":"0s","retryPolicy":{"retryOn":"unavailable,connect-failure,refused-stream,reset","numRetries":3,',
   '"hashPolicy":[{"header":{"headerName":"x-user"}}]',
 ])
   assert.ok(decoded.includes(expected), `no resource has ${expected}`);
