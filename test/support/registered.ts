@@ -7,11 +7,12 @@ import type { FakeReplica } from './fake-replica.js';
 
 const named = { namespace: 'prod', service: 'compute', id: 'i1', address: '10.0.0.1', port: 5_000 };
 
-/** Registers an instance (default: prod/compute/i1) with a one-minute lease. */
+/** Registers an instance (default: prod/compute/i1) on a new lease. */
 export function register(
   replica: FakeReplica,
   change: InstanceIn = {},
   extra?: Parameters<typeof instanceJson>[2],
+  ttlMs = 60_000,
 ): void {
   const instance = Instance.decode(Instance.encode({ ...named, ...change }));
   const { namespace, service, id } = instance;
@@ -22,7 +23,7 @@ export function register(
     instance: id,
     json: instanceJson(instance, 1_700_000_000_000, extra),
     lease: NO_LEASE,
-    ttlMs: 60_000,
+    ttlMs,
   });
 }
 

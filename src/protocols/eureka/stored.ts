@@ -5,6 +5,7 @@ import { instanceJson } from '../../core/model/instance.js';
 import { statusOfName } from '../../core/model/instance-status.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { checkMetadata } from '../../core/model/validate.js';
+import type { InstanceName } from '../../server/registry/registrar.js';
 import { type EurekaRecord, entryOf } from './entry.js';
 import type { Registration } from './registration.js';
 import { toNative } from './status.js';
@@ -12,18 +13,7 @@ import { toNative } from './status.js';
 type Metadata = Registration['metadata'];
 export type Stored = EurekaRecord & Pick<Registration, 'ipAddr' | 'metadata'>;
 
-/** Identifies an instance in registry commands. */
-export interface InstanceRef {
-  readonly namespace: string;
-  readonly service: string;
-  readonly instance: string;
-}
-
-export function storedJson(
-  { namespace, service, instance: id }: InstanceRef,
-  stored: Stored,
-  registeredAtMs: number,
-): Buffer {
+export function storedJson({ namespace, service, id }: InstanceName, stored: Stored, registeredAtMs: number): Buffer {
   const { ipAddr: address, metadata, details, source } = stored;
   const secure = details.securePort.enabled ? details.securePort.number : 0;
   const port = details.port.enabled ? details.port.number : secure;

@@ -11,15 +11,16 @@ import { shown } from '../../core/model/validate.js';
 import { atLevel } from '../../server/call/level.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import type { HttpResponse } from '../../server/http/http-call.js';
+import { asCaller } from '../../server/registry/registrar.js';
 import type { Context } from './context.js';
 import { type Details, findEntry, keyOfName, recordOf, type Source, serviceOfApp } from './entry.js';
 import { instanceResponse, needFor, withVipPolicy } from './reads.js';
-import { isRenewable, Registrar } from './registrar.js';
 import { read, readRegistration, timestamp } from './registration.js';
 import { type EurekaRequest, empty } from './request.js';
 import { readStatus } from './status.js';
 import { withMetadata } from './stored.js';
 import { withAuthorizedVips } from './vip-addresses.js';
+import { EurekaWriter, isRenewable } from './writer.js';
 
 export function onRegister(request: EurekaRequest, context: Context): void {
   const { call } = request;
@@ -34,7 +35,7 @@ export function onRegister(request: EurekaRequest, context: Context): void {
   withVipPolicy(request, context, registration.details, () => {
     call.require(...context.vips.missingPermissions(call.rights, registration.details));
     const details = authorized(request, context, registration.details);
-    write(request, context, (registrar) => registrar.register({ ...registration, details }).then(() => empty(204)));
+    write(request, context, (writer) => writer.register({ ...registration, details }).then(() => empty(204)));
   });
 }
 
@@ -53,8 +54,8 @@ export function onHeartbeat(request: EurekaRequest, context: Context): void {
   // A 404 makes the client re-register, so it may only be sent after a read barrier.
   const slowPath = (): void =>
     withVipPolicy(request, context, findEntry(call.machine, context.namespace, name)?.details, () =>
-      write(request, context, async (registrar) => {
-        const outcome = await registrar.heartbeat(name, dirtyAtMs, (details) => authorized(request, context, details));
+      write(request, context, async (writer) => {
+        const outcome = await writer.heartbeat(name, dirtyAtMs, (details) => authorized(request, context, details));
         return typeof outcome === 'boolean' ? doneIf(outcome) : instanceResponse(409, outcome, request, context);
       }),
     );
@@ -93,7 +94,7 @@ async function renew(request: EurekaRequest, context: Context, dirtyAtMs: number
 
 export function onCancel(request: EurekaRequest, context: Context): void {
   request.call.require(needFor('register', request, context.namespace));
-  write(request, context, (registrar) => registrar.cancel(request.name).then(doneIf));
+  write(request, context, (writer) => writer.cancel(request.name).then(doneIf));
 }
 
 export function onOverride(request: EurekaRequest, context: Context): void {
@@ -101,7 +102,7 @@ export function onOverride(request: EurekaRequest, context: Context): void {
   call.require(needFor('manage', request, context.namespace));
   const status = readStatus(call.query.get('value') ?? '');
   atLevel(call, since.statusOverrides, () =>
-    write(request, context, (registrar) => registrar.override(request.name, status).then(doneIf)),
+    write(request, context, (writer) => writer.override(request.name, status).then(doneIf)),
   );
 }
 
@@ -109,7 +110,7 @@ export function onEndOverride(request: EurekaRequest, context: Context): void {
   const { call } = request;
   call.require(needFor('manage', request, context.namespace));
   const status = readStatus(call.query.get('value') ?? 'UNKNOWN');
-  write(request, context, (registrar) => registrar.endOverride(request.name, status).then(doneIf));
+  write(request, context, (writer) => writer.endOverride(request.name, status).then(doneIf));
 }
 
 /** Updates metadata in a txn, so that concurrent updates do not lose each other's keys. */
@@ -144,15 +145,13 @@ function metadataIn(query: URLSearchParams): Record<string, string> {
 export function write(
   request: EurekaRequest,
   context: Context,
-  step: (registrar: Registrar) => Promise<HttpResponse>,
+  step: (writer: EurekaWriter) => Promise<HttpResponse>,
   source: Source = request.source,
 ): void {
   const { call } = request;
   if (request.source === 'peer') call.require(peerNeed(context));
-  const registrar = new Registrar(context, source, (command, done) =>
-    call.replicate(command, '', call.waitUntil, done),
-  );
-  call.readAt(undefined, () => call.settle(step(registrar)));
+  const writer = new EurekaWriter(context, source, asCaller(call));
+  call.readAt(undefined, () => call.settle(step(writer)));
 }
 
 export function peerNeed({ namespace }: Context): RequiredPermission {

@@ -15,6 +15,7 @@ import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
 import { KeepAliveBatcher, KeepAliveStream } from '../../server/grpc/keep-alive.js';
 import { PeerQuerier } from '../../server/peer-query/peer-querier.js';
+import { instanceCommands } from '../../server/registry/registrar.js';
 import {
   type DeregisterRequest,
   type DeregisterResponseIn,
@@ -55,7 +56,7 @@ export function serveRegistry(table: Handlers, replica: Replica): void {
   table.serverStream(registryService.watch, watchRegistry);
 }
 
-function onRegister(request: RegisterRequest, call: UnaryCall<RegisterResponseIn>): void {
+export function onRegister(request: RegisterRequest, call: UnaryCall<RegisterResponseIn>): void {
   const { instance, requestId } = request;
   if (!instance) throw new QuorateError('INVALID_FIELD', 'instance is missing', { field: 'instance' });
   checkInstance(instance);
@@ -63,11 +64,10 @@ function onRegister(request: RegisterRequest, call: UnaryCall<RegisterResponseIn
   checkRequestId(requestId);
   const lease = request.lease === '' ? NO_LEASE : checkLease(request.lease);
   if (lease === NO_LEASE) checkTtl(request.ttlMs);
-  const { namespace, service, id } = instance;
   const isShared = request.shared && call.machine.level >= since.sharedInstances;
   const json = instanceJson(instance, Date.now(), isShared ? { shared: true } : undefined);
   call.submit(
-    { kind: 'register', namespace, service, instance: id, json, lease, ttlMs: request.ttlMs },
+    instanceCommands.register(instance, json, lease, request.ttlMs),
     requestId,
     'register',
     (result, header) => ({ header, lease: result.lease, ttlMs: result.ttlMs }),
@@ -75,11 +75,11 @@ function onRegister(request: RegisterRequest, call: UnaryCall<RegisterResponseIn
 }
 
 export function onDeregister(request: DeregisterRequest, call: UnaryCall<DeregisterResponseIn>): void {
-  const { namespace, service, id, requestId } = request;
+  const { requestId } = request;
   checkInstanceName(request);
   checkRequestId(requestId);
   const lease = request.lease === '' ? NO_LEASE : checkLease(request.lease);
-  call.submit({ kind: 'deregister', namespace, service, instance: id, lease }, requestId, 'deregister', onlyHeader);
+  call.submit(instanceCommands.deregister(request, lease), requestId, 'deregister', onlyHeader);
 }
 
 export function onSetStatus(request: SetStatusRequest, call: UnaryCall<SetStatusResponseIn>): void {
@@ -88,8 +88,7 @@ export function onSetStatus(request: SetStatusRequest, call: UnaryCall<SetStatus
   checkRequestId(requestId);
   const status = checkStatus(request.status);
   checkLabel(reason, 'reason');
-  const name = { namespace, service, instance: id };
-  const command = { kind: 'setStatus' as const, ...name, status, reason, atMs: Date.now(), ...checkSetter(request) };
+  const command = instanceCommands.setStatus(request, status, reason, checkSetter(request));
   call.submit(command, requestId, 'setStatus', (_result, header, machine) => {
     const version = current(machine, instanceKey(namespace, service, id));
     return { header, status: version && instanceFromVersion(version).status };

@@ -1,15 +1,12 @@
 import { QuorateError } from '../../base/errors.js';
-import type { SetStatusCommand } from '../../core/machine/commands/set-status.js';
 import { checkLabel, checkLease } from '../../core/model/validate.js';
+import type { StatusSetter } from '../../server/registry/registrar.js';
 
 /**
  * Identifies who sets a status: the instance's owner (by lease), an operator (by name), or neither.
  * @throws QuorateError INVALID_FIELD
  */
-export function checkSetter(request: {
-  readonly lease: string;
-  readonly operatorName: string;
-}): Pick<SetStatusCommand, 'lease' | 'operatorName'> {
+export function checkSetter(request: { readonly lease: string; readonly operatorName: string }): StatusSetter {
   const { lease, operatorName } = request;
   const field = 'operator_name';
   if (operatorName === '') return lease === '' ? {} : { lease: checkLease(lease) };

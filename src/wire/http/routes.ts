@@ -40,6 +40,7 @@ import {
   InstanceDetails,
   RetryPolicy,
   Routing,
+  registering,
   ServiceName,
   ServiceSummary,
   Settings,
@@ -68,7 +69,9 @@ const text = z.string().optional();
 const flag = z.boolean().optional();
 const wait = text.describe('Long polling: wait up to this long, such as `30s`, for a change from `If-None-Match`.');
 const publishing = { ifVersion, comment: text, author, ...forceParams, ...writeParams };
-const statusOverrideParams = { reason: text, author, ...writeParams };
+const lease = z.string().min(1).describe('The lease that the registration returned.');
+const asOwner = lease.optional().describe("The instance's lease, if the request comes from the instance itself.");
+const statusParams = { reason: text, lease: asOwner, author, ...writeParams };
 const hex = flag.describe('The key or prefix is hex-encoded.');
 
 const releasing = {
@@ -155,10 +158,24 @@ export const routes = {
     readParams,
     InstanceDetails,
   ),
-  'DELETE /services/{namespace}/{service}/instances/{id}': route('Deregister an instance', writeParams, Written),
+  'PUT /services/{namespace}/{service}/instances/{id}': route(
+    'Register an instance, or replace its registration',
+    { ...registering, lease: asOwner.describe('Use this lease instead of a new one.'), ...writeParams },
+    Written.extend({ lease: z.string(), ttlMs: count }),
+  ),
+  'POST /services/{namespace}/{service}/instances/{id}/renew': route(
+    'Renew the lease of an instance; after status 404, register again',
+    { lease },
+    z.object({ ttlMs: count }),
+  ),
+  'DELETE /services/{namespace}/{service}/instances/{id}': route(
+    'Deregister an instance',
+    { lease: asOwner, ...writeParams },
+    Written,
+  ),
   'PUT /services/{namespace}/{service}/instances/{id}/status': route(
-    'Put an instance into maintenance (DOWN), or end its maintenance or drain (UP)',
-    { status: Status, ...statusOverrideParams },
+    'Put an instance into maintenance (DOWN), or end its maintenance or drain (UP); with `lease`, set its own status',
+    { status: Status, ...statusParams },
     Written.extend({
       status: Status.optional().describe(
         'The effective status, which is worse if the instance itself reports a worse one.',
@@ -167,7 +184,7 @@ export const routes = {
   ),
   'POST /services/{namespace}/{service}/instances/{id}/drain': route(
     'Drain an instance and wait for its subscribers to acknowledge',
-    { waitMs: count.optional().describe('Maximum time to wait. Default: 30,000.'), ...statusOverrideParams },
+    { waitMs: count.optional().describe('Maximum time to wait. Default: 30,000.'), ...statusParams },
     Drain,
   ),
   'GET /services/{namespace}/{service}/instances/{id}/drain': route(
@@ -371,7 +388,7 @@ export const routes = {
   'POST /proposals/{id}/approve': route('Approve a proposal', writeParams, Proposal),
   'POST /proposals/{id}/withdraw': route(
     'Withdraw a proposal, or revert a temporary change now',
-    statusOverrideParams,
+    statusParams,
     Proposal,
   ),
 

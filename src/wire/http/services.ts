@@ -102,6 +102,19 @@ export const Endpoint = z.object({
   health: Health,
 });
 
+export const registering = {
+  address: z.string().describe('An IP address or host name that consumers can reach.'),
+  port: uint32.optional(),
+  ports: z.record(z.string(), uint32).optional().describe('Further ports by name.'),
+  weight: uint32.optional().describe('Default: 100.'),
+  zone: z.string().optional(),
+  version: z.string().optional(),
+  metadata: z.record(z.string(), z.string()).optional(),
+  status: Status.optional().describe('Default: UP.'),
+  checks: z.array(Check.partial().required({ kind: true })).optional(),
+  ttlMs: count.optional().describe('The TTL of the new lease. Default: 10,000.'),
+};
+
 export const Instance = Endpoint.extend({
   revision,
   state: InstanceState,

@@ -12,6 +12,8 @@ const { namespace } = native;
 const service = { namespace: 'default', service: 'native-$n' };
 const instance = { ...service, id: 'one' };
 const ofInstance = { needs: [native.register] };
+const endpoint = { address: '127.0.0.1', port: '$mockPort' };
+const owned = { lease: '$ownLease' };
 const name = { namespace, key: 'app.json' };
 const content = { value: { text: '{"pool":{"size":7}}' }, contentType: 'application/json' };
 const signed = { comment: 'why', author: 'ann', requestId: 'request-$n' };
@@ -51,6 +53,27 @@ export const httpApiOperations: readonly Operation[] = [
     { ...instance, body: { waitMs: 10, reason: 'r' } },
     { ...ofInstance, blocks: true },
   ),
+  call('PUT /services/{namespace}/{service}/instances/{id}', {
+    ...instance,
+    body: { ...endpoint, ports: { admin: '$mockPort' }, weight: 5, zone: 'a', version: '1', metadata: { a: 'b' } },
+  }),
+  call('PUT /services/{namespace}/{service}/instances/{id}', {
+    ...instance,
+    namespace: probedNamespace,
+    body: { ...endpoint, status: 'UP', checks: [check], ttlMs: 60_000 },
+  }),
+  call('POST /services/{namespace}/{service}/instances/{id}/renew', { ...instance, body: owned }, ofInstance),
+  call(
+    'PUT /services/{namespace}/{service}/instances/{id}/status',
+    { ...instance, body: { ...owned, status: 'DOWN' } },
+    ofInstance,
+  ),
+  call(
+    'POST /services/{namespace}/{service}/instances/{id}/drain',
+    { ...instance, body: { ...owned, waitMs: 10 } },
+    { ...ofInstance, blocks: true },
+  ),
+  call('DELETE /services/{namespace}/{service}/instances/{id}', { ...instance, body: owned }, ofInstance),
   call('DELETE /services/{namespace}/{service}/instances/{id}', { ...instance, body: {} }, ofInstance),
   call('GET /services/{namespace}/{service}/instances/{id}', { ...instance, query: { stale: false } }, ofInstance),
   call(

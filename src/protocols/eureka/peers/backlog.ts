@@ -8,7 +8,7 @@ import type { Context } from '../context.js';
 import type { Listing } from '../directory.js';
 import type { Entry, Name } from '../entry.js';
 import { instanceInfo } from '../instance-info.js';
-import { endedByPeer, hasPeersOverride } from '../registrar.js';
+import { endedByPeer, hasPeersOverride } from '../writer.js';
 import type { Task } from './batch.js';
 
 type Topic = 'registration' | 'override' | 'heartbeat';

@@ -7,10 +7,10 @@ import type { Context } from '../context.js';
 import type { Entry } from '../entry.js';
 import { json } from '../formats.js';
 import { type InstanceInfo, instanceInfo } from '../instance-info.js';
-import { lacksOverride, type Registrar } from '../registrar.js';
 import { anyStatus, type Registration, readRegistration, timestamp } from '../registration.js';
 import type { EurekaRequest } from '../request.js';
 import { overrideOf } from '../status.js';
+import { type EurekaWriter, lacksOverride } from '../writer.js';
 import { peerNeed, write } from '../writes.js';
 
 const task = z.object({
@@ -37,10 +37,10 @@ export function onBatch(request: EurekaRequest, context: Context): void {
       'INVALID_FIELD',
       `replicationList must be a list of at most ${limits.eurekaBatchTasks} tasks`,
     );
-  const respond = async (registrar: Registrar) => ({
+  const respond = async (writer: EurekaWriter) => ({
     status: 200,
     headers: { 'content-type': json.contentType },
-    body: JSON.stringify({ responseList: await runAll(list, registrar, context) }),
+    body: JSON.stringify({ responseList: await runAll(list, writer, context) }),
   });
   write(request, context, respond, 'peer');
 }
@@ -66,7 +66,7 @@ export function readPeersInstance(value: unknown, context: Context): Registratio
  * Runs the tasks of each instance in order, and different instances concurrently, because Eureka waits only 200 ms by
  * default.
  */
-function runAll(list: readonly unknown[], registrar: Registrar, context: Context): Promise<TaskResponse[]> {
+function runAll(list: readonly unknown[], writer: EurekaWriter, context: Context): Promise<TaskResponse[]> {
   const queues = new Map<string, Serial>();
   const responses = list.map((value) => {
     const { data } = task.safeParse(value);
@@ -74,32 +74,32 @@ function runAll(list: readonly unknown[], registrar: Registrar, context: Context
     const name = `${data.appName}/${data.id}`;
     const queue = queues.get(name) ?? new Serial();
     queues.set(name, queue);
-    return queue.run(() => run(data, registrar, context));
+    return queue.run(() => run(data, writer, context));
   });
   return Promise.all(responses);
 }
 
-async function run(task: Task, registrar: Registrar, context: Context): Promise<TaskResponse> {
+async function run(task: Task, writer: EurekaWriter, context: Context): Promise<TaskResponse> {
   const name = { app: task.appName, id: task.id };
   switch (task.action) {
     case 'Register': {
       const registration = readPeersInstance(task.instanceInfo, context);
-      if (registration) await registrar.register(registration);
+      if (registration) await writer.register(registration);
       return { statusCode: registration ? 200 : 400 };
     }
     case 'Heartbeat': {
-      const outcome = await registrar.heartbeat(name, task.lastDirtyTimestamp);
-      const entry = outcome === true ? registrar.find(name) : undefined;
+      const outcome = await writer.heartbeat(name, task.lastDirtyTimestamp);
+      const entry = outcome === true ? writer.find(name) : undefined;
       // If the peer's status override differs from ours, a change was lost. Respond with 404, which makes the peer
       // resend the full instance.
       return responseOf(entry ? !lacksOverride(entry, overrideOf(task.overriddenStatus)) : outcome, context);
     }
     case 'Cancel':
-      return responseOf(await registrar.cancel(name), context);
+      return responseOf(await writer.cancel(name), context);
     case 'StatusUpdate':
-      return task.status ? responseOf(await registrar.override(name, task.status), context) : { statusCode: 400 };
+      return task.status ? responseOf(await writer.override(name, task.status), context) : { statusCode: 400 };
     case 'DeleteStatusOverride':
-      return responseOf(await registrar.endOverride(name, task.status ?? 'UNKNOWN'), context);
+      return responseOf(await writer.endOverride(name, task.status ?? 'UNKNOWN'), context);
   }
 }
 

@@ -9,9 +9,10 @@ import type { Boundary } from '../../../base/faults.js';
 import type { Key, Term } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { actionsOf } from '../../../server/audit/actions.js';
+import { asMember, type Submit } from '../../../server/registry/registrar.js';
 import type { Context } from '../context.js';
 import { type Entry, keyOfName } from '../entry.js';
-import { asMember, Registrar, type Submit } from '../registrar.js';
+import { EurekaWriter } from '../writer.js';
 import { Backlog, type BacklogEntry } from './backlog.js';
 import { readPeersInstance, type Task } from './batch.js';
 import { PeerClient, PeerError } from './peer-client.js';
@@ -29,7 +30,7 @@ const peersCacheMs = 30_000;
 export class PeerLink {
   private readonly peer: PeerClient;
   private readonly backlog: Backlog;
-  private readonly registrar: Registrar;
+  private readonly writer: EurekaWriter;
   private readonly boundary: Boundary;
   /** The Raft term of the last full sync, or undefined if there has been none since the last failure. */
   private syncedInTerm: Term | undefined;
@@ -46,7 +47,7 @@ export class PeerLink {
     this.peer = new PeerClient(serviceUrl);
     this.boundary = context.calls.replica.faults.boundary('eureka-peers', context.log);
     this.backlog = new Backlog(context);
-    this.registrar = new Registrar(context, 'peer', this.submit);
+    this.writer = new EurekaWriter(context, 'peer', this.submit);
   }
 
   start(): void {
@@ -155,7 +156,7 @@ export class PeerLink {
     if (!registration) return;
     const { details } = registration;
     const key = keyOfName(namespace, details);
-    const listed = this.registrar.find(details);
+    const listed = this.writer.find(details);
     if (registration.sid === sid) {
       if (!listed) this.backlog.add(key, details, 'registration');
       return;
@@ -163,7 +164,7 @@ export class PeerLink {
     const known = listed ?? this.cancelledAt(key);
     const isNewer = !known || known.details.lastDirtyTimestamp < details.lastDirtyTimestamp;
     const isSelfPreserved = listed?.source === 'peer' && !calls.replica.machine.isClientLease(listed.lease);
-    if (isNewer || isSelfPreserved) await this.registrar.register(registration);
+    if (isNewer || isSelfPreserved) await this.writer.register(registration);
   }
 
   /**
@@ -211,7 +212,7 @@ export class PeerLink {
    */
   private readonly submit: Submit = (command, done) => {
     const { replica, audit } = this.context.calls;
-    asMember(replica)(command, (error, outcome) => {
+    asMember(replica, limits.eurekaWaitMs)(command, (error, outcome) => {
       if (audit.isOn && outcome && outcome.result.kind !== 'error' && command.kind !== 'leaseKeepAlive') {
         const actor = audit.actor({
           via: 'member',

@@ -10,13 +10,14 @@ import { Serial } from '../../../base/serial.js';
 import { checkAtMost, checkLease } from '../../../core/model/validate.js';
 import type { Replica } from '../../../replica/types.js';
 import type { KeepAliveBatcher } from '../../../server/grpc/keep-alive.js';
+import { Registrar } from '../../../server/registry/registrar.js';
 import type { Attachment, Ending, NacosConnection } from '../connection.js';
 import type { RpcCall } from '../rpc.js';
 import { programOf } from './consumer-links.js';
 import { type Endpoint, instanceId, keyOf, pathOf, type ServiceRef } from './names.js';
-import { type Prepared, Registrar } from './registrar.js';
 import type { Registration } from './registration.js';
 import { findEntry } from './stored.js';
+import { NacosWriter, type Prepared } from './writer.js';
 
 interface Held {
   readonly service: ServiceRef;
@@ -55,16 +56,16 @@ export class ConnectionLease implements Attachment {
 
   /** Replaces all of this connection's instances of a service. */
   replace(call: RpcCall, service: ServiceRef, registrations: readonly Registration[]): Promise<void> {
-    return this.write(call, async (registrar) => {
+    return this.write(call, async (writer) => {
       const total = this.size - (this.held.get(pathOf(service))?.size ?? 0) + registrations.length;
       checkAtMost('this connection', total, 'instances', limits.nacosInstancesPerConnection);
-      const all = this.prepare(registrar, service, registrations);
+      const all = this.prepare(writer, service, registrations);
       if (all.length > 0) this.principal = call.caller.principal;
       // The first registration creates the lease if there is none, so the others wait for it.
-      const [first, ...others] = all.filter((each) => !this.isHeld(each) || !registrar.isStored(each, this.lease));
-      if (first) await this.register(registrar, first);
-      await allDone(others.map((each) => this.register(registrar, each)));
-      await this.deregisterAll(registrar, service, new Set(all.map(({ key }) => key)));
+      const [first, ...others] = all.filter((each) => !this.isHeld(each) || !writer.isStored(each, this.lease));
+      if (first) await this.register(writer, first);
+      await allDone(others.map((each) => this.register(writer, each)));
+      await this.deregisterAll(writer, service, new Set(all.map(({ key }) => key)));
     });
   }
 
@@ -73,13 +74,13 @@ export class ConnectionLease implements Attachment {
    * repeated its registrations, so without any, this removes what the same program registered at the endpoint.
    */
   remove(call: RpcCall, service: ServiceRef, endpoint: Endpoint | undefined): Promise<void> {
-    return this.write(call, async (registrar) => {
-      if (this.held.has(pathOf(service)) || !endpoint) return this.deregisterAll(registrar, service, new Set());
+    return this.write(call, async (writer) => {
+      if (this.held.has(pathOf(service)) || !endpoint) return this.deregisterAll(writer, service, new Set());
       const id = instanceId(endpoint);
       const { record, instance } = findEntry(this.host.replica.machine, keyOf(service, id)) ?? {};
       const { ip, app } = programOf(this.connection.setup);
       if (instance && record?.kind === 'connection' && record.client?.ip === ip && record.client.app === app)
-        await registrar.deregister(service, id, checkLease(instance.lease));
+        await writer.registrar.leave({ ...service, id }, checkLease(instance.lease));
     });
   }
 
@@ -129,32 +130,31 @@ export class ConnectionLease implements Attachment {
     // Without recent renewals, either this member stalled and the client gave up on it, or the network failed. Both
     // call for expiry, which leaves time to reconnect and is subject to self-preservation.
     if (lease === NO_LEASE || performance.now() - this.renewedAtMs > 2 * limits.nacosRenewMs) return;
-    const registrar = new Registrar(this.host.replica);
     const all = [...this.held.values()].flatMap((instances) => [...instances.values()]);
-    const marked = ending === 'ended' ? all.map(({ service, id }) => registrar.markLeaving(service, id, lease)) : [];
-    await Promise.all([...marked, registrar.revoke(lease)]);
+    const leaving = ending === 'ended' ? all.map(({ service, id }) => ({ ...service, id })) : [];
+    await new Registrar(this.host.replica).revoke(lease, leaving);
   }
 
-  private write(call: RpcCall, step: (registrar: Registrar) => Promise<void>): Promise<void> {
+  private write(call: RpcCall, step: (writer: NacosWriter) => Promise<void>): Promise<void> {
     if (this.writes.size >= maxQueuedWrites)
       throw new QuorateError('OVERLOADED', 'this connection has too many registrations in flight; try again');
     return this.writes.run(async () => {
       // The client repeats a registration that it has given up on, possibly on another member.
       if (call.over) return;
       if (this.connection.isClosed) throw new QuorateError('MEMBER_STOPPING', 'this connection is closing; reconnect');
-      await step(new Registrar(this.host.replica, call));
+      await step(new NacosWriter(this.host.replica, call));
     });
   }
 
   /** Validates all instances before any is written. */
-  private prepare(registrar: Registrar, service: ServiceRef, registrations: readonly Registration[]): Prepared[] {
+  private prepare(writer: NacosWriter, service: ServiceRef, registrations: readonly Registration[]): Prepared[] {
     const owner = { kind: 'connection', client: programOf(this.connection.setup) } as const;
     const copies = new Map<string, number>();
     return registrations.map((registration) => {
       const id = instanceId(registration);
       const copy = copies.get(id) ?? 0;
       copies.set(id, copy + 1);
-      return registrar.prepare(service, registration, owner, copy);
+      return writer.prepare(service, registration, owner, copy);
     });
   }
 
@@ -162,11 +162,11 @@ export class ConnectionLease implements Attachment {
     return this.held.get(pathOf(service))?.get(key)?.isConfirmed === true;
   }
 
-  private async register(registrar: Registrar, prepared: Prepared): Promise<void> {
+  private async register(writer: NacosWriter, prepared: Prepared): Promise<void> {
     const held = this.hold(prepared);
     const ttlMs = limits.nacosLeaseMs;
     const lease: LeaseId | undefined =
-      (await registrar.register(prepared, this.lease, ttlMs)) ?? (await registrar.register(prepared, NO_LEASE, ttlMs));
+      (await writer.register(prepared, this.lease, ttlMs)) ?? (await writer.register(prepared, NO_LEASE, ttlMs));
     if (lease === undefined) return;
     if (lease !== this.lease) this.renewedAtMs = performance.now();
     this.lease = lease;
@@ -184,15 +184,15 @@ export class ConnectionLease implements Attachment {
     return held;
   }
 
-  private deregisterAll(registrar: Registrar, service: ServiceRef, except: ReadonlySet<Key>): Promise<void> {
+  private deregisterAll(writer: NacosWriter, service: ServiceRef, except: ReadonlySet<Key>): Promise<void> {
     const stale = [...(this.held.get(pathOf(service)) ?? [])].filter(([key]) => !except.has(key));
-    return allDone(stale.map(([key, held]) => this.deregister(registrar, key, held)));
+    return allDone(stale.map(([key, held]) => this.deregister(writer, key, held)));
   }
 
-  private async deregister(registrar: Registrar, key: Key, held: Held): Promise<void> {
+  private async deregister(writer: NacosWriter, key: Key, held: Held): Promise<void> {
     const { service, id } = held;
     held.isConfirmed = false;
-    if (this.lease !== NO_LEASE) await registrar.deregister(service, id, this.lease);
+    if (this.lease !== NO_LEASE) await writer.registrar.leave({ ...service, id }, this.lease);
     const instances = this.held.get(pathOf(service));
     instances?.delete(key);
     if (instances?.size === 0) this.held.delete(pathOf(service));

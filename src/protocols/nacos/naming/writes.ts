@@ -10,14 +10,15 @@ import type { Call } from '../../../server/call/call.js';
 import { atLevel } from '../../../server/call/level.js';
 import { type RecordTxn, transact } from '../../../server/call/record-txn.js';
 import { resultOfWrite } from '../../../server/registry/instance-writes.js';
+import { asCaller, Registrar } from '../../../server/registry/registrar.js';
 import { ErrorCode, invalid, nacosError } from '../errors.js';
 import type { Program } from './consumer-links.js';
 import { hostOf } from './host.js';
 import { type Endpoint, instanceId, joinName, keyOf, type ServiceRef } from './names.js';
 import type { Naming } from './naming.js';
-import { Registrar } from './registrar.js';
 import { heartbeatTimes, type Registration } from './registration.js';
 import { type Entry, entryOf, findEntry, type NacosRecord, registrationOf, storedJson } from './stored.js';
+import { NacosWriter, operatorName } from './writer.js';
 
 export function requireRegister<Res>(call: Call<Res>, { namespace, service }: ServiceRef): void {
   call.require(need.service('register', namespace, service));
@@ -35,11 +36,11 @@ export async function register<Res>(
   registration: Registration,
   client: Program | undefined,
 ): Promise<void> {
-  const registrar = new Registrar(replica, call);
+  const writer = new NacosWriter(replica, call);
   const kind = registration.ephemeral ? 'heartbeats' : 'persistent';
-  const prepared = registrar.prepare(service, registration, { kind, client });
-  if (kind === 'persistent') await registrar.registerPersistent(call, prepared);
-  else await registrar.register(prepared, NO_LEASE, heartbeatTimes(registration.metadata).removedAfterMs);
+  const prepared = writer.prepare(service, registration, { kind, client });
+  if (kind === 'persistent') await writer.registerPersistent(call, prepared);
+  else await writer.register(prepared, NO_LEASE, heartbeatTimes(registration.metadata).removedAfterMs);
 }
 
 /** As in Nacos, this has no effect on an instance that belongs to a connection, and succeeds if there is none. */
@@ -53,7 +54,7 @@ export async function deregister<Res>(
   const entry = findEntry(replica.machine, keyOf(service, id));
   // An instance that has just expired is not listed, but self-preservation could still bring it back.
   if (!entry || (entry.record && entry.record.kind !== 'connection'))
-    await new Registrar(replica, call).deregister(service, id, NO_LEASE);
+    await new Registrar(replica, asCaller(call)).leave({ ...service, id }, NO_LEASE);
 }
 
 /**
@@ -121,9 +122,11 @@ export function update<Res>(
   const apply = (): void => {
     const entries = entriesAt(naming, service, endpoint);
     if (entries.length === 0) throw notFound(service, endpoint);
-    const registrar = new Registrar(naming.replica, call);
+    const registrar = new Registrar(naming.replica, asCaller(call));
     const setEnabled = ({ instance }: Entry) =>
-      enabled === undefined || (enabled && !instance.mark) ? [] : registrar.setEnabled(service, instance.id, enabled);
+      enabled === undefined || (enabled && !instance.mark)
+        ? []
+        : registrar.override(instance, enabled ? 'UP' : 'DRAINING', operatorName);
     const finish = () => call.settle(Promise.all(entries.flatMap(setEnabled)).then(() => response));
     if (changes.weight === undefined && changes.metadata === undefined) finish();
     else transact(call, (txn) => entries.map((entry) => updateRecord(txn, service, entry, changes)), finish);

@@ -1,41 +1,56 @@
-import type { QuorateError } from '../../../base/errors.js';
 import type { LeaseId } from '../../../base/ids.js';
-import { asError } from '../../../core/machine/failure.js';
 import { current, previous } from '../../../core/machine/kv/range-query.js';
-import { instanceNotFound } from '../../../core/machine/registry/ownership.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { instanceFromVersion } from '../../../core/model/instance.js';
 import { statusName, statusOfName } from '../../../core/model/instance-status.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import { instanceKey } from '../../../core/model/registry-keys.js';
-import { checkInstanceName } from '../../../core/model/validate.js';
+import { checkInstanceName, checkLease, invalidField } from '../../../core/model/validate.js';
+import type { Access } from '../../../server/call/access.js';
 import type { Call } from '../../../server/call/call.js';
 import type { Calls } from '../../../server/call/calls.js';
+import { KeepAliveBatcher } from '../../../server/grpc/keep-alive.js';
 import { type InTurns, readBack } from '../../../server/paging/walk.js';
 import { PeerQuerier, type PeerResponses } from '../../../server/peer-query/peer-querier.js';
-import type { Drain, InstanceDetails, InstanceEvent, ServiceName } from '../../../wire/http/services.js';
+import { type InstanceName, notRegistered, renewInstance } from '../../../server/registry/registrar.js';
+import type { Drain, InstanceDetails, InstanceEvent } from '../../../wire/http/services.js';
 import { registryService } from '../../../wire/proto/gen/quorate.js';
 import { awaitSubscribers, type DrainProgress, drain } from '../drain.js';
-import { onDeregister, onSetStatus } from '../registry.js';
+import { onDeregister, onRegister, onSetStatus } from '../registry.js';
 import { serviceSettings } from '../service.js';
 import type { Catalog, SharedCatalog } from './catalog.js';
 import { authorOf, leaseJson, readOf, written } from './fields.js';
 import { lastEventOf, listedOf } from './instance-state.js';
 import { json, native, type RouteHandlers } from './router.js';
-import { checkJson, requireService } from './services.js';
+import { checkJson, checkMessage, requireService } from './services.js';
 
-type InstanceName = ServiceName & { readonly id: string };
-
+const defaultTtlMs = 10_000;
 const maxEvents = 20;
 const drainWaitMs = 500;
 
 export function instanceRoutes({ replica }: Calls, catalogs: SharedCatalog) {
   const probes = new PeerQuerier(replica, 'probes');
+  const batcher = new KeepAliveBatcher(replica);
   return {
     'GET /services/{namespace}/{service}/instances/{id}': json((input, call) => {
       checkInstanceName(input);
       requireService(call, input);
       catalogs.read(call, input, (catalog) => replyWithDetails(call, input, catalog, probes));
+    }),
+    'PUT /services/{namespace}/{service}/instances/{id}': native(
+      registryService.register,
+      onRegister,
+      ({ status, checks, lease, ttlMs, requestId, ...fields }) => {
+        if (lease !== undefined && ttlMs !== undefined)
+          throw invalidField('ttlMs', 'must not be set together with lease, which keeps its TTL');
+        const instance = { ...fields, status: statusOfName(status), checks: checks?.map(checkMessage) };
+        return { instance, lease, ttlMs: ttlMs ?? defaultTtlMs, requestId };
+      },
+      (response) => ({ ...written(response), lease: response.lease, ttlMs: response.ttlMs }),
+    ),
+    'POST /services/{namespace}/{service}/instances/{id}/renew': json((input, call) => {
+      checkInstanceName(input);
+      renewInstance(call, batcher, input, checkLease(input.lease));
     }),
     'DELETE /services/{namespace}/{service}/instances/{id}': native(
       registryService.deregister,
@@ -46,7 +61,7 @@ export function instanceRoutes({ replica }: Calls, catalogs: SharedCatalog) {
     'PUT /services/{namespace}/{service}/instances/{id}/status': native(
       registryService.setStatus,
       onSetStatus,
-      (input, call) => ({ ...input, status: statusOfName(input.status), operatorName: authorOf(input, call) }),
+      (input, call) => ({ ...input, status: statusOfName(input.status), ...setterOf(input, call) }),
       (response) => ({ ...written(response), status: statusName(response.status) }),
     ),
     'POST /services/{namespace}/{service}/instances/{id}/drain': json((input, call) => {
@@ -55,8 +70,7 @@ export function instanceRoutes({ replica }: Calls, catalogs: SharedCatalog) {
         reason: '',
         requestId: '',
         ...input,
-        lease: '',
-        operatorName: authorOf(input, call),
+        ...setterOf(input, call),
       };
       drain(request, call, (progress) => drainOf(call.machine, input, progress));
     }),
@@ -65,7 +79,7 @@ export function instanceRoutes({ replica }: Calls, catalogs: SharedCatalog) {
       requireService(call, input);
       call.read(readOf(input), (machine) => {
         const stored = storedOf(machine, input);
-        if (!stored) throw missing(input);
+        if (!stored) throw notRegistered(input);
         const query = { namespace: input.namespace, service: input.service, revision: stored.modRevision };
         awaitSubscribers(call, query, drainWaitMs, (progress) => drainOf(call.machine, input, progress));
       });
@@ -84,7 +98,7 @@ function replyWithDetails(
   const listed = service.instances.get(name.id);
   const instance = listed && service.describer()(listed, machine);
   const stored = storedOf(machine, name);
-  if (!stored || !instance) throw missing(name);
+  if (!stored || !instance) throw notRegistered(name);
   const { lease, checks: own } = instanceFromVersion(stored);
   const checks = own.length > 0 ? own : serviceSettings(machine, name.namespace, name.service).checks;
   const known = {
@@ -131,6 +145,9 @@ function storedOf(machine: StateMachine, { namespace, service, id }: InstanceNam
   return current(machine, instanceKey(namespace, service, id));
 }
 
-function missing({ namespace, service, id }: InstanceName): QuorateError {
-  return asError(instanceNotFound({ namespace, service, instance: id }));
+/** A request with a lease comes from the instance itself. Any other is an operator's override. */
+function setterOf(input: { readonly lease?: string; readonly author?: string }, call: Access) {
+  if (input.lease === undefined) return { lease: '', operatorName: authorOf(input, call) };
+  if (input.author !== undefined) throw invalidField('author', 'must not be set together with lease');
+  return { lease: input.lease, operatorName: '' };
 }

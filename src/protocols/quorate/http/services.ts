@@ -79,7 +79,7 @@ export function checkJson({ http, grpc, kind = 'tcp', port, intervalMs, timeoutM
   return { kind, ...target, ...optionsOf(http ?? grpc ?? {}), port, intervalMs, timeoutMs, rise, fall };
 }
 
-function checkMessage(check: Partial<Check>): HealthCheckIn {
+export function checkMessage(check: Partial<Check>): HealthCheckIn {
   const { kind, path, service, tls, verifyTls, serverName, method, headers, body, followRedirects, ...timing } = check;
   const secure = { tls, verifyTls, serverName };
   if (kind === 'http') return { http: { path, method, headers, body, followRedirects, ...secure }, ...timing };

@@ -24,6 +24,8 @@ const reads = ['config read prod/web/a'];
 const writes = ['config write prod/web/a'];
 const finds = ['service read prod/web'];
 const manages = ['service manage prod/web'];
+const registers = ['service register prod/web'];
+const withOtherLease = { variant: 'with a lease', fails: /LEASE_MISMATCH/ };
 const lists = { lists: true } as const;
 
 export const httpRows: readonly Row[] = [
@@ -38,7 +40,26 @@ export const httpRows: readonly Row[] = [
   row('PUT /services/{namespace}/{service}/settings', manages, service),
   row('GET /services/{namespace}/{service}/instances', finds, service),
   row('GET /services/{namespace}/{service}/instances/{id}', finds, instance),
-  row('DELETE /services/{namespace}/{service}/instances/{id}', ['service register prod/web'], instance),
+  row('PUT /services/{namespace}/{service}/instances/{id}', registers, { ...instance, address: '127.0.0.1', port: 1 }),
+  row(
+    'POST /services/{namespace}/{service}/instances/{id}/renew',
+    registers,
+    { ...instance, lease: '77' },
+    { fails: /LEASE_NOT_FOUND/ },
+  ),
+  row(
+    'PUT /services/{namespace}/{service}/instances/{id}/status',
+    registers,
+    { ...instance, status: 'DOWN', lease: '9' },
+    withOtherLease,
+  ),
+  row(
+    'POST /services/{namespace}/{service}/instances/{id}/drain',
+    registers,
+    { ...instance, lease: '9' },
+    withOtherLease,
+  ),
+  row('DELETE /services/{namespace}/{service}/instances/{id}', registers, instance),
   row('PUT /services/{namespace}/{service}/instances/{id}/status', manages, { ...instance, status: 'DOWN' }),
   row('POST /services/{namespace}/{service}/instances/{id}/drain', manages, instance),
   row('GET /services/{namespace}/{service}/instances/{id}/drain', finds, instance),

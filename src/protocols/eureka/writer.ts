@@ -1,30 +1,22 @@
 /**
- * Translates Eureka writes from clients and peers into registry commands. Callers must have passed a read barrier.
+ * Translates Eureka writes from clients and peers for the registrar. Callers must have passed a read barrier.
  *
  * The leader replicates changes to peers, and can tell where a change came from only by looking at the state. Instances
  * and overrides therefore record their source, and before either is removed, its source is updated to the remover.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Reason } from '../../base/errors.js';
-import { type LeaseId, MEMBER, NO_LEASE } from '../../base/ids.js';
+import { type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
-import { limits } from '../../base/limits.js';
-import type { SingleCommand } from '../../core/machine/commands/all.js';
-import { asError } from '../../core/machine/failure.js';
-import { current } from '../../core/machine/kv/range-query.js';
-import { parseOverride } from '../../core/machine/registry/instance-status-json.js';
-import type { Result } from '../../core/machine/types.js';
-import { instanceKey, overrideKey } from '../../core/model/registry-keys.js';
 import { sanitizeName } from '../../core/model/sanitize-name.js';
-import type { OutcomeCallback, Replica } from '../../replica/types.js';
+import type { Replica } from '../../replica/types.js';
 import { featureLevelError } from '../../server/call/level.js';
+import { type InstanceName, Registrar, type Submit } from '../../server/registry/registrar.js';
 import type { Context } from './context.js';
 import { type Details, type Entry, findEntry, type Name, type Source, serviceOfApp } from './entry.js';
 import type { Registration } from './registration.js';
 import { overrideOf, type Status, toNative } from './status.js';
-import { type InstanceRef, type Stored, storedJson } from './stored.js';
+import { type Stored, storedJson } from './stored.js';
 
-export type Submit = (command: SingleCommand, done: OutcomeCallback) => void;
 type Update = (details: Details) => Details;
 
 /** The operator name recorded in status overrides, by source. */
@@ -34,14 +26,6 @@ export const operators: Readonly<Record<Source, string>> = { client: 'eureka', p
  * other versions, so it must not change.
  */
 export const endedByPeer = 'a peer ends the override';
-
-/** Errors that mean the instance was concurrently removed or replaced. */
-const raceReasons: readonly Reason[] = ['INSTANCE_NOT_FOUND', 'LEASE_NOT_FOUND', 'LEASE_MISMATCH'];
-
-export function asMember(replica: Replica): Submit {
-  return (command, done) =>
-    replica.submit(command, '', performance.now() + limits.eurekaWaitMs, done, undefined, MEMBER);
-}
 
 /** Whether a heartbeat can renew the instance. If not, the instance must re-register. */
 export function isRenewable({ source, details }: Pick<Entry, 'source' | 'details'>, dirtyAtMs = 0): boolean {
@@ -55,17 +39,19 @@ export function hasPeersOverride(entry: Entry): boolean {
 /**
  * Applies Eureka writes to the registry. Methods that return a boolean resolve to false if the instance does not exist.
  */
-export class Registrar {
+export class EurekaWriter {
   private readonly replica: Replica;
   private readonly namespace: string;
+  private readonly registrar: Registrar;
 
   constructor(
     { calls, namespace }: Context,
     private readonly source: Source,
-    private readonly submit: Submit,
+    submit: Submit,
   ) {
     this.replica = calls.replica;
     this.namespace = namespace;
+    this.registrar = new Registrar(calls.replica, submit);
   }
 
   find(name: Name): Entry | undefined {
@@ -77,13 +63,13 @@ export class Registrar {
     const { source } = this;
     const known = this.find(details);
     if (known && this.isProtected(known)) return;
-    const isAlive = known?.source !== undefined && (await this.renew(known));
+    const isAlive = known?.source !== undefined && (await this.registrar.renew(known.lease));
     if (isAlive && known.details.lastDirtyTimestamp > details.lastDirtyTimestamp) return;
     const override = source === 'peer' ? overrideOf(overriddenStatus) : undefined;
     const place = known
-      ? placeOf(known)
-      : { namespace: this.namespace, service: serviceOfApp(details.app), instance: sanitizeName(details.id) };
-    if (!known) await this.dropLeftoverOverride(place);
+      ? known.instance
+      : { namespace: this.namespace, service: serviceOfApp(details.app), id: sanitizeName(details.id) };
+    if (!known) await this.registrar.dropLeftoverOverride(place, Object.values(operators));
     // A Eureka peer sends only the effective status, so an override hides the status that the instance reported. Assume
     // that it is UP, but only if an override is already in effect here, so that the instance does not briefly receive
     // traffic.
@@ -103,7 +89,7 @@ export class Registrar {
     const entry = this.find(name);
     if (!entry || !isRenewable(entry, dirtyAtMs)) return false;
     if (this.source === 'peer' && dirtyAtMs !== undefined && dirtyAtMs < entry.details.lastDirtyTimestamp) return entry;
-    if (!(await this.renew(entry))) return false;
+    if (!(await this.registrar.renew(entry.lease))) return false;
     await this.amend(name, update);
     return true;
   }
@@ -112,13 +98,13 @@ export class Registrar {
     const entry = this.find(name);
     if (!entry || this.isProtected(entry)) return false;
     await this.amend(name);
-    return (await this.apply({ kind: 'deregister', ...placeOf(entry), lease: NO_LEASE })) !== undefined;
+    return this.registrar.remove(entry.instance);
   }
 
   async override(name: Name, status: Status): Promise<boolean> {
     const entry = this.find(name);
     if (!entry) return false;
-    return status === 'UP' ? this.release(entry, status) : this.setOverride(placeOf(entry), status);
+    return status === 'UP' ? this.release(entry, status) : this.setOverride(entry.instance, status);
   }
 
   /**
@@ -135,7 +121,7 @@ export class Registrar {
     return this.source === 'peer' && entry.source === undefined;
   }
 
-  private async store(place: InstanceRef, stored: Stored, alive: Entry | undefined): Promise<void> {
+  private async store(place: InstanceName, stored: Stored, alive: Entry | undefined): Promise<void> {
     if (alive?.details.durationInSecs === stored.details.durationInSecs) {
       // Round-trip through JSON, because the stored form has no undefined fields.
       if (isDeepStrictEqual(storedOf(alive), JSON.parse(JSON.stringify(stored)))) return;
@@ -154,14 +140,14 @@ export class Registrar {
     const details = update(entry.details);
     if (entry.source === this.source && isDeepStrictEqual(details, entry.details)) return;
     const stored = { ...storedOf(entry), details, source: this.source };
-    await this.write(placeOf(entry), stored, entry.lease, entry.instance.registeredAtMs);
+    await this.write(entry.instance, stored, entry.lease, entry.instance.registeredAtMs);
   }
 
   private async release(entry: Entry, status: Status): Promise<boolean> {
     if (status !== entry.details.status) await this.amend(entry.details, (details) => ({ ...details, status }));
     if (!entry.override) return true;
-    if (this.source === 'peer') await this.setOverride(placeOf(entry), entry.override, endedByPeer);
-    return this.setOverride(placeOf(entry), 'UP');
+    if (this.source === 'peer') await this.setOverride(entry.instance, entry.override, endedByPeer);
+    return this.setOverride(entry.instance, 'UP');
   }
 
   /** Applies the override from a peer's registration, unless an override was set on this cluster. */
@@ -169,49 +155,18 @@ export class Registrar {
     const entry = this.find(name);
     if (!entry) return;
     if (lacksOverride(entry, override))
-      await (override ? this.setOverride(placeOf(entry), override) : this.release(entry, entry.details.status));
+      await (override ? this.setOverride(entry.instance, override) : this.release(entry, entry.details.status));
     if (isCovered) await this.amend(name, (details) => ({ ...details, status: 'UP' }));
   }
 
-  /**
-   * Removes a leftover Eureka override, which needs no permission. Status overrides outlive their instance in Quorate
-   * but not in Eureka, and deployments set one, stop the application, and expect it to come back UP.
-   */
-  private async dropLeftoverOverride(place: InstanceRef): Promise<void> {
-    const left = current(
-      this.replica.machine,
-      overrideKey(instanceKey(place.namespace, place.service, place.instance)),
-    );
-    if (left && Object.values(operators).includes(parseOverride(left.value)?.operatorName ?? ''))
-      await this.setOverride(place, 'UP', '', asMember(this.replica));
-  }
-
-  private async setOverride(place: InstanceRef, status: Status, reason = '', submit = this.submit): Promise<boolean> {
+  private async setOverride(place: InstanceName, status: Status, reason = ''): Promise<boolean> {
     if (this.replica.machine.level < since.statusOverrides) throw featureLevelError();
-    const override = { status: toNative(status), reason, operatorName: operators[this.source], atMs: Date.now() };
-    return (await this.apply({ kind: 'setStatus', ...place, ...override }, submit)) !== undefined;
+    return this.registrar.override(place, toNative(status), operators[this.source], reason);
   }
 
-  private write(place: InstanceRef, stored: Stored, lease: LeaseId, atMs: number): Promise<Result | undefined> {
+  private async write(place: InstanceName, stored: Stored, lease: LeaseId, atMs: number): Promise<boolean> {
     const ttlMs = stored.details.durationInSecs * 1_000;
-    return this.apply({ kind: 'register', ...place, json: storedJson(place, stored, atMs), lease, ttlMs });
-  }
-
-  private async renew({ lease }: Entry): Promise<boolean> {
-    const result = await this.apply({ kind: 'leaseKeepAlive', ids: [lease] });
-    return result?.kind === 'leaseKeepAlive' && (result.ttlsMs[0] ?? 0) > 0;
-  }
-
-  /** Submits a command. Resolves to undefined if the instance was concurrently removed or replaced. */
-  private apply(command: SingleCommand, submit = this.submit): Promise<Result | undefined> {
-    return new Promise((resolve, reject) => {
-      submit(command, (error, outcome) => {
-        if (!outcome) reject(error);
-        else if (outcome.result.kind !== 'error') resolve(outcome.result);
-        else if (raceReasons.includes(outcome.result.reason)) resolve(undefined);
-        else reject(asError(outcome.result));
-      });
-    });
+    return !(await this.registrar.register(place, storedJson(place, stored, atMs), lease, ttlMs)).lost;
   }
 }
 
@@ -230,10 +185,6 @@ export function lacksOverride(entry: Entry, ofPeer: Status | undefined): boolean
 function isRepeat({ details, metadata }: Registration, known: Entry): boolean {
   if (details.lastDirtyTimestamp !== known.details.lastDirtyTimestamp) return false;
   return Object.entries(metadata).every(([key, value]) => known.instance.metadata[key] === value);
-}
-
-function placeOf({ instance: { namespace, service, id } }: Entry): InstanceRef {
-  return { namespace, service, instance: id };
 }
 
 function storedOf({ instance, details, source }: Entry) {
