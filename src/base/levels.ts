@@ -114,6 +114,12 @@ export const since = {
   instanceConditions: 15,
   /** Several processes can share one instance, which stays registered while one of them lives. */
   sharedInstances: 15,
+  /** Services have a minimum drain time, which a put without one preserves. */
+  minDrainTime: 15,
+  /** A host's agent can leave, which withdraws its services. */
+  agentLeave: 15,
+  /** A raw put cannot forge the znode of a service instance. */
+  protectedZnodes: 15,
 } as const;
 
 /** The highest feature level that this version supports. */

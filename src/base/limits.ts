@@ -253,6 +253,9 @@ export const limits = {
   drainSubscribersListed: 100,
   /** How long a drain waits for a disconnected subscriber to reconnect: 3 s plus `drainResponseMs`. */
   subscriberReturnMs: 4_000,
+  /** The same after an outage of the cluster, and the most that xDS clients add: gRPC's 120 s backoff, with jitter. */
+  outageReturnMs: 10_000,
+  xdsBackoffMs: 144_000,
   /** How long another member's report about its subscribers stays valid. */
   drainResponseMs: 1_000,
   /** Default and maximum time that a drain waits for subscribers, and the interval at which it polls older members. */

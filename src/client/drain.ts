@@ -8,7 +8,10 @@ import type { CallOptions } from './options.js';
 
 /** Options for draining an instance. */
 export interface DrainOptions extends CallOptions {
-  /** How long to wait for subscribers, in milliseconds, up to 600,000. Default: 30,000. */
+  /**
+   * The longest wait, in milliseconds, up to 600,000. By default, subscribers get 30,000, and the drain then lasts for as
+   * long as the service's minimum drain time and its consumers' caches require, unless `timeoutMs` is set.
+   */
   readonly waitMs?: number;
   /** The reason for the drain, at most 256 characters. */
   readonly reason?: string;
@@ -33,12 +36,35 @@ export interface Drained {
   readonly missing: readonly string[];
   /** Members that did not report on their subscribers. */
   readonly silentMembers: readonly string[];
+  /** Present if the wait ended this long before the service's minimum drain time, or a TTL or poll interval, did. */
+  readonly remainingMs?: number;
+  /**
+   * Some of the consumers that cache or poll, and so cannot confirm a drain. Absent if there are none, or if the service
+   * has a minimum drain time.
+   */
+  readonly unconfirmed?: readonly string[];
 }
 
 const defaultWaitMs = 30_000;
 
+export async function drain(
+  connection: Connection,
+  ref: InstanceRef,
+  options: DrainOptions | undefined,
+): Promise<Drained> {
+  const { procedure, request, timeoutMs } = drainCall(connection, ref, options);
+  const drained = await connection.unary(procedure, request, { ...options, timeoutMs });
+  if (!drained.remainingMs || options?.waitMs !== undefined || options?.timeoutMs !== undefined) return drained;
+  return drain(connection, ref, { ...options, waitMs: restOfDrainMs(drained.remainingMs) });
+}
+
+/** Returns the wait for a second request that completes a drain. The margin covers the skew of the members' clocks. */
+export function restOfDrainMs(remainingMs: number): number {
+  return Math.min(remainingMs + 5_000, 600_000);
+}
+
 /** Builds a drain request. The wait time is added to the timeout and the hedging delay. */
-export function drainCall(
+function drainCall(
   connection: Connection,
   { namespace, service, id }: InstanceRef,
   options: DrainOptions | undefined,
@@ -66,6 +92,15 @@ export function drainCall(
   };
 }
 
-function drainedOf({ header, subscribers, acknowledged, missing, silentMembers }: DrainResponse): Drained {
-  return { revision: header?.revision ?? 0, subscribers, acknowledged, missing, silentMembers };
+function drainedOf(response: DrainResponse): Drained {
+  const { header, subscribers, acknowledged, missing, silentMembers, remainingMs, unconfirmed } = response;
+  return {
+    revision: header?.revision ?? 0,
+    subscribers,
+    acknowledged,
+    missing,
+    silentMembers,
+    ...(remainingMs > 0 && { remainingMs }),
+    ...(unconfirmed.length > 0 && { unconfirmed }),
+  };
 }

@@ -11,7 +11,7 @@ import {
 } from '../wire/proto/gen/quorate.js';
 import { oneOf } from './checks.js';
 import type { Connection } from './connection.js';
-import { type Drained, type DrainOptions, drainCall } from './drain.js';
+import { type Drained, type DrainOptions, drain } from './drain.js';
 import type { RegistryChangesEvent, RegistryEvent, WatchOptions } from './events.js';
 import {
   type Instance,
@@ -208,12 +208,11 @@ export class RegistryClient {
    * @throws QuorateError INSTANCE_NOT_FOUND
    */
   async drain(ref: InstanceRef, options?: DrainOptions): Promise<Drained> {
-    const { procedure, request, timeoutMs } = drainCall(this.connection, ref, options);
-    return this.connection.unary(procedure, request, { ...options, timeoutMs });
+    return drain(this.connection, ref, options);
   }
 
   /**
-   * Replaces a service's settings. Omitted settings are reset to their defaults, except `routing`.
+   * Replaces a service's settings. Omitted settings are reset to their defaults, except `routing` and `minDrainMs`.
    * @throws QuorateError VERSION_MISMATCH
    */
   async putService(

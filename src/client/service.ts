@@ -37,7 +37,7 @@ export interface GuardSettings {
   readonly holdMs?: number;
 }
 
-/** Settings for all instances and consumers of a service. Omitted settings use their defaults, except `routing`. */
+/** Settings for all instances and consumers of a service. Omitted settings use their defaults, unless noted. */
 export interface ServiceSettings {
   /** The self-preservation settings. */
   readonly guard?: GuardSettings;
@@ -47,6 +47,8 @@ export interface ServiceSettings {
   readonly checks?: readonly HealthCheck[];
   /** The traffic split, retry policy and hash header. If omitted, they are unchanged. `{}` clears them. */
   readonly routing?: Routing;
+  /** The minimum duration of a drain, up to 600,000 ms. If omitted, it is unchanged. 0 removes it. */
+  readonly minDrainMs?: number;
 }
 
 /** A service's settings and instance counts. */
@@ -61,6 +63,8 @@ export interface ServiceInfo {
   readonly checks: readonly ResolvedHealthCheck[];
   /** The traffic split, retry policy and hash header. Absent if the member is too old to support them. */
   readonly routing?: ResolvedRouting;
+  /** The minimum duration of a drain, if one is set. */
+  readonly minDrainMs?: number;
   /** The version of the settings, starting at 1. 0 if they were never set. */
   readonly version: number;
   /** The number of instances by status. */
@@ -75,7 +79,7 @@ export interface ServiceInfo {
 
 /** Converts service settings to their protobuf message. */
 export function settingsMessage(namespace: string, name: string, settings: ServiceSettings): ServiceSettingsMessageIn {
-  const { guard, policy, checks, routing } = settings;
+  const { guard, policy, checks, routing, minDrainMs } = settings;
   return {
     namespace,
     name,
@@ -83,6 +87,7 @@ export function settingsMessage(namespace: string, name: string, settings: Servi
     policy,
     checks: checks && list(checks, 'checks').map(healthCheckMessage),
     routing: routing && routingMessage(routing),
+    minDrainMs,
   };
 }
 
@@ -102,6 +107,7 @@ export function serviceInfoOf(response: GetServiceResponse): ServiceInfo {
     policy: settings?.policy ?? '',
     checks: healthChecksOf(settings?.checks ?? []),
     ...(settings?.routing && { routing: routingOf(settings.routing) }),
+    ...(settings?.minDrainMs ? { minDrainMs: settings.minDrainMs } : {}),
     version: settings?.version ?? 0,
     statuses: { ...response.statuses },
     healths: { ...response.healths },

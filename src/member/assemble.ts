@@ -43,6 +43,7 @@ import { auditDirectoryOf } from './settings/audit-directory.js';
 import { boundAddress } from './settings/listening.js';
 import type { MemoryBudget } from './settings/memory-budget.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
+import { limits } from '../base/limits.js';
 
 /** How long a stopping leader waits for the leadership transfer. */
 const transferTimeoutMs = 2_500;
@@ -60,6 +61,8 @@ export interface MemberContext {
   readonly log: Log;
   readonly tls: MemberTls | undefined;
   readonly memoryBudget: MemoryBudget;
+  /** How long this member was down before it started. */
+  readonly downMs: number;
   /** The opened data directory. */
   readonly start: StartupState;
   /** Stops the member with an error. */
@@ -177,6 +180,10 @@ async function openReplica(
     quotaBytes: context.memoryBudget.quotaBytes,
     maxBytes: context.memoryBudget.maxBytes,
     disk: settings.disk,
+    reconnect: {
+      downMs: context.downMs,
+      maxBackoffMs: settings.members.some((each) => each.xdsAddress) || self.xdsAddress ? limits.xdsBackoffMs : 0,
+    },
     comparesClocks: true,
     bounds: boundsFor(heapBytes),
     random: Math.random,

@@ -12,6 +12,8 @@ import { type Joining, openConfigured, openJoining } from './open-member.js';
 import { notifyReady } from './service-manager.js';
 import { holdingOf } from './settings/memory-budget.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
+import { readdirSync, statSync } from 'node:fs';
+import path from 'node:path';
 
 /** How long a graceful stop waits for in-flight requests. */
 const stopGraceMs = 2_500;
@@ -61,6 +63,7 @@ export class Member {
     const memoryBudget = holdingOf(settings.quotaBytes, heapLimit());
     const tls = settings.tls && openMemberTls(settings.tls, settings.clusterName, self.name, log);
     assertNotOutdated(self.dataDirectory);
+    const downMs = sinceLastWriteMs(self.dataDirectory);
     const opening = { onFatal: fail, verified: this.files };
     const start = await (this.joining
       ? openJoining(this.joining, self, opening)
@@ -68,7 +71,18 @@ export class Member {
     if (!start) return this.logRemoval();
     if (start.stored.loss) log.warn({}, `data directory ${self.dataDirectory}: ${start.stored.loss.what}`);
     const isRemoved = () => this.isRemoved;
-    const components = await assemble({ settings, self, log, tls, memoryBudget, start, fail, onRemoved, isRemoved });
+    const components = await assemble({
+      settings,
+      self,
+      log,
+      tls,
+      memoryBudget,
+      downMs,
+      start,
+      fail,
+      onRemoved,
+      isRemoved,
+    });
 
     this.hasStarted = true;
     await startInOrder(components);
@@ -94,6 +108,16 @@ export class Member {
       `${name} was removed from the cluster and is stopping; its data directory ${dataDirectory} is no longer needed`,
     );
     return ExitCode.OK;
+  }
+}
+
+/** Returns 0 if the directory cannot be read, which opening it reports. */
+function sinceLastWriteMs(directory: string): number {
+  try {
+    const logs = readdirSync(directory).filter((name) => name.endsWith('.log'));
+    return Math.max(0, Date.now() - Math.max(0, ...logs.map((name) => statSync(path.join(directory, name)).mtimeMs)));
+  } catch {
+    return 0;
   }
 }
 

@@ -66,7 +66,14 @@ export class DrainReporter {
   }
 
   private encode(query: SubscribersQuery, followed: boolean): Uint8Array {
-    const { missing, vanished, found, ...numbers } = this.subscribers.state(query);
-    return State.encode({ ...numbers, missing: [...missing], vanished: [...vanished], found: [...found], followed });
+    const { missing, vanished, found, readers, ...numbers } = this.subscribers.report(query);
+    return State.encode({
+      ...numbers,
+      missing: [...missing],
+      vanished: [...vanished],
+      found: [...found],
+      readers: [...readers],
+      followed,
+    });
   }
 }

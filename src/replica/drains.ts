@@ -8,8 +8,8 @@ import { limits } from '../base/limits.js';
 import { SubscribersQuery as Query, SubscribersState as State } from '../wire/proto/gen/internal.js';
 import { DrainReporter } from './drain-reporter.js';
 import type { SubscribersMessage, Transport } from './transport/transport.js';
-import type { SubscriberProgress, Waiting } from './types.js';
-import type { Subscribers, SubscribersQuery, SubscribersState } from './watch/subscribers.js';
+import type { DrainQuery, SubscriberProgress, Waiting } from './types.js';
+import type { Subscribers, ConsumersReport } from './watch/subscribers.js';
 
 /** A query is resent if its response takes longer than this. */
 const responseTimeoutMs = 250;
@@ -31,13 +31,14 @@ interface Disconnect {
 type Done = (error: QuorateError | undefined, known: SubscriberProgress | undefined) => void;
 
 interface PeerResponse {
-  readonly state: SubscribersState & { readonly followed: boolean };
+  readonly state: ConsumersReport & { readonly followed: boolean };
   readonly at: number;
 }
 
 interface Pending {
   readonly token: number;
-  readonly query: Omit<SubscribersQuery, 'sought'>;
+  readonly query: DrainQuery;
+  readonly startedAt: number;
   readonly deadline: number;
   readonly done: Done;
   /** The latest response from each peer, and the latest query to it. */
@@ -75,9 +76,17 @@ export class Drains {
    * Starts waiting for a service's subscribers to acknowledge a revision.
    * @param deadline when `done` is called with a partial result, on the `now` clock
    */
-  add(query: Omit<SubscribersQuery, 'sought'>, deadline: number, done: Done): Waiting {
+  add(query: DrainQuery, deadline: number, done: Done): Waiting {
     const token = ++this.lastToken;
-    const pending: Pending = { token, query, deadline, done, answers: new Map(), queries: new Map() };
+    const pending: Pending = {
+      token,
+      query,
+      startedAt: this.now(),
+      deadline,
+      done,
+      answers: new Map(),
+      queries: new Map(),
+    };
     this.pending.set(token, pending);
     this.poll(pending);
     return { cancel: () => void this.pending.delete(token) };
@@ -166,7 +175,9 @@ export class Drains {
     const members = this.membersAt(now);
     const known = this.known(pending, members, now);
     const complete =
-      known.acknowledged === known.subscribers && !members.some((id) => this.isAwaited(id, pending, now));
+      known.acknowledged === known.subscribers &&
+      !known.remainingMs &&
+      !members.some((id) => this.isAwaited(id, pending, now));
     if (!complete && now < pending.deadline) return;
     this.pending.delete(pending.token);
     pending.done(undefined, known);
@@ -183,14 +194,14 @@ export class Drains {
       acknowledged += state.acknowledged;
     }
     const missing = [...states.flatMap((state) => state.missing), ...vanished].slice(0, limits.drainSubscribersListed);
-    const silent = members.filter((id) => !this.hasResponded(id, pending, now) || this.isLost(id, now));
-    return { subscribers, acknowledged, missing, silent };
+    const silent = members.filter((id) => !this.hasResponded(id, pending, now) || this.isLost(id, pending, now));
+    return { subscribers, acknowledged, missing, silent, ...cacheProgress(pending, states, now) };
   }
 
   /** Returns the subscriber progress on this member, followed by the latest progress that each peer reported. */
-  private states({ query, answers }: Pending): SubscribersState[] {
+  private states({ query, answers }: Pending): ConsumersReport[] {
     const others = this.peers.flatMap((peer) => answers.get(peer)?.state ?? []);
-    return [this.host.subscribers.state({ ...query, sought: vanishedIn(others) }), ...others];
+    return [this.host.subscribers.report({ ...query, sought: vanishedIn(others) }), ...others];
   }
 
   /**
@@ -198,7 +209,7 @@ export class Drains {
    * been unreachable for a long time, because that member's clients have moved to other members.
    */
   private isAwaited(id: MemberId, pending: Pending, now: number): boolean {
-    if (this.isLost(id, now)) return true;
+    if (this.isLost(id, pending, now)) return true;
     if (this.hasResponded(id, pending, now)) return false;
     if (this.transport.isConnected(id)) return true;
     const { since, refused } = this.disconnects.get(id) ?? { since: this.startedAt, refused: false };
@@ -209,8 +220,9 @@ export class Drains {
    * After a disconnect, a member's subscribers are unaccounted for until they have had time to reconnect somewhere.
    * That holds even if the member is back, because it has forgotten them.
    */
-  private isLost(id: MemberId, now: number): boolean {
-    if (this.former.has(id)) return true;
+  private isLost(id: MemberId, { answers }: Pending, now: number): boolean {
+    const state = id === this.host.memberId ? this.host.subscribers : answers.get(id)?.state;
+    if (this.former.has(id) || state?.reconnecting) return true;
     const loss = this.disconnects.get(id);
     return loss !== undefined && now - loss.since < limits.subscriberReturnMs;
   }
@@ -242,7 +254,19 @@ export class Drains {
   }
 }
 
-function vanishedIn(states: readonly SubscribersState[]): string[] {
+/** A minimum drain time is the operator's statement about caches and polls, so it replaces estimates and warnings. */
+function cacheProgress({ query: { caches }, startedAt }: Pending, states: readonly ConsumersReport[], now: number) {
+  if (!caches) return {};
+  const { minDrainMs, cachedMs, elapsedMs } = caches;
+  const staleMs = Math.max(cachedMs, ...states.flatMap((state) => [state.cachedMs, minDrainMs || state.polledMs]));
+  const readers = minDrainMs > 0 ? [] : [...new Set(states.flatMap((state) => state.readers))];
+  return {
+    remainingMs: Math.max(0, Math.ceil(staleMs - elapsedMs - (now - startedAt))),
+    unconfirmed: readers.slice(0, limits.drainSubscribersListed),
+  };
+}
+
+function vanishedIn(states: readonly ConsumersReport[]): string[] {
   return [...new Set(states.flatMap((state) => state.vanished))];
 }
 

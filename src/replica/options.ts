@@ -7,6 +7,7 @@ import type { ReplicaBounds } from './bounds.js';
 import type { DiskSettings } from './monitor/disk-thresholds.js';
 import type { Transport } from './transport/transport.js';
 import type { MemberInfo } from './types.js';
+import type { ReconnectOptions } from './reconnect-window.js';
 
 /** Clocks and scheduling, injected so that the simulator can control them. */
 export interface Scheduler {
@@ -40,6 +41,7 @@ export interface ReplicaOptions {
   readonly retentionMs: number | undefined;
   /** Maximum size of the Raft log retained for lagging members. */
   readonly keepLogBytes: number;
+  readonly reconnect?: ReconnectOptions;
   /** This member's memory quota, in estimated bytes (core/machine/footprint.ts). Undefined means unlimited. */
   readonly quotaBytes?: number | undefined;
   /** The maximum data size that this member's heap can hold. */

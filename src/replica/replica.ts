@@ -99,6 +99,7 @@ export class MemberReplica extends ServingReplica {
     this.reads.expire(now);
     this.transfers.expire(now);
     this.peers.expire(now);
+    this.updateReconnecting();
     this.drains.tick();
     this.peerQueries.expire(now);
     this.consistencyCheck.tick(this.raftStatus.role === 'leader');
@@ -144,8 +145,10 @@ export class MemberReplica extends ServingReplica {
 
   private onMessage(message: PeerMessage): void {
     if (this.firstContact.isStranger(message.from)) return;
-    if (message.kind === 'subscribers') this.drains.onMessage(message);
-    else if (message.kind === 'inquiry') this.peerQueries.onMessage(message);
+    if (message.kind === 'subscribers') {
+      this.updateReconnecting();
+      this.drains.onMessage(message);
+    } else if (message.kind === 'inquiry') this.peerQueries.onMessage(message);
     else if (message.kind === 'contents') this.consistencyCheck.onMessage(message);
     else if (message.kind === 'change') this.peers.onMessage(this.raft, this.machine, message, this.now());
     else if (message.kind === 'clock') this.clocks?.onMessage(message);

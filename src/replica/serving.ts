@@ -59,6 +59,7 @@ import { Leadership } from './writes/leadership.js';
 import { PendingWrites } from './writes/pending-writes.js';
 import { maxGrowthOf, QuotaGate, type Rejection } from './writes/quota-gate.js';
 import { rejectUnlessRetry } from './writes/quota-rejection.js';
+import { ReconnectWindow } from './reconnect-window.js';
 
 /** Number of election timeouts for which a member that has lost data waits for an intact majority. */
 const giveUpElections = 5;
@@ -72,6 +73,7 @@ export abstract class ServingReplica implements Replica {
   readonly peerQueries: PeerQueries;
   leadsSinceMs: number | undefined;
   protected readonly drains: Drains;
+  private readonly reconnectWindow: ReconnectWindow;
   protected raft: Raft;
   protected raftStatus: RaftStatus;
   protected leadersSeen = 0;
@@ -156,6 +158,7 @@ export abstract class ServingReplica implements Replica {
     this.trimmer = new Trimmer(store, this.sender, options.keepLogBytes, bounds);
     this.subscribers = new Subscribers(() => this.now());
     this.drains = new Drains(this, options.transport, () => this.now(), !stored.fresh);
+    this.reconnectWindow = new ReconnectWindow(() => this.now(), !stored.fresh, options.reconnect);
     this.peerQueries = new PeerQueries({
       memberId: this.memberId,
       incarnation: options.incarnation,
@@ -321,6 +324,7 @@ export abstract class ServingReplica implements Replica {
   }
 
   awaitSubscribers(...[query, deadlineMs, done]: Parameters<Replica['awaitSubscribers']>): Waiting {
+    this.updateReconnecting();
     return this.drains.add(query, deadlineMs, this.callbacks.wrap('a drain', done));
   }
 
@@ -350,6 +354,12 @@ export abstract class ServingReplica implements Replica {
 
   load(): ReplicaLoad {
     return loadOf(this.pendingWrites, this.reads, this.stages, this.leadersSeen);
+  }
+
+  protected updateReconnecting(): void {
+    const { leader, role } = this.raftStatus;
+    if (leader !== undefined) this.reconnectWindow.onLeader(role === 'leader');
+    this.subscribers.reconnecting = this.reconnectWindow.isOpen;
   }
 
   transferLeadership(to: MemberId | undefined): Promise<MemberId> {

@@ -115,6 +115,25 @@ export interface SubscriberProgress {
   readonly missing: readonly string[];
   /** Members that did not report on their subscribers. */
   readonly silent: readonly MemberId[];
+  /** With `caches` in the query: how much longer cached lists may be in use, and the consumers that may exceed that. */
+  readonly remainingMs?: number;
+  readonly unconfirmed?: readonly string[];
+}
+
+/** The change of a service that a drain waits for. */
+export interface DrainQuery {
+  readonly namespace: string;
+  readonly service: string;
+  readonly revision: Revision;
+  /** Makes the drain also wait for consumers that cache or poll. */
+  readonly caches?: {
+    /** The service's minimum drain time, or 0. */
+    readonly minDrainMs: number;
+    /** The time to allow for consumers that no member has a record of. */
+    readonly cachedMs: number;
+    /** How long the instance has been out of service. */
+    readonly elapsedMs: number;
+  };
 }
 
 /** Notified synchronously when the state changes, before any client gets a response. */
@@ -187,7 +206,7 @@ export interface Replica {
    * deadline.
    */
   awaitSubscribers(
-    query: { readonly namespace: string; readonly service: string; readonly revision: Revision },
+    query: DrainQuery,
     deadlineMs: number,
     done: (error: QuorateError | undefined, known: SubscriberProgress | undefined) => void,
   ): Waiting;

@@ -35,7 +35,7 @@ interface Options extends InstanceOptions, ConfigurationOptions {
   readonly address?: string;
   readonly ttl: number;
   readonly startWithin?: number;
-  readonly drainWait: number;
+  readonly drainWait?: number;
   readonly xds?: boolean;
 }
 
@@ -62,13 +62,10 @@ export function runCommand(terminal: Terminal): Command {
         'stop the program if it is not ready within this time (default: no limit)',
       ).argParser(duration),
     )
-    .addOption(
-      durationOption(
-        '--drain-wait <duration>',
-        'how long to wait on shutdown for consumers to stop sending requests',
-        15_000,
-        '15s',
-      ),
+    .option(
+      '--drain-wait <duration>',
+      'the longest wait on shutdown for consumers to stop sending requests (default: 15s, or as long as their caches last)',
+      duration,
     );
   addCheckOptions(command, 'health check to pass before registration, which the cluster then keeps running');
   return addConfigurationOptions(command)

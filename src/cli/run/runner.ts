@@ -8,11 +8,12 @@ import { timeoutSignal } from '../../base/timers.js';
 import type { InstanceData, QuorateClient } from '../../client/index.js';
 import type { Registration, RegistrationState } from '../../client/registration.js';
 import type { Check } from '../../server/registry/checks/check.js';
-import { drainedText, pendingText } from '../drained.js';
+import { drainedText, pendingText, unconfirmedText } from '../drained.js';
 import { CommandError } from '../exit-codes.js';
 import type { Program } from './program.js';
 import { aborted, type Signals } from './signals.js';
 import { waitForChecks } from './start-check.js';
+import { restOfDrainMs } from '../../client/drain.js';
 
 export interface RunOptions {
   readonly client: QuorateClient;
@@ -22,8 +23,8 @@ export interface RunOptions {
   readonly ttlMs: number;
   /** How long the program may take to pass its checks. Undefined means no limit. */
   readonly startupTimeoutMs: number | undefined;
-  /** How long to wait for consumers to acknowledge the drain. */
-  readonly drainMs: number;
+  /** The longest wait for consumers. If undefined, the drain is extended for as long as their caches last. */
+  readonly drainMs: number | undefined;
   /** Reports progress with a machine-readable event name and a human-readable message. */
   readonly report: (event: RunEvent, message: string) => void;
   readonly onRegistered?: (registration: Registration) => void;
@@ -48,6 +49,7 @@ const reportAfterMs = 5_000;
 export const killAfterMs = 10_000;
 /** Extra time for the drain request beyond the wait for consumers, in case the cluster is unavailable. */
 const drainGraceMs = 2_000;
+const defaultDrainMs = 15_000;
 /** At shutdown, how long to wait for a registration in flight, so that it can be deregistered. */
 const registerGraceMs = 2_000;
 /** Timeout for deregistering. If it expires, the lease's expiry removes the instance anyway. */
@@ -156,14 +158,17 @@ function isTransient({ reason }: QuorateError): boolean {
 
 /** Never rejects. */
 export async function drain(registration: Registration, reason: string, options: RunOptions): Promise<void> {
-  const { drainMs, report } = options;
+  const { drainMs = defaultDrainMs, report } = options;
+  const wait = (waitMs: number) => registration.drain({ waitMs, timeoutMs: waitMs + drainGraceMs, reason });
   report('draining', 'draining');
   try {
-    const drained = await registration.drain({
-      waitMs: drainMs,
-      timeoutMs: drainMs + drainGraceMs,
-      reason,
-    });
+    let drained = await wait(drainMs);
+    if (drained.remainingMs && options.drainMs === undefined) {
+      report('draining', `still draining: ${pendingText(drained)}`);
+      drained = await wait(restOfDrainMs(drained.remainingMs));
+    }
+    const warning = unconfirmedText(drained, options.instance);
+    if (warning !== '') report('trouble', warning);
     const pending = pendingText(drained);
     if (pending === '') report('drained', `drained: ${drainedText(drained)}`);
     else report('trouble', `not all consumers acknowledged the drain within ${formatDuration(drainMs)}: ${pending}`);

@@ -33,7 +33,24 @@ export function useDrain(name: ServiceName, ids: readonly string[]): Live<Drain 
   return live;
 }
 
-export function drainText({ done, subscribers, acknowledged, silent }: Drain): string {
+export function drainText(drain: Drain): string {
+  const { remainingMs, unconfirmed } = drain;
+  return [
+    subscribersText(drain),
+    remainingMs > 0 && `Consumers may use cached lists for another ${number(Math.ceil(remainingMs / 1_000))} s.`,
+    unconfirmed.length > 0 &&
+      `These consumers cache or poll, and may still send requests: ${list(unconfirmed, 3)}. Set a minimum drain time to wait for them.`,
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
+
+/** Completes a heading such as "web-1 is …" for a drain that is done. */
+export function drainedText({ unconfirmed }: Drain, it = 'it'): string {
+  return unconfirmed.length > 0 ? 'drained, but some consumers cannot confirm it' : `drained: you can stop ${it} now`;
+}
+
+function subscribersText({ done, subscribers, acknowledged, silent }: Drain): string {
   if (done && subscribers === 0) return 'There are no subscribers to wait for.';
   if (done)
     return subscribers === 1
@@ -59,9 +76,7 @@ export function DrainProgress({
   const { data: drain } = live;
   const [who, is, it] = ids.length === 1 ? [ids[0], 'is', 'it'] : [list(ids, 3), 'are', 'them'];
   const over = drain === null || drain?.done;
-  const title = over
-    ? `${who} ${is} ${drain ? `drained: you can stop ${it} now` : 'no longer registered'}`
-    : `Draining ${who}`;
+  const title = over ? `${who} ${is} ${drain ? drainedText(drain, it) : 'no longer registered'}` : `Draining ${who}`;
   const actions = (
     <>
       <Button writes onClick={onUndo}>

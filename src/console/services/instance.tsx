@@ -16,7 +16,7 @@ import { Steady } from '../ui/steady.js';
 import { Time } from '../ui/time.js';
 import { useActions } from './actions.js';
 import { Conditions } from './conditions.js';
-import { drainText, useDrain } from './drain.js';
+import { drainedText, drainText, useDrain } from './drain.js';
 import { EarlierChange } from './earlier-change.js';
 import { addressOf, callersText, eventText, stateStyles } from './states.js';
 import { useSubscribers } from './subscribers.js';
@@ -107,7 +107,7 @@ function useInstance(name: ServiceName, id: string): Live<Details> {
 function headingOf({ id, state, called }: Instance, drain: Drain | null | undefined): string {
   if (state === 'usable') return `${id} is receiving traffic`;
   if (state === 'draining')
-    return drain?.done ? `${id} is drained: you can stop it now` : `${id} is draining: do not stop it yet`;
+    return drain?.done ? `${id} is ${drainedText(drain)}` : `${id} is draining: do not stop it yet`;
   return called
     ? `${id} is ${stateStyles[state].word} but still receives traffic`
     : `${id} receives no traffic: ${stateStyles[state].why}`;

@@ -108,6 +108,17 @@ function CheckFields({ value, onChange }: Field<Check>) {
   );
 }
 
+export function DrainTimeField({ value, onChange }: Field<number>) {
+  return (
+    <div class="field">
+      <div class="fields">
+        <Amount label="Minimum drain time (s)" unit={1000} unset="none" value={value} onChange={onChange} />
+      </div>
+      <p class="hint">Set it above the time for which consumers cache instances. Spring Cloud caches them for 35 s.</p>
+    </div>
+  );
+}
+
 export function SelfPreservationField({ value, onChange }: Field<Settings['guard']>) {
   const edit = (change: Partial<Settings['guard']>) => onChange({ ...value, ...change });
   return (

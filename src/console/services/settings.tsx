@@ -10,7 +10,7 @@ import { Button } from '../ui/button.js';
 import { Loading } from '../ui/loading.js';
 import { Notice, ReadFailure, WriteFailure } from '../ui/notice.js';
 import { HashHeaderField, RetryField, SplitField } from './routing-fields.js';
-import { ChecksField, PolicyField, SelfPreservationField } from './settings-fields.js';
+import { ChecksField, DrainTimeField, PolicyField, SelfPreservationField } from './settings-fields.js';
 
 /** The settings with routing flattened, so that edits of its parts are tracked separately. */
 type Parts = Omit<Settings, 'routing'> & Routing;
@@ -20,13 +20,14 @@ interface Props {
   readonly instances: readonly Instance[] | undefined;
 }
 
-const parts = ['policy', 'hashHeader', 'split', 'retry', 'checks', 'guard'] as const;
+const parts = ['policy', 'hashHeader', 'split', 'retry', 'checks', 'minDrainMs', 'guard'] as const;
 const partNames = {
   policy: 'policy',
   hashHeader: 'hash header',
   split: 'traffic split',
   retry: 'retry policy',
   checks: 'health checks',
+  minDrainMs: 'minimum drain time',
   guard: 'self-preservation settings',
 };
 
@@ -38,7 +39,7 @@ export function SettingsTab({ name, instances }: Props) {
   );
   if (live.data) {
     const { routing, ...others } = live.data;
-    return <Form name={name} instances={instances} published={{ ...others, ...routing }} />;
+    return <Form name={name} instances={instances} published={{ minDrainMs: 0, ...others, ...routing }} />;
   }
   return live.error ? <ReadFailure what="the settings" of={live} /> : <Loading what="the settings" />;
 }
@@ -92,6 +93,7 @@ function Form({ name, instances, published }: Props & { published: Parts }) {
         <SplitField value={shown.split} instances={instances} onChange={(split) => edit({ split })} />
         <RetryField value={shown.retry} onChange={(retry) => edit({ retry })} />
         <ChecksField value={shown.checks} onChange={(checks) => edit({ checks })} />
+        <DrainTimeField value={shown.minDrainMs ?? 0} onChange={(minDrainMs) => edit({ minDrainMs })} />
         <SelfPreservationField value={shown.guard} onChange={(guard) => edit({ guard })} />
       </fieldset>
       <div class="actions field">

@@ -6,11 +6,15 @@ export class ReadFilter {
   /** The permission that the first omitted item would have required. */
   missing: RequiredPermission | undefined;
 
+  /** The permission of the first item that was shown. */
+  shown: RequiredPermission | undefined;
+
   constructor(readonly rights: Rights) {}
 
   shows(need: RequiredPermission): boolean {
-    if (this.rights.allows(need)) return true;
-    this.missing ??= need;
-    return false;
+    const isAllowed = this.rights.allows(need);
+    if (isAllowed) this.shown ??= need;
+    else this.missing ??= need;
+    return isAllowed;
   }
 }

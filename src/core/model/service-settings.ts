@@ -38,6 +38,7 @@ interface SettingsJson {
   readonly policy?: string;
   readonly checks?: readonly HealthCheckJson[];
   readonly routing?: RoutingJson;
+  readonly minDrainMs?: number;
 }
 
 /** A service's settings with defaults filled in. */
@@ -73,6 +74,7 @@ export function checkSettings(settings: ServiceSettings): void {
       },
     );
   checkHealthChecks(settings.checks, 'settings.checks');
+  checkRange(settings.minDrainMs ?? 0, 'settings.min_drain_ms', 1, limits.maxDrainWaitMs);
   if (settings.routing) checkRouting(settings.routing, 'settings.routing');
 }
 
@@ -94,6 +96,7 @@ export function settingsJson(settings: ServiceSettings): Buffer {
     policy: settings.policy || defaultPolicy,
     checks: settings.checks.length > 0 ? settings.checks.map(healthCheckJson) : undefined,
     routing: settings.routing ? routingJson(settings.routing) : undefined,
+    minDrainMs: settings.minDrainMs,
   };
   return Buffer.from(JSON.stringify(json));
 }
@@ -120,6 +123,7 @@ export function settingsFromVersion(
     checks: json?.checks?.map(healthCheckFromJson) ?? [],
     version: version?.version ?? 0,
     routing: routingFromJson(json?.routing),
+    minDrainMs: json?.minDrainMs || undefined,
   };
 }
 

@@ -18,6 +18,7 @@ import { allNodes } from './names.js';
 import type { ConsulRequest } from './request.js';
 import { entireCatalog, serviceNamed } from './service-permissions.js';
 import { type NodeView, nodeOf, nodeOfRecord, nodeOfVersion, type ServiceView, serviceOf } from './views.js';
+import { noteReader } from '../../server/registry/note-reader.js';
 
 export interface Located {
   readonly node: NodeView;
@@ -68,6 +69,8 @@ export function serveServices(
   const { namespace } = request;
   const service = name === undefined ? undefined : storedName(request, name);
   const toRead = service === undefined ? toList(request) : need.service('read', namespace, service);
+  const refresh = { protocol: 'Consul', pollMs: 'observed', waits: Number(request.text('index')) > 0 } as const;
+  if (service !== undefined) noteReader(request.call.caller, { namespace, service }, refresh);
   const prefix = service === undefined ? rangeOfAll(request) : servicePrefix(namespace, service);
   const query = filteredQuery(request, toRead, { body: render([]) }, (machine, found, readable) =>
     readServices(request, machine, prefix, readable, (services, index) => found({ index, body: render(services) })),

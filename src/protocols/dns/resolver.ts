@@ -106,6 +106,8 @@ export class DnsResolver {
     if (!response) return undefined;
     const address = plainAddress(from);
     anonymous?.count(address, 'dns');
+    if (filter.shown?.kind === 'service' && filter.shown.end === undefined)
+      replica.subscribers.readers.note(filter.shown.key, address, { protocol: 'DNS', ttlMs: ttlSeconds * 1_000 });
     if (filter.missing && isNameError(response)) {
       const who = { via: 'anonymous', from: address, protocol: 'dns', call: 'dns' } as const;
       audit?.note(who, actionOfNeed(filter.missing), 'PERMISSION_DENIED');

@@ -10,8 +10,12 @@ import { type Details, type Entry, findEntry, serviceOfApp } from './entry.js';
 import { instanceInfo } from './instance-info.js';
 import { type ListQuery, mayRead } from './lists.js';
 import { type EurekaRequest, empty } from './request.js';
+import { noteReader } from '../../server/registry/note-reader.js';
 
 const directoryPollMs = 5;
+
+/** The default of `registryFetchIntervalSeconds`. Requests do not state it. */
+const refresh = { protocol: 'Eureka', pollMs: 30_000 };
 
 export function onList(kind: ListQuery['kind'], request: EurekaRequest, context: Context): void {
   const { call } = request;
@@ -19,6 +23,8 @@ export function onList(kind: ListQuery['kind'], request: EurekaRequest, context:
   const all = need.services('read', namespace);
   const name = call.values.address ?? request.name.app;
   call.require(kind === 'app' ? need.service('read', namespace, serviceOfApp(name)) : need.some(all));
+  if (kind === 'app') noteReader(call.caller, { namespace, service: serviceOfApp(name) }, refresh);
+  else call.replica.subscribers.readers.note(`${namespace}/`, call.caller.origin.address, refresh);
   const respond = (): void =>
     withDirectory(request, context, () => {
       // Callers who may read every service share the same cached lists.

@@ -21,25 +21,30 @@ import type {
   DrainResponseIn,
 } from '../../wire/proto/gen/quorate.js';
 import { checkSetter } from './status-setter.js';
+import { drainQuery } from '../../server/registry/drain-query.js';
 
 /** Progress of a service's subscribers in acknowledging a revision. */
 export interface DrainProgress {
   readonly revision: Revision;
-  /** True if there are no subscribers left to wait for. */
+  /** True if there are no subscribers or caches left to wait for. */
   readonly done: boolean;
   readonly subscribers: number;
   readonly acknowledged: number;
   readonly missing: string[];
   readonly silent: string[];
+  readonly remainingMs: number;
+  readonly unconfirmed: string[];
 }
 
 export function onDrain(request: DrainRequest, call: UnaryCall<DrainResponseIn>): void {
-  drain(request, call, ({ revision, subscribers, acknowledged, missing, silent }) => ({
+  drain(request, call, ({ revision, subscribers, acknowledged, missing, silent, remainingMs, unconfirmed }) => ({
     header: headerOf(call.replica, revision),
     subscribers,
     acknowledged,
     missing,
     silentMembers: silent,
+    remainingMs,
+    unconfirmed,
   }));
 }
 
@@ -51,6 +56,7 @@ export function drain<Res>(request: DrainRequest, call: Call<Res>, toResponse: (
   checkRequestId(requestId);
   const setter = checkSetter(request);
   const waitMs = checkWait(request.waitMs);
+  const atMs = Date.now();
   call.apply(
     {
       kind: 'setStatus',
@@ -59,12 +65,13 @@ export function drain<Res>(request: DrainRequest, call: Call<Res>, toResponse: (
       instance: id,
       status: 'DRAINING',
       reason,
-      atMs: Date.now(),
+      atMs,
       ...setter,
     },
     requestId,
     'setStatus',
-    (_result, revision) => awaitSubscribers(call, { namespace, service, revision }, waitMs, toResponse),
+    (_result, revision) =>
+      awaitSubscribers(call, drainQuery(call.machine, request, revision, atMs), waitMs, toResponse),
   );
 }
 
@@ -83,8 +90,11 @@ export function awaitSubscribers<Res>(
       const silent = known.silent.map((id) => replica.members.find((member) => member.id === id)?.name ?? String(id));
       // Unresponsive members do not keep the drain from being done if the wait ended before its deadline. That happens
       // only if they have been unreachable for so long that the drain no longer waits for them.
-      const done = known.acknowledged === known.subscribers && (silent.length === 0 || performance.now() < deadline);
-      call.reply(toResponse({ ...known, revision: query.revision, done, missing: [...known.missing], silent }));
+      const isHeard = silent.length === 0 || performance.now() < deadline;
+      const { remainingMs = 0, unconfirmed = [] } = known;
+      const done = known.acknowledged === known.subscribers && isHeard && remainingMs === 0;
+      const names = { missing: [...known.missing], silent, unconfirmed: [...unconfirmed] };
+      call.reply(toResponse({ ...known, revision: query.revision, done, remainingMs, ...names }));
     }),
   );
 }

@@ -26,6 +26,8 @@ import type {
   PutServiceResponseIn,
 } from '../../wire/proto/gen/quorate.js';
 import { type ServiceTallies, Tally } from './service-tally.js';
+import { since } from '../../base/levels.js';
+import { featureLevelError } from '../../server/call/level.js';
 
 export function onPutService(request: PutServiceRequest, call: UnaryCall<PutServiceResponseIn>): void {
   const { settings, ifVersion, requestId } = request;
@@ -33,6 +35,7 @@ export function onPutService(request: PutServiceRequest, call: UnaryCall<PutServ
   checkSettings(settings);
   checkHealthChecksSupported(settings.checks, call.machine.level);
   if (settings.routing) checkRoutingSupported(settings.routing, call.machine.level);
+  if (settings.minDrainMs && call.machine.level < since.minDrainTime) throw featureLevelError();
   if (ifVersion !== undefined) checkNotNegative(ifVersion, 'if_version');
   checkRequestId(requestId);
   const { namespace, name: service } = settings;

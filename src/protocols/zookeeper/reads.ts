@@ -19,6 +19,8 @@ import { beginPart, endParts, Op, readParts, writeAcl, writeFailedPart, writeSta
 import { isListed, needForDerived, needToRead, needToSee, sees } from './permissions.js';
 import type { Read } from './request.js';
 import { Watch } from './watches.js';
+import { noteReader } from '../../server/registry/note-reader.js';
+import { placeOf } from '../../core/machine/znodes/discovery/paths.js';
 
 /** Returns undefined if the operation is not a read. */
 export function decodeRead(op: number, input: JuteReader, client: Client): Read | undefined {
@@ -122,6 +124,9 @@ class NodeRead implements Read {
     const prefix = childPrefix(path);
     const children = listed?.get(path) ?? this.visibleChildren(prefix);
     listed?.set(path, children);
+    const { caller } = this.client.credentials;
+    const place = placeOf(caller.machine.basePaths, `${prefix}any` as Key);
+    if (place) noteReader(caller, place, { protocol: 'ZooKeeper', pollMs: 'observed', waits: this.watches });
     out.list(children, (child) => {
       if (out.messageBytes <= this.client.limits.zookeeperReplyBytes) out.path(child, prefix.length);
     });

@@ -3,6 +3,7 @@
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { type Followed, Subscriptions, type WatchPosition } from './subscriptions.js';
+import { Readers, type ReadersState } from './readers.js';
 
 /** The progress of a service's subscribers on this member toward a revision. */
 export interface SubscribersState {
@@ -22,6 +23,10 @@ export interface SubscribersState {
    * member.
    */
   readonly found: readonly string[];
+}
+
+export interface ConsumersReport extends SubscribersState, ReadersState {
+  readonly reconnecting: boolean;
 }
 
 export interface SubscribersQuery {
@@ -73,6 +78,9 @@ export function hasAcknowledgedRevision(
 export class Subscribers {
   /** All subscriptions, including those that drains do not wait for. */
   readonly all = new Subscriptions(() => this.now());
+  readonly readers = new Readers(() => this.now());
+  /** True while subscribers may still be reconnecting after an outage (reconnect-window.ts). */
+  reconnecting = false;
   /** Increases whenever a watch starts or ends, or a subscriber acknowledges or leaves. */
   changes = 0;
   private readonly byName = new Map<string, Subscriber>();
@@ -168,6 +176,17 @@ export class Subscribers {
       return subscriber !== undefined && live.has(subscriber);
     });
     return { subscribers: live.size, acknowledged, missing, vanished: named, unnamed, found };
+  }
+
+  /** Returns all that a drain needs to know about this member's consumers. */
+  report(query: SubscribersQuery): ConsumersReport {
+    const { namespace, service } = query;
+    const { readers, ...times } = this.readers.state(namespace, service);
+    const caching = [...(this.byService.get(`${namespace}/${service}`) ?? [])]
+      .filter(({ position }) => position.mayCache)
+      .map(({ subscriber }) => subscriber.name);
+    const listed = [...readers, ...caching].slice(0, limits.drainSubscribersListed);
+    return { ...this.state(query), ...times, readers: listed, reconnecting: this.reconnecting };
   }
 
   private end(watch: SubscribedWatch): void {

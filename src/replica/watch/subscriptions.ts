@@ -23,6 +23,8 @@ export interface WatchPosition {
    * must only schedule work.
    */
   confirm?(revision: number): boolean;
+  /** True if the program may keep using an earlier list after its client library has acknowledged a change. */
+  readonly mayCache?: boolean;
 }
 
 export interface Documents {

@@ -400,6 +400,10 @@ export class Caller {
     return this.audited;
   }
 
+  get replica(): Calls['replica'] {
+    return this.calls.replica;
+  }
+
   get machine(): StateMachine {
     return this.calls.replica.machine;
   }

@@ -137,12 +137,13 @@ export const routes = {
   ),
   'GET /services/{namespace}/{service}/settings': route('Get the settings of a service', readParams, Settings),
   'PUT /services/{namespace}/{service}/settings': route(
-    'Replace the settings of a service; omitted fields get their defaults, except `routing`, which is kept',
+    'Replace the settings of a service; omitted fields get their defaults, except `routing` and `minDrainMs`, which are kept',
     {
       policy: text,
       guard: Guard.partial().optional(),
       checks: z.array(Check.partial().required({ kind: true })).optional(),
       routing: Routing.extend({ retry: RetryPolicy.partial() }).partial().optional(),
+      minDrainMs: count.max(600_000).optional().describe('The minimum duration of a drain. 0 removes it.'),
       ifVersion,
       ...writeParams,
     },

@@ -85,6 +85,7 @@ export const Settings = z
     guard: Guard,
     checks: z.array(Check),
     routing: Routing,
+    minDrainMs: count.optional().describe('The minimum duration of a drain. 0 or absent means none.'),
   })
   .meta({ id: 'Settings' });
 export type Settings = z.infer<typeof Settings>;
@@ -187,10 +188,14 @@ export const Drain = z
     revision,
     done: z
       .boolean()
-      .describe('The instance is not UP and all subscribers have acknowledged that, so it is safe to stop.'),
+      .describe('The instance is not UP, all subscribers have acknowledged that, and `remainingMs` is 0.'),
     subscribers: count,
     acknowledged: count,
     missing: z.array(z.string()).describe('Up to 100 subscribers that have not acknowledged.'),
+    remainingMs: count.describe('How much longer the minimum drain time, TTLs and poll intervals last.'),
+    unconfirmed: z
+      .array(z.string())
+      .describe('Up to 100 consumers that cache or poll, unless the service has a minimum drain time.'),
     silent,
   })
   .meta({ id: 'Drain' });

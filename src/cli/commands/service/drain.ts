@@ -1,7 +1,7 @@
 import { Argument, type Command, Option } from 'commander';
 import { formatDuration } from '../../../base/duration.js';
 import { callCommand } from '../../call.js';
-import { drainedText, pendingText } from '../../drained.js';
+import { drainedText, pendingText, unconfirmedText } from '../../drained.js';
 import { CommandError } from '../../exit-codes.js';
 import { duration, type InstanceName, instanceName } from '../../parse.js';
 import { withClient } from '../../session.js';
@@ -9,7 +9,7 @@ import type { Terminal } from '../../terminal.js';
 import { asOperator } from './as-operator.js';
 
 interface Options {
-  readonly wait: number;
+  readonly wait?: number;
   readonly reason?: string;
 }
 
@@ -17,15 +17,19 @@ export function drainCommand(terminal: Terminal): Command {
   return callCommand('drain', 'drain an instance: wait until consumers stop sending it new requests')
     .addArgument(new Argument('<instance>', 'instance name (namespace/service/id)').argParser(instanceName))
     .addOption(
-      new Option('--wait <duration>', 'how long to wait for the consumers').argParser(duration).default(30_000, '30s'),
+      new Option(
+        '--wait <duration>',
+        'the longest wait for the consumers (default: 30s, or as long as their caches last)',
+      ).argParser(duration),
     )
     .option('--reason <text>', 'reason to show with the status')
     .addHelpText(
       'after',
       `
 The instance stays DRAINING, even if it re-registers, until you run "quorate service status … UP". Exit code 0
-means that every consumer watching the service has stopped sending new requests, so the instance can finish
-those in flight and shut down. Exit code 1 means that some consumers did not confirm or could not be reached.
+means that every subscriber has acknowledged the drain, and that the service's minimum drain time and the known
+TTLs and poll intervals have passed. Without a minimum drain time, a warning names the consumers that may cache
+for longer. Exit code 1 means that the wait ended first.
 
 Example:
   quorate service drain prod/compute/i1 --reason "new kernel" && ssh i1 reboot`,
@@ -41,10 +45,12 @@ Example:
           }),
         );
         printResult({ ...name, ...drained }, () => `${full}: DRAINING; ${drainedText(drained)}`);
+        const warning = unconfirmedText(drained, name);
+        if (warning !== '') terminal.writeError(`warning: ${warning}`);
         const left = pendingText(drained);
         if (left !== '')
           throw new CommandError(
-            `${full}: not all consumers acknowledged the drain within ${formatDuration(wait)}: ${left}`,
+            `${full}: not all consumers acknowledged the drain${wait ? ` within ${formatDuration(wait)}` : ''}: ${left}`,
           );
       }),
     );

@@ -16,6 +16,7 @@ import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 import { addRoutingOptions, changedRouting, type RoutingOptions, warnAboutRouting } from './routing.js';
 import { serviceText } from './status.js';
+import { limits } from '../../../base/limits.js';
 
 interface Options extends CheckOptions, RoutingOptions {
   readonly policy?: BalancingPolicy;
@@ -24,6 +25,7 @@ interface Options extends CheckOptions, RoutingOptions {
   readonly guardAtLeast?: number;
   readonly guardWindow?: number;
   readonly guardHold?: number;
+  readonly minDrainTime?: number;
   readonly removeChecks?: boolean;
 }
 
@@ -36,6 +38,11 @@ export function setCommand(terminal: Terminal): Command {
   )
     .addArgument(new Argument('<service>', 'service name (namespace/service)').argParser(serviceName))
     .option('--policy <policy>', `default load-balancing policy for consumers: ${policyNames.join(', ')}`, policy)
+    .option(
+      '--min-drain-time <duration>',
+      'make drains last at least this long, for consumers that cache instances; 0s removes it',
+      minDrainTime,
+    )
     .addOption(
       preservation(
         '--self-preservation <on|off>',
@@ -132,6 +139,7 @@ function changed(before: ServiceInfo, options: Options): ServiceSettings {
     policy: chosen,
     checks: changedChecks(before.checks, options),
     routing: changedRouting(before.routing, options),
+    minDrainMs: options.minDrainTime,
   };
 }
 
@@ -146,4 +154,10 @@ function policy(text: string): BalancingPolicy {
   const found = policyNames.find((each) => each === text);
   if (!found) throw new InvalidArgumentError(`Expected one of ${policyNames.join(', ')}.`);
   return found;
+}
+
+function minDrainTime(text: string): number {
+  const ms = /^0[a-z]*$/.test(text) ? 0 : duration(text);
+  if (ms > limits.maxDrainWaitMs) throw new InvalidArgumentError('Expected at most 10m.');
+  return ms;
 }

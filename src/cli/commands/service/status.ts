@@ -91,6 +91,7 @@ export function serviceText(info: ServiceInfo): string {
     ],
     ['settings', info.version === 0 ? 'defaults' : `version ${info.version}`],
   ];
+  if (info.minDrainMs) rows.push(['min. drain time', formatDuration(info.minDrainMs)]);
   if (info.ended > 0) rows.push(['recently expired', `${info.ended} without deregistering`]);
   if (info.guardingSinceMs !== undefined)
     rows.push([

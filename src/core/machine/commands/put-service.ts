@@ -2,7 +2,6 @@
 
 import { asBuffer } from '../../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import { need } from '../../model/grant.js';
 import { SELF_PRESERVATION_ROOT, settingsKey } from '../../model/registry-keys.js';
@@ -12,7 +11,7 @@ import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
 import { checkPutQuota } from '../quotas/demand.js';
 import { cancelHealthReset, startHealthReset } from '../registry/passing.js';
-import { withStoredRouting } from '../registry/service-settings.js';
+import { withKeptSettings } from '../registry/service-settings.js';
 import type { ServiceState } from '../registry/services.js';
 import type { Result } from '../types.js';
 import type { CommandType } from './command-type.js';
@@ -40,7 +39,7 @@ export const putService: CommandType<'putService', PutServiceCommand> = {
 };
 
 /**
- * Stores the settings. Routing settings are preserved if the command has none, because older clients cannot send them.
+ * Stores the settings. Those that older clients cannot send are preserved if the command omits them.
  * If the default health checks are removed, instances that had no other checks return to passing (see passing.ts). If
  * self-preservation is disabled, its held instances and records are released.
  */
@@ -66,8 +65,8 @@ function putSettings(parts: Parts, command: PutServiceCommand): Result {
   if (error) return error;
   const name = `${namespace}/${service}`;
   const wasChecked = services.get(name)?.settings.checked ?? false;
-  const keepsRouting = entry?.live && parts.level >= since.serviceRouting;
-  keys.put(key, keepsRouting ? withStoredRouting(command.json, keys.newest(entry).value) : command.json, NO_LEASE);
+  const json = entry?.live ? withKeptSettings(command.json, keys.newest(entry).value, parts.level) : command.json;
+  keys.put(key, json, NO_LEASE);
   const state = services.of(name);
   if (state.settings.checked) cancelHealthReset(parts, name);
   else if (wasChecked) startHealthReset(parts, name);

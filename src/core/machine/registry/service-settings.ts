@@ -1,6 +1,7 @@
 /** Parses the service settings that the state machine needs. src/core/model/service-settings.ts defines the format. */
 import { selfPreservationDefaults } from '../../model/service-settings.js';
 import { isObject, type JsonObject, objectBytes, parseObject } from './json-object.js';
+import { since } from '../../../base/levels.js';
 
 export interface SelfPreservationSettings {
   readonly off: boolean;
@@ -44,12 +45,14 @@ export function parseSettings(json: Uint8Array): MachineSettings {
   };
 }
 
-/** Returns `json` with the routing settings of `stored`, unless it has its own. */
-export function withStoredRouting(json: Uint8Array, stored: Uint8Array): Uint8Array {
-  const settings = parseObject(json);
-  const routing = parseObject(stored)?.routing;
-  if (!settings || settings.routing !== undefined || routing === undefined) return json;
-  return objectBytes(settings, { routing });
+/** Adds the stored value of each setting that older clients cannot send, unless the new settings have one. */
+export function withKeptSettings(json: Uint8Array, stored: Uint8Array, level: number): Uint8Array {
+  const [settings, before] = [parseObject(json), parseObject(stored)];
+  if (!settings || !before) return json;
+  const kept = Object.entries({ routing: since.serviceRouting, minDrainMs: since.minDrainTime })
+    .filter(([name, from]) => level >= from && settings[name] === undefined && before[name] !== undefined)
+    .map(([name]) => ({ [name]: before[name] }));
+  return kept.length === 0 ? json : objectBytes(settings, ...kept);
 }
 
 /** Parses a positive integer from a JSON number or string. Proto3 JSON writes 64-bit integers as strings. */

@@ -16,6 +16,7 @@ import type { Naming } from './naming.js';
 import { heartbeatTimes, readEndpoint, readRegistration } from './registration.js';
 import { serviceInfo } from './service-info.js';
 import { deregister, entriesAt, heartbeat, notFound, register, requireRegister, update, write } from './writes.js';
+import { noteReader } from '../../../server/registry/note-reader.js';
 
 type Handler = Route<Naming>[2];
 
@@ -125,6 +126,7 @@ function onList(toParts: (query: ListQuery, hosts: EncodedHosts) => Buffer[]): H
     const clusters = parameters.get('clusters') ?? parameters.get('clusterName') ?? '';
     const healthyOnly = parameters.flag('healthyOnly') ?? false;
     const query = { service: serviceOf(parameters, naming), clusters, healthyOnly };
+    noteReader(call.caller, query.service, { protocol: 'Nacos', ttlMs: limits.nacosListPollMs });
     readInstances(call, naming, query, () =>
       call.reply({ ...json(null), body: toParts(query, naming.directory.hostsOf(query)) }),
     );

@@ -110,6 +110,8 @@ export class Pusher {
 }
 
 class Subscription implements WatchPosition {
+  /** Spring Cloud LoadBalancer has its own cache in front of the Nacos client. */
+  readonly mayCache = true;
   readonly path: string;
   /** The ticks left until the list is pushed even if it has not changed, or 0. */
   ticksToRepeat = 0;

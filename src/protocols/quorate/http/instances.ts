@@ -23,6 +23,8 @@ import { authorOf, leaseJson, readOf, written } from './fields.js';
 import { lastEventOf, listedOf } from './instance-state.js';
 import { json, native, type RouteHandlers } from './router.js';
 import { checkJson, checkMessage, requireService } from './services.js';
+import { drainQuery } from '../../../server/registry/drain-query.js';
+
 
 const defaultTtlMs = 10_000;
 const maxEvents = 20;
@@ -80,7 +82,7 @@ export function instanceRoutes({ replica }: Calls, catalogs: SharedCatalog) {
       call.read(readOf(input), (machine) => {
         const stored = storedOf(machine, input);
         if (!stored) throw notRegistered(input);
-        const query = { namespace: input.namespace, service: input.service, revision: stored.modRevision };
+        const query = drainQuery(machine, input, stored.modRevision);
         awaitSubscribers(call, query, drainWaitMs, (progress) => drainOf(call.machine, input, progress));
       });
     }),

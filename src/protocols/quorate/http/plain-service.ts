@@ -9,6 +9,7 @@ import type { HttpCall } from '../../../server/http/http-call.js';
 import { scan } from '../../../server/paging/scan.js';
 import type { Instance } from '../../../wire/proto/gen/quorate.js';
 import { ConditionalRead, checkQuery, flagOf } from './conditional-read.js';
+import { noteReader } from '../../../server/registry/note-reader.js';
 
 /**
  * `GET /api/v1/services/NAMESPACE/SERVICE`: lists a service's instances. `?usable` lists only the instances that may
@@ -21,6 +22,11 @@ export function onService(call: HttpCall): void {
   checkQuery(call.query, ['usable']);
   const onlyUsable = flagOf(call.query, 'usable');
   call.require(need.service('read', namespace, service));
+  noteReader(
+    call.caller,
+    { namespace, service },
+    { protocol: 'HTTP', pollMs: 'observed', waits: call.query.has('wait') },
+  );
   const prefix = servicePrefix(namespace, service);
   new ConditionalRead(call, [prefixRange(prefix)], undefined, (_machine, found) => {
     const instances: object[] = [];

@@ -40,7 +40,7 @@ export function serviceRoutes(catalogs: SharedCatalog) {
     'GET /services/{namespace}/{service}/settings': json((input, call) => {
       requireService(call, input);
       call.read(readOf(input), (machine) => {
-        const { version, policy, guard, checks, routing } = editableSettings(
+        const { version, policy, guard, checks, routing, minDrainMs } = editableSettings(
           call,
           machine,
           input.namespace,
@@ -52,14 +52,15 @@ export function serviceRoutes(catalogs: SharedCatalog) {
           guard: guard ?? selfPreservationDefaults,
           checks: checks.map(checkJson),
           routing: { ...routing, retry: routing.retry ?? undefined },
+          minDrainMs,
         });
       });
     }),
     'PUT /services/{namespace}/{service}/settings': native(
       registryService.putService,
       onPutService,
-      ({ namespace, service: name, policy, guard, checks, routing, ifVersion, requestId }) => ({
-        settings: { namespace, name, policy, guard, checks: checks?.map(checkMessage), routing },
+      ({ namespace, service: name, policy, guard, checks, routing, minDrainMs, ifVersion, requestId }) => ({
+        settings: { namespace, name, policy, guard, checks: checks?.map(checkMessage), routing, minDrainMs },
         ifVersion,
         requestId,
       }),
