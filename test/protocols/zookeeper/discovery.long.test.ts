@@ -13,7 +13,7 @@ import { statusName } from '../../../src/core/model/instance-status.js';
 import { sanitizeName } from '../../../src/core/model/sanitize-name.js';
 import { READ_ONLY_ACL } from '../../../src/core/model/znode-acl.js';
 import { DiscoveryKeeper } from '../../../src/protocols/zookeeper/discovery-keeper.js';
-import { del, deregister, put, putService, range, setHealth, setStatus } from '../../core/machine/builders.js';
+import { del, deregister, put, putService, range, setHealth, setStatus, txn } from '../../core/machine/builders.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { deregister as deregisterFrom, register } from '../../support/registered.js';
 import { until } from '../../support/until.js';
@@ -340,7 +340,13 @@ describe('an instance from another protocol', () => {
     expect(await ports()).toEqual([8080, 8080]);
     add('a');
     expect(await ports()).toEqual([5_000, 5_000]);
-    replica.apply(put(`${web}/a`, '{"port":1}'));
+    const forged = put(`${web}/a`, '{"port":1}');
+    for (const command of [forged, txn([], [forged]), put(`${web}/a/child`, '')])
+      expect(replica.apply(command).result).toMatchObject({ reason: 'PERMISSION_DENIED' });
+    expect(await ports()).toEqual([5_000, 5_000]);
+    deregisterFrom(replica, 'a', 'web');
+    replica.apply(forged);
+    add('a');
     expect(await ports()).toEqual([5_000, 1]);
     await client.must('delete', `${web}/a`);
     expect(await ports()).toEqual([5_000, 5_000]);
@@ -358,6 +364,20 @@ describe('with authentication', () => {
     expect([ids(), await childrenOf(plain)]).toEqual([['b'], ['a', 'b']]);
     expect(skipped()).toEqual([`${web}/a: its writer needs the permission \`service register prod/web\``]);
     expect(await plain.code('setData', `${web}/b`, { data: curatorNode({ address: 'other' }) })).toBe('noAuth');
+  });
+
+  test("a raw put on a service's znodes needs `service register`", async () => {
+    const { users, client, replica } = await start(basePath());
+    await announce(client, `${web}/a`);
+    users.enable();
+    const reasonsWith = (...grants: string[]) => {
+      const user = replica.machine.auth.users.get(users.with(keys, ...grants).name);
+      const { id } = present(user?.password, 'the user has a password');
+      const paths = [`${web}/a`, `${web}/new`, '/services/unrelated/key'];
+      return paths.map((path) => replica.machine.check(put(path, curatorNode()), id, Date.now())?.reason);
+    };
+    expect(reasonsWith()).toEqual(['PERMISSION_DENIED', 'PERMISSION_DENIED', undefined]);
+    expect(reasonsWith('service register prod/web')).toEqual([undefined, undefined, undefined]);
   });
 
   test('derived znodes need `service read`, also in lists and events', async () => {

@@ -13,6 +13,7 @@ import { checkPutQuota } from '../quotas/demand.js';
 import { valueBytesOf } from '../quotas/txn-quota.js';
 import type { ErrorResult, PutCommand, PutResult } from '../types.js';
 import type { CommandType } from './command-type.js';
+import { checkRawPut } from '../znodes/discovery/raw-puts.js';
 
 export const put: CommandType<'put', PutCommand> = {
   toMessage: putToMessage,
@@ -49,7 +50,7 @@ const DONE: PutResult = { kind: 'put', previous: undefined };
 /** Validates a standalone put. The lease is checked first, as in etcd. */
 function checkPut(parts: Parts, command: PutCommand): ErrorResult | undefined {
   if (isReserved(command.key)) return reservedKey();
-  const error = checkPutLease(parts, command) ?? checkPutIgnoreFlags(parts, command);
+  const error = checkPutLease(parts, command) ?? checkPutIgnoreFlags(parts, command) ?? checkRawPut(parts, command.key);
   if (error !== undefined || !parts.quotas.limitsStorage) return error;
   return checkPutQuota(parts, command.key, valueBytesOf(parts, command));
 }

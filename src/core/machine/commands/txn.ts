@@ -21,6 +21,7 @@ import { checkPutIgnoreFlags, checkPutLease, runPut } from './put.js';
 import { txnFromMessage, txnToMessage } from './txn-message.js';
 import { grantLeases, releaseGrants, settleLeases, writeInstances } from './txn-registry.js';
 import { validateTxn } from './txn-validation.js';
+import { checkRawPut } from '../znodes/discovery/raw-puts.js';
 
 export const txn: CommandType<'txn', TxnCommand> = {
   toMessage: txnToMessage,
@@ -152,7 +153,7 @@ function operationsOn(parts: Parts, txn: TxnCommand, path: Path): Operation[] {
 /** Writes are validated before reads. As in etcd, a txn with an invalid put and an invalid range reports the put. */
 function checkWrite(parts: Parts, operation: Operation): ErrorResult | undefined {
   return operation.kind === 'put'
-    ? (checkPutIgnoreFlags(parts, operation) ?? checkPutLease(parts, operation))
+    ? (checkPutIgnoreFlags(parts, operation) ?? checkPutLease(parts, operation) ?? checkRawPut(parts, operation.key))
     : undefined;
 }
 

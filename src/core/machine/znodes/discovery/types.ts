@@ -1,6 +1,7 @@
 import type { BasePath } from '../../../../base/base-paths.js';
 import type { Key } from '../../../../base/ids.js';
 import type { Place } from './paths.js';
+import type { Principal } from '../../../../base/ids.js';
 
 export interface Registration extends Place {
   readonly json: Uint8Array;
@@ -13,7 +14,7 @@ export interface DiscoveryView {
   /** Returns the instance that a znode with this data describes, whether or not the caller may register it. */
   registrationOf(path: Key, data: Uint8Array | null): Registration | undefined;
   /** Returns true if the caller may see this instance's derived znodes, or register it with a znode. */
-  allows(verb: 'read' | 'register', instance: Key): boolean;
+  allows(verb: 'read' | 'register', instance: Key, principal?: Principal): boolean;
   /** Returns true if a znode registered the instance. */
   hasSource(instance: Key): boolean;
 }
