@@ -45,6 +45,8 @@ spec:
             - --http=$(HOST_IP):8500
             - --dns=$(HOST_IP):8600
             - --insecure
+            # A rollout must not take the node's services out. The node leaves if no agent is back within its lease.
+            - --no-leave-on-terminate
             - --config-dir=/etc/quorate/agent.d
           env:
             - name: NODE

@@ -256,6 +256,8 @@ export const limits = {
   /** The same after an outage of the cluster, and the most that xDS clients add: gRPC's 120 s backoff, with jitter. */
   outageReturnMs: 10_000,
   xdsBackoffMs: 144_000,
+  /** How long an agent that leaves waits for the drains of its host's services. */
+  agentLeaveMs: 10_000,
   /** How long another member's report about its subscribers stays valid. */
   drainResponseMs: 1_000,
   /** Default and maximum time that a drain waits for subscribers, and the interval at which it polls older members. */

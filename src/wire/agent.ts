@@ -16,5 +16,6 @@ export const unknownAgentReason = 'UNKNOWN_AGENT';
 export const agentPaths = {
   join: 'internal/agent/join/',
   heartbeat: 'internal/agent/heartbeat/',
+  leave: 'internal/agent/leave/',
   dns: 'internal/agent/dns',
 } as const;

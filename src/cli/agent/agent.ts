@@ -14,6 +14,7 @@ import { type Host, HostSession } from './host-session.js';
 import { HttpProxy } from './http-proxy.js';
 import { Members } from './members.js';
 import { Registrar } from './registrar.js';
+import { finished } from 'node:stream/promises';
 
 export interface AgentOptions {
   readonly host: Host;
@@ -23,10 +24,15 @@ export interface AgentOptions {
   readonly dns: Address | undefined;
   readonly directories: readonly string[];
   readonly allowsScripts: boolean;
+  /** False if SIGTERM means a restart, whatever the definition files say. */
+  readonly leavesOnTerminate: boolean;
 }
 
+/** Stops the agent without leaving. Node.js reserves SIGUSR1 for its debugger. */
+const restartSignal = 'SIGUSR2';
+
 /**
- * Runs the agent until a termination signal. The caller must then exit, which closes the ports.
+ * Runs the agent until a termination signal or `agent/leave`. The caller must then exit, which closes the ports.
  * @throws CommandError for an invalid definition file or a rejected join; FatalError for a port that cannot be bound
  */
 export async function runAgent(options: AgentOptions, log: Log): Promise<void> {
@@ -41,11 +47,27 @@ export async function runAgent(options: AgentOptions, log: Log): Promise<void> {
     log.info({ http: formatAddress(http), dns: dns && formatAddress(dns) }, 'the agent is ready');
     await notifyReady(`serving the node ${host.node}`, log);
   };
-  const session = new HostSession(host, load(options, log), members, credentials, log, (all) => void onJoined(all));
+  let definitions = load(options, log);
+  const session = new HostSession(host, definitions, members, credentials, log, (all) => void onJoined(all));
   const registrar: Registrar = new Registrar(members, session, credentials, log);
 
+  let running = Promise.resolve();
+  let leaving: Promise<void> | undefined;
+  const leave = (keepsLease: boolean): Promise<void> => {
+    session.stop();
+    registrar.stop();
+    // A heartbeat in flight would otherwise join again.
+    leaving ??= running.then(() => session.leave(keepsLease));
+    return leaving;
+  };
+  let responded: Promise<unknown> | undefined;
+  const proxy = new HttpProxy(http, members, session, (response) => {
+    responded ??= finished(response).catch(() => {});
+    return leave(false);
+  });
+
   // Bind first, so that a second agent on this host fails before it takes over the lease.
-  await bound(new HttpProxy(http, members, session).server.listen(http), 'http', http, log);
+  await bound(proxy.server.listen(http), 'http', http, log);
   if (dns) {
     const { tcp, udp } = new DnsProxy(dns, members, session);
     await bound(tcp.listen(dns), 'dns', dns, log);
@@ -54,15 +76,26 @@ export async function runAgent(options: AgentOptions, log: Log): Promise<void> {
 
   const reload = (): void => {
     try {
-      session.redefine(load(options, log));
+      definitions = load(options, log);
+      session.redefine(definitions);
       log.info({}, 'reloaded the definition files');
     } catch (error) {
       log.error({ error: messageOf(error) }, 'failed to reload the definition files; keeping the previous definitions');
     }
   };
-  const stopped = new Promise<string>((resolve) => onFirstTerminationSignal(resolve, reload));
+  const stopped = new Promise<string>((resolve) => {
+    onFirstTerminationSignal(resolve, reload);
+    process.once(restartSignal, resolve);
+  });
   try {
-    log.info({ signal: await Promise.race([stopped, session.run()]) }, 'stopping');
+    running = session.run();
+    const signal = await Promise.race([stopped, running]);
+    log.info({ signal }, 'stopping');
+    const leavesOnTerminate = options.leavesOnTerminate && definitions.leavesOnTerminate !== false;
+    await leave(signal === restartSignal || (signal === 'SIGTERM' && !leavesOnTerminate)).catch((error) =>
+      log.warn({ error: messageOf(error) }, 'failed to notify the cluster; the host is lost when its lease expires'),
+    );
+    await responded;
   } finally {
     session.stop();
     registrar.stop();

@@ -38,6 +38,8 @@ export interface Definitions {
   readonly checkIds: readonly string[];
   /** The only commands that the agent runs, by check ID. */
   readonly scripts: ReadonlyMap<string, ScriptCheck>;
+  /** Consul's `leave_on_terminate`, if a file sets it. */
+  readonly leavesOnTerminate?: boolean | undefined;
   /** Top-level keys that are not definitions, such as the settings of Consul's own agent. */
   readonly ignored: readonly { readonly file: string; readonly keys: readonly string[] }[];
 }
@@ -55,8 +57,14 @@ export function readDefinitions(directories: readonly string[], allowsScripts: b
     const names = inFile(directory, () => readdirSync(directory)).filter((name) => /^[^.].*\.(json|hcl)$/i.test(name));
     for (const file of names.sort().map((name) => path.join(directory, name))) inFile(file, () => reader.read(file));
   }
-  const { services, checks, checkFiles, scripts, ignored } = reader;
-  return { all: [...services.values(), ...checks], checkIds: [...checkFiles.keys()], scripts, ignored };
+  const { services, checks, checkFiles, scripts, ignored, leavesOnTerminate } = reader;
+  return {
+    all: [...services.values(), ...checks],
+    checkIds: [...checkFiles.keys()],
+    scripts,
+    ignored,
+    leavesOnTerminate,
+  };
 }
 
 function inFile<T>(file: string, step: () => T): T {
@@ -75,6 +83,7 @@ class Reader {
   readonly checkFiles = new Map<string, string>();
   readonly scripts = new Map<string, ScriptCheck>();
   readonly ignored: Definitions['ignored'][number][] = [];
+  leavesOnTerminate: boolean | undefined;
 
   constructor(private readonly allowsScripts: boolean) {}
 
@@ -86,7 +95,10 @@ class Reader {
     if (!isObject(content)) throw new Error('is not an object with "service", "services", "check" or "checks"');
     for (const service of objectsAt(content, 'service', 'services')) this.addService(file, service);
     for (const check of objectsAt(content, 'check', 'checks')) this.addCheck(file, check);
-    const keys = Object.keys(without(content, 'service', 'services', 'check', 'checks'));
+    const { leave_on_terminate: leaves, ...rest } = content;
+    if (typeof leaves === 'boolean') this.leavesOnTerminate = leaves;
+    else if (leaves !== undefined) throw new Error('"leave_on_terminate" must be true or false');
+    const keys = Object.keys(without(rest, 'service', 'services', 'check', 'checks'));
     if (keys.length > 0) this.ignored.push({ file, keys });
   }
 

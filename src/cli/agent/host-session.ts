@@ -85,11 +85,36 @@ export class HostSession {
     }
   }
 
-  /** The lease is left to expire, so that a restart goes unnoticed. */
   stop(): void {
     this.isStopped = true;
     this.checks.setRecords([]);
     this.wake();
+  }
+
+  /**
+   * Tells the cluster that the agent has stopped on purpose, trying each member once. Call it after run() has resolved.
+   * @param keepsLease true for a restart: the host leaves only if no agent has joined when the lease expires
+   * @throws MemberError
+   */
+  async leave(keepsLease: boolean): Promise<void> {
+    if (!this.hasJoined) return;
+    const timeoutMs = requestMs + (keepsLease ? 0 : limits.agentLeaveMs);
+    // Retries must not use up the time that a restart has.
+    const giveUpAt = performance.now() + timeoutMs;
+    for (let attempt = 1; ; attempt++) {
+      const member = this.members.current;
+      try {
+        const reply = await this.put(agentPaths.leave, { KeepLease: keepsLease }, timeoutMs);
+        if (reply.status !== 200) throw this.rejection(reply, since.agentLeave);
+        const services = StoredFields.parse(reply.body).texts('undrained') ?? [];
+        if (services.length > 0) this.log.warn({ services }, 'consumers may still send requests to this host');
+        if (!keepsLease) this.log.info({}, 'left the cluster');
+        return;
+      } catch (error) {
+        if (attempt >= this.members.count || performance.now() >= giveUpAt) throw error;
+        this.members.avoid(member);
+      }
+    }
   }
 
   /** Sends a heartbeat now, joining again if necessary. Resolves when it has succeeded or failed. */
@@ -153,6 +178,9 @@ export class HostSession {
     if (isStored) return;
     if (reply.reason !== unknownAgentReason || !mayJoin) throw this.rejection(reply);
     await this.join();
+    // The cluster has discarded the results of a lost host. Restarting the checks makes them probe at once.
+    this.checks.setRecords([]);
+    this.checksHash = '';
     await this.heartbeat(false);
   }
 
@@ -164,20 +192,19 @@ export class HostSession {
     if (records && !this.isStopped) this.checks.setRecords(records.map(readCheck));
   }
 
-  private async put(endpoint: string, body: object): Promise<Reply> {
+  private async put(endpoint: string, body: object, timeoutMs = requestMs): Promise<Reply> {
     const json = JSON.stringify({ ...body, Key: this.key });
-    const send = () => this.members.put(endpoint + this.host.node, this.credentials.headers(), json, requestMs);
+    const send = () => this.members.put(endpoint + this.host.node, this.credentials.headers(), json, timeoutMs);
     const reply = await send();
     return reply.status === 403 && this.credentials.reload() ? send() : reply;
   }
 
   /** A rejection that retrying cannot fix is fatal at startup. A running agent keeps serving and retrying. */
-  private rejection({ member, status, reason, body }: Reply): Error {
+  private rejection({ member, status, reason, body }: Reply, level: number = since.agents): Error {
     const text = body.toString().trim().slice(0, 500);
     const isTooOld = reason === 'LEVEL_NOT_KNOWN' || (status === 404 && text.startsWith('Invalid URL path'));
     let why = text;
-    if (isTooOld)
-      why = `agents need feature level ${since.agents}: update all members, then run "quorate cluster upgrade"`;
+    if (isTooOld) why = `agents need feature level ${level}: update all members, then run "quorate cluster upgrade"`;
     else if (text === 'ACL not found') why = "the agent's credentials are invalid or have expired";
     else if (text === 'Permission denied')
       why = `the agent needs a token, user or client certificate with the grant "node write ${this.host.node}"`;

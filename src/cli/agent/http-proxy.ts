@@ -44,6 +44,8 @@ export class HttpProxy {
     address: Address,
     private readonly members: Members,
     private readonly session: HostSession,
+    /** Makes the agent leave, and exit once the response is closed. */
+    private readonly leave: (response: ServerResponse) => Promise<void>,
   ) {
     this.originCheck = new OriginCheck(formatAddress(address), [], () => isLoopback(address.host));
     const options = { headersTimeout: limits.httpHeadMs, requestTimeout: 0, keepAliveTimeout: limits.httpIdleMs };
@@ -76,6 +78,7 @@ export class HttpProxy {
     const headers = { ...callerHeaders(request), ...this.session.headers };
     const reply = await this.send({ method, path, headers, body, signal: caller.signal }, query);
     if (method === 'PUT' && reply.statusCode === 200 && checkChange.test(path)) void this.session.sync();
+    if (method === 'PUT' && reply.statusCode === 200 && path === '/v1/agent/leave') await this.leave(response);
     const kept = Object.entries(reply.headers).filter(([name]) => !hopByHopHeaders.has(name));
     response.writeHead(reply.statusCode ?? 500, Object.fromEntries(kept));
     await pipeline(reply, response);

@@ -18,6 +18,7 @@ interface Options {
   readonly insecure: boolean | undefined;
   readonly configDir: readonly string[] | undefined;
   readonly enableLocalScriptChecks: boolean | undefined;
+  readonly leaveOnTerminate: boolean;
   readonly logLevel: LogOptions['level'];
 }
 
@@ -36,6 +37,7 @@ export function agentCommand(terminal: Terminal): Command {
       (text: string, previous: readonly string[] = []) => [...previous, filePath(text)],
     )
     .option('--enable-local-script-checks', 'run the script checks in the definition files')
+    .option('--no-leave-on-terminate', "keep the host's lease on SIGTERM, for a restart")
     .addOption(
       new Option('--log-level <level>', 'log level').choices(['debug', 'info', 'warn', 'error']).default('info'),
     )
@@ -43,8 +45,9 @@ export function agentCommand(terminal: Terminal): Command {
       'after',
       `
 The agent stores nothing. It forwards requests to a live member and holds a 15 s lease for the host. When the
-lease expires, the host's services turn critical and its sessions end. Stopping the agent leaves the lease in
-place, so a prompt restart changes nothing. SIGHUP reloads the definition files.
+lease expires, the host's services turn critical and its sessions end. On SIGTERM or Ctrl-C, the agent drains
+the host's services and leaves. SIGUSR2 stops it with the lease in place, so a prompt restart changes nothing.
+SIGHUP reloads the definition files.
 
 With authentication enabled, the agent needs the grant "node write NAME", and "service register" for the
 services in its files. Forwarded requests use only the caller's token.
@@ -76,6 +79,7 @@ Examples:
           dns: dns || undefined,
           directories: configDir,
           allowsScripts: enableLocalScriptChecks,
+          leavesOnTerminate: options.leaveOnTerminate,
         },
         log,
       ).then(

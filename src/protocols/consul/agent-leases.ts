@@ -11,7 +11,7 @@ import type { RecordTxn } from '../../server/call/record-txn.js';
 import type { HttpCall } from '../../server/http/http-call.js';
 import { agentHeaders, unknownAgentReason } from '../../wire/agent.js';
 import { consulError } from './errors.js';
-import { agentKey } from './names.js';
+import { agentKey, stoppedKey } from './names.js';
 
 export interface AgentLease {
   readonly node: string;
@@ -59,6 +59,7 @@ export function startAgentLease(txn: RecordTxn, { node, address, sha256 }: Omit<
 }
 
 export function endAgentLease(txn: RecordTxn, node: string): void {
+  if (txn.get(stoppedKey(node))) txn.delete(stoppedKey(node));
   const known = agentLeaseIn(txn, node);
   if (!known) return;
   txn.delete(agentKey(node));

@@ -12,18 +12,30 @@ import { featureLevelError } from '../../server/call/level.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import type { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
 import { agentPaths } from '../../wire/agent.js';
-import { agentLeaseIn, hashOfKey, leaseHeldWith, lostSince, startAgentLease, unknownAgent } from './agent-leases.js';
+import {
+  agentLeaseIn,
+  endAgentLease,
+  hashOfKey,
+  leaseHeldWith,
+  lostSince,
+  startAgentLease,
+  unknownAgent,
+} from './agent-leases.js';
 import { type Report, storeResults } from './check-writes.js';
 import { statusOf } from './definitions.js';
 import { consulError } from './errors.js';
-import { joinHost } from './host-writes.js';
+import { joinHost, withdrawHost } from './host-writes.js';
 import { indexedAgents } from './index-records.js';
 import { flag, listOf, struct, text, textMap, texts } from './json-body.js';
-import { servicesOf } from './names.js';
+import { servicesOf, stoppedKey } from './names.js';
 import { checkCheckCount } from './record-limits.js';
-import { findCheck } from './registrations.js';
+import { findCheck, nodeIn } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
+import type { Key } from '../../base/ids.js';
+import { parseInstanceKey } from '../../core/model/registry-keys.js';
+import { drainQuery } from '../../server/registry/drain-query.js';
+import { unsupportedMessage } from './unsupported-endpoints.js';
 
 /** The member's DNS resolver. */
 export interface AgentDns {
@@ -36,6 +48,8 @@ export function hostEndpoints(renewals: KeepAliveBatcher, dns: AgentDns): Endpoi
   return {
     [agentPaths.join]: { PUT: onJoin },
     [agentPaths.heartbeat]: { PUT: (request) => onHeartbeat(request, renewals, dns) },
+    [agentPaths.leave]: { PUT: onLeave },
+    'agent/leave': { PUT: authorizeLeave },
     [agentPaths.dns]: { PUT: (request) => onDnsQuery(request, dns) },
   };
 }
@@ -70,12 +84,67 @@ function onJoin(request: ConsulRequest): void {
       // Only a new process may replace a live agent, or two agents with one name would take turns forever.
       if (holder && holder.sha256 !== sha256 && !(body.Restarted && holder.address === address))
         throw consulError(409, `the node name "${node}" is in use by the agent at ${holder.address}`);
+      const arrival = { hasRestarted: body.Restarted === true, hasStopped: txn.get(stoppedKey(node)) !== undefined };
       startAgentLease(txn, { node, address, sha256 });
       const host = { name: node, address, meta, agent: { services, checks } };
-      joinHost(txn, host, Date.now(), call.limits.consulRecordBytes);
+      joinHost(txn, host, arrival, Date.now(), call.limits.consulRecordBytes);
     };
     transact(call, plan, () => request.done());
   });
+}
+
+/** The agent that forwarded the request leaves if it succeeds. */
+function authorizeLeave(request: ConsulRequest): void {
+  const { call, clientHost } = request;
+  call.require(...(clientHost.hasAgent ? [need.node(clientHost.node)] : []));
+  if (!clientHost.hasAgent) throw consulError(404, unsupportedMessage('agent/leave') ?? '');
+  call.readAt(undefined, ({ level }) => {
+    if (level < since.agentLeave) throw featureLevelError();
+    request.done();
+  });
+}
+
+const leaveBody = struct({ Key: text, KeepLease: flag });
+
+/**
+ * Records that the agent stops on purpose. Unless it keeps its lease for a restart, its services are drained at once.
+ * The leader removes them when the lease is gone (lost-hosts.ts).
+ */
+function onLeave(request: ConsulRequest): void {
+  const { call } = request;
+  const name = authorizedNode(request);
+  const { Key: key = '', KeepLease } = request.json(leaveBody);
+  const now = Date.now();
+  const plan = (txn: RecordTxn): readonly Key[] => {
+    const [node, holder] = [nodeIn(txn, name), agentLeaseIn(txn, name)];
+    // A successor may have taken over the node.
+    if (!node?.agent || (holder && holder.sha256 !== hashOfKey(key))) return [];
+    if (!KeepLease) endAgentLease(txn, name);
+    txn.put(stoppedKey(name), '');
+    return KeepLease ? [] : withdrawHost(txn, name, now);
+  };
+  call.readAt(undefined, ({ level }) => {
+    if (level < since.agentLeave) throw featureLevelError();
+    transact(call, plan, (withdrawn) => replyWhenDrained(request, withdrawn, now));
+  });
+}
+
+/** Responds with the services whose consumers may still send requests when the wait ends. */
+function replyWhenDrained(request: ConsulRequest, instances: readonly Key[], atMs: number): void {
+  const { call } = request;
+  const { machine, replica } = call;
+  const deadline = call.waitAtMost(limits.agentLeaveMs);
+  const names = instances.flatMap((key) => parseInstanceKey(key) ?? []);
+  const services = new Map(names.map((name) => [`${name.namespace}/${name.service}`, { ...name, id: name.instance }]));
+  const drains = [...services].map(
+    ([service, name]) =>
+      new Promise<string[]>((resolve) =>
+        replica.awaitSubscribers(drainQuery(machine, name, machine.revision, atMs), deadline, (error) =>
+          resolve(error || performance.now() >= deadline ? [service] : []),
+        ),
+      ),
+  );
+  call.after(Promise.all(drains), (undrained) => request.reply({ undrained: undrained.flat() }));
 }
 
 const heartbeatBody = struct({

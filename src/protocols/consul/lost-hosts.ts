@@ -15,11 +15,13 @@ import { CommandQueue } from '../../replica/writes/command-queue.js';
 import { type RecordTxn, transactAsMember } from '../../server/call/record-txn.js';
 import { agentLeaseIn, lostSince } from './agent-leases.js';
 import { planHolds } from './host-holds.js';
-import { markLost, setHold } from './host-writes.js';
+import { markLost, removeLeftHost, setHold, withdrawHost } from './host-writes.js';
 import { indexedAgents, recordsIn } from './index-records.js';
-import { agentKey, allAgents, allNodes, servicesOf } from './names.js';
+import { agentKey, allAgents, allNodes, servicesOf, stoppedKey } from './names.js';
 import { nodeIn } from './registrations.js';
 import { deregisterNode } from './service-writes.js';
+import { conditionAt } from '../../server/registry/condition-at.js';
+import { nodeMaintenance } from './views.js';
 
 const tickMs = 250;
 /** The interval between rounds while self-preservation may have something to do, and otherwise. */
@@ -108,21 +110,29 @@ export class LostHosts {
       const node = this.nodeNamed(name);
       if (!node) return [];
       const lostAtMs = lostSince(node);
+      const hasLeft = current(machine, stoppedKey(name)) !== undefined;
+      const isPlanned = hasLeft || node.checks?.some(({ id }) => id === nodeMaintenance);
       const instances = indexedAgents(machine, servicesOf(name)).map(([key, { heldUntilMs }]) => ({
         key,
-        heldUntilMs,
+        // A planned end counts as a hold that is over, so it does not trigger self-preservation.
+        heldUntilMs: heldUntilMs ?? (isPlanned || conditionAt(machine, key) === 'withdrawn' ? 0 : undefined),
         lostAtMs: lostAtMs ?? now,
       }));
-      return [{ name, lostAtMs, instances }];
+      return [{ name, lostAtMs, hasLeft, instances }];
     });
     const { changes, isActive } = planHolds(
       machine,
       hosts.flatMap(({ instances }) => instances),
       now,
     );
-    const writes = hosts.flatMap(({ name, lostAtMs, instances }) => {
+    const writes = hosts.flatMap(({ name, lostAtMs, hasLeft, instances }) => {
       if (lostAtMs !== undefined && now - lostAtMs >= limits.lostHostMs)
         return this.write(name, 'removed a host that has been lost for too long', (txn) => deregisterNode(txn, name));
+      // Withdraw and remove in separate rounds, so that the last stored version shows an orderly end.
+      if (hasLeft && lostAtMs === undefined)
+        return this.write(name, undefined, (txn, node) => {
+          if (withdrawHost(txn, name, now).length === 0) removeLeftHost(txn, node, now);
+        });
       const changed = instances.filter(({ key }) => changes.has(key));
       if (lostAtMs !== undefined && changed.length === 0) return [];
       const message = lostAtMs === undefined ? "lost a host: its agent's lease has expired" : undefined;

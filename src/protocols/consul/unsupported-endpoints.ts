@@ -16,7 +16,7 @@ const advice: readonly (readonly [path: string, advice: string])[] = [
   ['operator/keyring', 'there is no gossip; members use TLS, see "quorate certs"'],
   ['operator', 'use "quorate status" and "quorate cluster"'],
   ['agent/join', 'use "quorate cluster add" for a member; "quorate agent" joins by itself'],
-  ['agent/leave', toRemove],
+  ['agent/leave', `only "quorate agent" can leave; ${toRemove}`],
   ['agent/force-leave', toRemove],
   ['agent/reload', 'send SIGHUP to "quorate agent", or use "quorate cluster restart" for members'],
   ['agent/token', 'use "quorate token"'],

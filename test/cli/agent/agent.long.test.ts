@@ -91,7 +91,7 @@ describe('with three members', () => {
     const { ID } = (await agent.request('PUT session/create', { Checks: ['serfHealth', 'service:api'] })).json;
     const { index } = await agent.request('GET health/service/api');
 
-    expect((await agent.stop('SIGTERM'))?.code).toBe(0);
+    expect((await agent.stop('SIGUSR2'))?.code).toBe(0);
     await agent.start();
     expect((await agent.request(`GET session/info/${ID}`)).json).toMatchObject([{ Node: 'api-1' }]);
     expect((await agent.request('GET health/service/api')).index).toBe(index);

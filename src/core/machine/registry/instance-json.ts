@@ -7,7 +7,7 @@ import type { LeaseId } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { defaultHealth, defaultStatus } from '../../model/instance-status.js';
 import { registeredStatus, type StatusMark } from './instance-status-json.js';
-import { type JsonObject, objectBytes, parseObject } from './json-object.js';
+import { isObject, type JsonObject, objectBytes, parseObject } from './json-object.js';
 import { isHeldOnLostHost, reportedFault } from './reported-health.js';
 
 /** The fields that the state machine adds to a registration, in the order of their protobuf field numbers. */
@@ -91,7 +91,9 @@ function healthFields(
   at: unknown,
 ): JsonObject {
   const fields = initialHealth(instance, known, context.serviceChecks, at);
-  const before = known && sameEndpoint(known, instance) ? known : undefined;
+  // Passes from before a node's fault prove nothing: the host is lost, in maintenance, or has restarted.
+  const hasNodeFault = isObject(instance.agent) && Boolean(instance.agent.nodeFault);
+  const before = known && sameEndpoint(known, instance) && !hasNodeFault ? known : undefined;
   return { ...fields, ...neverPassedField(fields.health, before, context.level) };
 }
 

@@ -90,6 +90,8 @@ export const consulRows: readonly Row[] = [
   consul('PUT internal/import', ofNodes, { json: { Verb: 'set', Node: 'copy', Address: '192.0.2.1' } }),
   consul('PUT internal/agent/join/ web-1', ['node write web-1'], { json: agentJoin }),
   consul('PUT internal/agent/heartbeat/ web-1', ['node write web-1'], { json: agentJoin }),
+  consul('PUT internal/agent/leave/ web-1', ['node write web-1'], { json: { ...agentJoin, KeepLease: true } }),
+  consul('PUT agent/leave', 'nothing', { fails: /can leave/ }),
   // Only an agent's key admits a query, whatever the caller's grants.
   consul('PUT internal/agent/dns', 'nothing', { fails: /denied/ }),
 
