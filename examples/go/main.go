@@ -80,6 +80,8 @@ func run() error {
 
 	var watches sync.WaitGroup
 	defer watches.Wait()
+	watching, stopWatching := context.WithCancel(context.Background())
+	defer stopWatching()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 
@@ -90,7 +92,7 @@ func run() error {
 	go func() {
 		defer watches.Done()
 		consumer := quorate.Consumer{Name: id, Service: "demo/greeter"}
-		client.WatchDocument(ctx, "demo", "greeter.json", consumer, func(body []byte, exists bool) error {
+		client.WatchDocument(watching, "demo", "greeter.json", consumer, func(body []byte, exists bool) error {
 			if err := g.applySettings(body, exists); err != nil {
 				return err
 			}
@@ -101,7 +103,7 @@ func run() error {
 	watches.Add(1)
 	go func() {
 		defer watches.Done()
-		client.WatchService(ctx, "demo", "greeter", func(instances []quorate.Instance) {
+		client.WatchService(watching, "demo", "greeter", func(instances []quorate.Instance) {
 			g.instances.Store(&instances)
 		})
 	}()
@@ -123,7 +125,7 @@ func run() error {
 	}()
 	slog.Info("listening on " + listener.Addr().String())
 
-	// Register returns after a signal, once the instance is deregistered.
+	// Register returns after a signal, once the instance is drained and deregistered.
 	client.Register(ctx, "demo", "greeter", quorate.Instance{ID: id, Address: address, Port: port})
 
 	grace, cancel := context.WithTimeout(context.Background(), 5*time.Second)

@@ -111,14 +111,22 @@ export async function runScenario(language: Language, options: ScenarioOptions =
     assert.deepEqual(instanceOf(second), before);
     report('a killed greeter expires, while heartbeats keep the others alive');
 
+    let wasDrained = false;
+    instances.onChange(() => {
+      wasDrained ||= instanceOf(second)?.status === 'DRAINING';
+    });
     assert.equal(await stop(second.child), language.exitCode);
+    const listed = await admin.registry.listInstances('demo', 'greeter');
+    assert.deepEqual(
+      listed.map(({ id }) => id),
+      [first.name],
+    );
     const { consumers } = await admin.config.consumers(document);
     const names = consumers.map(({ name }) => name);
     assert.deepEqual([names.includes(first.name), names.includes(second.name)], [true, false]);
-    // An instance that merely expired would stay listed as FAILING for a minute.
-    await until('the greeter is deregistered', () => !instanceOf(second), 20_000);
+    await until('the view has seen the drain', () => wasDrained);
     await expectState([first], 'Good evening');
-    report('on SIGTERM, a greeter deregisters and leaves the consumer list');
+    report('on SIGTERM, a greeter drains, deregisters and leaves the consumer list');
   } catch (error) {
     const logs = started.map(({ name, log }) => `--- ${name}\n${log().slice(-2_000)}`);
     throw new Error([error instanceof Error ? error.message : error, ...logs].join('\n'), { cause: error });

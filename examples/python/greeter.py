@@ -5,6 +5,8 @@ import logging
 import os
 import signal
 import sys
+import threading
+import time
 from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
@@ -27,7 +29,17 @@ def parse_settings(body):
 
 
 class Server(ThreadingHTTPServer):
+    """Serves from a background thread, so that it keeps responding while the instance drains."""
+
     daemon_threads = False  # Finish the requests in flight before exiting.
+
+    def __enter__(self):
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+        return self
+
+    def __exit__(self, *exc_info):
+        self.shutdown()
+        self.server_close()
 
 
 def handler_for(settings, greeters):
@@ -51,7 +63,7 @@ def handler_for(settings, greeters):
 
 def main():
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s")
-    # SystemExit unwinds the with blocks below, which deregisters the instance.
+    # SystemExit unwinds the with blocks below, which drains and deregisters the instance.
     for signum in (signal.SIGTERM, signal.SIGINT):
         signal.signal(signum, lambda *_: sys.exit())
 
@@ -69,11 +81,12 @@ def main():
     ):
         settings.ready.wait()
         with (
-            Server((address, port), handler_for(settings, greeters)) as server,
+            Server((address, port), handler_for(settings, greeters)),
             Registration(client, "demo", "greeter", instance_id, address, port),
         ):
             logging.info("listening on %s:%d", address, port)
-            server.serve_forever()
+            while True:
+                time.sleep(60)
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 import json
 import logging
 import threading
+import uuid
 from http.client import HTTPException
 from typing import NamedTuple, Optional
 from urllib.error import HTTPError
@@ -13,6 +14,7 @@ log = logging.getLogger(__name__)
 
 TTL_SECONDS = 10
 HEARTBEAT_SECONDS = 3
+DRAIN_SECONDS = 20
 TIMEOUT_SECONDS = 2
 # Short enough to leave an unresponsive member before canary analysis counts the consumer as gone.
 WAIT_SECONDS = 10
@@ -119,40 +121,46 @@ class _Worker:
 
 
 class Registration(_Worker):
-    """Keeps an instance registered. Uses Consul's API, because /api/v1 cannot register instances."""
+    """Keeps an instance registered. At the end of the with block, drains and deregisters it."""
 
     def __init__(self, client, namespace, service, instance_id, address, port):
         super().__init__("registration")
         self._client = client
-        self._params = {"ns": namespace}
-        self._id = instance_id
-        self._definition = {
-            "Name": service,
-            "ID": instance_id,
-            "Address": address,
-            "Port": port,
-            "Check": {"TTL": f"{TTL_SECONDS}s", "DeregisterCriticalServiceAfter": "1m"},
-        }
-        self._registered = False
+        self._path = f"/api/v1/services/{namespace}/{service}/instances/{instance_id}"
+        self._definition = {"address": address, "port": port, "ttlMs": TTL_SECONDS * 1000}
+        self._lease = None
 
     def _step(self):
-        if not self._registered:
-            self._put("service/register", self._definition)
-            self._registered = True
-        try:
-            self._put(f"check/pass/service:{self._id}")
-        except QuorateError as error:
-            if error.status == 404:  # The instance expired or was deregistered.
-                self._registered = False
-            raise
+        if self._lease:
+            self._as_owner("POST", "/renew")
+        if not self._lease:
+            # With a request ID, a retry on another member returns the same lease.
+            body = {**self._definition, "requestId": str(uuid.uuid4())}
+            self._lease = json.loads(self._client.request("PUT", self._path, {}, body=body).body)["lease"]
         self._stopped.wait(HEARTBEAT_SECONDS)
 
     def _close(self):
         self._thread.join()  # A request in flight could register the instance again.
-        self._put(f"service/deregister/{self._id}")
+        try:
+            if self._lease:
+                drain = self._as_owner("POST", "/drain", DRAIN_SECONDS)
+                if drain and not drain["done"]:
+                    log.warning("some consumers may still send requests: %s", drain)
+        finally:
+            if self._lease:
+                self._as_owner("DELETE", "")
 
-    def _put(self, path, body=None):
-        self._client.request("PUT", f"/v1/agent/{path}", self._params, body=body)
+    def _as_owner(self, method, action, wait=0):
+        """Sends a request with the lease. If the instance expired or was removed, forgets the lease and returns None."""
+        body = {"lease": self._lease, "waitMs": wait * 1000} if wait else {"lease": self._lease}
+        try:
+            response = self._client.request(method, self._path + action, {}, body=body, timeout=wait + TIMEOUT_SECONDS)
+        except QuorateError as error:
+            if error.status != 404:
+                raise
+            self._lease = None
+            return None
+        return json.loads(response.body)
 
 
 class ServiceWatch(_Worker):

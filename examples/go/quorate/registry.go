@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"time"
@@ -13,6 +15,7 @@ import (
 const (
 	ttl               = 10 * time.Second
 	heartbeatInterval = 3 * time.Second
+	drainWait         = 20 * time.Second
 )
 
 // Instance is one process of a service.
@@ -22,42 +25,54 @@ type Instance struct {
 	Port    int    `json:"port"`
 }
 
-// Register keeps an instance registered until ctx is canceled, and then deregisters it. It uses Consul's API, because
-// /api/v1 cannot register instances.
+// Register keeps an instance registered until ctx is canceled, and then drains and deregisters it.
 func (c *Client) Register(ctx context.Context, namespace, service string, instance Instance) {
-	// A request is never canceled, because it could still take effect after the deregistration.
-	put := func(path string, body []byte) error {
-		r := request{method: http.MethodPut, path: "/v1/agent/" + path, query: url.Values{"ns": {namespace}}, body: body}
-		_, err := c.do(context.WithoutCancel(ctx), r)
-		return err
+	path := "/api/v1/services/" + namespace + "/" + service + "/instances/" + instance.ID
+	// Each response sets the fields that it has.
+	var state struct {
+		Lease   string `json:"lease"`
+		Drained bool   `json:"done"`
 	}
-	// Marshal cannot fail for strings and integers.
-	definition, _ := json.Marshal(map[string]any{
-		"Name":    service,
-		"ID":      instance.ID,
-		"Address": instance.Address,
-		"Port":    instance.Port,
-		"Check":   map[string]string{"TTL": ttl.String(), "DeregisterCriticalServiceAfter": "1m"},
-	})
+	send := func(method, action string, wait time.Duration, fields map[string]any) error {
+		body, _ := json.Marshal(fields) // Marshal cannot fail for strings and integers.
+		// A request is never canceled, because it could still take effect after the deregistration.
+		resp, err := c.do(context.WithoutCancel(ctx), request{method: method, path: path + action, body: body, wait: wait})
+		var rejected *statusError
+		if state.Lease != "" && errors.As(err, &rejected) && rejected.status == http.StatusNotFound {
+			state.Lease = "" // The instance expired or was removed.
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		return json.Unmarshal(resp.body, &state)
+	}
 
-	registered := false
 	repeat(ctx, "registration", heartbeatInterval, func() error {
-		if !registered {
-			if err := put("service/register", definition); err != nil {
+		if state.Lease != "" {
+			if err := send(http.MethodPost, "/renew", 0, map[string]any{"lease": state.Lease}); state.Lease != "" {
 				return err
 			}
-			registered = true
 		}
-		err := put("check/pass/service:"+instance.ID, nil)
-		var rejected *statusError
-		if errors.As(err, &rejected) && rejected.status == http.StatusNotFound {
-			registered = false // The instance expired or was deregistered.
-		}
-		return err
+		return send(http.MethodPut, "", 0, map[string]any{
+			"address": instance.Address,
+			"port":    instance.Port,
+			"ttlMs":   ttl.Milliseconds(),
+			// With a request ID, a retry on another member returns the same lease.
+			"requestId": fmt.Sprintf("%016x%016x", rand.Uint64(), rand.Uint64()),
+		})
 	})
 
-	if err := put("service/deregister/"+instance.ID, nil); err != nil {
-		slog.Warn("cannot deregister", "error", err)
+	if state.Lease != "" {
+		fields := map[string]any{"lease": state.Lease, "waitMs": drainWait.Milliseconds()}
+		if err := send(http.MethodPost, "/drain", drainWait, fields); !state.Drained {
+			slog.Warn("some consumers may still send requests", "error", err)
+		}
+	}
+	if state.Lease != "" {
+		if err := send(http.MethodDelete, "", 0, map[string]any{"lease": state.Lease}); err != nil {
+			slog.Warn("cannot deregister", "error", err)
+		}
 	}
 }
 

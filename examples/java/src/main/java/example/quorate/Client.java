@@ -58,8 +58,10 @@ public final class Client {
     return send(conditional(etag).timeout(TIMEOUT), path, query);
   }
 
-  void put(String path, Map<String, String> query, String body) throws IOException, InterruptedException {
-    send(HttpRequest.newBuilder().PUT(BodyPublishers.ofString(body)).timeout(TIMEOUT), path, query);
+  /** Sends a JSON body. The member may take up to {@code wait} longer than usual to respond. */
+  Response write(String method, String path, String body, Duration wait) throws IOException, InterruptedException {
+    var request = HttpRequest.newBuilder().method(method, BodyPublishers.ofString(body));
+    return send(request.timeout(wait.plus(TIMEOUT)), path, Map.of());
   }
 
   /** Waits until the resource no longer matches the ETag. The status is 304 if it has not changed. */

@@ -1,20 +1,24 @@
 package example.quorate;
 
 import com.google.gson.Gson;
+import com.google.gson.JsonObject;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Map;
+import java.util.UUID;
 
-/** Keeps an instance registered until it is closed. Uses Consul's API, because /api/v1 cannot register instances. */
+/** Keeps an instance registered until it is closed, and then drains and deregisters it. */
 public final class Registration extends Worker {
   private static final Duration TTL = Duration.ofSeconds(10);
   private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(3);
+  private static final Duration DRAIN_WAIT = Duration.ofSeconds(20);
+  private static final Gson GSON = new Gson();
 
   private final Client client;
-  private final String namespace;
-  private final String id;
-  private final String definition;
-  private boolean registered;
+  private final String path;
+  private final Instance instance;
+  private volatile String lease;
 
   public static Registration start(Client client, String namespace, String service, Instance instance) {
     var registration = new Registration(client, namespace, service, instance);
@@ -25,39 +29,54 @@ public final class Registration extends Worker {
   private Registration(Client client, String namespace, String service, Instance instance) {
     super("registration");
     this.client = client;
-    this.namespace = namespace;
-    this.id = instance.id();
-    this.definition = new Gson().toJson(Map.of(
-        "Name", service,
-        "ID", id,
-        "Address", instance.address(),
-        "Port", instance.port(),
-        "Check", Map.of("TTL", TTL.toSeconds() + "s", "DeregisterCriticalServiceAfter", "1m")));
+    this.path = "/api/v1/services/" + namespace + "/" + service + "/instances/" + instance.id();
+    this.instance = instance;
   }
 
   @Override
   void step() throws IOException, InterruptedException {
-    if (!registered) {
-      put("service/register", definition);
-      registered = true;
+    if (lease != null) {
+      send("POST", "/renew", Map.of("lease", lease), Duration.ZERO);
     }
-    try {
-      put("check/pass/service:" + id, "");
-    } catch (Client.StatusException e) {
-      if (e.status == 404) { // The instance expired or was deregistered.
-        registered = false;
-      }
-      throw e;
+    if (lease == null) {
+      Map<String, Object> definition = Map.of(
+          "address", instance.address(),
+          "port", instance.port(),
+          "ttlMs", TTL.toMillis(),
+          // With a request ID, a retry on another member returns the same lease.
+          "requestId", UUID.randomUUID().toString());
+      lease = send("PUT", "", definition, Duration.ZERO).get("lease").getAsString();
     }
     Thread.sleep(HEARTBEAT_INTERVAL.toMillis());
   }
 
   @Override
   void finish() throws IOException, InterruptedException {
-    put("service/deregister/" + id, "");
+    try {
+      if (lease != null) {
+        var drain = send("POST", "/drain", Map.of("lease", lease, "waitMs", DRAIN_WAIT.toMillis()), DRAIN_WAIT);
+        if (drain != null && !drain.get("done").getAsBoolean()) {
+          LOG.log(Level.WARNING, "some consumers may still send requests: {0}", drain);
+        }
+      }
+    } finally {
+      if (lease != null) {
+        send("DELETE", "", Map.of("lease", lease), Duration.ZERO);
+      }
+    }
   }
 
-  private void put(String path, String body) throws IOException, InterruptedException {
-    client.put("/v1/agent/" + path, Map.of("ns", namespace), body);
+  /** If the instance expired or was removed, forgets the lease and returns null. */
+  private JsonObject send(String method, String action, Map<String, Object> fields, Duration wait)
+      throws IOException, InterruptedException {
+    try {
+      return GSON.fromJson(client.write(method, path + action, GSON.toJson(fields), wait).body(), JsonObject.class);
+    } catch (Client.StatusException e) {
+      if (lease == null || e.status != 404) {
+        throw e;
+      }
+      lease = null;
+      return null;
+    }
   }
 }
