@@ -248,6 +248,35 @@ describe('src', () => {
   });
 });
 
+describe('protocols leave the registry to server/registry', () => {
+  const adapters = files.filter(({ path }) => isIn('protocols', path));
+  /** Consul writes a service with its node, checks and sessions in one transaction, which needs the machine's rules. */
+  const consulTransactions = /\/consul\/(?:registrations|service-writes|maintenance|host-holds)\.ts$/;
+  const matching = (pattern: RegExp, except?: RegExp) =>
+    adapters.filter(({ path, text }) => pattern.test(text) && !except?.test(path)).map(({ path }) => path);
+
+  it('do not follow the instance mirror', () => {
+    expect(matching(/registry\/mirror\.js|InstanceMirror/)).toEqual([]);
+  });
+
+  it("do not import the state machine's registry", () => {
+    expect(matching(/machine\/registry\//, consulTransactions)).toEqual([]);
+  });
+
+  it('do not parse instances', () => {
+    expect(matching(/\b(?:instanceFromVersion|parseInstance)\b/)).toEqual([]);
+    // The discovery keeper parses its own settings record.
+    const parsing = matching(/\b(?:parseObject|decodeJson)\b[^(\n]*\([\w.?]*\bvalue\)/, consulTransactions);
+    expect(parsing).toEqual(['src/protocols/zookeeper/discovery-keeper.ts']);
+  });
+
+  it('use the condition of an instance instead of comparing its health', () => {
+    const healthRule =
+      /v1\/Health\.js|'(?:PASSING|FAILING|SUSPECT|UNCHECKED)'|\b(?:PASSING|FAILING|SUSPECT|UNCHECKED):|\bhealth [!=]==/;
+    expect(matching(healthRule)).toEqual([]);
+  });
+});
+
 describe.each(Object.entries(pure))('src/%s is pure', (folder, packages) => {
   const own = files.filter(({ path }) => isIn(folder, path));
 

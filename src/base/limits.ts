@@ -94,8 +94,6 @@ export const limits = {
   /** Maximum attempts in a service's retry policy. gRPC clients make no more than this by default. */
   maxRetryAttempts: 5,
   servicesPerWatch: 128,
-  /** How long a service's instance counts are kept up to date after they were last requested. */
-  tallyKeptMs: 300_000,
   /** Maximum zones, versions and expressions in a selector, and characters per expression. */
   zonesPerSelector: 64,
   versionsPerSelector: 64,

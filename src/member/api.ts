@@ -62,7 +62,7 @@ import { servePeerQueries } from '../server/peer-query/handlers.js';
 import { MasterKeyMonitor } from '../server/peer-query/master-key-monitor.js';
 import type { HealthChecks } from '../server/registry/checks/health-checks.js';
 import type { TargetRules } from '../server/registry/checks/target-policy.js';
-import type { InstanceMirror } from '../server/registry/mirror.js';
+import type { ServiceIndex } from '../server/registry/service-index.js';
 import { Keyring } from '../server/secrets/keyring.js';
 import { QuotaMonitor } from '../server/usage/quota-monitor.js';
 import { LazyWebhooks } from '../server/webhooks/lazy.js';
@@ -75,7 +75,7 @@ export interface ApiOptions {
   /** Other host names of the member. */
   readonly hosts: readonly string[];
   readonly replica: Replica;
-  readonly instances: InstanceMirror;
+  readonly instances: ServiceIndex;
   readonly connections: Connections;
   readonly version: string;
   /** Empty for a member that joined without a settings file. */

@@ -33,6 +33,7 @@ import { ConsulCheckers } from '../server/peer-query/consul-checkers.js';
 import { PeerQuerier } from '../server/peer-query/peer-querier.js';
 import { HealthChecks } from '../server/registry/checks/health-checks.js';
 import { InstanceMirror } from '../server/registry/mirror.js';
+import { ServiceIndex } from '../server/registry/service-index.js';
 import { divergedError, unrecoverable } from '../storage/lost-data.js';
 import { lastRunOf, markOutdated } from '../storage/outdated.js';
 import { type Api, assembleApi } from './api.js';
@@ -81,12 +82,13 @@ export async function assemble(context: MemberContext): Promise<readonly Compone
   const { replica, transport } = await openReplica(context, connections);
   const audit = new Audit(replica, log, { ...settings.audit, directory: auditDirectoryOf(settings, self) });
   const backups = await backupSchedule(context, replica);
-  const instances = new InstanceMirror(replica);
+  const mirror = new InstanceMirror(replica);
+  const instances = new ServiceIndex(replica, mirror);
   const isConnected = (member: MemberId) => transport.isConnected(member);
   const isCurrentReplica = (member: MemberId): boolean => api.calls.balancer.isCurrentReplica(member);
   const checks = new HealthChecks({
     replica,
-    instances,
+    instances: mirror,
     isConnected,
     isCurrentReplica,
     log,
@@ -275,7 +277,7 @@ function dnsSettings({ self, settings }: MemberContext) {
 function dnsServers(
   context: MemberContext,
   replica: MemberReplica,
-  instances: InstanceMirror,
+  instances: ServiceIndex,
   connections: Connections,
   { calls: { anonymous, audit } }: Api,
 ): Component[] {

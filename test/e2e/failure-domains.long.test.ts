@@ -19,7 +19,7 @@ const background = {
   'eureka-registry': 'protocols/eureka/directory#Directory.onInstance',
   'eureka-peers': 'protocols/eureka/peers/peer-link#PeerLink.replicate',
   'nacos-naming': 'protocols/nacos/naming/directory#Directory.onInstance',
-  'service-catalog': 'protocols/quorate/http/catalog#Catalog.list',
+  'service-catalog': 'server/registry/service-index#ServiceIndex.list',
   'zookeeper-sessions': 'protocols/zookeeper/zookeeper#ZooKeeper.check',
   'canary-analysis': 'server/config/canary/analyzer#CanaryAnalyzer.analyze',
   'scheduled-proposals': 'server/config/proposal-schedule#ProposalSchedule.needsClocks',

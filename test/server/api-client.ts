@@ -13,7 +13,7 @@ import { type Log, silentLog } from '../../src/base/log.js';
 import { type ApiOptions, assembleApi } from '../../src/member/api.js';
 import { Connections } from '../../src/net/connections/connections.js';
 import { PasswordHasher } from '../../src/server/auth/password-hasher.js';
-import { InstanceMirror } from '../../src/server/registry/mirror.js';
+import { ServiceIndex } from '../../src/server/registry/service-index.js';
 import { ErrorInfo, Status } from '../../src/wire/proto/gen/rpc.js';
 import type { Method } from '../../src/wire/proto/schema.js';
 import { FakeReplica } from '../support/fake-replica.js';
@@ -154,7 +154,7 @@ export function apiServer(replica: FakeReplica, options: Partial<ApiOptions>) {
     address: '127.0.0.1:0',
     hosts: [],
     replica,
-    instances: new InstanceMirror(replica),
+    instances: new ServiceIndex(replica),
     connections: Connections.unbounded(),
     version: '9.9.9',
     clusterName: '',

@@ -3,9 +3,9 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { readJson } from '../../base/formats/json.js';
 import { Malformed } from '../../base/formats/tree.js';
+import { isObject, type JsonObject } from '../../base/json-object.js';
 import { decodeTextFile } from '../../base/text-file.js';
 import { messageOf } from '../../client/errors.js';
-import { isObject, type JsonObject } from '../../core/machine/registry/json-object.js';
 import type { CheckRecord } from '../../core/model/agent-record.js';
 import { timingOf } from '../../protocols/consul/check-plan.js';
 import {

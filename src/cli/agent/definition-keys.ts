@@ -2,7 +2,7 @@
  * Consul is stricter about files than about API requests, and so is the agent. A misspelled `check` would otherwise
  * register a service that is always healthy.
  */
-import type { JsonObject } from '../../core/machine/registry/json-object.js';
+import type { JsonObject } from '../../base/json-object.js';
 import { agentCheckFields, serviceFields } from '../../protocols/consul/definitions.js';
 import { duration, folded } from '../../protocols/consul/json-body.js';
 

@@ -142,7 +142,16 @@ function byKey([a]: readonly [string, unknown], [b]: readonly [string, unknown])
 
 /** Converts a live version of a registry key to the API message. */
 export function instanceFromVersion(version: KeyVersion): Instance {
+  return instanceOf(version, parse(version));
+}
+
+/** Like instanceFromVersion, but also returns the JSON, which has the fields of the registering protocol. */
+export function parseInstance(version: KeyVersion): { readonly instance: Instance; readonly json: object } {
   const json = parse(version);
+  return { instance: instanceOf(version, json), json };
+}
+
+function instanceOf(version: KeyVersion, json: InstanceJson): Instance {
   // Release 0.2.0 stored the fields of Consul registrations without validating them.
   if (json.agent !== undefined) Object.assign(json, readAgentInstance(new StoredFields(json)));
   return {

@@ -3,9 +3,9 @@ import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ConsumerInstance } from '../../core/model/consumer.js';
-import { instanceFromVersion } from '../../core/model/instance.js';
 import { instanceKey } from '../../core/model/registry-keys.js';
 import { KeyPages } from '../../server/paging/key-pages.js';
+import { readInstance } from '../../server/registry/stored-instance.js';
 
 type ByAddress = ReadonlyMap<string, readonly ConsumerInstance[]>;
 
@@ -45,7 +45,7 @@ function readInstances(machine: StateMachine, namespace: string, service: string
   const found = new Map<string, ConsumerInstance[]>();
   const pages = new KeyPages([prefixRange(instanceKey(namespace, service, ''))], machine.revision, page);
   while (!pages.done)
-    for (const { id, address } of pages.next(machine).map(instanceFromVersion)) {
+    for (const { id, address } of pages.next(machine).map(readInstance)) {
       const instance = { service: `${namespace}/${service}`, instance: id };
       if (!found.get(address)?.push(instance)) found.set(address, [instance]);
     }

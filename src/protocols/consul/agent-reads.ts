@@ -2,9 +2,9 @@
 
 import { createHash } from 'node:crypto';
 import type { Key } from '../../base/ids.js';
+import { isObject } from '../../base/json-object.js';
 import { prefixRange } from '../../base/ranges.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import { isObject } from '../../core/machine/registry/json-object.js';
 import { nodeKey } from '../../core/model/agent-record.js';
 import { instancePermission } from '../../core/model/instance-permission.js';
 import { ReadFilter } from '../../core/model/read-filter.js';

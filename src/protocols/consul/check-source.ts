@@ -10,7 +10,7 @@ import { CommandQueue } from '../../replica/writes/command-queue.js';
 import type { HealthChecks } from '../../server/registry/checks/health-checks.js';
 import type { CheckStore, StoredCheck } from '../../server/registry/checks/stored-check.js';
 import type { Pool } from '../../server/registry/checks/work-assignments.js';
-import type { InstanceMirror, InstanceSubscriber } from '../../server/registry/mirror.js';
+import type { ServiceIndex } from '../../server/registry/service-index.js';
 import { planOf } from './check-plan.js';
 import { allNodes, nodeAndId, ttlKey, ttlSpan } from './names.js';
 import { ResultBatch } from './result-batch.js';
@@ -18,7 +18,7 @@ import { ResultWriter } from './result-writer.js';
 
 export interface CheckSourceOptions {
   readonly replica: Replica;
-  readonly instances: InstanceMirror;
+  readonly instances: ServiceIndex;
   readonly engine: HealthChecks;
   /** Whether the given member runs Consul checks. */
   readonly isEligible: (member: MemberId) => boolean;
@@ -34,7 +34,7 @@ interface Holder {
   readonly results: ResultBatch;
 }
 
-export class CheckSource implements InstanceSubscriber {
+export class CheckSource {
   readonly task = 'consul-checks';
   private readonly pool: Pool;
   private readonly writer: ResultWriter;
@@ -54,7 +54,7 @@ export class CheckSource implements InstanceSubscriber {
 
   /** Must be called after the replica has started. */
   start(): void {
-    this.unsubscribe = this.options.instances.subscribe(this);
+    this.unsubscribe = this.options.instances.followRecords(this);
     this.startWatch();
   }
 

@@ -1,8 +1,8 @@
 /** Warns about fields and query parameters of Consul's API that are accepted but have no effect. */
 
+import { isObject } from '../../base/json-object.js';
 import type { Log } from '../../base/log.js';
 import { ThrottledLog } from '../../base/throttled-log.js';
-import { isObject } from '../../core/machine/registry/json-object.js';
 import { folded } from './json-body.js';
 import type { ConsulRequest } from './request.js';
 import { unusedCheckFields } from './unused-check-fields.js';

@@ -4,8 +4,8 @@
  * older servers do not know.
  */
 import * as z from 'zod';
+import { isObject, type JsonObject } from '../../base/json-object.js';
 import { wellFormed } from '../../base/well-formed.js';
-import { isObject, type JsonObject } from '../../core/machine/registry/json-object.js';
 import { maxDurationMs } from '../../core/model/agent-record-reader.js';
 import { parseGoDuration } from './duration.js';
 import { consulError } from './errors.js';

@@ -11,9 +11,10 @@ import {
   nodeRecordOf,
 } from '../../core/model/agent-record.js';
 import { problemOutput } from '../../core/model/agent-record-reader.js';
-import { instanceFromVersion, isUsable } from '../../core/model/instance.js';
+import { isUsable } from '../../core/model/instance.js';
 import { healthName, statusName } from '../../core/model/instance-status.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
+import { readInstance } from '../../server/registry/stored-instance.js';
 import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.js';
 import type { Instance } from '../../wire/proto/gen/quorate.js';
 import { intervalOf, timeoutOf, typeOf } from './definitions.js';
@@ -60,7 +61,7 @@ export function serviceOf(version: KeyVersion): ServiceView {
 }
 
 function buildView(version: KeyVersion): ServiceView {
-  const instance = instanceFromVersion(version);
+  const instance = readInstance(version);
   const { address, port, metadata: meta, createRevision: createIndex, revision: modifyIndex } = instance;
   const registered = agentOfVersion(version);
   const agent = registered ?? {

@@ -1,9 +1,8 @@
-/** An index of services by DNS name. */
+/** Maps DNS names to the services of the index. */
 
-import type { Key } from '../../base/ids.js';
 import type { ReadFilter } from '../../core/model/read-filter.js';
 import { Rights } from '../../core/model/rights.js';
-import { type Endpoint, Endpoints } from './endpoints.js';
+import type { IndexedService } from '../../server/registry/indexed-service.js';
 
 /** The part of a DNS name that identifies a service. */
 export interface ServiceName {
@@ -29,9 +28,9 @@ export interface Split {
 
 export class Directory {
   /** Services by DNS name. If several services share a name, this holds the one that `byRank` sorts first. */
-  private readonly services = new Map<string, Endpoints>();
+  private readonly services = new Map<string, IndexedService>();
   /** The other services that share a DNS name with the preferred one, in order of preference. */
-  private readonly others = new Map<string, readonly Endpoints[]>();
+  private readonly others = new Map<string, readonly IndexedService[]>();
   /** For each parent domain of a service's DNS name, the number of services below that domain. */
   private readonly suffixes = new Map<string, number>();
   /** `suffixes` counts only the services that these permissions allow reading. */
@@ -40,34 +39,24 @@ export class Directory {
   /** @param defaultNamespace the namespace for single-label names */
   constructor(private readonly defaultNamespace: string) {}
 
-  set(namespace: string, service: string, key: Key, endpoint: Endpoint): void {
-    const name = nameOf(namespace, service);
-    let endpoints = this.exactly(name, namespace, service);
-    if (!endpoints) {
-      endpoints = new Endpoints(namespace, service);
-      this.replace(name, [...this.all(name), endpoints]);
-      this.count(name, endpoints, 1);
-    }
-    endpoints.set(key, endpoint);
-  }
-
-  delete(namespace: string, service: string, key: Key): void {
-    const name = nameOf(namespace, service);
-    const endpoints = this.exactly(name, namespace, service);
-    endpoints?.delete(key);
-    if (endpoints?.size !== 0) return;
-    this.replace(
-      name,
-      this.all(name).filter((each) => each !== endpoints),
+  /** A service has a name while it has instances. */
+  update(service: IndexedService): void {
+    const name = nameOf(service.name.namespace, service.name.service);
+    const all = this.all(name);
+    const known = all.find(
+      (each) => each.name.namespace === service.name.namespace && each.name.service === service.name.service,
     );
-    this.count(name, endpoints, -1);
+    const wanted = service.instances.size > 0 ? service : undefined;
+    if (known === wanted) return;
+    this.replace(name, all.filter((each) => each !== known).concat(wanted ?? []));
+    if (!known || !wanted) this.count(name, service, wanted ? 1 : -1);
   }
 
   /**
    * Finds a service that has instances. A service hidden from the caller does not shadow another one with the same DNS
    * name.
    */
-  find({ labels, split }: ServiceName, filter: ReadFilter): Endpoints | undefined {
+  find({ labels, split }: ServiceName, filter: ReadFilter): IndexedService | undefined {
     const [only = ''] = labels;
     if (!split && labels.length === 1) return this.inDefault(only, filter);
     return this.all(labels.join('.')).find((each) => (!split || fits(each, split)) && filter.shows(each.need));
@@ -83,25 +72,19 @@ export class Directory {
     return this.suffixes.has(labels.join('.'));
   }
 
-  private inDefault(service: string, filter: ReadFilter): Endpoints | undefined {
+  private inDefault(service: string, filter: ReadFilter): IndexedService | undefined {
     const namespace = this.defaultNamespace;
     const all = this.all(nameOf(namespace, service)).filter((each) => filter.shows(each.need));
     const split = { namespaceLabels: labelsOf(namespace), capitals: undefined };
-    return all.find((each) => each.namespace === namespace) ?? all.find((each) => fits(each, split));
+    return all.find((each) => each.name.namespace === namespace) ?? all.find((each) => fits(each, split));
   }
 
-  private all(name: string): readonly Endpoints[] {
+  private all(name: string): readonly IndexedService[] {
     const first = this.services.get(name);
     return first ? [first, ...(this.others.get(name) ?? [])] : [];
   }
 
-  private exactly(name: string, namespace: string, service: string): Endpoints | undefined {
-    const matches = (each: Endpoints): boolean => each.service === service && each.namespace === namespace;
-    const first = this.services.get(name);
-    return first && matches(first) ? first : this.others.get(name)?.find(matches);
-  }
-
-  private replace(name: string, all: readonly Endpoints[]): void {
+  private replace(name: string, all: readonly IndexedService[]): void {
     const [first, ...others] = [...all].sort(byRank);
     if (first) this.services.set(name, first);
     else this.services.delete(name);
@@ -109,7 +92,7 @@ export class Directory {
     else this.others.delete(name);
   }
 
-  private count(name: string, { need }: Endpoints, by: number): void {
+  private count(name: string, { need }: IndexedService, by: number): void {
     if (!this.countedFor.allows(need)) return;
     for (let dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
       const suffix = name.slice(dot + 1);
@@ -133,13 +116,13 @@ function labelsOf(name: string): number {
  * where possible. Among names that differ only in case, the one with a lowercase letter at the first difference wins.
  * The order depends only on the names, so all members agree.
  */
-function byRank(a: Endpoints, b: Endpoints): number {
+function byRank({ name: a }: IndexedService, { name: b }: IndexedService): number {
   const labels = labelsOf(a.namespace) - labelsOf(b.namespace);
   if (labels !== 0) return labels;
   return `${a.service}.${a.namespace}` > `${b.service}.${b.namespace}` ? -1 : 1;
 }
 
-function fits({ namespace, service }: Endpoints, { namespaceLabels, capitals }: Split): boolean {
+function fits({ name: { namespace, service } }: IndexedService, { namespaceLabels, capitals }: Split): boolean {
   if (labelsOf(namespace) !== namespaceLabels) return false;
   return capitals === undefined || capitals === capitalsOf(`${service}.${namespace}`);
 }

@@ -1,10 +1,9 @@
 /** The instances of one service, in the form that DNS responses need. */
 
-import type { Key } from '../../base/ids.js';
-import { need, type RequiredPermission } from '../../core/model/grant.js';
-import { isUsable } from '../../core/model/instance.js';
+import { isInService } from '../../base/condition.js';
 import { type Host, hostOf } from '../../server/registry/host.js';
-import type { Instance } from '../../wire/proto/gen/quorate.js';
+import type { IndexedService } from '../../server/registry/indexed-service.js';
+import { perRow } from '../../server/registry/instance-row.js';
 import { srvWeight } from './srv.js';
 
 export interface Endpoint {
@@ -17,9 +16,18 @@ export interface Endpoint {
   readonly usable: boolean;
 }
 
-export function endpointOf(instance: Instance): Endpoint {
-  const { address, port, ports, weight } = instance;
-  return { host: hostOf(address), port, ports, weight: srvWeight(weight), usable: isUsable(instance) };
+const endpointOf = perRow(
+  ({ address, port, ports, weight, condition }): Endpoint => ({
+    host: hostOf(address),
+    port,
+    ports,
+    weight: srvWeight(weight),
+    usable: isInService(condition),
+  }),
+);
+
+export function endpointsOf({ instances }: IndexedService): Endpoints {
+  return new Endpoints(Array.from(instances.values(), endpointOf));
 }
 
 /** Selects a port of an endpoint. Returns 0 if the endpoint has no such port. */
@@ -41,31 +49,9 @@ export interface Hosts {
 }
 
 export class Endpoints {
-  /** The permission required to resolve this service. */
-  readonly need: RequiredPermission;
-  private readonly all = new Map<Key, Endpoint>();
   private found: Hosts | undefined;
 
-  constructor(
-    readonly namespace: string,
-    readonly service: string,
-  ) {
-    this.need = need.service('read', namespace, service);
-  }
-
-  get size(): number {
-    return this.all.size;
-  }
-
-  set(key: Key, endpoint: Endpoint): void {
-    this.all.set(key, endpoint);
-    this.found = undefined;
-  }
-
-  delete(key: Key): void {
-    this.all.delete(key);
-    this.found = undefined;
-  }
+  constructor(private readonly all: readonly Endpoint[]) {}
 
   get hosts(): Hosts {
     this.found ??= this.find();
@@ -73,12 +59,12 @@ export class Endpoints {
   }
 
   usable(): Endpoint[] {
-    return [...this.all.values()].filter(({ usable }) => usable);
+    return this.all.filter(({ usable }) => usable);
   }
 
   /** Whether any instance, usable or not, has a port with this lowercase name. */
   hasPort(name: string): boolean {
-    for (const { ports } of this.all.values()) if (Object.hasOwn(ports, name)) return true;
+    for (const { ports } of this.all) if (Object.hasOwn(ports, name)) return true;
     return false;
   }
 
@@ -88,7 +74,7 @@ export class Endpoints {
    */
   get defaultPort(): PortOf | undefined {
     const names = new Set<string>();
-    for (const { port, ports } of this.all.values()) {
+    for (const { port, ports } of this.all) {
       if (port > 0) return mainPort;
       for (const name of Object.keys(ports)) names.add(name);
     }
@@ -98,7 +84,7 @@ export class Endpoints {
 
   private find(): Hosts {
     const sets = { ipv4: new Set<string>(), ipv6: new Set<string>(), name: new Set<string>() };
-    for (const { host, usable } of this.all.values()) if (usable && host) sets[host.kind].add(host.text);
+    for (const { host, usable } of this.all) if (usable && host) sets[host.kind].add(host.text);
     return { ipv4: [...sets.ipv4], ipv6: [...sets.ipv6], names: [...sets.name] };
   }
 }

@@ -1,19 +1,18 @@
-/** Keeps the DNS index of all services in sync with this member's applied state. */
+/** Keeps the DNS names of all services in sync with the service index. */
 import type { Key } from '../../base/ids.js';
-import { instanceFromVersion } from '../../core/model/instance.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
-import { parseInstanceKey } from '../../core/model/registry-keys.js';
 import type { Replica } from '../../replica/types.js';
-import type { InstanceMirror, InstanceSubscriber } from '../../server/registry/mirror.js';
+import type { IndexedService } from '../../server/registry/indexed-service.js';
+import type { InstanceRow } from '../../server/registry/instance-row.js';
+import type { IndexFeed, IndexListener, ServiceIndex } from '../../server/registry/service-index.js';
 import { ConsulDirectory } from './consul/directory.js';
 import { Directory } from './directory.js';
-import { endpointOf } from './endpoints.js';
 
 /** Timeout of one read barrier attempt, and the delay before the next. */
 const confirmMs = 5_000;
 const pauseMs = 500;
 
-export class RegistryFollower implements InstanceSubscriber {
+export class RegistryFollower implements IndexListener {
   readonly task = 'dns';
   private readonly all: Directory;
   readonly consul: ConsulDirectory;
@@ -21,14 +20,15 @@ export class RegistryFollower implements InstanceSubscriber {
   private confirmed = false;
   private stopped = false;
   private cancel: () => void = () => {};
-  private unsubscribe: () => void = () => {};
+  private readonly feed: IndexFeed;
 
   constructor(
     private readonly replica: Pick<Replica, 'readBarrier'>,
-    private readonly instances: InstanceMirror,
+    instances: ServiceIndex,
     defaultNamespace: string,
     consulNamespace: string,
   ) {
+    this.feed = instances.feed(this);
     this.all = new Directory(defaultNamespace);
     this.consul = new ConsulDirectory(consulNamespace);
   }
@@ -43,24 +43,22 @@ export class RegistryFollower implements InstanceSubscriber {
 
   start(): void {
     this.confirm();
-    this.unsubscribe = this.instances.subscribe(this);
+    this.feed.start();
   }
 
   stop(): void {
     this.stopped = true;
     this.cancel();
-    this.unsubscribe();
+    this.feed.stop();
   }
 
-  onInstance(version: KeyVersion): void {
-    const name = parseInstanceKey(version.key);
-    if (name) this.all.set(name.namespace, name.service, version.key, endpointOf(instanceFromVersion(version)));
-    this.consul.set(version);
+  onInstance(service: IndexedService, row: InstanceRow, version: KeyVersion): void {
+    this.all.update(service);
+    this.consul.set(service, row, version);
   }
 
-  onGone(key: Key): void {
-    const name = parseInstanceKey(key);
-    if (name) this.all.delete(name.namespace, name.service, key);
+  onGone(service: IndexedService, key: Key): void {
+    this.all.update(service);
     this.consul.delete(key);
   }
 

@@ -2,7 +2,7 @@ import type { Host } from '../../server/registry/host.js';
 import { parseConsulName } from './consul/names.js';
 import { type ConsulContext, consulReply } from './consul/reply.js';
 import type { Directory } from './directory.js';
-import { type Endpoints, type PortOf, portNamed } from './endpoints.js';
+import { type Endpoints, endpointsOf, type PortOf, portNamed } from './endpoints.js';
 import { nameOfAddress, type ParsedName, parseName, zone } from './names.js';
 import { Class, type Question, Type } from './query.js';
 import { Rcode } from './rcode.js';
@@ -92,7 +92,7 @@ class ReplyBuilder {
   private forService(parsed: Extract<ParsedName, { kind: 'service' | 'protocol' | 'port' }>): Reply {
     const { name } = parsed;
     const { filter } = this.context;
-    const endpoints = this.directory.find(name, filter);
+    const endpoints = this.directory.find(name, filter)?.view(endpointsOf);
     if (!endpoints)
       return parsed.kind === 'service' && this.directory.hasBelow(name, filter.rights) ? this.empty() : this.nxdomain();
     if (parsed.kind === 'protocol') return this.empty();

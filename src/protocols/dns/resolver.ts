@@ -17,7 +17,7 @@ import type { Audit } from '../../server/audit/audit.js';
 import type { AnonymousCallers } from '../../server/auth/anonymous-callers.js';
 import { plainAddress } from '../../server/auth/origin.js';
 import type { Host } from '../../server/registry/host.js';
-import { InstanceMirror } from '../../server/registry/mirror.js';
+import { ServiceIndex } from '../../server/registry/service-index.js';
 import { memberEndpoints } from './consul/members.js';
 import { RegistryFollower } from './follower.js';
 import { failureResponse, isNameError, respondTo, type Transport } from './message.js';
@@ -28,8 +28,8 @@ export interface DnsResolverOptions {
   /** Other members that answer DNS queries. */
   readonly nameServers: readonly NameServer[];
   readonly replica: Replica;
-  /** The member's instance mirror. By default the resolver creates its own. */
-  readonly instances?: InstanceMirror;
+  /** The member's service index. By default the resolver creates its own. */
+  readonly instances?: ServiceIndex;
   /** The default namespace for names that do not include one. */
   readonly namespace: string;
   /** Settings of the `consul` zone. Its nodes are the Consul nodes and the cluster's members. */
@@ -52,7 +52,7 @@ export class DnsResolver {
   private hosts: { readonly membersHash: number; readonly list: readonly Host[] } | undefined;
 
   constructor(private readonly options: DnsResolverOptions) {
-    const { replica, instances = new InstanceMirror(replica) } = options;
+    const { replica, instances = new ServiceIndex(replica) } = options;
     this.follower = new RegistryFollower(replica, instances, options.namespace, options.consul.namespace);
     this.boundary = replica.faults.boundary('dns', options.log);
   }

@@ -1,13 +1,15 @@
-/** An in-memory index of the Eureka namespace's instances and their recent changes. It is built on first use. */
+/** Adds Eureka's fields to the rows of one namespace of the service index, and keeps their recent changes. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { RecentMap } from '../../base/recent-map.js';
 import { retainable } from '../../core/machine/kv/values.js';
-import { instanceFromVersion } from '../../core/model/instance.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { namespacePrefix } from '../../core/model/registry-keys.js';
-import type { InstanceMirror, InstanceSubscriber } from '../../server/registry/mirror.js';
+import type { IndexedService } from '../../server/registry/indexed-service.js';
+import type { InstanceRow } from '../../server/registry/instance-row.js';
+import type { IndexFeed, IndexListener, ServiceIndex } from '../../server/registry/service-index.js';
+import { readInstance } from '../../server/registry/stored-instance.js';
 import { type Entry, entryOf } from './entry.js';
 import type { ActionType } from './instance-info.js';
 import { unauthorizedVips, type VipPolicy } from './vip-policy.js';
@@ -31,7 +33,7 @@ const maxRemovedMetadataLength = 2_048;
  */
 const maxParsedBytes = 2_048;
 
-export class Directory implements InstanceSubscriber {
+export class Directory implements IndexListener {
   readonly task = 'eureka-registry';
   /** Incremented whenever the full registry or the delta may have changed. */
   generation = 0;
@@ -51,27 +53,15 @@ export class Directory implements InstanceSubscriber {
    */
   private readonly unfiltered = new Map<Key, Entry>();
   private filteredAt = '';
-  private unsubscribe: (() => void) | undefined;
+  readonly feed: IndexFeed;
 
   constructor(
-    private readonly mirror: InstanceMirror,
+    index: ServiceIndex,
     namespace: string,
     private readonly vips: VipPolicy,
   ) {
+    this.feed = index.feed(this);
     this.prefix = namespacePrefix(namespace);
-  }
-
-  start(): void {
-    this.unsubscribe ??= this.mirror.subscribe(this);
-  }
-
-  stop(): void {
-    this.unsubscribe?.();
-  }
-
-  /** Whether the index reflects everything that this member has applied. */
-  get isCurrent(): boolean {
-    return this.unsubscribe !== undefined && this.mirror.isCurrent(this);
   }
 
   get all(): readonly Listing[] {
@@ -128,11 +118,11 @@ export class Directory implements InstanceSubscriber {
       }
   }
 
-  onInstance(version: KeyVersion): void {
+  onInstance(_service: IndexedService, row: InstanceRow, version: KeyVersion): void {
     const { key } = version;
     const before = this.listings.get(key);
     if (!key.startsWith(this.prefix) || before?.instance.revision === version.modRevision) return;
-    const entry = compactEntryOf(version);
+    const entry = compactEntryOf(version, row);
     if (!before) this.vips.countInstance(entry.instance.service, 1);
     if (unauthorizedVips(entry).length > 0) this.unfiltered.set(key, entry);
     else this.unfiltered.delete(key);
@@ -145,7 +135,7 @@ export class Directory implements InstanceSubscriber {
     this.note(this.changed, now, before);
   }
 
-  onGone(key: Key): void {
+  onGone(_service: IndexedService, key: Key): void {
     const before = this.listings.get(key);
     if (!before) return;
     this.listings.delete(key);
@@ -167,24 +157,23 @@ export class Directory implements InstanceSubscriber {
   }
 }
 
-function compactEntryOf(version: KeyVersion): Entry {
-  const entry = entryOf(version);
+function compactEntryOf(version: KeyVersion, row: InstanceRow): Entry {
+  const entry = entryOf(version, row);
   if (version.value.length <= maxParsedBytes) return entry;
   const stored = retainable(version);
   return {
     ...entry,
-    instance: {
-      ...entry.instance,
+    stored: {
       get metadata() {
-        return instanceFromVersion(stored).metadata;
+        return readInstance(stored).metadata;
       },
     },
   };
 }
 
 function withoutLargeMetadata(entry: Entry): Entry {
-  const { instance, details } = entry;
+  const { stored, details } = entry;
   const { name, metadata } = details.dataCenterInfo;
-  if (JSON.stringify([instance.metadata, metadata]).length <= maxRemovedMetadataLength) return entry;
-  return { ...entry, instance: { ...instance, metadata: {} }, details: { ...details, dataCenterInfo: { name } } };
+  if (JSON.stringify([stored.metadata, metadata]).length <= maxRemovedMetadataLength) return entry;
+  return { ...entry, stored: { metadata: {} }, details: { ...details, dataCenterInfo: { name } } };
 }

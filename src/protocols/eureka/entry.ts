@@ -2,13 +2,13 @@
 import * as z from 'zod';
 import type { Key, LeaseId } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import { parseObject } from '../../core/machine/registry/json-object.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import { instanceFromVersion } from '../../core/model/instance.js';
+import { statusName } from '../../core/model/instance-status.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { instanceKey } from '../../core/model/registry-keys.js';
 import { sanitizeName } from '../../core/model/sanitize-name.js';
-import { Health } from '../../wire/proto/gen/quorate/v1/Health.js';
+import { type InstanceRow, readRow } from '../../server/registry/instance-row.js';
+import { readFields, readInstance } from '../../server/registry/stored-instance.js';
 import type { Instance } from '../../wire/proto/gen/quorate.js';
 import { defaultCountry, defaultLease, defaultSecurePort, type Registration, storedDetails } from './registration.js';
 import { fromNative, type Status } from './status.js';
@@ -34,7 +34,9 @@ export interface Name {
 export interface Entry {
   readonly key: Key;
   readonly lease: LeaseId;
-  readonly instance: Instance;
+  readonly instance: InstanceRow;
+  /** Nested, so that copying an entry does not parse metadata that is kept in stored form. */
+  readonly stored: Pick<Instance, 'metadata'>;
   readonly details: Details;
   /** Undefined if the instance was registered through another protocol. */
   readonly source: Source | undefined;
@@ -59,17 +61,26 @@ const storedRecord: z.ZodType<EurekaRecord> = z.object({ details: storedDetails,
  * instance.
  */
 export function recordOf(version: KeyVersion): EurekaRecord | undefined {
-  const stored = parseObject(version.value)?.eureka;
+  const stored = readFields(version).eureka;
   return stored === undefined ? undefined : storedRecord.safeParse(stored).data;
 }
 
-export function entryOf(version: KeyVersion): Entry {
-  const instance = instanceFromVersion(version);
+export function entryOf(version: KeyVersion, instance = readRow(version)): Entry {
+  const stored = { metadata: readInstance(version).metadata };
   const record = recordOf(version);
   const details = record?.details ?? assumedDetails(instance);
-  const override = instance.mark ? fromNative(instance.mark.status) : undefined;
+  const override = instance.mark ? fromNative(statusName(instance.mark.status)) : undefined;
   const { key, lease } = version;
-  return { key, lease, instance, details, source: record?.source, status: statusOf(instance, details), override };
+  return {
+    key,
+    lease,
+    instance,
+    stored,
+    details,
+    source: record?.source,
+    status: statusOf(instance, details),
+    override,
+  };
 }
 
 export function findEntry(machine: StateMachine, namespace: string, name: Name): Entry | undefined {
@@ -92,7 +103,7 @@ function possibleKeys(namespace: string, { app, id }: Name): readonly Key[] {
   return [keyOfName(namespace, { app, id }), other];
 }
 
-function assumedDetails({ service, id, address, port, ports, status, registeredAtMs }: Instance): Details {
+function assumedDetails({ service, id, address, port, ports, status, registeredAtMs }: InstanceRow): Details {
   const app = service.toUpperCase();
   return {
     app,
@@ -110,10 +121,17 @@ function assumedDetails({ service, id, address, port, ports, status, registeredA
   };
 }
 
-function statusOf(instance: Instance, details: Details): Status {
-  const status = fromNative(instance.status);
+function statusOf({ condition, status }: InstanceRow, details: Details): Status {
   if (status === 'DOWN' && details.status === 'UNKNOWN') return 'UNKNOWN';
-  if (status !== 'UP') return status;
-  if (instance.health === Health.FAILING) return 'DOWN';
-  return instance.health === Health.UNCHECKED ? 'STARTING' : 'UP';
+  switch (condition) {
+    case 'serving':
+    case 'preserved':
+      return 'UP';
+    case 'starting':
+      return 'STARTING';
+    case 'failed':
+      return 'DOWN';
+    case 'withdrawn':
+      return fromNative(status);
+  }
 }

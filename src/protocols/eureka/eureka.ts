@@ -12,7 +12,7 @@ import type { HttpMethod, HttpServer } from '../../server/http/http-server.js';
 import { sendText } from '../../server/http/responses.js';
 import { Routes } from '../../server/http/routes.js';
 import { targetOf } from '../../server/http/target.js';
-import type { InstanceMirror } from '../../server/registry/mirror.js';
+import type { ServiceIndex } from '../../server/registry/service-index.js';
 import { BatchWindow } from './batch-window.js';
 import type { Context } from './context.js';
 import { Directory } from './directory.js';
@@ -65,7 +65,7 @@ export class Eureka {
   private readonly context: Context;
   private readonly links: readonly PeerLink[];
 
-  constructor(calls: Calls, instances: InstanceMirror, log: Log, { namespace, peers }: EurekaSettings) {
+  constructor(calls: Calls, instances: ServiceIndex, log: Log, { namespace, peers }: EurekaSettings) {
     const { replica } = calls;
     const sid = peers.length > 0 ? ownSid(replica.clusterId) : undefined;
     const vips = new VipPolicy(replica, namespace);
@@ -96,7 +96,7 @@ export class Eureka {
 
   stop(): void {
     for (const link of this.links) link.stop();
-    this.context.directory.stop();
+    this.context.directory.feed.stop();
   }
 
   private onRequest(method: HttpMethod, request: IncomingMessage, response: ServerResponse): void {

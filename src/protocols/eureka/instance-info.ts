@@ -46,7 +46,7 @@ export function instanceInfo(entry: Entry, { sid, actionType = 'ADDED', renewedA
       evictionTimestamp: 0,
       serviceUpTimestamp: status === 'UP' ? statusChangedAtMs : 0,
     },
-    metadata: metadataOf(instance),
+    metadata: metadataOf(entry),
     ...details.verbatim,
     isCoordinatingDiscoveryServer: 'false',
     lastUpdatedTimestamp: String(Math.max(registeredAtMs, statusChangedAtMs, healthChangedAtMs)),
@@ -68,7 +68,7 @@ function dataCenterInfo({ name, metadata = {} }: Details['dataCenterInfo']) {
  * Returns an instance's metadata with its zone and version added, because Spring's load balancer reads the zone from
  * metadata.
  */
-function metadataOf({ zone, version, metadata }: Entry['instance']): Readonly<Record<string, string>> {
+function metadataOf({ instance: { zone, version }, stored: { metadata } }: Entry): Readonly<Record<string, string>> {
   const { '@class': _, ...own } = metadata;
   const all = { ...(zone && { zone }), ...(version && { version }), ...own };
   return Object.keys(all).length > 0 ? all : { '@class': 'java.util.Collections$EmptyMap' };

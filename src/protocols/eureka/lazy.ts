@@ -2,14 +2,14 @@ import type { Component } from '../../base/components.js';
 import type { Log } from '../../base/log.js';
 import type { Calls } from '../../server/call/calls.js';
 import type { HttpServer } from '../../server/http/http-server.js';
-import type { InstanceMirror } from '../../server/registry/mirror.js';
+import type { ServiceIndex } from '../../server/registry/service-index.js';
 import type { Eureka, EurekaSettings } from './eureka.js';
 
 /** Loads the Eureka API on its first request, or at startup if there are peers to replicate with. */
 export function lazyEureka(
   http: HttpServer,
   calls: Calls,
-  instances: InstanceMirror,
+  instances: ServiceIndex,
   log: Log,
   settings: EurekaSettings = { namespace: 'default', peers: [] },
 ): Component {

@@ -1,9 +1,6 @@
 /** Eureka read handlers. All reads are linearizable, so a client that switches members never sees older data. */
-import { setTimeout as pause } from 'node:timers/promises';
-import { QuorateError } from '../../base/errors.js';
 import { need, type RequiredPermission, type VerbOf } from '../../core/model/grant.js';
 import { Rights } from '../../core/model/rights.js';
-import { staleRead } from '../../server/call/call.js';
 import type { HttpResponse } from '../../server/http/http-call.js';
 import type { Context } from './context.js';
 import { type Details, type Entry, findEntry, serviceOfApp } from './entry.js';
@@ -11,8 +8,6 @@ import { instanceInfo } from './instance-info.js';
 import { type ListQuery, mayRead } from './lists.js';
 import { type EurekaRequest, empty } from './request.js';
 import { noteReader } from '../../server/registry/note-reader.js';
-
-const directoryPollMs = 5;
 
 /** The default of `registryFetchIntervalSeconds`. Requests do not state it. */
 const refresh = { protocol: 'Eureka', pollMs: 30_000 };
@@ -26,7 +21,7 @@ export function onList(kind: ListQuery['kind'], request: EurekaRequest, context:
   if (kind === 'app') noteReader(call.caller, { namespace, service: serviceOfApp(name) }, refresh);
   else call.replica.subscribers.readers.note(`${namespace}/`, call.caller.origin.address, refresh);
   const respond = (): void =>
-    withDirectory(request, context, () => {
+    context.directory.feed.read(request.call, () => {
       // Callers who may read every service share the same cached lists.
       const rights = call.rights.allows(all) ? Rights.all : call.rights;
       call.settle(lists.response({ kind, name, rights, format: request.format, acceptsGzip: request.acceptsGzip }));
@@ -50,7 +45,7 @@ export function onInstance(request: EurekaRequest, context: Context): void {
 export function onInstanceById(request: EurekaRequest, context: Context): void {
   const { call } = request;
   call.require(need.some(need.services('read', context.namespace)));
-  withDirectory(request, context, () => {
+  context.directory.feed.read(request.call, () => {
     const { name } = request;
     const { rights } = request.call;
     context.directory.refresh();
@@ -91,19 +86,6 @@ export function withVipPolicy(
   details: Details | undefined,
   step: () => void,
 ): void {
-  if (details && context.vips.appliesTo(details)) withDirectory(request, context, step);
+  if (details && context.vips.appliesTo(details)) context.directory.feed.read(request.call, step);
   else step();
-}
-
-/** Runs the step once the directory reflects every write acknowledged before this request. */
-function withDirectory(request: EurekaRequest, { directory }: Context, step: () => void): void {
-  const { call } = request;
-  const end = call.waitUntil;
-  const attempt = (): void => {
-    if (directory.isCurrent) step();
-    else if (performance.now() < end) call.after(pause(directoryPollMs), () => call.readAt(staleRead, attempt));
-    else throw new QuorateError('MEMBER_STARTING', 'this member is still loading the registry; try another member');
-  };
-  directory.start();
-  call.readAt(undefined, attempt);
 }

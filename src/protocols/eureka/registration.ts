@@ -4,8 +4,8 @@
  */
 import * as z from 'zod';
 import { QuorateError } from '../../base/errors.js';
+import { isObject } from '../../base/json-object.js';
 import { limits } from '../../base/limits.js';
-import { isObject } from '../../core/machine/registry/json-object.js';
 import { checkAddress, checkMetadata } from '../../core/model/validate.js';
 import { statuses } from './status.js';
 

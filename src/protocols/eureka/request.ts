@@ -1,10 +1,10 @@
 import { gunzipSync } from 'node:zlib';
 import { QuorateError } from '../../base/errors.js';
 import { exceedsJsonElements } from '../../base/json-elements.js';
+import { isObject } from '../../base/json-object.js';
 import { tooManyElements } from '../../base/limit-errors.js';
 import { limits } from '../../base/limits.js';
 import { decodeTextFile } from '../../base/text-file.js';
-import { isObject } from '../../core/machine/registry/json-object.js';
 import type { Failure } from '../../server/call/status.js';
 import { acceptsGzip } from '../../server/http/encoding.js';
 import type { HttpCall, HttpDialect, HttpResponse } from '../../server/http/http-call.js';

@@ -1,6 +1,6 @@
 /** Eureka's instance statuses, and their mapping to the registry's. */
 import { QuorateError } from '../../base/errors.js';
-import { defaultStatus, type StatusName, statusName } from '../../core/model/instance-status.js';
+import { defaultStatus, type StatusName } from '../../core/model/instance-status.js';
 import { shown } from '../../core/model/validate.js';
 
 export const statuses = ['UP', 'DOWN', 'STARTING', 'OUT_OF_SERVICE', 'UNKNOWN'] as const;
@@ -11,8 +11,7 @@ export function toNative(status: Status): StatusName {
   return status === 'UNKNOWN' ? 'DOWN' : status;
 }
 
-export function fromNative(status: number): Status {
-  const name = statusName(status) ?? defaultStatus;
+export function fromNative(name: StatusName = defaultStatus): Status {
   return name === 'DRAINING' ? 'OUT_OF_SERVICE' : name;
 }
 

@@ -1,10 +1,10 @@
 /** The stored form of an instance registered through the Eureka API. */
 import { limits } from '../../base/limits.js';
-import { objectBytes, parseObject } from '../../core/machine/registry/json-object.js';
 import { instanceJson } from '../../core/model/instance.js';
 import { statusOfName } from '../../core/model/instance-status.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { checkMetadata } from '../../core/model/validate.js';
+import { withFields } from '../../server/registry/instance-writes.js';
 import type { InstanceName } from '../../server/registry/registrar.js';
 import { type EurekaRecord, entryOf } from './entry.js';
 import type { Registration } from './registration.js';
@@ -43,10 +43,10 @@ export function storedJson({ namespace, service, id }: InstanceName, stored: Sto
  */
 export function withMetadata(version: KeyVersion, more: Metadata): Uint8Array {
   const entry = entryOf(version);
-  const metadata = { ...entry.instance.metadata, ...more };
+  const metadata = { ...entry.stored.metadata, ...more };
   checkMetadata(metadata);
   const own = entry.source ? { ...labelsIn(metadata), eureka: { details: entry.details, source: 'client' } } : {};
-  return objectBytes(parseObject(version.value) ?? {}, { metadata }, own);
+  return withFields(version, { metadata }, own);
 }
 
 /**

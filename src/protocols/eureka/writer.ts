@@ -75,7 +75,7 @@ export class EurekaWriter {
     // traffic.
     const isCovered = override === details.status;
     const status = isCovered && known?.override ? 'UP' : details.status;
-    const { metadata } = source === 'peer' && known && isRepeat(registration, known) ? known.instance : registration;
+    const { metadata } = source === 'peer' && known && isRepeat(registration, known) ? known.stored : registration;
     await this.store(place, { ipAddr, metadata, details: { ...details, status }, source }, isAlive ? known : undefined);
     if (source === 'peer') await this.followOverride(details, override, isCovered);
   }
@@ -184,9 +184,9 @@ export function lacksOverride(entry: Entry, ofPeer: Status | undefined): boolean
  */
 function isRepeat({ details, metadata }: Registration, known: Entry): boolean {
   if (details.lastDirtyTimestamp !== known.details.lastDirtyTimestamp) return false;
-  return Object.entries(metadata).every(([key, value]) => known.instance.metadata[key] === value);
+  return Object.entries(metadata).every(([key, value]) => known.stored.metadata[key] === value);
 }
 
-function storedOf({ instance, details, source }: Entry) {
-  return { ipAddr: instance.address, metadata: instance.metadata, details, source };
+function storedOf({ instance, stored, details, source }: Entry) {
+  return { ipAddr: instance.address, metadata: stored.metadata, details, source };
 }

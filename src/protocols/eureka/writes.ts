@@ -4,7 +4,6 @@ import { QuorateError } from '../../base/errors.js';
 import { NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import { parseObject } from '../../core/machine/registry/json-object.js';
 import { sourceOf } from '../../core/machine/znodes/discovery/registration.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { shown } from '../../core/model/validate.js';
@@ -12,6 +11,7 @@ import { atLevel } from '../../server/call/level.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import type { HttpResponse } from '../../server/http/http-call.js';
 import { asCaller } from '../../server/registry/registrar.js';
+import { readFields } from '../../server/registry/stored-instance.js';
 import type { Context } from './context.js';
 import { type Details, findEntry, keyOfName, recordOf, type Source, serviceOfApp } from './entry.js';
 import { instanceResponse, needFor, withVipPolicy } from './reads.js';
@@ -123,7 +123,7 @@ export function onMetadata(request: EurekaRequest, { namespace }: Context): void
     // An instance that is listed only because of self-preservation must re-register first.
     if (!version || (version.lease !== NO_LEASE && !txn.machine.isClientLease(version.lease))) return false;
     call.require(needFor('register', request, namespace, entry));
-    if (sourceOf(parseObject(version.value) ?? {}))
+    if (sourceOf(readFields(version)))
       throw new QuorateError(
         'INVALID_FIELD',
         'a ZooKeeper client registered the instance: set the metadata in its znode',

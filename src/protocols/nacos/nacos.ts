@@ -16,7 +16,7 @@ import { HttpServer } from '../../server/http/http-server.js';
 import type { MetricsPage } from '../../server/http/metrics-page.js';
 import { OriginCheck } from '../../server/http/origin-check.js';
 import { Listener } from '../../server/listener.js';
-import type { InstanceMirror } from '../../server/registry/mirror.js';
+import type { ServiceIndex } from '../../server/registry/service-index.js';
 import { configContext } from './config/context.js';
 import { configRoutes } from './config/routes.js';
 import { configRpcs } from './config/rpcs.js';
@@ -41,7 +41,7 @@ export interface NacosOptions {
   /** Other host names of the member. */
   readonly hosts: readonly string[];
   readonly calls: Calls;
-  readonly instances: InstanceMirror;
+  readonly instances: ServiceIndex;
   readonly connections: Connections;
   readonly security: PortSecurity;
   readonly isReady: () => boolean;

@@ -7,7 +7,7 @@ import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
 import { need } from '../../core/model/grant.js';
-import { instanceFromVersion, isUsable } from '../../core/model/instance.js';
+import { isUsable } from '../../core/model/instance.js';
 import { healthName, statusName } from '../../core/model/instance-status.js';
 import { namespacePrefix, registrySpan, servicePrefix } from '../../core/model/registry-keys.js';
 import { checkNamespace, checkServiceName } from '../../core/model/validate.js';
@@ -16,6 +16,7 @@ import { type HttpCall, HttpHandlers } from '../../server/http/http-call.js';
 import type { HttpServer } from '../../server/http/http-server.js';
 import { textFailure } from '../../server/http/text-failure.js';
 import { KeyPages, type Span } from '../../server/paging/key-pages.js';
+import { readInstance } from '../../server/registry/stored-instance.js';
 import type { Instance } from '../../wire/proto/gen/quorate.js';
 
 export const prometheusPath = '/sd/prometheus';
@@ -50,7 +51,7 @@ function onTargets(call: HttpCall): void {
     const body: Buffer[] = [];
     call.inTurns((machine) => {
       for (const version of pages.next(machine)) {
-        const instance = instanceFromVersion(version);
+        const instance = readInstance(version);
         const group =
           rights.allows(need.service('read', instance.namespace, instance.service)) && groupOf(instance, wanted);
         if (group) body.push(Buffer.from((body.length === 0 ? '[' : ',') + JSON.stringify(group)));

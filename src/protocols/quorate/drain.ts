@@ -14,6 +14,7 @@ import type { Member } from '../../server/call/access.js';
 import type { Call } from '../../server/call/call.js';
 import { headerOf } from '../../server/call/header.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
+import { instanceCommands } from '../../server/registry/registrar.js';
 import type {
   AcknowledgeRequest,
   AcknowledgeResponseIn,
@@ -50,28 +51,15 @@ export function onDrain(request: DrainRequest, call: UnaryCall<DrainResponseIn>)
 
 /** Sets the instance's status override to DRAINING, then waits for subscribers to acknowledge the change. */
 export function drain<Res>(request: DrainRequest, call: Call<Res>, toResponse: (progress: DrainProgress) => Res): void {
-  const { namespace, service, id, reason, requestId } = request;
+  const { reason, requestId } = request;
   checkInstanceName(request);
   checkLabel(reason, 'reason');
   checkRequestId(requestId);
   const setter = checkSetter(request);
   const waitMs = checkWait(request.waitMs);
-  const atMs = Date.now();
-  call.apply(
-    {
-      kind: 'setStatus',
-      namespace,
-      service,
-      instance: id,
-      status: 'DRAINING',
-      reason,
-      atMs,
-      ...setter,
-    },
-    requestId,
-    'setStatus',
-    (_result, revision) =>
-      awaitSubscribers(call, drainQuery(call.machine, request, revision, atMs), waitMs, toResponse),
+  const command = instanceCommands.setStatus(request, 'DRAINING', reason, setter);
+  call.apply(command, requestId, 'setStatus', (_result, revision) =>
+    awaitSubscribers(call, drainQuery(call.machine, request, revision, command.atMs), waitMs, toResponse),
   );
 }
 

@@ -2,9 +2,9 @@
 import type { Key, Revision } from '../../base/ids.js';
 import { instanceShare } from '../../base/instance-checksum.js';
 import { owned } from '../../core/machine/kv/values.js';
-import { instanceFromVersion } from '../../core/model/instance.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { instancePath } from '../../core/model/registry-keys.js';
+import { readInstance } from '../../server/registry/stored-instance.js';
 import { RegistrySnapshot } from '../../wire/proto/gen/quorate.js';
 
 /** A cache is emptied when it is full, which is cheaper than tracking use. Both hold about 50,000 typical instances. */
@@ -21,7 +21,7 @@ const shares = new Map<Key, { readonly revision: Revision; readonly share: numbe
 export function snapshotEntryOf(version: KeyVersion): Uint8Array {
   const known = encodings.get(version);
   if (known) return known;
-  const entry = owned(RegistrySnapshot.encode({ instances: [instanceFromVersion(version)] }));
+  const entry = owned(RegistrySnapshot.encode({ instances: [readInstance(version)] }));
   if (encodedBytes >= maxEncodedBytes) {
     encodings = new WeakMap();
     encodedBytes = 0;

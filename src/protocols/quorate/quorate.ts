@@ -6,7 +6,7 @@ import type { Calls } from '../../server/call/calls.js';
 import type { RecordScan } from '../../server/call/record-scan.js';
 import { HandlerTable } from '../../server/grpc/handlers.js';
 import type { HttpServer } from '../../server/http/http-server.js';
-import type { InstanceMirror } from '../../server/registry/mirror.js';
+import type { ServiceIndex } from '../../server/registry/service-index.js';
 import { serveAudit } from './audit.js';
 import { serveUsers } from './auth.js';
 import { serveBulk } from './bulk.js';
@@ -42,7 +42,7 @@ export const nativeServices = [
 interface NativeOptions {
   readonly clusterName: string;
   readonly tls: PortTls | undefined;
-  readonly instances: InstanceMirror;
+  readonly instances: ServiceIndex;
   readonly records: RecordScan;
   readonly webhooks: WebhookTester;
   readonly xds?: XdsAddresses | undefined;
@@ -56,7 +56,7 @@ export function serveQuorate(grpc: GrpcServer, http: HttpServer, calls: Calls, o
   serveReleases(table);
   serveProposals(table);
   serveCompare(table);
-  serveRegistry(table, calls.replica);
+  serveRegistry(table, calls.replica, instances);
   serveCluster(table, calls.replica, clusterName, tls?.credentials, options.xds);
   serveInvalidRecords(table, records);
   serveBulk(table);

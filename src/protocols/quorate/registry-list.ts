@@ -3,13 +3,13 @@ import type { Revision } from '../../base/ids.js';
 import { instanceShare, withShare } from '../../base/instance-checksum.js';
 import { limits } from '../../base/limits.js';
 import { need } from '../../core/model/grant.js';
-import { instanceFromVersion } from '../../core/model/instance.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { instanceKey, instancePath, namespacePrefix, servicePrefix } from '../../core/model/registry-keys.js';
 import { checkLimit, checkNamespace, checkServiceName } from '../../core/model/validate.js';
 import { headerOf } from '../../server/call/header.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import { scan } from '../../server/paging/scan.js';
+import { readInstance } from '../../server/registry/stored-instance.js';
 import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.js';
 import type {
   InstanceIn,
@@ -42,7 +42,7 @@ export function onListInstances(request: ListInstancesRequest, call: UnaryCall<L
   let last = '';
   let more = false;
   const visit = (version: KeyVersion): boolean => {
-    const instance = instanceFromVersion(version);
+    const instance = readInstance(version);
     if (selected(instance)) {
       bytes += version.key.length + version.value.length;
       more = paged && instances.length > 0 && (instances.length === pageSize || bytes > limits.pageBytes);
@@ -80,7 +80,7 @@ export function onListServices(request: ListServicesRequest, call: UnaryCall<Lis
       call,
       namespacePrefix(namespace),
       (version) => {
-        const { service, status } = instanceFromVersion(version);
+        const { service, status } = readInstance(version);
         const summary = services.get(service) ?? { name: service, instances: 0, up: 0 };
         summary.instances++;
         if (status === InstanceStatus.UP) summary.up++;

@@ -5,10 +5,10 @@ import type { Key, Revision } from '../../base/ids.js';
 import { withoutShare, withShare } from '../../base/instance-checksum.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Change } from '../../core/machine/types.js';
-import { instanceFromVersion } from '../../core/model/instance.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { parseInstanceKey } from '../../core/model/registry-keys.js';
 import { KeyPages, type Span } from '../../server/paging/key-pages.js';
+import { readInstance } from '../../server/registry/stored-instance.js';
 import {
   type Instance,
   type InstanceRefIn,
@@ -206,7 +206,7 @@ class InstanceReader implements StateReader<KeyVersion> {
   read(machine: StateMachine): readonly KeyVersion[] {
     const { selects } = this;
     const versions = this.pages.next(machine);
-    return selects ? versions.filter((version) => selects(instanceFromVersion(version))) : versions;
+    return selects ? versions.filter((version) => selects(readInstance(version))) : versions;
   }
 }
 
@@ -234,7 +234,7 @@ const recentInstances = 256;
 function decoded(version: KeyVersion): Instance {
   const known = recent.get(version);
   if (known) return known;
-  const instance = instanceFromVersion(version);
+  const instance = readInstance(version);
   recent.set(version, instance);
   if (recent.size > recentInstances) {
     const [oldest] = recent.keys();

@@ -6,7 +6,7 @@ import { since } from '../../base/levels.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import { need } from '../../core/model/grant.js';
 import { checkHealthChecksSupported } from '../../core/model/health-check.js';
-import { checkInstance, instanceFromVersion, instanceJson } from '../../core/model/instance.js';
+import { checkInstance, instanceJson } from '../../core/model/instance.js';
 import { checkStatus } from '../../core/model/instance-status.js';
 import { instanceKey } from '../../core/model/registry-keys.js';
 import { checkInstanceName, checkLabel, checkLease, checkRequestId, checkTtl } from '../../core/model/validate.js';
@@ -16,6 +16,8 @@ import type { Handlers } from '../../server/grpc/handlers.js';
 import { KeepAliveBatcher, KeepAliveStream } from '../../server/grpc/keep-alive.js';
 import { PeerQuerier } from '../../server/peer-query/peer-querier.js';
 import { instanceCommands } from '../../server/registry/registrar.js';
+import type { ServiceIndex } from '../../server/registry/service-index.js';
+import { readInstance } from '../../server/registry/stored-instance.js';
 import {
   type DeregisterRequest,
   type DeregisterResponseIn,
@@ -30,12 +32,11 @@ import { onAcknowledge, onDrain } from './drain.js';
 import { nativeKeepAlive } from './keep-alive-messages.js';
 import { onListInstances, onListServices } from './registry-list.js';
 import { onGetService, onPutService } from './service.js';
-import { ServiceTallies } from './service-tally.js';
 import { checkSetter } from './status-setter.js';
 import { onListSubscribers } from './subscriber-list.js';
 import { watchRegistry } from './watch-registry.js';
 
-export function serveRegistry(table: Handlers, replica: Replica): void {
+export function serveRegistry(table: Handlers, replica: Replica, index: ServiceIndex): void {
   const batcher = new KeepAliveBatcher(replica);
   table.unary(registryService.register, onRegister);
   table.unary(registryService.deregister, onDeregister);
@@ -43,8 +44,7 @@ export function serveRegistry(table: Handlers, replica: Replica): void {
   table.unary(registryService.drain, onDrain);
   table.unary(registryService.acknowledge, onAcknowledge);
   table.unary(registryService.putService, onPutService);
-  const tallies = new ServiceTallies(replica);
-  table.unary(registryService.getService, (request, call) => onGetService(request, call, tallies));
+  table.unary(registryService.getService, (request, call) => onGetService(request, call, index));
   table.unary(registryService.listServices, onListServices);
   table.unary(registryService.listInstances, onListInstances);
   const subscribers = new PeerQuerier(replica, 'subscribers');
@@ -91,7 +91,7 @@ export function onSetStatus(request: SetStatusRequest, call: UnaryCall<SetStatus
   const command = instanceCommands.setStatus(request, status, reason, checkSetter(request));
   call.submit(command, requestId, 'setStatus', (_result, header, machine) => {
     const version = current(machine, instanceKey(namespace, service, id));
-    return { header, status: version && instanceFromVersion(version).status };
+    return { header, status: version && readInstance(version).status };
   });
 }
 

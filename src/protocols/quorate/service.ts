@@ -19,13 +19,15 @@ import type { Access } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import { scan } from '../../server/paging/scan.js';
+import { type InstanceRow, readRow } from '../../server/registry/instance-row.js';
+import type { ServiceIndex } from '../../server/registry/service-index.js';
+import { tallyOf } from '../../server/registry/tally.js';
 import type {
   GetServiceRequest,
   GetServiceResponseIn,
   PutServiceRequest,
   PutServiceResponseIn,
 } from '../../wire/proto/gen/quorate.js';
-import { type ServiceTallies, Tally } from './service-tally.js';
 import { since } from '../../base/levels.js';
 import { featureLevelError } from '../../server/call/level.js';
 
@@ -50,7 +52,7 @@ export function onPutService(request: PutServiceRequest, call: UnaryCall<PutServ
 export function onGetService(
   request: GetServiceRequest,
   call: UnaryCall<GetServiceResponseIn>,
-  tallies: ServiceTallies,
+  index: ServiceIndex,
 ): void {
   const { namespace, name } = request;
   checkNamespace(namespace);
@@ -60,25 +62,17 @@ export function onGetService(
   call.read(request.read, (machine) => {
     const settings = editableSettings(call, machine, namespace, name);
     const ended = machine.service(namespace, name)?.ended ?? 0;
-    const reply = ({ statuses, healths, guardingSinceMs }: Tally, revision: Revision): void =>
+    const reply = ({ statuses, healths, guardingSinceMs }: ReturnType<typeof tallyOf>, revision: Revision): void =>
       call.reply({ header: headerOf(call.replica, revision), settings, statuses, healths, ended, guardingSinceMs });
-    const known = tallies.current(prefix);
-    if (known) {
-      reply(known, machine.revision);
-      return;
-    }
-    const tally = new Tally();
+    if (index.use().revision >= machine.revision)
+      return reply(index.service({ namespace, service: name }).view(tallyOf), machine.revision);
+    // Consumers need the settings to start, so do not make them wait until the whole index has loaded.
+    const instances: InstanceRow[] = [];
     scan(
       call,
       prefix,
-      (version) => {
-        tally.add(version);
-        return true;
-      },
-      (revision) => {
-        reply(tally, revision);
-        tallies.follow(prefix, revision, tally);
-      },
+      (version) => void instances.push(readRow(version)),
+      (revision) => reply(tallyOf({ instances }), revision),
     );
   });
 }

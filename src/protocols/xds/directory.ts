@@ -1,21 +1,20 @@
-/** Follows the registry, and publishes the changes of each service to its streams in rounds. */
+/** Follows the service index, and publishes the changes of each service to its streams in rounds. */
 import type { Boundary } from '../../base/faults.js';
-import type { Key } from '../../base/ids.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
-import { parseInstanceKey, SERVICE_ROOT } from '../../core/model/registry-keys.js';
 import type { Replica } from '../../replica/types.js';
-import type { InstanceMirror, InstanceSubscriber } from '../../server/registry/mirror.js';
+import type { IndexedService } from '../../server/registry/indexed-service.js';
+import type { IndexFeed, IndexListener, ServiceIndex } from '../../server/registry/service-index.js';
 import { Service, type ServiceContext, type ServiceListener } from './service.js';
 
 export interface DirectoryOptions extends Omit<ServiceContext, 'onChanged'> {
   readonly replica: Pick<Replica, 'machine'>;
-  readonly instances: InstanceMirror;
+  readonly instances: ServiceIndex;
   readonly boundary: Boundary;
   /** Schedules a call to `publish`. */
   requestRound(): void;
 }
 
-export class Directory implements InstanceSubscriber {
+export class Directory implements IndexListener {
   readonly task = 'xds';
   private readonly namespaces = new Map<string, Map<string, Service>>();
   private readonly namespaceListeners = new Map<string, Set<ServiceListener>>();
@@ -24,9 +23,10 @@ export class Directory implements InstanceSubscriber {
   /** Followed namespaces in which a service was added, removed or reconfigured. */
   private readonly changedNamespaces = new Set<string>();
   private readonly context: ServiceContext;
-  private unsubscribe: (() => void) | undefined;
+  private readonly feed: IndexFeed;
 
   constructor(private readonly options: DirectoryOptions) {
+    this.feed = options.instances.feed(this);
     this.context = { ...options, onChanged: (service) => this.markChanged(service) };
   }
 
@@ -34,8 +34,7 @@ export class Directory implements InstanceSubscriber {
   get revision(): number {
     const { instances, replica } = this.options;
     const { revision } = instances;
-    const isLoaded = this.unsubscribe !== undefined && instances.isCurrent(this);
-    return isLoaded && (revision > 0 || replica.machine.revision === 0) ? revision : -1;
+    return this.feed.isCurrent() && (revision > 0 || replica.machine.revision === 0) ? revision : -1;
   }
 
   /** The revision up to which a service's published endpoints are current, or -1 if there are none. */
@@ -50,11 +49,11 @@ export class Directory implements InstanceSubscriber {
 
   /** Starts loading the registry, unless that has already happened. */
   start(): void {
-    this.unsubscribe ??= this.options.instances.subscribe(this);
+    this.feed.start();
   }
 
   stop(): void {
-    this.unsubscribe?.();
+    this.feed.stop();
     for (const service of this.all()) service.unpublish();
   }
 
@@ -104,22 +103,19 @@ export class Directory implements InstanceSubscriber {
     if (this.changed.size + this.changedNamespaces.size > 0) this.options.requestRound();
   }
 
-  onInstance(version: KeyVersion): void {
-    const name = parseInstanceKey(version.key);
-    if (name) this.update(name.namespace, name.service, (service) => service.setInstance(version));
+  onInstance(indexed: IndexedService): void {
+    this.update(indexed, (service) => service.setInstances(indexed));
   }
 
-  onGone(key: Key): void {
-    const name = parseInstanceKey(key);
-    if (name) this.update(name.namespace, name.service, (service) => service.deleteInstance(key));
+  onGone(indexed: IndexedService): void {
+    this.update(indexed, (service) => service.setInstances(indexed));
   }
 
-  onSettings(version: KeyVersion): void {
-    const [namespace, name] = version.key.slice(SERVICE_ROOT.length).split('/');
-    if (namespace && name) this.update(namespace, name, (service) => service.setSettings(version));
+  onSettings(indexed: IndexedService, version: KeyVersion): void {
+    this.update(indexed, (service) => service.setSettings(version));
   }
 
-  private update(namespace: string, name: string, change: (service: Service) => void): void {
+  private update({ name: { namespace, service: name } }: IndexedService, change: (service: Service) => void): void {
     const service = this.serviceAt(namespace, name);
     const { exists, balancing } = service;
     change(service);

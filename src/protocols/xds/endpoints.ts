@@ -87,7 +87,8 @@ export class Endpoints {
     if (portName !== undefined && !this.portNames.has(portName)) return [];
     let groups = this.groupsByPort.get(portName);
     if (groups) return groups;
-    const atPort = this.instances.map((each) => (portName ? { ...each, port: each.ports[portName] ?? 0 } : each));
+    const portOf = ({ ports }: Reachable, name: string) => (Object.hasOwn(ports, name) && ports[name]) || 0;
+    const atPort = this.instances.map((each) => (portName ? { ...each, port: portOf(each, portName) } : each));
     const distinct = newestPerAddress(atPort, ({ ip, port }) =>
       Number.isInteger(port) && port >= 1 && port <= 65_535 ? formatAddress({ host: ip, port }) : undefined,
     );

@@ -1,29 +1,37 @@
 /** One service's instances and settings, and the endpoints that were last published to its streams. */
 import type { LookupFunction } from 'node:net';
 import { defaultPolicy, isPolicyName } from '../../base/balancing-policy.js';
-import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { ThrottledLog } from '../../base/throttled-log.js';
 import { preferred } from '../../base/traffic.js';
-import { instanceFromVersion } from '../../core/model/instance.js';
-import { healthName, statusName } from '../../core/model/instance-status.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
-import { instancePath } from '../../core/model/registry-keys.js';
 import { settingsFromVersion } from '../../core/model/service-settings.js';
 import type { Host } from '../../server/registry/host.js';
+import type { IndexedService } from '../../server/registry/indexed-service.js';
+import { perRow } from '../../server/registry/instance-row.js';
 import { canonicalHost, HostNames } from './addresses.js';
 import { Endpoints, type Reachable } from './endpoints.js';
 import type { XdsCounts } from './metrics.js';
 import type { Balancing } from './resources.js';
 
 interface Registered extends Omit<Reachable, 'ip'> {
-  readonly key: Key;
+  readonly id: string;
   /** Undefined if the address is neither a usable IP address nor a host name. */
   readonly host: Host | undefined;
-  readonly status: string;
-  readonly health: string;
-  readonly neverPassed: boolean;
 }
+
+const registeredOf = perRow(
+  ({ id, address, port, ports, weight, zone, version, createRevision }): Registered => ({
+    id,
+    host: canonicalHost(address),
+    port,
+    ports,
+    weight: Number.isFinite(weight) && weight > 0 ? weight : 1,
+    zone,
+    version,
+    createRevision,
+  }),
+);
 
 export interface ServiceListener {
   onPublished(settingsChanged: boolean): void;
@@ -44,7 +52,8 @@ export class Service {
   endpoints: Endpoints | undefined;
   /** The number of instances that should receive traffic, but have no IP address or exceed the limit. */
   omitted = 0;
-  private readonly instances = new Map<Key, Registered>();
+  /** Undefined while the service has no instances. */
+  private instances: IndexedService['instances'] | undefined;
   private hasSettings = false;
   private publishedBalancing: Balancing | undefined;
   private hostNames: HostNames | undefined;
@@ -59,29 +68,11 @@ export class Service {
   }
 
   get exists(): boolean {
-    return this.instances.size > 0 || this.hasSettings;
+    return this.instances !== undefined || this.hasSettings;
   }
 
-  setInstance(version: KeyVersion): void {
-    const { address, port, ports, weight, zone, createRevision, ...instance } = instanceFromVersion(version);
-    this.instances.set(version.key, {
-      key: version.key,
-      host: canonicalHost(address),
-      port,
-      // Without a prototype, so that a port named "constructor" is not found on every instance.
-      ports: Object.assign(Object.create(null), ports),
-      weight: Number.isFinite(weight) && weight > 0 ? weight : 1,
-      zone,
-      version: instance.version,
-      createRevision,
-      status: statusName(instance.status) ?? '',
-      health: healthName(instance.health) ?? '',
-      neverPassed: instance.neverPassed,
-    });
-  }
-
-  deleteInstance(key: Key): void {
-    this.instances.delete(key);
+  setInstances({ instances }: IndexedService): void {
+    this.instances = instances.size > 0 ? instances : undefined;
   }
 
   setSettings(version: KeyVersion): void {
@@ -94,7 +85,7 @@ export class Service {
    * only because their host names are still being resolved could fail calls, so it waits briefly for them.
    */
   publish(revision: number): boolean {
-    const { chosen } = preferred(this.instances.values());
+    const chosen = preferred(this.instances?.values() ?? []).chosen.map(registeredOf);
     const names = new Set(chosen.flatMap(({ host }) => (host?.kind === 'name' ? host.text : [])));
     if (names.size > 0) this.hostNames ??= new HostNames(this.context.lookup, () => this.context.onChanged(this));
     this.hostNames?.keep(names);
@@ -126,10 +117,10 @@ export class Service {
   }
 
   private reachable(registered: Registered): Reachable | undefined {
-    const { host, key } = registered;
+    const { host, id } = registered;
     const resolved = host?.kind === 'name' ? this.hostNames?.get(host.text) : { ip: host?.text, error: undefined };
     if (resolved?.ip !== undefined) return { ...registered, ip: resolved.ip };
-    const instance = instancePath(key);
+    const instance = `${this.namespace}/${this.name}/${id}`;
     const why = host
       ? `this member cannot resolve ${host.text} (${resolved?.error ?? 'no response yet'})`
       : 'its address is not a valid host name or an IP address without a zone ID';

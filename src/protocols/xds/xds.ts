@@ -14,7 +14,7 @@ import type { Calls } from '../../server/call/calls.js';
 import { clientGrpcServer } from '../../server/grpc/client-server.js';
 import type { MetricsPage } from '../../server/http/metrics-page.js';
 import { Listener } from '../../server/listener.js';
-import type { InstanceMirror } from '../../server/registry/mirror.js';
+import type { ServiceIndex } from '../../server/registry/service-index.js';
 import { serveAds } from './ads.js';
 import { Directory } from './directory.js';
 import { addXdsMetrics, XdsCounts } from './metrics.js';
@@ -27,7 +27,7 @@ export interface XdsOptions {
   readonly namespace: string;
   readonly tls: PortTls | undefined;
   readonly calls: Calls;
-  readonly instances: InstanceMirror;
+  readonly instances: ServiceIndex;
   readonly connections: Connections;
   readonly log: Log;
 }

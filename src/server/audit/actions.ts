@@ -5,6 +5,7 @@
 
 import { unreachable } from '../../base/assert.js';
 import { keyOfText, type LeaseId, type MemberId } from '../../base/ids.js';
+import { parseObject } from '../../base/json-object.js';
 import { limits } from '../../base/limits.js';
 import { RESERVED_ROOT } from '../../base/ranges.js';
 import type { SingleCommand } from '../../core/machine/commands/all.js';
@@ -13,7 +14,6 @@ import type { ChangeWebhookCommand } from '../../core/machine/commands/change-we
 import type { PutQuotaCommand } from '../../core/machine/commands/put-quota.js';
 import type { ReleaseMoveCommand } from '../../core/machine/commands/release-move.js';
 import type { SecretKeysCommand } from '../../core/machine/commands/secret-keys.js';
-import { parseObject } from '../../core/machine/registry/json-object.js';
 import type { Operation, Result, TxnCommand } from '../../core/machine/types.js';
 import { hiddenValue } from '../../core/model/check-secrets.js';
 import { type Grant, type Names, type RequiredPermission, truncateNames } from '../../core/model/grant.js';

@@ -16,13 +16,13 @@ import {
   type Revision,
   revision as revisionOf,
 } from '../../base/ids.js';
+import { isObject, type JsonObject, objectBytes, parseObject } from '../../base/json-object.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
 import { maxRecordsAt } from '../../core/machine/commands/txn-validation.js';
 import { asError } from '../../core/machine/failure.js';
 import { current, rangeQuery } from '../../core/machine/kv/range-query.js';
-import { isObject, type JsonObject, objectBytes, parseObject } from '../../core/machine/registry/json-object.js';
 import { withNodeFault } from '../../core/machine/registry/reported-health.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Compare, InstanceWrite, NodeFault, Operation, TxnCommand } from '../../core/machine/types.js';

@@ -1,12 +1,13 @@
 /** Helpers for the instances that a RecordTxn registers, updates and deregisters. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Key } from '../../base/ids.js';
+import { type JsonObject, objectBytes, parseObject } from '../../base/json-object.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import { registered, withResults } from '../../core/machine/registry/instance-json.js';
 import { parseOverride } from '../../core/machine/registry/instance-status-json.js';
-import { type JsonObject, objectBytes, parseObject } from '../../core/machine/registry/json-object.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { InstanceWrite } from '../../core/machine/types.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
 import { overrideKey, parseInstanceKey } from '../../core/model/registry-keys.js';
 
 /**
@@ -37,6 +38,11 @@ export function isRedundant(machine: StateMachine, write: InstanceWrite): boolea
     json: objectBytes(given, { registeredAtMs: known.registeredAtMs }),
   });
   return result !== undefined && isDeepStrictEqual(parseObject(result), known);
+}
+
+/** Returns an instance's record with these fields replaced, and all others as they are stored. */
+export function withFields({ value }: KeyVersion, ...changes: readonly object[]): Uint8Array {
+  return objectBytes(parseObject(value) ?? {}, ...changes);
 }
 
 function storedInstance(machine: StateMachine, key: Key): JsonObject | undefined {

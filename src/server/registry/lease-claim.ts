@@ -1,7 +1,7 @@
 /** Tells the holder of a lease whether its instance is still registered. */
 import type { Key, LeaseId } from '../../base/ids.js';
+import { parseObject } from '../../base/json-object.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import { parseObject } from '../../core/machine/registry/json-object.js';
 import { otherSharers } from '../../core/machine/registry/sharing.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import type { Key, LeaseId, Revision } from '../../../src/base/ids.js';
 import { ConsulDirectory } from '../../../src/protocols/dns/consul/directory.js';
-import { ask, dataOf, unfiltered, zoneOf } from './zones.js';
+import { addStored, ask, dataOf, unfiltered, zoneOf } from './zones.js';
 
 function zoneWith(...instances: readonly object[]) {
   const directory = new ConsulDirectory('default');
   for (const [at, each] of instances.entries()) {
     const json = { namespace: 'default', service: 'web', id: `i${at}`, port: 80, health: 'PASSING', ...each };
-    directory.set({
+    addStored(directory, {
       key: `k${at}` as Key,
       value: Buffer.from(JSON.stringify(json)),
       createRevision: 1 as Revision,

@@ -1,7 +1,7 @@
 /** How DNS names map to services when several services match. */
 import { expect, test } from 'vitest';
 import type { InstanceIn } from '../../../src/wire/proto/gen/quorate.js';
-import { ask, dataOf, zoneIn, zoneOf } from './zones.js';
+import { ask, dataOf, removeService, zoneIn, zoneOf } from './zones.js';
 
 const shop = { namespace: 'shop', service: 'web.eu', address: '10.0.0.1' };
 const euShop = { namespace: 'eu.shop', service: 'web', address: '10.0.0.2' };
@@ -49,9 +49,9 @@ test('an ambiguous name moves to another service only after the last instance is
   const known = zoneOf({ ...shop, status: 3 }, euShop);
   const name = 'web.eu.shop.service.quorate';
   expect(ask(known, name, 'A')).toMatchObject({ rcode: 'NOERROR', answers: [] });
-  known.directory?.delete('shop', 'web.eu', 'key 0' as never);
+  removeService(known, 'shop', 'web.eu');
   expect(dataOf(ask(known, name, 'A').answers)).toEqual(['A 10.0.0.2']);
-  known.directory?.delete('eu.shop', 'web', 'key 1' as never);
+  removeService(known, 'eu.shop', 'web');
   expect(ask(known, name, 'A')).toMatchObject({ rcode: 'NXDOMAIN' });
   expect(ask(known, 'eu.shop.service.quorate', 'A')).toMatchObject({ rcode: 'NXDOMAIN' });
 });

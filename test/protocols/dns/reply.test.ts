@@ -1,7 +1,7 @@
 import type { Packet } from 'dns-packet';
 import { describe, expect, test } from 'vitest';
 import type { InstanceIn } from '../../../src/wire/proto/gen/quorate.js';
-import { ask, dataOf, zoneOf } from './zones.js';
+import { ask, dataOf, removeService, zoneOf } from './zones.js';
 
 const four = { address: '10.0.0.1' };
 const six = { address: '2001:db8::1' };
@@ -166,8 +166,7 @@ describe('negative responses', () => {
   });
 
   test('a service gets NXDOMAIN once its last instance is gone', () => {
-    const { directory } = known;
-    directory?.delete('prod', 'a.b', 'key 1' as never);
+    removeService(known, 'prod', 'a.b');
     expect(ask(known, 'a.b.prod.service.quorate', 'A')).toMatchObject(nothing);
     expect(ask(known, 'b.prod.service.quorate', 'A')).toMatchObject(nothing);
     expect(ask(known, 'prod.service.quorate', 'A')).toMatchObject(empty);

@@ -7,7 +7,7 @@ import { ConsulDirectory } from '../../../src/protocols/dns/consul/directory.js'
 import { respondTo } from '../../../src/protocols/dns/message.js';
 import type { ZoneContext } from '../../../src/protocols/dns/reply.js';
 import { MessageWriter, type Resource } from '../../../src/protocols/dns/writer.js';
-import { ask, dataOf, queryFor, zoneOf } from './zones.js';
+import { addStored, ask, dataOf, queryFor, zoneOf } from './zones.js';
 
 interface Registered {
   readonly node?: string;
@@ -24,7 +24,7 @@ function zoneWith(registered: Registered): ZoneContext {
   const agent = { node, id: 'web', name, weights: { passing: weight, warning: 1 } };
   const stored = { namespace: 'default', service: 'web', id: 'web', address, port, health: 'PASSING', agent };
   const directory = new ConsulDirectory('default');
-  directory.set({
+  addStored(directory, {
     key: 'k' as Key,
     value: Buffer.from(JSON.stringify(stored)),
     createRevision: 1 as Revision,

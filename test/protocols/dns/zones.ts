@@ -2,12 +2,15 @@
 
 import { type DecodedPacket, decode, encode, type Packet, type RecordType } from 'dns-packet';
 import type { Key } from '../../../src/base/ids.js';
+import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import { ReadFilter } from '../../../src/core/model/read-filter.js';
 import { Rights } from '../../../src/core/model/rights.js';
+import type { ConsulDirectory } from '../../../src/protocols/dns/consul/directory.js';
 import { Directory } from '../../../src/protocols/dns/directory.js';
-import { endpointOf } from '../../../src/protocols/dns/endpoints.js';
 import { respondTo, type Transport } from '../../../src/protocols/dns/message.js';
 import type { ZoneContext } from '../../../src/protocols/dns/reply.js';
+import { IndexedService } from '../../../src/server/registry/indexed-service.js';
+import { readRow, rowOf } from '../../../src/server/registry/instance-row.js';
 import { Instance, type InstanceIn } from '../../../src/wire/proto/gen/quorate.js';
 
 export const unfiltered = new ReadFilter(Rights.all);
@@ -20,16 +23,30 @@ export function zoneOf(...instances: readonly InstanceIn[]): ZoneContext {
 /** @param namespace the default namespace for names without one */
 export function zoneIn(namespace: string, instances: readonly InstanceIn[]): ZoneContext {
   const directory = new Directory(namespace);
+  const services = new Map<string, IndexedService>();
   for (const [i, each] of instances.entries()) {
     const given = { namespace: 'default', service: 'compute', status: 1, health: 1, weight: 100, port: 80, ...each };
     const instance = Instance.decode(Instance.encode(given as InstanceIn));
-    directory.set(instance.namespace, instance.service, `key ${i}` as Key, endpointOf(instance));
+    const path = `${instance.namespace}/${instance.service}`;
+    const service = services.get(path) ?? new IndexedService(instance);
+    services.set(path, service);
+    service.instances.set(`key ${i}` as Key, rowOf(instance));
+    directory.update(service);
   }
   const nameServers = () => [
     { kind: 'ipv4', text: '10.0.1.1' } as const,
     { kind: 'name', text: 'n2.internal' } as const,
   ];
   return { directory, filter: unfiltered, ttlSeconds: 2, serial: 7, random: Math.random, nameServers };
+}
+
+export function removeService({ directory }: ZoneContext, namespace: string, service: string): void {
+  directory?.update(new IndexedService({ namespace, service }));
+}
+
+export function addStored(directory: ConsulDirectory, version: KeyVersion): void {
+  const row = readRow(version);
+  directory.set(new IndexedService(row), row, version);
 }
 
 /** Encodes a query. `type` may be a record type that the library's type definitions lack. */

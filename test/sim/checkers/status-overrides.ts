@@ -3,8 +3,8 @@
  * operator can clear the override.
  */
 import type { LeaseId } from '../../../src/base/ids.js';
+import { parseObject } from '../../../src/base/json-object.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
-import { parseObject } from '../../../src/core/machine/registry/json-object.js';
 import type { Applied } from '../../../src/core/machine/types.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import { maintenanceOperator } from '../../../src/protocols/consul/maintenance.js';

@@ -26,6 +26,7 @@ import type { SimMember } from '../members.js';
 import type { Scope, World } from '../world.js';
 import type { Credential } from './policy.js';
 import { type Listener, Wire } from './wire.js';
+import { ServiceIndex } from '../../../src/server/registry/service-index.js';
 
 const hashMs = 20;
 
@@ -62,7 +63,7 @@ export class Port {
       new HandlerTable(server, calls, { ...dialect, statusOf: ({ reason }) => ({ code: UNKNOWN, details: reason }) });
     const [native, etcd] = [tableOf(nativeDialect), tableOf(etcdDialect)];
     serveConfig(native);
-    serveRegistry(native, replica);
+    serveRegistry(native, replica, new ServiceIndex(replica));
     serveBulk(native);
     serveUsers(native, calls.anonymous);
     serveKv(etcd);

@@ -1,5 +1,6 @@
 import { asBuffer } from '../../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import { type JsonObject, parseObject } from '../../../base/json-object.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { instanceKey, REGISTRY_ROOT, selfPreservationKey, serviceOf } from '../../model/registry-keys.js';
@@ -11,7 +12,6 @@ import { grant, leaseNotFound } from '../leases/grant.js';
 import type { Parts } from '../parts.js';
 import { checkPutQuota, checkReplacementQuota, checkUserQuota } from '../quotas/demand.js';
 import { formerLeases, registered } from '../registry/instance-json.js';
-import { type JsonObject, parseObject } from '../registry/json-object.js';
 import { leaseMismatch, removeIfIdle } from '../registry/ownership.js';
 import { joinShared, otherSharers, sharersJoinedBy } from '../registry/sharing.js';
 import { overrideOf } from '../registry/status-overrides.js';

@@ -4,6 +4,7 @@
  */
 import { asBuffer } from '../../../base/bytes.js';
 import { type Key, keyBytes, keyOf, type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import { type JsonObject, parseObject } from '../../../base/json-object.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import type * as wire from '../../../wire/proto/gen/internal.js';
 import { REGISTRY_ROOT, serviceOf } from '../../model/registry-keys.js';
@@ -11,7 +12,6 @@ import { eachKey } from '../kv/range.js';
 import { grant } from '../leases/grant.js';
 import type { Parts } from '../parts.js';
 import { withResults } from '../registry/instance-json.js';
-import { type JsonObject, parseObject } from '../registry/json-object.js';
 import { removeIfIdle } from '../registry/ownership.js';
 import { withNodeFault } from '../registry/reported-health.js';
 import type { ErrorResult, NodeFault, RegistryChanges } from '../types.js';

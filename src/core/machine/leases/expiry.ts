@@ -9,6 +9,7 @@
  */
 import { assert, present } from '../../../base/assert.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import { parseObject } from '../../../base/json-object.js';
 import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import { REGISTRY_ROOT, SELF_PRESERVATION_ROOT, selfPreservationKey, serviceOf } from '../../model/registry-keys.js';
@@ -16,7 +17,6 @@ import type { KeyEntry } from '../kv/key-index.js';
 import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
 import { conditionOfJson, suspected } from '../registry/instance-json.js';
-import { parseObject } from '../registry/json-object.js';
 import { wouldTrigger } from '../registry/service-settings.js';
 import type { ServiceState } from '../registry/services.js';
 import { handOverInstances } from '../registry/sharing.js';

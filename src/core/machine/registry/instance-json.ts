@@ -4,10 +4,10 @@
 
 import { type Condition, conditionOf } from '../../../base/condition.js';
 import type { LeaseId } from '../../../base/ids.js';
+import { isObject, type JsonObject, objectBytes, parseObject } from '../../../base/json-object.js';
 import { since } from '../../../base/levels.js';
 import { defaultHealth, defaultStatus } from '../../model/instance-status.js';
 import { registeredStatus, type StatusMark } from './instance-status-json.js';
-import { isObject, type JsonObject, objectBytes, parseObject } from './json-object.js';
 import { isHeldOnLostHost, reportedFault } from './reported-health.js';
 
 /** The fields that the state machine adds to a registration, in the order of their protobuf field numbers. */

@@ -3,8 +3,9 @@
  * operator can set a status override, which survives anything the owner does. The worse of the two takes effect. A
  * caller that is neither the owner nor an operator sets the effective status directly, unless the override is worse.
  */
+
+import { type JsonObject, objectBytes, parseObject } from '../../../base/json-object.js';
 import { defaultStatus } from '../../model/instance-status.js';
-import { type JsonObject, objectBytes, parseObject } from './json-object.js';
 
 /**
  * An operator's status override, as stored in the instance and in its own record. Field names follow registry.proto.

@@ -2,9 +2,10 @@
  * Derives an instance's health from the check results stored in its `agent` field. This deliberately avoids the model's
  * validating reader, because the result is replicated state and may change only with a feature level.
  */
+
+import { isObject, type JsonObject } from '../../../base/json-object.js';
 import { wellFormed } from '../../../base/well-formed.js';
 import { lostHostCheck } from '../../model/agent-record.js';
-import { isObject, type JsonObject } from './json-object.js';
 
 const maxReasonLength = 256;
 

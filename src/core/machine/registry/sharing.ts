@@ -3,6 +3,7 @@
  * attached to one of these leases, the owner's, and lists the others. When the owner stops serving, another takes over.
  */
 import type { Key, LeaseId } from '../../../base/ids.js';
+import { type JsonObject, objectBytes, parseObject } from '../../../base/json-object.js';
 import { since } from '../../../base/levels.js';
 import { defaultStatus } from '../../model/instance-status.js';
 import { REGISTRY_ROOT } from '../../model/registry-keys.js';
@@ -10,7 +11,6 @@ import { MAX_SHARERS } from '../bounds.js';
 import type { Lease } from '../leases/leases.js';
 import type { Parts } from '../parts.js';
 import { withReportedStatus } from './instance-status-json.js';
-import { type JsonObject, objectBytes, parseObject } from './json-object.js';
 
 /** One of the registrations that share an instance. */
 export interface Sharer {

@@ -3,6 +3,7 @@
  * PASSING. A SUSPECT one is not, or self-preservation would hide the worst outages.
  */
 import type { Key } from '../../../base/ids.js';
+import { parseObject } from '../../../base/json-object.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { parseInstanceKey, servicePrefix } from '../../model/registry-keys.js';
 import type { WebhookEvent } from '../../model/webhook-event.js';
@@ -10,7 +11,6 @@ import { RecordMap } from '../auth/record-map.js';
 import type { Journal } from '../kv/journal.js';
 import type { Parts } from '../parts.js';
 import { conditionOfJson } from '../registry/instance-json.js';
-import { parseObject } from '../registry/json-object.js';
 import type { Change } from '../types.js';
 
 /** Stored as JSON. It distinguishes a recovery from the first instance of a new service. */

@@ -7,6 +7,7 @@
  */
 import { present } from '../../../base/assert.js';
 import { clusterTime, type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import { parseObject } from '../../../base/json-object.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import {
@@ -27,7 +28,6 @@ import type { KeyEntry } from '../kv/key-index.js';
 import type { KeySpace } from '../kv/key-space.js';
 import { EMPTY_VALUE } from '../kv/values.js';
 import { DeadlineHeap, type Timed } from '../leases/deadlines.js';
-import { parseObject } from '../registry/json-object.js';
 import { ChildIndex } from './children.js';
 import { derivedData } from './discovery/derived-data.js';
 import { IndexSize } from './index-size.js';

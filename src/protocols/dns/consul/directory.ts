@@ -1,12 +1,14 @@
-/** An index of services for Consul DNS, by service name, tag and address. */
+/** Finds instances by their Consul service name, address and node, none of which the service index has. */
 
+import { isInService } from '../../../base/condition.js';
 import type { Key } from '../../../base/ids.js';
 import { agentOfVersion } from '../../../core/model/agent-record.js';
 import { need, type RequiredPermission } from '../../../core/model/grant.js';
-import { instanceFromVersion, isUsable } from '../../../core/model/instance.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import type { ReadFilter } from '../../../core/model/read-filter.js';
 import { type Host, hostOf } from '../../../server/registry/host.js';
+import type { IndexedService } from '../../../server/registry/indexed-service.js';
+import type { InstanceRow } from '../../../server/registry/instance-row.js';
 import { TagSet } from './tag-set.js';
 
 export interface ConsulEndpoint {
@@ -23,85 +25,89 @@ export interface ConsulEndpoint {
   readonly weight: number;
 }
 
+interface Listed extends ConsulEndpoint {
+  /** Instances in the warning state are usable. */
+  readonly usable: boolean;
+}
+
+const noTags = new TagSet([]);
+
+/** Groups instances by a name. Those without one are left out. */
+class Groups {
+  /** Most addresses have one instance, and a set would be larger than that. */
+  private readonly groups = new Map<string, Listed | Set<Listed>>();
+
+  constructor(private readonly nameOf: (listed: Listed) => string | undefined) {}
+
+  get(name: string): Iterable<Listed> {
+    const group = this.groups.get(name);
+    return group instanceof Set ? group : group ? [group] : [];
+  }
+
+  add(listed: Listed): void {
+    const name = this.nameOf(listed);
+    if (name === undefined) return;
+    const group = this.groups.get(name);
+    if (group instanceof Set) group.add(listed);
+    else this.groups.set(name, group ? new Set([group, listed]) : listed);
+  }
+
+  delete(listed: Listed): void {
+    const name = this.nameOf(listed);
+    if (name === undefined) return;
+    const group = this.groups.get(name);
+    if (group instanceof Set && group.size > 1) group.delete(listed);
+    else this.groups.delete(name);
+  }
+}
+
 export class ConsulDirectory {
-  private readonly services = new Map<string, Map<Key, ConsulEndpoint>>();
-  private readonly names = new Map<Key, string>();
-  private readonly byAddress = new Map<string, Set<Key>>();
-  /** For each node, the permissions required to read its instances, including unhealthy ones. */
-  private readonly byNode = new Map<string, Map<Key, RequiredPermission>>();
-  private readonly nodes = new Map<Key, string>();
-  /** Names of the nodes in `byNode`, by their lower-case form. */
-  private readonly spellings = new Map<string, Set<string>>();
+  private readonly all = new Map<Key, Listed>();
+  private readonly byService = new Groups(({ usable, service }) => (usable ? service.toLowerCase() : undefined));
+  private readonly byAddress = new Groups(({ usable, host }) => (usable ? host?.text : undefined));
+  private readonly byNode = new Groups(({ node }) => node?.toLowerCase());
 
   /** @param namespace the namespace whose services are indexed */
   constructor(private readonly namespace: string) {}
 
-  set(version: KeyVersion): void {
+  set(service: IndexedService, row: InstanceRow, version: KeyVersion): void {
+    if (row.namespace !== this.namespace) return;
     this.delete(version.key);
-    const instance = instanceFromVersion(version);
-    if (instance.namespace !== this.namespace) return;
     const agent = agentOfVersion(version);
-    const toRead = need.service('read', this.namespace, instance.service);
-    if (agent) {
-      this.nodes.set(version.key, agent.node);
-      const lowerCase = agent.node.toLowerCase();
-      this.spellings.set(lowerCase, (this.spellings.get(lowerCase) ?? new Set()).add(agent.node));
-      this.byNode.set(
-        agent.node,
-        (this.byNode.get(agent.node) ?? new Map<Key, RequiredPermission>()).set(version.key, toRead),
-      );
-    }
-    // Instances in the warning state count as usable and are returned.
-    if (!isUsable(instance)) return;
-    const name = agent?.name ?? instance.service;
     const isWarning = agent?.checks?.some(({ status }) => status === 'warning') ?? false;
     const { passing = 1, warning = 1 } = agent?.weights ?? {};
-    const endpoint: ConsulEndpoint = {
-      service: name,
-      need: toRead,
-      tags: new TagSet(agent?.tags ?? []),
+    const usable = isInService(row.condition);
+    const listed: Listed = {
+      service: agent?.name ?? row.service,
+      need: service.need,
+      tags: usable && agent?.tags ? new TagSet(agent.tags) : noTags,
       node: agent?.node,
       hasOwnAddress: !agent || agent.address !== undefined,
-      host: hostOf(instance.address),
-      port: instance.port,
+      host: hostOf(row.address),
+      port: row.port,
       weight: isWarning ? warning : passing,
+      usable,
     };
-    const known = name.toLowerCase();
-    const endpoints = this.services.get(known) ?? new Map<Key, ConsulEndpoint>();
-    this.services.set(known, endpoints.set(version.key, endpoint));
-    this.names.set(version.key, known);
-    const address = endpoint.host?.text ?? '';
-    this.byAddress.set(address, (this.byAddress.get(address) ?? new Set()).add(version.key));
+    this.all.set(version.key, listed);
+    for (const groups of [this.byService, this.byAddress, this.byNode]) groups.add(listed);
   }
 
   delete(key: Key): void {
-    this.leaveNode(key);
-    const name = this.names.get(key);
-    if (name === undefined) return;
-    this.names.delete(key);
-    const endpoints = this.services.get(name);
-    const address = endpoints?.get(key)?.host?.text ?? '';
-    endpoints?.delete(key);
-    if (endpoints?.size === 0) this.services.delete(name);
-    const keys = this.byAddress.get(address);
-    keys?.delete(key);
-    if (keys?.size === 0) this.byAddress.delete(address);
+    const listed = this.all.get(key);
+    if (!listed) return;
+    this.all.delete(key);
+    for (const groups of [this.byService, this.byAddress, this.byNode]) groups.delete(listed);
   }
 
   /** Returns the usable instances of a service that the caller may read, optionally filtered by tag. */
   find(service: string, tag: string | undefined, filter: ReadFilter): readonly ConsulEndpoint[] {
-    const all = [...(this.services.get(service)?.values() ?? [])].filter((each) => filter.shows(each.need));
+    const all = [...this.byService.get(service)].filter((each) => filter.shows(each.need));
     return tag === undefined ? all : all.filter(({ tags }) => tags.has(tag));
   }
 
   servicesAt(address: string, filter: ReadFilter): readonly string[] {
-    const found = new Set<string>();
-    for (const key of this.byAddress.get(address) ?? []) {
-      const name = this.names.get(key) ?? '';
-      const endpoint = this.services.get(name)?.get(key);
-      if (endpoint && filter.shows(endpoint.need)) found.add(name);
-    }
-    return [...found];
+    const shown = [...this.byAddress.get(address)].filter((each) => filter.shows(each.need));
+    return [...new Set(shown.map(({ service }) => service.toLowerCase()))];
   }
 
   /**
@@ -109,25 +115,14 @@ export class ConsulDirectory {
    * their exact name.
    */
   nodeNamed(lowerCase: string): string | undefined {
-    return this.spellings.get(lowerCase)?.values().next().value;
+    const [first] = this.byNode.get(lowerCase);
+    return first?.node;
   }
 
   /** Whether the caller may see a node. This requires read access to any of its services or to the entire namespace. */
   showsNode(node: string, filter: ReadFilter): boolean {
-    for (const each of this.byNode.get(node)?.values() ?? []) if (filter.rights.allows(each)) return true;
+    for (const each of this.byNode.get(node.toLowerCase()))
+      if (each.node === node && filter.rights.allows(each.need)) return true;
     return filter.shows(need.services('read', this.namespace));
-  }
-
-  private leaveNode(key: Key): void {
-    const node = this.nodes.get(key);
-    if (node === undefined) return;
-    this.nodes.delete(key);
-    const instances = this.byNode.get(node);
-    instances?.delete(key);
-    if (instances?.size !== 0) return;
-    this.byNode.delete(node);
-    const spellings = this.spellings.get(node.toLowerCase());
-    spellings?.delete(node);
-    if (spellings?.size === 0) this.spellings.delete(node.toLowerCase());
   }
 }

@@ -121,8 +121,8 @@ export class Backlog {
   }
 }
 
-function contentOf({ instance, details, source }: Entry): string {
-  return JSON.stringify([{ ...instance, revision: 0 }, details, source]);
+function contentOf({ instance, lease, stored, details, source }: Entry): string {
+  return JSON.stringify([{ ...instance, revision: 0 }, lease, stored, details, source]);
 }
 
 function taskOf(action: Task['action'], { details, status }: Entry): Task {

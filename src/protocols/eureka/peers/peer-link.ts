@@ -53,7 +53,7 @@ export class PeerLink {
   start(): void {
     const { directory } = this.context;
     directory.listeners.add((now, before) => this.backlog.onChange(now, before));
-    directory.start();
+    directory.feed.start();
     this.schedule(0);
   }
 
@@ -87,7 +87,7 @@ export class PeerLink {
     try {
       directory.refresh();
       this.backlog.dropExpired(this.isLeader);
-      if (this.isLeader && directory.isCurrent) await this.replicate();
+      if (this.isLeader && directory.feed.isCurrent()) await this.replicate();
       return true;
     } catch (error) {
       const { url } = this.peer;

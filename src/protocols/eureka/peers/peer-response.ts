@@ -2,8 +2,8 @@
 import type { IncomingMessage } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { createUnzip } from 'node:zlib';
+import { type JsonObject, parseObject } from '../../../base/json-object.js';
 import { limits } from '../../../base/limits.js';
-import { type JsonObject, parseObject } from '../../../core/machine/registry/json-object.js';
 
 /** @throws Error if the body is truncated, too large or not a JSON object */
 export async function readPeerResponse(response: IncomingMessage): Promise<JsonObject> {

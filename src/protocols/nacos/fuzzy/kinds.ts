@@ -6,7 +6,7 @@ import { need, type RequiredPermission } from '../../../core/model/grant.js';
 import { parseInstanceKey, REGISTRY_ROOT } from '../../../core/model/registry-keys.js';
 import { keysBelow, walkKeys } from '../../../server/paging/walk.js';
 import { nacosNameOf } from '../config/names.js';
-import { type GroupedName, splitName } from '../naming/names.js';
+import type { GroupedName } from '../naming/names.js';
 import type { Naming } from '../naming/naming.js';
 import type { RpcCall } from '../rpc.js';
 
@@ -77,21 +77,18 @@ export function serviceKind(naming: Naming): FuzzyKind {
       deleted: 'DELETE_SERVICE',
     },
     root: REGISTRY_ROOT,
-    isCurrent: () => directory.isCurrent,
+    isCurrent: directory.feed.isCurrent,
     nameIn(key) {
       const name = parseInstanceKey(key);
       return name && [name.namespace, name.service];
     },
-    find(namespace, stored) {
-      const service = directory.servicesIn(namespace)?.get(stored);
-      return service && splitName(service.originalName ?? stored);
-    },
+    find: (namespace, service) => directory.nameOf({ namespace, service }),
     keyOf: (namespaceId, { group, name }) => `${namespaceId}@@${group}@@${name}`,
     toRead: (namespace, stored) => need.service('read', namespace, stored),
     toList: (namespace) => need.some(need.services('read', namespace)),
-    read: (call, step) => naming.read(call, step),
+    read: (call, step) => directory.feed.read(call, step),
     list(_call, namespace, visit, done) {
-      for (const stored of directory.servicesIn(namespace)?.keys() ?? []) visit(stored);
+      for (const { name } of directory.servicesIn(namespace)) visit(name.service);
       done();
     },
   };

@@ -6,11 +6,9 @@ import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { wellFormed } from '../../../base/well-formed.js';
 import type { ConsumerInstance } from '../../../core/model/consumer.js';
-import { instanceFromVersion } from '../../../core/model/instance.js';
-import type { KeyVersion } from '../../../core/model/key-version.js';
 import { REGISTRY_ROOT, serviceOf } from '../../../core/model/registry-keys.js';
 import type { Replica } from '../../../replica/types.js';
-import { InstanceStatus } from '../../../wire/proto/gen/quorate/v1/InstanceStatus.js';
+import type { InstanceRow } from '../../../server/registry/instance-row.js';
 
 /** Identifies a program, as far as Nacos' protocol allows. */
 export interface Program {
@@ -66,11 +64,10 @@ export class ConsumerLinks {
   }
 
   /** @param program undefined if another protocol registered the instance */
-  set(version: KeyVersion, program: Program | undefined): void {
-    const { key } = version;
+  set(key: Key, { status }: InstanceRow, program: Program | undefined): void {
     this.forget(this.byKey.get(key));
     if (!program) return;
-    const isDraining = instanceFromVersion(version).status === InstanceStatus.DRAINING;
+    const isDraining = status === 'DRAINING';
     const link = { key, program: idOf(program), isDraining, endedAtMs: Number.POSITIVE_INFINITY };
     this.byKey.set(key, link);
     this.byProgram.set(link.program, (this.byProgram.get(link.program) ?? new Set<Link>()).add(link));

@@ -12,7 +12,7 @@ import type { Naming } from './naming.js';
 export function readInstances<Res>(call: Call<Res>, naming: Naming, query: ListQuery, step: () => void): void {
   call.require(need.service('read', query.service.namespace, query.service.service));
   checkAtMost('clusters', query.clusters.length, 'characters', limits.nacosClustersLength);
-  naming.read(call, step);
+  naming.directory.feed.read(call, step);
 }
 
 export interface ServicesQuery {
@@ -34,7 +34,7 @@ export function listServices<Res>(
   call.require(need.some(need.services('read', namespace)));
   if (selector !== '' && !/"type"\s*:\s*"none"/.test(selector))
     throw nacosError(ErrorCode.unsupported, 'selectors are not supported; list the services without one');
-  naming.read(call, () => {
+  naming.directory.feed.read(call, () => {
     const { rights } = call;
     const mayRead = (service: string) => rights.allows(need.service('read', namespace, service));
     const names = naming.directory.namesIn(namespace, groupName || defaultGroup, mayRead);

@@ -3,9 +3,9 @@
  * unhealthy. Each member derives this from the replicated lease, so it costs no writes.
  */
 import type { Key } from '../../../base/ids.js';
-import { instanceFromVersion } from '../../../core/model/instance.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import type { Replica } from '../../../replica/types.js';
+import { readInstance } from '../../../server/registry/stored-instance.js';
 import { heartbeatTimes } from './registration.js';
 
 interface Tracked {
@@ -31,7 +31,7 @@ export class MissedHeartbeats {
       this.tracked.delete(key);
       return;
     }
-    const { unhealthyAfterMs } = heartbeatTimes(instanceFromVersion(version).metadata);
+    const { unhealthyAfterMs } = heartbeatTimes(readInstance(version).metadata);
     const tracked = { renewedAt: -1, renewedAtMs: 0, isOverdue: false, ...this.tracked.get(key), unhealthyAfterMs };
     this.tracked.set(key, tracked);
     this.update(key, tracked, performance.now());

@@ -1,10 +1,8 @@
 /** The state that Nacos' naming requests share on a member. */
-import { setTimeout as pause } from 'node:timers/promises';
 import { QuorateError } from '../../../base/errors.js';
 import type { Boundary } from '../../../base/faults.js';
 import { limits } from '../../../base/limits.js';
 import type { Replica } from '../../../replica/types.js';
-import { type Call, staleRead } from '../../../server/call/call.js';
 import { KeepAliveBatcher } from '../../../server/grpc/keep-alive.js';
 import type { NacosConnection } from '../connection.js';
 import type { Context } from '../context.js';
@@ -12,8 +10,6 @@ import type { Namespaces } from '../namespaces.js';
 import { ConnectionLease } from './connection-lease.js';
 import { Directory } from './directory.js';
 import { ConnectionSubscriptions, Pusher } from './subscriptions.js';
-
-const directoryPollMs = 5;
 
 export class Naming {
   readonly replica: Replica;
@@ -36,7 +32,7 @@ export class Naming {
   }
 
   start(): void {
-    this.directory.start();
+    this.directory.feed.start();
     let sinceRenewalMs = 0;
     this.timer = setInterval(() => {
       this.boundary.attempt('heartbeats', () => this.directory.tick());
@@ -50,7 +46,7 @@ export class Naming {
   stop(): void {
     clearInterval(this.timer);
     this.pusher.stop();
-    this.directory.stop();
+    this.directory.feed.stop();
     this.boundary.clearAll();
   }
 
@@ -76,19 +72,5 @@ export class Naming {
   /** A renewal or revocation that the cluster cannot take is no fault: the next one follows, or the lease expires. */
   onFailure(thrown: unknown): void {
     if (!(thrown instanceof QuorateError)) this.boundary.report('leases', thrown);
-  }
-
-  /**
-   * Runs the step once the directory reflects every write acknowledged before this request. Clients replace their list
-   * with whatever they get, so a stale or empty one would take live instances out of service.
-   */
-  read<Res>(call: Call<Res>, step: () => void): void {
-    const end = call.waitUntil;
-    const attempt = (): void => {
-      if (this.directory.isCurrent) step();
-      else if (performance.now() < end) call.after(pause(directoryPollMs), () => call.readAt(staleRead, attempt));
-      else throw new QuorateError('MEMBER_STARTING', 'this member is still loading the registry; try another member');
-    };
-    call.readAt(undefined, attempt);
   }
 }

@@ -1,6 +1,7 @@
 /** Nacos' naming requests over HTTP. Versions 2 and 3 wrap their responses in `{code, message, data}`. */
+
+import { isObject } from '../../../base/json-object.js';
 import { limits } from '../../../base/limits.js';
-import { isObject } from '../../../core/machine/registry/json-object.js';
 import { need } from '../../../core/model/grant.js';
 import type { HttpCall, HttpResponse } from '../../../server/http/http-call.js';
 import { invalid } from '../errors.js';
@@ -112,7 +113,7 @@ function onInstance(toResponse: (instance: object) => HttpResponse): Handler {
     const service = serviceOf(parameters, naming);
     call.require(need.service('read', service.namespace, service.service));
     const endpoint = endpointIn(parameters);
-    naming.read(call, () => {
+    naming.directory.feed.read(call, () => {
       const [entry] = entriesAt(naming, service, endpoint);
       if (!entry) throw notFound(service, endpoint);
       const host = hostOf(entry, naming.directory.heartbeats.isOverdue(entry.key));

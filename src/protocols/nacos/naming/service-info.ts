@@ -16,7 +16,7 @@ export function serviceInfo(name: string, query: ListQuery, hosts: EncodedHosts,
     lastRefTime,
     checksum: '',
     allIps: false,
-    reachProtectionThreshold: false,
+    reachProtectionThreshold: hosts.isProtected,
     valid: true,
   });
   return [Buffer.from(`${fields.slice(0, -1)},"hosts":`), hosts.json, Buffer.from('}')];

@@ -1,16 +1,15 @@
 /** The stored form of an instance registered through Nacos' protocol. */
 import * as z from 'zod';
-import { asBuffer } from '../../../base/bytes.js';
 import type { Key, LeaseId } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { current } from '../../../core/machine/kv/range-query.js';
-import { parseObject } from '../../../core/machine/registry/json-object.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { healthCheckFromJson } from '../../../core/model/health-check.js';
-import { instanceFromVersion, instanceJson } from '../../../core/model/instance.js';
+import { instanceJson } from '../../../core/model/instance.js';
 import { type StatusName, statusOfName } from '../../../core/model/instance-status.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import { checkMetadata } from '../../../core/model/validate.js';
+import { readFields, readInstance } from '../../../server/registry/stored-instance.js';
 import type { Instance } from '../../../wire/proto/gen/quorate.js';
 import { originalName, type ServiceRef } from './names.js';
 import { type Metadata, type Registration, weightField } from './registration.js';
@@ -50,15 +49,14 @@ export interface Entry {
   readonly record: NacosRecord | undefined;
 }
 
-export function recordOf({ value }: KeyVersion): NacosRecord | undefined {
-  // Avoid parsing the instances of other protocols.
-  if (!asBuffer(value).includes('"nacos":')) return undefined;
-  return storedRecord.safeParse(parseObject(value)?.nacos).data;
+export function recordOf(version: KeyVersion): NacosRecord | undefined {
+  const { nacos } = readFields(version);
+  return nacos === undefined ? undefined : storedRecord.safeParse(nacos).data;
 }
 
 export function entryOf(version: KeyVersion): Entry {
   const { key, lease } = version;
-  return { key, lease, instance: instanceFromVersion(version), record: recordOf(version) };
+  return { key, lease, instance: readInstance(version), record: recordOf(version) };
 }
 
 export function findEntry(machine: StateMachine, key: Key): Entry | undefined {

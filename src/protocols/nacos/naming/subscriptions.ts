@@ -89,7 +89,7 @@ export class Pusher {
 
   /** Changes that arrive while pushes are going out wait for the next round, so each round encodes a list once. */
   private flush(): void {
-    const { isCurrent } = this.directory;
+    const isCurrent = this.directory.feed.isCurrent();
     if (isCurrent && this.due.size === 0) {
       for (const { subscriptions } of this.changed) for (const each of subscriptions) this.due.add(each);
       this.changed.clear();

@@ -131,7 +131,7 @@ export function update<Res>(
     if (changes.weight === undefined && changes.metadata === undefined) finish();
     else transact(call, (txn) => entries.map((entry) => updateRecord(txn, service, entry, changes)), finish);
   };
-  atLevel(call, since.statusOverrides, () => naming.read(call, apply));
+  atLevel(call, since.statusOverrides, () => naming.directory.feed.read(call, apply));
 }
 
 /** Rewrites an instance in a txn, which unlike a registration needs no permission for the rest of its lease. */

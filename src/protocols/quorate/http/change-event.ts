@@ -4,13 +4,13 @@ import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { need } from '../../../core/model/grant.js';
 import type { Rights } from '../../../core/model/rights.js';
 import type { Replica } from '../../../replica/types.js';
+import { type ServiceIndex, serviceNameOf } from '../../../server/registry/service-index.js';
 import type { DocumentSummary } from '../../../wire/http/documents.js';
 import type { ServiceName, ServiceSummary } from '../../../wire/http/services.js';
-import { type Catalog, serviceNameOf } from './catalog.js';
 import type { ChangeBatch } from './change-tracker.js';
 import { newestSummary } from './documents.js';
 import { eventBytes } from './event-stream.js';
-import { mayReadService } from './listed-service.js';
+import { mayReadService, summarize } from './listed-service.js';
 
 /** Maximum time that lookups may block the event loop before yielding. */
 const sliceMs = 4;
@@ -28,13 +28,13 @@ export class ChangeEvent {
   ) {}
 
   /** Looks up the current state of every changed service and document. */
-  static async of(taken: ChangeBatch, catalog: Catalog, replica: Pick<Replica, 'machine'>): Promise<ChangeEvent> {
+  static async of(taken: ChangeBatch, index: ServiceIndex, replica: Pick<Replica, 'machine'>): Promise<ChangeEvent> {
     const event = new ChangeEvent(taken.revision, taken.namespaces);
     const steps = [
       ...[...taken.services].map(
         ([path, revision]) =>
           () =>
-            event.addService(catalog, path, revision),
+            event.addService(index, path, revision),
       ),
       ...taken.documents.map((key) => () => event.addDocument(replica.machine, key)),
     ];
@@ -54,12 +54,12 @@ export class ChangeEvent {
     return this.encoded.get(rights);
   }
 
-  private addService(catalog: Catalog, path: string, revision: number): void {
-    const service = catalog.services.get(path);
-    // Advance the service's revision if needed. A catalog that was built after an instance was removed has no record of
+  private addService(index: ServiceIndex, path: string, revision: number): void {
+    const service = index.services.get(path);
+    // Advance the service's revision if needed. An index that was built after an instance was removed has no record of
     // that removal.
     if (service && service.revision < revision) service.onChanged(revision);
-    if (service) this.services.push(service.summary);
+    if (service) this.services.push(service.view(summarize));
     else this.removedServices.push(serviceNameOf(path));
   }
 

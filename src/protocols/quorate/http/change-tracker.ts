@@ -14,7 +14,7 @@ import { PROPOSAL_ROOT } from '../../../core/model/proposal.js';
 import { registrySpan, SERVICE_ROOT } from '../../../core/model/registry-keys.js';
 import { RELEASE_ROOT } from '../../../core/model/release.js';
 import type { Watcher, WatchHub, WatchSink } from '../../../replica/watch/types.js';
-import { servicePathOf } from './catalog.js';
+import { servicePathOf } from '../../../server/registry/service-index.js';
 
 /**
  * Collects the names that changed in a set of key ranges. Past a limit it cancels its watch and reports an overflow.

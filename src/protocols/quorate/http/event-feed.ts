@@ -6,7 +6,7 @@ import { type Calls, internalError } from '../../../server/call/calls.js';
 import type { Running } from '../../../server/call/message-stream.js';
 import type { StreamingCall } from '../../../server/call/streaming-call.js';
 import type { ClusterSurvey } from '../../../server/peer-query/cluster-survey.js';
-import type { SharedCatalog } from './catalog.js';
+import type { ServiceIndex } from '../../../server/registry/service-index.js';
 import { ChangeEvent } from './change-event.js';
 import { ChangeTracker } from './change-tracker.js';
 import { EventReader } from './event-reader.js';
@@ -52,7 +52,7 @@ export class EventFeed {
 
   constructor(
     private readonly calls: Calls,
-    private readonly catalogs: SharedCatalog,
+    private readonly index: ServiceIndex,
     private readonly survey: ClusterSurvey,
   ) {
     this.boundary = calls.replica.faults.boundary('event-feed');
@@ -120,11 +120,10 @@ export class EventFeed {
     reader.send(news);
   }
 
-  /** Returns undefined if the catalog has not caught up yet. */
+  /** Returns undefined if the index has not caught up yet. */
   private changeEventOf(touched: ChangeTracker): Promise<ChangeEvent> | undefined {
-    const catalog = this.catalogs.use();
-    if (catalog.revision >= touched.servicesRevision)
-      return ChangeEvent.of(touched.take(), catalog, this.calls.replica);
+    const index = this.index.use();
+    if (index.revision >= touched.servicesRevision) return ChangeEvent.of(touched.take(), index, this.calls.replica);
     this.scheduleBroadcast();
     return undefined;
   }
@@ -139,7 +138,7 @@ export class EventFeed {
   }
 
   private async heartbeat(): Promise<void> {
-    // Advances the readers' revisions past unrelated writes, and keeps the catalog from expiring.
+    // Advances the readers' revisions past unrelated writes, and keeps the index from expiring.
     this.scheduleBroadcast();
     const { cluster, subscribersTags } = await this.survey.read();
     const events = [eventBytes('cluster', cluster)];

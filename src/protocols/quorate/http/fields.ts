@@ -3,10 +3,11 @@
 import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../../../base/bytes.js';
 import { QuorateError } from '../../../base/errors.js';
-import type { LeaseId } from '../../../base/ids.js';
+import type { LeaseId, Revision } from '../../../base/ids.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { UNLIMITED_TTL_MS } from '../../../core/model/unlimited-ttl.js';
 import type { Access } from '../../../server/call/access.js';
+import { staleRead } from '../../../server/call/call.js';
 import type { Bytes, Merged } from '../../../wire/http/common.js';
 import type { Lease } from '../../../wire/http/services.js';
 import { Consistency } from '../../../wire/proto/gen/quorate/v1/Consistency.js';
@@ -16,6 +17,11 @@ export const defaultPageSize = 100;
 
 export function readOf({ stale }: { readonly stale?: boolean }): ReadOptions | null {
   return stale ? { consistency: Consistency.SERIALIZABLE, minRevision: 0 } : null;
+}
+
+/** Like readOf, in the form that `Call.readAt` takes. */
+export function freshnessOf({ stale }: { readonly stale?: boolean }): Revision | undefined {
+  return stale ? staleRead : undefined;
 }
 
 /**

@@ -3,11 +3,10 @@
 import type { Calls } from '../../../server/call/calls.js';
 import type { HttpServer } from '../../../server/http/http-server.js';
 import { ClusterSurvey } from '../../../server/peer-query/cluster-survey.js';
-import type { InstanceMirror } from '../../../server/registry/mirror.js';
+import type { ServiceIndex } from '../../../server/registry/service-index.js';
 import { openApi } from '../../../wire/http/openapi.js';
 import type { WebhookTester } from '../webhooks.js';
 import { auditRoutes } from './audit.js';
-import { SharedCatalog } from './catalog.js';
 import { clusterRoutes } from './cluster.js';
 import { compareRoutes } from './compare.js';
 import { configRuleRoutes } from './config-rules.js';
@@ -35,28 +34,27 @@ import { webhookRoutes } from './webhooks.js';
 export function serveHttpApi(
   side: HttpServer,
   calls: Calls,
-  instances: InstanceMirror,
+  index: ServiceIndex,
   clusterName: string,
   webhooks: WebhookTester,
 ): void {
-  const catalogs = new SharedCatalog(calls.replica, instances);
   const survey = new ClusterSurvey(calls.replica, clusterName);
   let description: ReturnType<typeof openApi> | undefined;
   bindRoutes(side, calls, {
     'GET /config/{namespace}/{key...}': { plain: (call) => onDocument(call, side.originCheck) },
     'GET /services/{namespace}/{service}': { plain: onService },
     ...clusterRoutes(survey),
-    ...overviewRoutes(calls, catalogs),
-    ...searchRoutes(catalogs),
-    ...eventRoutes(new EventFeed(calls, catalogs, survey)),
-    ...serviceRoutes(catalogs),
-    ...instanceRoutes(calls, catalogs),
+    ...overviewRoutes(calls, index),
+    ...searchRoutes(index),
+    ...eventRoutes(new EventFeed(calls, index, survey)),
+    ...serviceRoutes(index),
+    ...instanceRoutes(calls, index),
     ...configRuleRoutes,
     ...documentRoutes,
     ...releaseRoutes,
     ...proposalRoutes,
     ...compareRoutes,
-    ...subscriberRoutes(calls, catalogs),
+    ...subscriberRoutes(calls, index),
     ...keyRoutes(calls),
     ...sessionRoutes(clusterName),
     ...userRoutes,

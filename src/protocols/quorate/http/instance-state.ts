@@ -1,82 +1,63 @@
 /** Derives an instance's display state and its most recent event. */
 
-import { instanceFromVersion } from '../../../core/model/instance.js';
-import {
-  defaultHealth,
-  defaultStatus,
-  type HealthName,
-  healthName,
-  type StatusName,
-  statusName,
-} from '../../../core/model/instance-status.js';
-import type { KeyVersion } from '../../../core/model/key-version.js';
+import { defaultStatus, type StatusName, statusName } from '../../../core/model/instance-status.js';
+import type { InstanceRow } from '../../../server/registry/instance-row.js';
 import type { Instance, InstanceEvent } from '../../../wire/http/services.js';
 
-/** The catalog's entry for an instance. Excludes metadata, which can be large. */
-export interface ListedInstance {
-  readonly status: StatusName;
-  readonly health: HealthName;
-  readonly neverPassed: boolean;
-  /** The endpoint as `address:port`. */
-  readonly endpoint: string;
-  readonly createRevision: number;
-  /** The fields that do not depend on the service's other instances. */
-  readonly own: Omit<Instance, 'called' | 'replacedBy' | 'ports' | 'metadata'>;
+export function stateOf({ condition, status, mark }: InstanceRow): Instance['state'] {
+  switch (condition) {
+    case 'serving':
+      return 'usable';
+    case 'preserved':
+      return 'suspect';
+    case 'starting':
+      return status === 'UP' ? 'unchecked' : 'starting';
+    case 'failed':
+      return status === 'UP' ? 'failing' : 'down';
+    case 'withdrawn':
+      if (mark && nameOf(mark.status) === 'DOWN') return 'outOfService';
+      return status === 'DOWN' ? 'down' : status === 'STARTING' ? 'starting' : 'draining';
+  }
 }
 
-const byHealth = { PASSING: 'usable', FAILING: 'failing', SUSPECT: 'suspect', UNCHECKED: 'unchecked' } as const;
-const byStatus = { DRAINING: 'draining', STARTING: 'starting', DOWN: 'down' } as const;
+/** Returns why the instance is in its state, and since when. */
+export function causeOf(row: InstanceRow): Pick<Instance, 'reason' | 'sinceMs'> {
+  if (row.status !== 'UP') return { reason: row.statusReason, sinceMs: row.statusChangedAtMs };
+  return { reason: row.healthReason, sinceMs: Math.max(row.healthChangedAtMs, row.statusChangedAtMs) };
+}
 
-export function listedOf(stored: KeyVersion): ListedInstance {
-  const instance = instanceFromVersion(stored);
-  const { id, address, port, weight, zone, version, revision, createRevision, registeredAtMs } = instance;
-  const { healthReason, healthChangedAtMs, statusReason, statusChangedAtMs } = instance;
-  const status = nameOf(instance.status);
-  const health = healthName(instance.health) ?? defaultHealth;
-  const set = instance.mark;
+/** Returns the fields that depend on nothing but the row. */
+export function ownFieldsOf(row: InstanceRow): Omit<Instance, 'state' | 'called' | 'replacedBy' | 'metadata'> {
+  const { id, address, port, ports, weight, zone, version, revision, status, health, mark: set } = row;
+  const { registeredAtMs, healthReason, healthChangedAtMs, statusReason, statusChangedAtMs } = row;
+  const endpoint = { id, address, port, ports, weight, zone, version, revision, status, health };
+  const history = { registeredAtMs, healthReason, healthChangedAtMs, statusReason, statusChangedAtMs };
   const mark = set
     ? { status: nameOf(set.status), reason: set.reason, by: set.operatorName, atMs: set.setAtMs }
     : undefined;
-  const isUp = status === 'UP';
-  const own: ListedInstance['own'] = {
-    id,
-    address,
-    port,
-    weight,
-    zone,
-    version,
-    revision,
-    status,
-    health,
-    state: isUp ? byHealth[health] : mark?.status === 'DOWN' ? 'outOfService' : byStatus[status],
-    reason: isUp ? healthReason : statusReason,
-    sinceMs: isUp ? Math.max(healthChangedAtMs, statusChangedAtMs) : statusChangedAtMs,
-    registeredAtMs,
-    healthReason,
-    healthChangedAtMs,
-    statusReason,
-    statusChangedAtMs,
-    mark,
-    ownStatus: mark ? nameOf(instance.ownStatus) : status,
-  };
-  return { status, health, neverPassed: instance.neverPassed, endpoint: `${address}:${port}`, createRevision, own };
+  return { ...endpoint, ...causeOf(row), ...history, mark, ownStatus: mark ? nameOf(row.ownStatus) : status };
 }
 
 function nameOf(status: number): StatusName {
   return statusName(status) ?? defaultStatus;
 }
 
-export function changedAtMs({ own }: ListedInstance): number {
-  return Math.max(own.registeredAtMs, own.statusChangedAtMs, own.healthChangedAtMs);
+export function changedAtMs(row: InstanceRow): number {
+  return Math.max(row.registeredAtMs, row.statusChangedAtMs, row.healthChangedAtMs);
 }
 
 /** Returns the instance's most recent event: a registration, a status change or a health change. */
-export function lastEventOf(listed: ListedInstance): InstanceEvent {
+export function lastEventOf(row: InstanceRow): InstanceEvent {
   const { revision, status, health, version, mark, registeredAtMs, statusChangedAtMs, statusReason, healthReason } =
-    listed.own;
-  const atMs = changedAtMs(listed);
+    row;
+  const atMs = changedAtMs(row);
   const event = { revision, atMs, status, health, version };
   if (atMs === registeredAtMs) return { ...event, what: 'registered', reason: '' };
   if (atMs !== statusChangedAtMs) return { ...event, what: 'health', reason: healthReason };
-  return { ...event, what: 'status', reason: statusReason, by: mark?.status === status ? mark.by : undefined };
+  return {
+    ...event,
+    what: 'status',
+    reason: statusReason,
+    by: mark && nameOf(mark.status) === status ? mark.operatorName : undefined,
+  };
 }

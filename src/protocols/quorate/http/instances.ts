@@ -1,7 +1,6 @@
 import type { LeaseId } from '../../../base/ids.js';
 import { current, previous } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
-import { instanceFromVersion } from '../../../core/model/instance.js';
 import { statusName, statusOfName } from '../../../core/model/instance-status.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import { instanceKey } from '../../../core/model/registry-keys.js';
@@ -12,15 +11,18 @@ import type { Calls } from '../../../server/call/calls.js';
 import { KeepAliveBatcher } from '../../../server/grpc/keep-alive.js';
 import { type InTurns, readBack } from '../../../server/paging/walk.js';
 import { PeerQuerier, type PeerResponses } from '../../../server/peer-query/peer-querier.js';
+import { readRow } from '../../../server/registry/instance-row.js';
 import { type InstanceName, notRegistered, renewInstance } from '../../../server/registry/registrar.js';
+import type { ServiceIndex } from '../../../server/registry/service-index.js';
+import { readInstance } from '../../../server/registry/stored-instance.js';
 import type { Drain, InstanceDetails, InstanceEvent } from '../../../wire/http/services.js';
 import { registryService } from '../../../wire/proto/gen/quorate.js';
 import { awaitSubscribers, type DrainProgress, drain } from '../drain.js';
 import { onDeregister, onRegister, onSetStatus } from '../registry.js';
 import { serviceSettings } from '../service.js';
-import type { Catalog, SharedCatalog } from './catalog.js';
-import { authorOf, leaseJson, readOf, written } from './fields.js';
-import { lastEventOf, listedOf } from './instance-state.js';
+import { authorOf, freshnessOf, leaseJson, readOf, written } from './fields.js';
+import { lastEventOf } from './instance-state.js';
+import { describerOf, summarize } from './listed-service.js';
 import { json, native, type RouteHandlers } from './router.js';
 import { checkJson, checkMessage, requireService } from './services.js';
 import { drainQuery } from '../../../server/registry/drain-query.js';
@@ -30,14 +32,14 @@ const defaultTtlMs = 10_000;
 const maxEvents = 20;
 const drainWaitMs = 500;
 
-export function instanceRoutes({ replica }: Calls, catalogs: SharedCatalog) {
+export function instanceRoutes({ replica }: Calls, index: ServiceIndex) {
   const probes = new PeerQuerier(replica, 'probes');
   const batcher = new KeepAliveBatcher(replica);
   return {
     'GET /services/{namespace}/{service}/instances/{id}': json((input, call) => {
       checkInstanceName(input);
       requireService(call, input);
-      catalogs.read(call, input, (catalog) => replyWithDetails(call, input, catalog, probes));
+      index.read(call, freshnessOf(input), () => replyWithDetails(call, input, index, probes));
     }),
     'PUT /services/{namespace}/{service}/instances/{id}': native(
       registryService.register,
@@ -92,20 +94,20 @@ export function instanceRoutes({ replica }: Calls, catalogs: SharedCatalog) {
 function replyWithDetails(
   call: Call<InstanceDetails>,
   name: InstanceName,
-  catalog: Catalog,
+  index: ServiceIndex,
   probes: PeerQuerier<'probes'>,
 ): void {
   const { machine } = call;
-  const service = catalog.service(name);
-  const listed = service.instances.get(name.id);
-  const instance = listed && service.describer()(listed, machine);
+  const service = index.service(name);
+  const listed = service.instances.get(instanceKey(name.namespace, name.service, name.id));
+  const instance = listed && describerOf(service)(listed, machine);
   const stored = storedOf(machine, name);
   if (!stored || !instance) throw notRegistered(name);
-  const { lease, checks: own } = instanceFromVersion(stored);
+  const { lease, checks: own } = readInstance(stored);
   const checks = own.length > 0 ? own : serviceSettings(machine, name.namespace, name.service).checks;
   const known = {
-    revision: catalog.revision,
-    summary: service.summary,
+    revision: index.revision,
+    summary: service.view(summarize),
     instance,
     lease: leaseJson(machine, lease as LeaseId),
   };
@@ -124,7 +126,7 @@ function replyWithDetails(
 function readHistory(call: InTurns, newest: KeyVersion, done: (history: InstanceEvent[]) => void): void {
   const before = ({ key, modRevision }: KeyVersion, machine: StateMachine) => previous(machine, key, modRevision);
   readBack(call, newest, maxEvents, before, (versions) => {
-    const events = versions.map(listedOf).map(lastEventOf);
+    const events = versions.map(readRow).map(lastEventOf);
     // Drop consecutive duplicate events. A write that changes only a field without a timestamp, such as the lease,
     // yields the same event as the version before it.
     done(events.filter(({ what, atMs }, at) => what !== events[at + 1]?.what || atMs !== events[at + 1]?.atMs));
@@ -140,7 +142,7 @@ function lastProbe({ answers }: PeerResponses<'probes'>, check: number): Instanc
 /** The drain does not count as done if the instance has been set back to UP in the meantime. */
 function drainOf(machine: StateMachine, name: InstanceName, progress: DrainProgress): Drain {
   const stored = storedOf(machine, name);
-  return { ...progress, done: progress.done && (!stored || listedOf(stored).status !== 'UP') };
+  return { ...progress, done: progress.done && (!stored || readRow(stored).status !== 'UP') };
 }
 
 function storedOf(machine: StateMachine, { namespace, service, id }: InstanceName): KeyVersion | undefined {

@@ -1,12 +1,15 @@
-import { preferred } from '../../../base/traffic.js';
+import { newestPerAddress, preferred } from '../../../base/traffic.js';
 import { current } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { need } from '../../../core/model/grant.js';
-import { instanceFromVersion } from '../../../core/model/instance.js';
 import { instanceKey } from '../../../core/model/registry-keys.js';
 import type { Rights } from '../../../core/model/rights.js';
+import type { IndexedService } from '../../../server/registry/indexed-service.js';
+import type { InstanceRow } from '../../../server/registry/instance-row.js';
+import type { ServiceIndex } from '../../../server/registry/service-index.js';
+import { readInstance } from '../../../server/registry/stored-instance.js';
 import type { Instance, ServiceName, ServiceSummary } from '../../../wire/http/services.js';
-import { changedAtMs, type ListedInstance } from './instance-state.js';
+import { causeOf, changedAtMs, ownFieldsOf, stateOf } from './instance-state.js';
 
 /** Maximum number of versions, and of zones, in a service summary. */
 const maxLabels = 10;
@@ -14,96 +17,73 @@ const maxLabels = 10;
 /** Determines which instances receive traffic, using the client's selection rule (docs/guides/load-balancing.md). */
 class TrafficSelection {
   readonly failOpen: boolean;
-  private readonly chosen: ReadonlySet<ListedInstance>;
-  private readonly newest = new Map<string, ListedInstance>();
+  private readonly chosen: ReadonlySet<InstanceRow>;
+  private readonly newest: ReadonlyMap<string | undefined, InstanceRow>;
 
-  constructor(all: Iterable<ListedInstance>) {
+  constructor(all: Iterable<InstanceRow>) {
     const { chosen, panic } = preferred(all);
     this.failOpen = panic;
     this.chosen = new Set(chosen);
-    for (const each of chosen)
-      if (each.own.port !== 0 && each.createRevision > (this.newest.get(each.endpoint)?.createRevision ?? 0))
-        this.newest.set(each.endpoint, each);
+    this.newest = newestPerAddress(chosen, endpointOf);
   }
 
-  of(listed: ListedInstance): Pick<Instance, 'state' | 'called' | 'replacedBy'> {
+  of(listed: InstanceRow): Pick<Instance, 'state' | 'called' | 'replacedBy'> {
     const isChosen = this.chosen.has(listed);
-    const newest = (isChosen && this.newest.get(listed.endpoint)) || listed;
-    if (newest !== listed) return { state: 'replaced', called: false, replacedBy: newest.own.id };
-    return { state: listed.own.state, called: isChosen };
+    const newest = (isChosen && this.newest.get(endpointOf(listed))) || listed;
+    if (newest !== listed) return { state: 'replaced', called: false, replacedBy: newest.id };
+    return { state: stateOf(listed), called: isChosen };
   }
 }
 
-/** A service in the catalog. Its summary is computed on demand and cached until the next change. */
-export class ListedService {
-  readonly instances = new Map<string, ListedInstance>();
-  hasSettings = false;
-  /** Revision of the service's last change. */
-  revision = 0;
-  private cachedSummary: ServiceSummary | undefined;
-
-  constructor(readonly name: ServiceName) {}
-
-  onChanged(revision: number): void {
-    this.revision = Math.max(this.revision, revision);
-    this.cachedSummary = undefined;
-  }
-
-  isVisibleTo(rights: Rights): boolean {
-    return mayReadService(rights, this.name);
-  }
-
-  get summary(): ServiceSummary {
-    this.cachedSummary ??= this.summarize();
-    return this.cachedSummary;
-  }
-
-  /**
-   * Returns a function that expands a catalog entry to the full current instance, or to undefined if the instance has
-   * since been removed.
-   */
-  describer(): (listed: ListedInstance, machine: StateMachine) => Instance | undefined {
-    const { namespace, service } = this.name;
-    const selection = new TrafficSelection(this.instances.values());
-    return (listed, machine) => {
-      const stored = current(machine, instanceKey(namespace, service, listed.own.id));
-      if (!stored) return undefined;
-      const { ports, metadata } = instanceFromVersion(stored);
-      return { ...listed.own, ports, metadata, ...selection.of(listed) };
-    };
-  }
-
-  private summarize(): ServiceSummary {
-    const all = [...this.instances.values()];
-    const selection = new TrafficSelection(all);
-    const states: ServiceSummary['states'] = {};
-    let problem: ServiceSummary['problem'];
-    let called = 0;
-    for (const each of all) {
-      const { state, called: isCalled } = selection.of(each);
-      const { id, reason, sinceMs } = each.own;
-      states[state] = (states[state] ?? 0) + 1;
-      if (isCalled) called++;
-      if ((state === 'failing' || state === 'suspect') && (!problem || sinceMs < problem.sinceMs))
-        problem = { id, reason, sinceMs };
-    }
-    return {
-      ...this.name,
-      revision: this.revision,
-      instances: all.length,
-      called,
-      states,
-      failOpen: selection.failOpen,
-      versions: labelsOf(all, 'version'),
-      zones: labelsOf(all, 'zone'),
-      changedAtMs: all.reduce((latest, each) => Math.max(latest, changedAtMs(each)), 0) || undefined,
-      problem,
-    };
-  }
+function endpointOf({ address, port }: InstanceRow): string | undefined {
+  return port === 0 ? undefined : `${address}:${port}`;
 }
 
-function labelsOf(all: readonly ListedInstance[], field: 'version' | 'zone'): string[] {
-  return [...new Set(all.map(({ own }) => own[field]))].filter(Boolean).sort().slice(0, maxLabels);
+/** Returns the services that these permissions allow reading, sorted by name. */
+export function visibleServices({ services }: ServiceIndex, rights: Rights): IndexedService[] {
+  const sorted = [...services.keys()].sort().flatMap((path) => services.get(path) ?? []);
+  return sorted.filter((service) => rights.allows(service.need));
+}
+
+/** Returns a function that expands a row to the full instance, or to undefined if it has since been removed. */
+export function describerOf({ instances }: IndexedService) {
+  const selection = new TrafficSelection(instances.values());
+  return (row: InstanceRow, machine: StateMachine): Instance | undefined => {
+    const stored = current(machine, instanceKey(row.namespace, row.service, row.id));
+    return stored && { ...ownFieldsOf(row), metadata: readInstance(stored).metadata, ...selection.of(row) };
+  };
+}
+
+export function summarize({ name, revision, instances }: IndexedService): ServiceSummary {
+  const all = [...instances.values()];
+  const selection = new TrafficSelection(all);
+  const states: ServiceSummary['states'] = {};
+  let problem: ServiceSummary['problem'];
+  let called = 0;
+  for (const each of all) {
+    const { state, called: isCalled } = selection.of(each);
+    const { reason, sinceMs } = causeOf(each);
+    states[state] = (states[state] ?? 0) + 1;
+    if (isCalled) called++;
+    if ((state === 'failing' || state === 'suspect') && (!problem || sinceMs < problem.sinceMs))
+      problem = { id: each.id, reason, sinceMs };
+  }
+  return {
+    ...name,
+    revision,
+    instances: all.length,
+    called,
+    states,
+    failOpen: selection.failOpen,
+    versions: labelsOf(all, 'version'),
+    zones: labelsOf(all, 'zone'),
+    changedAtMs: all.reduce((latest, each) => Math.max(latest, changedAtMs(each)), 0) || undefined,
+    problem,
+  };
+}
+
+function labelsOf(all: readonly InstanceRow[], field: 'version' | 'zone'): string[] {
+  return [...new Set(all.map((row) => row[field]))].filter(Boolean).sort().slice(0, maxLabels);
 }
 
 export function mayReadService(rights: Rights, { namespace, service }: ServiceName): boolean {

@@ -1,14 +1,14 @@
 import { need } from '../../../core/model/grant.js';
 import type { Calls } from '../../../server/call/calls.js';
 import { readEachKey } from '../../../server/paging/walk.js';
+import type { IndexedService } from '../../../server/registry/indexed-service.js';
+import type { ServiceIndex } from '../../../server/registry/service-index.js';
 import type { Change } from '../../../wire/http/overview.js';
 import { configService } from '../../../wire/proto/gen/quorate.js';
 import { onListNamespaces } from '../namespaces.js';
-import type { SharedCatalog } from './catalog.js';
 import { newestSummary } from './documents.js';
-import { readOf, written } from './fields.js';
+import { freshnessOf, readOf, written } from './fields.js';
 import { lastEventOf } from './instance-state.js';
-import type { ListedService } from './listed-service.js';
 import { NewestDocuments, newest } from './newest-documents.js';
 import { json, native, type RouteHandlers } from './router.js';
 
@@ -16,7 +16,7 @@ import { json, native, type RouteHandlers } from './router.js';
 const groupingWindowMs = 60_000;
 const maxIdsListed = 3;
 
-export function overviewRoutes(calls: Calls, catalogs: SharedCatalog) {
+export function overviewRoutes(calls: Calls, index: ServiceIndex) {
   const newestDocuments = new NewestDocuments(calls);
   return {
     'GET /namespaces': native(
@@ -35,11 +35,11 @@ export function overviewRoutes(calls: Calls, catalogs: SharedCatalog) {
     ),
     'GET /changes': json((input, call) => {
       call.require(need.status);
-      catalogs.read(call, input, (catalog) => {
-        const { revision } = catalog;
+      index.read(call, freshnessOf(input), () => {
+        const { revision } = index;
         const { rights } = call;
-        const services = [...catalog.services.values()].filter(
-          (each) => each.instances.size > 0 && each.isVisibleTo(rights),
+        const services = [...index.services.values()].filter(
+          (each) => each.instances.size > 0 && rights.allows(each.need),
         );
         const changes = newest(services).map(changeOf);
         call.after(newestDocuments.visibleTo(rights), (keys) =>
@@ -53,9 +53,9 @@ export function overviewRoutes(calls: Calls, catalogs: SharedCatalog) {
   } satisfies Partial<RouteHandlers>;
 }
 
-function changeOf({ name, instances }: ListedService): Change {
+function changeOf({ name, instances }: IndexedService): Change {
   const all = [...instances.values()];
-  const last = lastEventOf(all.reduce((a, b) => (b.own.revision > a.own.revision ? b : a)));
+  const last = lastEventOf(all.reduce((a, b) => (b.revision > a.revision ? b : a)));
   const field = last.what === 'registered' ? 'version' : last.what;
   const alike = all.filter((each) => {
     const event = lastEventOf(each);
@@ -71,6 +71,6 @@ function changeOf({ name, instances }: ListedService): Change {
     ...name,
     ...last,
     count: alike.length,
-    ids: alike.slice(0, maxIdsListed).map(({ own }) => own.id),
+    ids: alike.slice(0, maxIdsListed).map(({ id }) => id),
   };
 }

@@ -1,12 +1,13 @@
 import { instanceShare, withShare } from '../../../base/instance-checksum.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { need } from '../../../core/model/grant.js';
-import { instanceFromVersion, isUsable } from '../../../core/model/instance.js';
+import { isUsable } from '../../../core/model/instance.js';
 import { healthName, statusName } from '../../../core/model/instance-status.js';
 import { instancePath, servicePrefix } from '../../../core/model/registry-keys.js';
 import { checkNamespace, checkServiceName } from '../../../core/model/validate.js';
 import type { HttpCall } from '../../../server/http/http-call.js';
 import { scan } from '../../../server/paging/scan.js';
+import { readInstance } from '../../../server/registry/stored-instance.js';
 import type { Instance } from '../../../wire/proto/gen/quorate.js';
 import { ConditionalRead, checkQuery, flagOf } from './conditional-read.js';
 import { noteReader } from '../../../server/registry/note-reader.js';
@@ -35,7 +36,7 @@ export function onService(call: HttpCall): void {
       call,
       prefix,
       (version) => {
-        const instance = instanceFromVersion(version);
+        const instance = readInstance(version);
         if (onlyUsable && !isUsable(instance)) return;
         instances.push(shapeOf(instance));
         checksum = withShare(checksum, instanceShare(instancePath(version.key), version.modRevision));

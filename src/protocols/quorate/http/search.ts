@@ -4,25 +4,26 @@ import { CONFIG_ROOT, parseConfigKey } from '../../../core/model/config-keys.js'
 import { need } from '../../../core/model/grant.js';
 import { unreserved } from '../../../core/model/rights.js';
 import { keysBelow, readEach, walkKeys } from '../../../server/paging/walk.js';
+import type { IndexedService } from '../../../server/registry/indexed-service.js';
+import type { ServiceIndex } from '../../../server/registry/service-index.js';
 import type { Hit } from '../../../wire/http/overview.js';
 import type { Output } from '../../../wire/http/routes.js';
 import { configService } from '../../../wire/proto/gen/quorate.js';
 import { plainSearchPage } from '../../../wire/proto/plain-search.js';
 import { onSearch } from '../config/search.js';
-import type { SharedCatalog } from './catalog.js';
-import { bytesJson, readOf } from './fields.js';
-import type { ListedService } from './listed-service.js';
+import { bytesJson, freshnessOf, readOf } from './fields.js';
+import { visibleServices } from './listed-service.js';
 import { json, native, type RouteHandlers } from './router.js';
 
 const maxHits = 20;
 /** Longer keys are skipped because they would not fit in a URL. */
 const maxKeyLength = 4_096;
 
-export function searchRoutes(catalogs: SharedCatalog) {
+export function searchRoutes(index: ServiceIndex) {
   return {
     'GET /search': json((input, call) => {
       call.require(need.status);
-      catalogs.read(call, input, (catalog) => {
+      index.read(call, freshnessOf(input), () => {
         const search = new Search(input.q);
         const { readableKeys } = call.rights;
         const reply = (): void => call.reply(search.result());
@@ -30,7 +31,7 @@ export function searchRoutes(catalogs: SharedCatalog) {
         const inDocuments = (): void =>
           walkKeys(call, readableKeys.intersection(keysBelow(CONFIG_ROOT)), search.inKey, inKeys);
         for (const { name } of call.replica.members) search.inMember(name);
-        readEach(call, catalog.visibleTo(call.rights), search.inService, inDocuments);
+        readEach(call, visibleServices(index, call.rights), search.inService, inDocuments);
       });
     }),
     'GET /search/contents': native(
@@ -63,15 +64,18 @@ class Search {
     this.offer(name, 'member', () => ({ kind: 'member', name }));
   }
 
-  readonly inService = ({ name, instances }: ListedService): undefined => {
+  readonly inService = ({ name, instances }: IndexedService): undefined => {
     const path = `${name.namespace}/${name.service}`;
     // If the query matches the service name, do not also match all of its instances by that name.
     const before = this.offer(path, 'service', () => ({ kind: 'service', ...name })) ? '' : `${path}/`;
-    for (const {
-      endpoint,
-      own: { id, address, port },
-    } of instances.values())
-      this.offer(`${before}${id} ${endpoint}`, 'instance', () => ({ kind: 'instance', ...name, id, address, port }));
+    for (const { id, address, port } of instances.values())
+      this.offer(`${before}${id} ${address}:${port}`, 'instance', () => ({
+        kind: 'instance',
+        ...name,
+        id,
+        address,
+        port,
+      }));
   };
 
   readonly inKey = (key: Key): boolean => {

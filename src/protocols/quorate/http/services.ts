@@ -4,37 +4,40 @@ import { selfPreservationDefaults } from '../../../core/model/service-settings.j
 import { checkNamespace, checkServiceName, invalidField } from '../../../core/model/validate.js';
 import type { Access } from '../../../server/call/access.js';
 import { readEach } from '../../../server/paging/walk.js';
+import type { ServiceIndex } from '../../../server/registry/service-index.js';
 import type { Check, ServiceName } from '../../../wire/http/services.js';
 import { type HealthCheck, type HealthCheckIn, registryService } from '../../../wire/proto/gen/quorate.js';
 import { editableSettings, onPutService } from '../service.js';
-import type { SharedCatalog } from './catalog.js';
-import { published, readOf } from './fields.js';
+import { freshnessOf, published, readOf } from './fields.js';
+import { describerOf, summarize, visibleServices } from './listed-service.js';
 import { json, native, type RouteHandlers } from './router.js';
 
-export function serviceRoutes(catalogs: SharedCatalog) {
+export function serviceRoutes(index: ServiceIndex) {
   return {
     'GET /services': json((input, call) => {
       const namespace = input.namespace || undefined;
       if (namespace) checkNamespace(namespace);
       call.require(need.some(need.services('read', namespace)));
-      catalogs.read(call, input, (catalog) => {
-        const { revision } = catalog;
-        const shown = catalog.visibleTo(call.rights).filter(({ name }) => !namespace || name.namespace === namespace);
+      index.read(call, freshnessOf(input), () => {
+        const { revision } = index;
+        const shown = visibleServices(index, call.rights).filter(
+          ({ name }) => !namespace || name.namespace === namespace,
+        );
         readEach(
           call,
           shown,
-          ({ summary }) => summary,
+          (service) => service.view(summarize),
           (services) => call.reply({ revision, services }),
         );
       });
     }),
     'GET /services/{namespace}/{service}/instances': json((input, call) => {
       requireService(call, input);
-      catalogs.read(call, input, (catalog) => {
-        const service = catalog.service(input);
-        const known = { revision: catalog.revision, summary: service.summary };
-        const byId = [...service.instances.values()].sort((a, b) => (a.own.id < b.own.id ? -1 : 1));
-        readEach(call, byId, service.describer(), (instances) => call.reply({ ...known, instances }));
+      index.read(call, freshnessOf(input), () => {
+        const service = index.service(input);
+        const known = { revision: index.revision, summary: service.view(summarize) };
+        const byId = [...service.instances.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+        readEach(call, byId, describerOf(service), (instances) => call.reply({ ...known, instances }));
       });
     }),
     'GET /services/{namespace}/{service}/settings': json((input, call) => {

@@ -3,24 +3,24 @@ import { staleRead } from '../../../server/call/call.js';
 import type { Calls } from '../../../server/call/calls.js';
 import { lastServedChange } from '../../../server/config/adoption.js';
 import { PeerQuerier, type PeerResponses } from '../../../server/peer-query/peer-querier.js';
+import { type ServiceIndex, serviceNameOf } from '../../../server/registry/service-index.js';
 import type { Output } from '../../../wire/http/routes.js';
 import { readAdoption } from '../config/consumers.js';
 import { mergeSubscribers, readSubscribers } from '../subscriber-list.js';
-import { type Catalog, type SharedCatalog, serviceNameOf } from './catalog.js';
 import { requireDocument } from './documents.js';
 import { mayReadService } from './listed-service.js';
 import { json, type RouteHandlers } from './router.js';
 import { requireService } from './services.js';
 
-export function subscriberRoutes({ replica }: Calls, catalogs: SharedCatalog) {
+export function subscriberRoutes({ replica }: Calls, index: ServiceIndex) {
   const counts = new PeerQuerier(replica, 'subscriberCounts');
   const lists = new PeerQuerier(replica, 'subscribers');
   return {
     'GET /subscribers/services': json((_input, call) => {
       call.require(need.some(need.services('read')));
       call.after(counts.queryAll(null), (responses) =>
-        catalogs.read(call, { stale: true }, (catalog) => {
-          const services = countsOf(responses, catalog).filter((name) => mayReadService(call.rights, name));
+        index.read(call, staleRead, () => {
+          const services = countsOf(responses, index).filter((name) => mayReadService(call.rights, name));
           call.reply({ services, silent: responses.silent });
         }),
       );
@@ -53,11 +53,11 @@ export function subscriberRoutes({ replica }: Calls, catalogs: SharedCatalog) {
 
 function countsOf(
   { answers }: PeerResponses<'subscriberCounts'>,
-  catalog: Catalog,
+  index: ServiceIndex,
 ): Output<'GET /subscribers/services'>['services'] {
   const counts = new Map<string, number>();
   for (const [path, count] of [...answers.values()].flat()) counts.set(path, (counts.get(path) ?? 0) + count);
-  return [...new Set([...counts.keys(), ...catalog.services.keys()])].sort().flatMap((path) => {
+  return [...new Set([...counts.keys(), ...index.services.keys()])].sort().flatMap((path) => {
     const name = serviceNameOf(path);
     const subscribers = (counts.get(path) ?? 0) + (counts.get(`${name.namespace}/`) ?? 0);
     return name.service === '' || subscribers === 0 ? [] : { ...name, subscribers };

@@ -1,9 +1,8 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Catalog } from '../../../../src/protocols/quorate/http/catalog.js';
 import { ChangeTracker } from '../../../../src/protocols/quorate/http/change-tracker.js';
-import { ListedService } from '../../../../src/protocols/quorate/http/listed-service.js';
-import { maxUnparsed } from '../../../../src/protocols/quorate/http/unparsed.js';
-import { InstanceMirror } from '../../../../src/server/registry/mirror.js';
+import { IndexedService } from '../../../../src/server/registry/indexed-service.js';
+import { ServiceIndex } from '../../../../src/server/registry/service-index.js';
+import { maxUnparsed } from '../../../../src/server/registry/unparsed.js';
 import { deregister, register } from '../../../support/registered.js';
 import { until } from '../../../support/until.js';
 import { compute, replica, withMember } from './member.js';
@@ -11,16 +10,15 @@ import { compute, replica, withMember } from './member.js';
 withMember();
 
 async function open() {
-  const catalog = new Catalog(replica, new InstanceMirror(replica));
-  const parsed = vi.spyOn(ListedService.prototype, 'onChanged');
+  const catalog = new ServiceIndex(replica).use();
+  const parsed = vi.spyOn(IndexedService.prototype, 'onChanged');
   onTestFinished(() => {
-    catalog.close();
     parsed.mockRestore();
   });
   const caughtUp = () => until('it has caught up', () => catalog.revision === replica.machine.revision);
   register(replica);
   await caughtUp();
-  const ports = () => [...catalog.service(compute).instances.values()].map(({ own }) => own.port);
+  const ports = () => [...catalog.service(compute).instances.values()].map(({ port }) => port);
   return { catalog, parsed, heard: caughtUp, ports };
 }
 

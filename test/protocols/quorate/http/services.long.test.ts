@@ -41,7 +41,8 @@ async function subscribe(subscriber: string, services = ['compute'], metadata = 
 it('routes to passing instances, and to all if most are failing', async () => {
   for (const port of [1, 2, 3]) {
     register(replica, { id: `i${port}`, port, zone: 'a', checks: [{ tcp: {} }] });
-    setHealth(`i${port}`, port === 1 ? 'FAILING' : 'PASSING');
+    setHealth(`i${port}`, 'PASSING');
+    if (port === 1) setHealth('i1', 'FAILING');
   }
   expect(await list()).toMatchObject({
     summary: {

@@ -1,8 +1,8 @@
 /** Presents an instance in the format of Curator's service discovery. The data is built for each read, never stored. */
 import type { BasePath, PayloadFormat } from '../../../../base/base-paths.js';
 import type { Key } from '../../../../base/ids.js';
+import { isObject, type JsonObject } from '../../../../base/json-object.js';
 import { sha256 } from '../../../model/digest.js';
-import { isObject, type JsonObject } from '../../registry/json-object.js';
 import { namesIn } from './paths.js';
 
 /** Spring builds a java.net.URI from each address, and one that is invalid would fail the whole list. */

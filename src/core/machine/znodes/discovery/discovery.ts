@@ -8,6 +8,7 @@
 import type { BasePath } from '../../../../base/base-paths.js';
 import { isInService } from '../../../../base/condition.js';
 import { ANONYMOUS, type Key, MEMBER, type Principal } from '../../../../base/ids.js';
+import { type JsonObject, parseObject } from '../../../../base/json-object.js';
 import { instancePermission } from '../../../model/instance-permission.js';
 import type { KeyVersion } from '../../../model/key-version.js';
 import { parseInstanceKey, REGISTRY_ROOT, selfPreservationKey } from '../../../model/registry-keys.js';
@@ -16,7 +17,6 @@ import { storeRegistration } from '../../commands/register.js';
 import type { Parts } from '../../parts.js';
 import { checkReplacementQuota, demandOf } from '../../quotas/demand.js';
 import { conditionOfJson } from '../../registry/instance-json.js';
-import { type JsonObject, parseObject } from '../../registry/json-object.js';
 import { deleteLeased } from '../../registry/status-overrides.js';
 import type { Change } from '../../types.js';
 import { digestOf, hasUriHost, payloadFormatOf } from './derived-data.js';

@@ -1,11 +1,11 @@
 /** The base paths under which znodes stand for service instances, and the mapping between their names. */
 import { type BasePath, discoveryFormats, isBasePath, overlaps } from '../../../../base/base-paths.js';
 import { type Key, keyBytes, keyOf } from '../../../../base/ids.js';
+import { isObject, type JsonObject } from '../../../../base/json-object.js';
 import { instanceKey } from '../../../model/registry-keys.js';
 import { sanitizeName } from '../../../model/sanitize-name.js';
 import { isName } from '../../../model/validate.js';
 import { isZnode } from '../../../model/znode-path.js';
-import { isObject, type JsonObject } from '../../registry/json-object.js';
 
 /**
  * The record whose `paths` are in effect. The state machine reads no settings file, because the members' files may

@@ -5,12 +5,12 @@
 import { withoutBrackets } from '../../../../base/address.js';
 import { QuorateError } from '../../../../base/errors.js';
 import type { Key } from '../../../../base/ids.js';
+import { isObject, type JsonObject, parseObject } from '../../../../base/json-object.js';
 import { limits } from '../../../../base/limits.js';
 import { wellFormed } from '../../../../base/well-formed.js';
 import { instanceJson } from '../../../model/instance.js';
 import { type StatusName, statusOfName } from '../../../model/instance-status.js';
 import { checkAddress, checkLabel, checkMetadata } from '../../../model/validate.js';
-import { isObject, type JsonObject, parseObject } from '../../registry/json-object.js';
 import type { Place } from './paths.js';
 
 /** The `zookeeper` field in the stored JSON of an instance that a znode registered. */

@@ -1,5 +1,5 @@
-import type { KeyVersion } from '../../../core/model/key-version.js';
-import type { Newest } from '../../../server/registry/mirror.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import type { Newest } from './mirror.js';
 
 /**
  * Maximum number of instances awaiting parsing; the queue holds up to twice as many versions. Parsing this many blocks

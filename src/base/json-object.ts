@@ -1,5 +1,5 @@
 /** Helpers for changing individual fields of JSON records written by the protocol adapters. */
-import { asBuffer } from '../../../base/bytes.js';
+import { asBuffer } from './bytes.js';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 

@@ -1,0 +1,35 @@
+import type { Key } from '../../base/ids.js';
+import { need, type RequiredPermission } from '../../core/model/grant.js';
+import type { InstanceRow } from './instance-row.js';
+
+export interface ServiceName {
+  readonly namespace: string;
+  readonly service: string;
+}
+
+/** A service in the index. Only the index changes it. */
+export class IndexedService {
+  readonly instances = new Map<Key, InstanceRow>();
+  /** The permission required to read the service. */
+  readonly need: RequiredPermission;
+  hasSettings = false;
+  /** The revision of the service's last change. */
+  revision = 0;
+  private views: Map<object, unknown> | undefined;
+
+  constructor(readonly name: ServiceName) {
+    this.need = need.service('read', name.namespace, name.service);
+  }
+
+  /** Returns an adapter's view of the service. It is cached under the function until the service changes. */
+  view<View>(build: (service: IndexedService) => View): View {
+    this.views ??= new Map();
+    if (!this.views.has(build)) this.views.set(build, build(this));
+    return this.views.get(build) as View;
+  }
+
+  onChanged(revision: number): void {
+    this.revision = Math.max(this.revision, revision);
+    this.views = undefined;
+  }
+}

@@ -1,0 +1,218 @@
+/** All services and their instances in memory, for every protocol. It is built on first use and dropped when idle. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { QuorateError } from '../../base/errors.js';
+import type { Boundary, TaskName } from '../../base/faults.js';
+import type { Key, Revision } from '../../base/ids.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import { REGISTRY_ROOT, SERVICE_ROOT, serviceOf } from '../../core/model/registry-keys.js';
+import type { Replica } from '../../replica/types.js';
+import { type Call, staleRead } from '../call/call.js';
+import { IndexedService, type ServiceName } from './indexed-service.js';
+import { type InstanceRow, rowOf } from './instance-row.js';
+import { InstanceMirror, type InstanceSubscriber } from './mirror.js';
+import { readInstance } from './stored-instance.js';
+import { Unparsed } from './unparsed.js';
+
+/** How long the index is kept after its last use, if it has no listeners. */
+const idleTimeoutMs = 60_000;
+/** The index lags only while it loads, or when a batch is too large to deliver in one event loop turn. */
+const lagPollMs = 5;
+
+/**
+ * Receives every existing record and then every change, after the index has applied it. A version may arrive more than
+ * once. If the listener throws on an instance, it gets `onGone`, and the instance again later; no other is affected.
+ */
+export interface IndexListener {
+  /** The task name under which the listener's exceptions are reported. */
+  readonly task: TaskName;
+  onInstance(service: IndexedService, row: InstanceRow, version: KeyVersion): void;
+  onGone(service: IndexedService, key: Key): void;
+  onSettings?(service: IndexedService, version: KeyVersion): void;
+  /** Called when the initial load or a reload is complete. */
+  onComplete?(): void;
+}
+
+export interface IndexFeed {
+  /** Starts delivery, unless it has already started. */
+  start(): void;
+  stop(): void;
+  /** Whether the listener has received everything that this member has applied. */
+  isCurrent(): boolean;
+  /** Starts delivery, and runs the step once the listener has every write acknowledged before this request. */
+  read<Res>(call: Call<Res>, step: () => void): void;
+}
+
+export class ServiceIndex {
+  private readonly byPath = new Map<string, IndexedService>();
+  private readonly unparsed = new Unparsed((version) => this.boundary.retry(version.key, () => this.list(version)));
+  /** Parsing is deferred, so the mirror's own error boundary does not cover it. */
+  private readonly boundary: Boundary;
+  private users = 0;
+  private unsubscribe: (() => void) | undefined;
+  private idleTimer: NodeJS.Timeout | undefined;
+
+  constructor(
+    private readonly replica: Pick<Replica, 'machine' | 'hub' | 'faults'>,
+    private readonly mirror = new InstanceMirror(replica),
+  ) {
+    this.boundary = replica.faults.boundary('service-catalog');
+  }
+
+  /** The index and its listeners have every change up to this revision. It is 0 while any of them is loading. */
+  get revision(): number {
+    return this.users > 0 ? this.mirror.revision : 0;
+  }
+
+  /** The services that have instances or settings, by `namespace/service`. Do not hold it across event loop turns. */
+  get services(): ReadonlyMap<string, IndexedService> {
+    this.unparsed.flush();
+    return this.byPath;
+  }
+
+  /** Returns a service without instances if the name is unknown. */
+  service({ namespace, service }: ServiceName): IndexedService {
+    return this.services.get(`${namespace}/${service}`) ?? new IndexedService({ namespace, service });
+  }
+
+  /** Starts loading if needed, and keeps the index for another minute. */
+  use(): this {
+    if (!this.idleTimer) this.retain();
+    this.idleTimer ??= setTimeout(() => {
+      this.idleTimer = undefined;
+      this.release();
+    }, idleTimeoutMs).unref();
+    this.idleTimer.refresh();
+    return this;
+  }
+
+  /** Runs the step once the index is as fresh as `Call.readAt` requires. */
+  read<Res>(call: Call<Res>, minRevision: Revision | undefined, step: () => void): void {
+    call.readAt(minRevision, ({ revision }) => waitFor(call, () => this.use().revision >= revision, step));
+  }
+
+  feed(listener: IndexListener): IndexFeed {
+    const subscriber = this.subscriberFor(listener);
+    let unsubscribe: (() => void) | undefined;
+    let isStopped = false;
+    const feed: IndexFeed = {
+      start: () => {
+        if (unsubscribe || isStopped) return;
+        this.retain();
+        unsubscribe = this.mirror.subscribe(subscriber);
+      },
+      stop: () => {
+        isStopped = true;
+        if (!unsubscribe) return;
+        unsubscribe();
+        unsubscribe = undefined;
+        this.release();
+      },
+      isCurrent: () => unsubscribe !== undefined && this.mirror.isCurrent(subscriber),
+      read(call, step) {
+        feed.start();
+        call.readAt(undefined, () => waitFor(call, feed.isCurrent, step));
+      },
+    };
+    return feed;
+  }
+
+  /** Delivers stored records without building the index, for work that runs on every member. */
+  followRecords(subscriber: InstanceSubscriber): () => void {
+    return this.mirror.subscribe(subscriber);
+  }
+
+  private subscriberFor(listener: IndexListener): InstanceSubscriber {
+    return {
+      task: listener.task,
+      onInstance: (version) => {
+        this.unparsed.flush();
+        const known = this.serviceAt(version.key).instances.get(version.key);
+        // A listener's initial load can be ahead of the watch. And if parsing failed, the listener must retry too.
+        const row = known?.revision === version.modRevision ? known : this.store(version);
+        listener.onInstance(this.serviceAt(version.key), row, version);
+      },
+      onGone: (key) => listener.onGone(this.serviceAt(key), key),
+      onSettings: (version) => listener.onSettings?.(this.serviceAt(version.key), version),
+      onComplete: () => listener.onComplete?.(),
+    };
+  }
+
+  /** The mirror calls subscribers in order, and the index subscribes before its listeners. */
+  private retain(): void {
+    if (this.users++ > 0) return;
+    this.unsubscribe = this.mirror.subscribe({
+      task: this.boundary.task,
+      onInstance: (version, newest) => this.unparsed.add(version, newest),
+      onGone: (key) => {
+        this.unparsed.flush();
+        this.boundary.clear(key);
+        this.unlist(key);
+      },
+      onSettings: ({ key, modRevision, deleted }) => {
+        const service = this.serviceAt(key);
+        service.hasSettings = !deleted;
+        this.onChanged(key, service, modRevision);
+      },
+    });
+  }
+
+  private release(): void {
+    if (--this.users > 0) return;
+    this.unsubscribe?.();
+    this.unparsed.flush();
+    this.boundary.clearAll();
+    this.byPath.clear();
+  }
+
+  private list(version: KeyVersion): void {
+    try {
+      this.store(version);
+    } catch (error) {
+      this.unlist(version.key);
+      throw error;
+    }
+  }
+
+  private store(version: KeyVersion): InstanceRow {
+    const service = this.serviceAt(version.key);
+    const row = rowOf(readInstance(version), service.name);
+    service.instances.set(version.key, row);
+    this.onChanged(version.key, service, version.modRevision);
+    return row;
+  }
+
+  private unlist(key: Key): void {
+    const service = this.serviceAt(key);
+    service.instances.delete(key);
+    this.onChanged(key, service, this.replica.machine.revision);
+  }
+
+  private serviceAt(key: Key): IndexedService {
+    const path = servicePathOf(key);
+    return this.byPath.get(path) ?? new IndexedService(serviceNameOf(path));
+  }
+
+  private onChanged(key: Key, service: IndexedService, revision: number): void {
+    service.onChanged(revision);
+    if (service.hasSettings || service.instances.size > 0) this.byPath.set(servicePathOf(key), service);
+    else this.byPath.delete(servicePathOf(key));
+  }
+}
+
+/** Clients replace their list with whatever they get, so a partial one would take live instances out of service. */
+function waitFor<Res>(call: Call<Res>, isReady: () => boolean, step: () => void, end = call.waitUntil): void {
+  if (isReady()) step();
+  else if (performance.now() < end)
+    call.after(pause(lagPollMs), () => call.readAt(staleRead, () => waitFor(call, isReady, step, end)));
+  else throw new QuorateError('MEMBER_STARTING', 'this member is still loading the registry; try another member');
+}
+
+/** Returns `namespace/service` for an instance key or a service settings key. */
+export function servicePathOf(key: Key): string {
+  return key.startsWith(SERVICE_ROOT) ? key.slice(SERVICE_ROOT.length) : serviceOf(key, REGISTRY_ROOT.length);
+}
+
+export function serviceNameOf(path: string): ServiceName {
+  const [namespace = '', service = ''] = path.split('/');
+  return { namespace, service };
+}

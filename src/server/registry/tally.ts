@@ -1,0 +1,15 @@
+import type { InstanceRow } from './instance-row.js';
+
+/** Counts a service's instances by status and by health. Zero counts are omitted. */
+export function tallyOf({ instances }: { readonly instances: { values(): Iterable<InstanceRow> } }) {
+  const statuses: Record<string, number> = {};
+  const healths: Record<string, number> = {};
+  /** Since when self-preservation has kept instances. */
+  let sinceMs: number | undefined;
+  for (const { status, health, healthChangedAtMs } of instances.values()) {
+    statuses[status] = (statuses[status] ?? 0) + 1;
+    healths[health] = (healths[health] ?? 0) + 1;
+    if (health === 'SUSPECT') sinceMs = Math.min(sinceMs ?? healthChangedAtMs, healthChangedAtMs);
+  }
+  return { statuses, healths, guardingSinceMs: sinceMs ?? 0 };
+}

@@ -1,0 +1,64 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { IndexedService } from '../../../src/server/registry/indexed-service.js';
+import { type IndexListener, ServiceIndex } from '../../../src/server/registry/service-index.js';
+import { readInstance } from '../../../src/server/registry/stored-instance.js';
+import { FakeReplica } from '../../support/fake-replica.js';
+import { deregister, register } from '../../support/registered.js';
+import { until } from '../../support/until.js';
+
+const compute = { namespace: 'prod', service: 'compute' };
+
+function start() {
+  const replica = new FakeReplica();
+  const index = new ServiceIndex(replica);
+  const listen = (onInstance: IndexListener['onInstance'] = () => {}) => {
+    const feed = index.feed({ task: 'dns', onInstance, onGone() {} });
+    feed.start();
+    onTestFinished(feed.stop);
+    return feed;
+  };
+  register(replica);
+  const caughtUp = () => until('the index is current', () => index.revision === replica.machine.revision);
+  return { replica, index, listen, caughtUp };
+}
+
+it('holds the instances only while it is used', async () => {
+  const { replica, index, listen, caughtUp } = start();
+  const [first, second] = [listen(), listen()];
+  await caughtUp();
+  first.stop();
+  first.stop();
+  expect([...index.services.keys()]).toEqual(['prod/compute']);
+  second.stop();
+  expect([index.services.size, index.revision]).toEqual([0, 0]);
+  deregister(replica);
+  register(replica, { service: 'web' });
+  listen();
+  await caughtUp();
+  expect([...index.services.keys()]).toEqual(['prod/web']);
+});
+
+it('parses a change once for all listeners', async () => {
+  const { replica, listen, caughtUp } = start();
+  const parsed = new Set<object>();
+  for (let i = 0; i < 3; i++) listen((_service, row, version) => parsed.add(row).add(readInstance(version)));
+  await caughtUp();
+  parsed.clear();
+  register(replica, { port: 2 });
+  await caughtUp();
+  expect([...parsed]).toMatchObject([{ port: 2, condition: 'serving' }, { port: 2 }]);
+});
+
+it('caches a view until its own service changes', async () => {
+  const { replica, index, listen, caughtUp } = start();
+  listen();
+  const count = vi.fn(({ instances }: IndexedService) => instances.size);
+  const seen: number[] = [];
+  for (const service of ['web', 'cart', 'compute']) {
+    register(replica, { service, id: 'i2' });
+    await caughtUp();
+    seen.push(index.service(compute).view(count));
+  }
+  expect(seen).toEqual([1, 1, 2]);
+  expect(count).toHaveBeenCalledTimes(2);
+});
