@@ -57,6 +57,8 @@ it('encodes a list once for all subscribers, and gathers changes', async () => {
 
 it('makes a drain wait for the acknowledgement of the list without the instance', async () => {
   const { connect, registry, endpoints } = await startNaming();
+  // Loading the HTTP API later could take so long that the push is repeated under a new ID.
+  await fetch(`http://${endpoints[0]}/api/v1/services`);
   await (await connect()).batch({ port: 80 }, { port: 81 }, { port: 82, clusterName: 'SH' });
   const slow = await connect({ acknowledges: false, clientIp: '10.0.0.7', labels: { AppName: 'shop front' } });
   await slow.subscribe();
