@@ -18,15 +18,22 @@ interface Ended {
 
 /** Returns true if every bug was detected. */
 export async function huntAll(only: readonly string[] = bugs.map(({ name }) => name)): Promise<boolean> {
+  const unknown = only.find((wanted) => !bugs.some(({ name }) => name === wanted));
+  if (unknown !== undefined) throw new Error(`unknown planted bug ${unknown}`);
   const chosen = bugs.filter(({ name }) => only.includes(name));
   const width = Math.max(...bugs.map(({ name }) => name.length)) + 2;
   let found = 0;
-  for (const bug of chosen) {
-    const started = performance.now();
-    const { isFound, sentence } = await hunt(bug);
-    const seconds = ((performance.now() - started) / 1_000).toFixed(0).padStart(5);
-    console.log(`${bug.name.padEnd(width)}${seconds} s   ${sentence}`);
-    if (isFound) found++;
+  const copy = new Copy(['src', 'test', 'proto', 'tools', 'dist', 'tsconfig.json']);
+  try {
+    for (const bug of chosen) {
+      const started = performance.now();
+      const { isFound, sentence } = await hunt(copy, bug);
+      const seconds = ((performance.now() - started) / 1_000).toFixed(0).padStart(5);
+      console.log(`${bug.name.padEnd(width)}${seconds} s   ${sentence}`);
+      if (isFound) found++;
+    }
+  } finally {
+    remove(copy);
   }
   console.log(`${found} of ${chosen.length} planted bugs found`);
   return found === chosen.length;
@@ -38,12 +45,11 @@ interface Verdict {
 }
 
 /** Runs the chaos test on one planted bug and returns the first violation. */
-async function hunt(bug: PlantedBug): Promise<Verdict> {
-  const copy = new Copy();
+async function hunt(copy: Copy, bug: PlantedBug): Promise<Verdict> {
+  const revert = copy.plant(bug);
   try {
-    copy.plant(bug);
-    const compiler = ['node_modules/typescript/bin/tsc', '-p', 'tsconfig.build.json', '--noUnusedLocals', 'false'];
-    const built = await node(copy, compiler);
+    // Members run from the bundle.
+    const built = await node(copy, ['tools/bundle.mjs']);
     if (built.code !== 0) return { isFound: false, sentence: `DOES NOT COMPILE: ${built.output}` };
     const run = ['--import', 'tsx', 'test/chaos/main.ts', '--minutes', '1', '--seed', `${bug.seed}`];
     const { code, output } = await node(copy, run);
@@ -51,7 +57,7 @@ async function hunt(bug: PlantedBug): Promise<Verdict> {
     if (violation !== undefined) return { isFound: true, sentence: violation };
     return { isFound: false, sentence: code === 0 ? 'SURVIVED' : `DOES NOT RUN: ${output.slice(-2_000)}` };
   } finally {
-    remove(copy);
+    revert();
   }
 }
 

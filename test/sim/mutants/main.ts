@@ -33,12 +33,13 @@ const jobs = Math.max(1, Number(values.jobs ?? availableParallelism()));
 const chosen = choose(values.only).map((mutant) => ({ ...mutant, seeds: Math.min(mutant.seeds, maxSeeds) }));
 const width = Math.max(...chosen.map(({ name }) => name.length)) + 2;
 let failures = 0;
+/** The runs that detected a mutant, by description. */
+const detections = new Map<string, { readonly seed: number; readonly users: boolean }>();
 
 if (values.list) {
   for (const { name, plants } of chosen) console.log(`${name.padEnd(width)}${plants}`);
   process.exit();
 }
-if (!values['skip-clean']) for (const users of [false, true]) await checkClean(users);
 console.log(`${'mutant'.padEnd(width)}${'found by'.padEnd(28)}${'seeds'.padStart(6)}${'seconds'.padStart(9)}`);
 const started = performance.now();
 for await (const { words, found } of inOrder(chosen, jobs, judge)) {
@@ -46,6 +47,7 @@ for await (const { words, found } of inOrder(chosen, jobs, judge)) {
   if (!found) failures++;
 }
 console.log(`${chosen.length - failures} of ${chosen.length} mutants detected in ${secondsSince(started)} s`);
+if (!values['skip-clean']) await checkClean();
 process.exitCode = failures === 0 ? 0 : 1;
 
 function choose(only: string | undefined): readonly Mutant[] {
@@ -56,37 +58,26 @@ function choose(only: string | undefined): readonly Mutant[] {
   return mutants.filter(({ name }) => names.includes(name));
 }
 
-/** Checks that the same seeds pass on unmodified code, so that any violation is caused by the mutant. */
-async function checkClean(users: boolean): Promise<void> {
-  const seeds = Math.max(0, ...chosen.map((mutant) => (Boolean(mutant.users) === users ? mutant.seeds : 0)));
-  const worlds = users ? ' with users' : '';
-  if (seeds === 0) return;
+/** Checks that the detecting seeds pass on unmodified code, so that each violation was caused by its mutant. */
+async function checkClean(): Promise<void> {
   const copy = new Copy();
   const began = performance.now();
-  const simulator = copy.bundleSimulator();
-  const share = Math.ceil(seeds / jobs);
-  const firsts = Array.from({ length: Math.ceil(seeds / share) }, (_, i) => from + i * share);
-  const run = async (first: number): Promise<{ first: number; verdict: Verdict }> => ({
-    first,
-    verdict: await simulate(await simulator, first, Math.min(share, from + seeds - first), users, 4 * limitMs),
-  });
-  let passed = true;
+  let passed = 0;
   try {
-    for await (const { first, verdict } of inOrder(firsts, jobs, run)) {
-      if (verdict.kind === 'survived') continue;
-      passed = false;
-      const at =
-        verdict.kind === 'found'
-          ? `${verdict.by}, seed ${first + verdict.seeds - 1}${worlds}`
-          : 'the simulator does not run';
-      console.log(`UNMODIFIED CODE FAILS: ${at}: ${verdict.sentence}\n`);
+    const simulator = await copy.bundleSimulator();
+    const runs = inOrder([...detections], jobs, async ([run, { seed, users }]) => ({
+      run,
+      verdict: await simulate(simulator, seed, 1, users, limitMs),
+    }));
+    for await (const { run, verdict } of runs) {
+      if (verdict.kind === 'survived') passed++;
+      else console.log(`UNMODIFIED CODE FAILS: ${run}: ${verdict.sentence}`);
     }
   } finally {
     copy.remove();
   }
-  if (passed)
-    console.log(`unmodified code: seeds ${from} to ${from + seeds - 1}${worlds} pass in ${secondsSince(began)} s\n`);
-  else failures++;
+  console.log(`unmodified code: ${passed} of ${detections.size} detecting seeds pass in ${secondsSince(began)} s`);
+  failures += detections.size - passed;
 }
 
 /** Tests one mutant and formats its line of the report. */
@@ -98,6 +89,8 @@ async function judge(mutant: Mutant): Promise<{ readonly words: string; readonly
   const seconds = secondsSince(began).padStart(9);
   const name = mutant.name.padEnd(width);
   if (verdict.kind === 'found') {
+    const [seed, users] = [from + verdict.seeds - 1, mutant.users === true];
+    if (!mutant.unit) detections.set(`seed ${seed}${users ? ' with users' : ''}`, { seed, users });
     const seeds = mutant.unit ? '-' : `${verdict.seeds}`;
     const words = `${name}${verdict.by.padEnd(28)}${seeds.padStart(6)}${seconds}   ${verdict.sentence}`;
     const why = mutant.unit ? `\n${''.padEnd(width)}not detected by the simulator: ${mutant.unit.because}` : '';

@@ -1,16 +1,13 @@
-/** Applies a mutant to a copy of the project. */
+/** Applies a mutant to a copy of the project, or to a bundle of the simulator. */
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build } from 'esbuild';
+import { build, type Plugin } from 'esbuild';
 import { present } from '../../../src/base/assert.js';
 import type { Edit, Mutant } from './mutant.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-
-/** The files and directories that a run needs. */
-const parts = ['src', 'test', 'proto', 'package.json', 'tsconfig.json', 'tsconfig.build.json'];
 
 /** Thrown if an edit no longer matches the code. */
 export class DoesNotApply extends Error {
@@ -21,24 +18,42 @@ export class DoesNotApply extends Error {
 export class Copy {
   readonly directory = mkdtempSync(join(tmpdir(), 'quorate-mutant-'));
 
-  constructor() {
-    for (const part of parts) cpSync(join(root, part), join(this.directory, part), { recursive: true });
+  /** @param parts the files and directories that the run needs, besides package.json */
+  constructor(parts: readonly string[] = []) {
+    for (const part of ['package.json', ...parts])
+      cpSync(join(root, part), join(this.directory, part), { recursive: true });
     symlinkSync(join(root, 'node_modules'), join(this.directory, 'node_modules'), 'dir');
   }
 
-  plant(mutant: Pick<Mutant, 'name' | 'edits'>): void {
-    for (const [file, text] of planted(mutant)) writeFileSync(join(this.directory, file), text);
+  /** Returns a function that reverts the edits. */
+  plant(mutant: Pick<Mutant, 'name' | 'edits'>): () => void {
+    const texts = planted(mutant);
+    for (const [file, text] of texts) this.write(file, text);
+    return () => {
+      for (const file of texts.keys()) cpSync(join(root, file), join(this.directory, file));
+    };
   }
 
   /**
-   * Bundles this copy's simulator and returns the bundle's path. Loading the modules one by one would take longer than
-   * detecting most mutants.
+   * Bundles the simulator with a mutant's edits into this copy, and returns the bundle's path. Copying the sources, or
+   * loading the modules one by one, would take longer than detecting most mutants.
    */
-  async bundleSimulator(): Promise<string> {
+  async bundleSimulator(mutant?: Mutant): Promise<string> {
+    const edited = new Map([...(mutant ? planted(mutant) : [])].map(([file, text]) => [join(root, file), text]));
+    const edits: Plugin = {
+      name: 'edits',
+      setup(bundler) {
+        for (const [file, contents] of edited)
+          bundler.onLoad({ filter: new RegExp(`${basename(file)}$`) }, ({ path }) =>
+            path === file ? { contents, loader: 'ts' } : undefined,
+          );
+      },
+    };
     // At the same depth as src/base/package.ts, which locates the project root from its own path.
     const outfile = join(this.directory, 'dist/sim/main.js');
     await build({
-      absWorkingDir: this.directory,
+      absWorkingDir: root,
+      plugins: [edits],
       entryPoints: ['test/sim/main.ts'],
       outfile,
       bundle: true,

@@ -53,11 +53,21 @@ export async function runTests(copy: Copy, test: string, limitMs: number): Promi
 
 /** Applies the mutant to a copy of the project and tries to detect it. */
 export async function hunt(mutant: Mutant, from: number, limitMs: number): Promise<Verdict> {
-  const copy = new Copy();
+  const copy = new Copy(mutant.unit ? ['src', 'test', 'proto', 'tsconfig.json'] : []);
   try {
-    copy.plant(mutant);
-    if (mutant.unit) return await runTests(copy, mutant.unit.test, limitMs);
-    const verdict = await simulate(await copy.bundleSimulator(), from, mutant.seeds, mutant.users === true, limitMs);
+    if (mutant.unit) {
+      const clean = await runTests(copy, mutant.unit.test, limitMs);
+      if (clean.kind !== 'survived') return { kind: 'broken', sentence: `UNMODIFIED CODE FAILS: ${clean.sentence}` };
+      copy.plant(mutant);
+      return await runTests(copy, mutant.unit.test, limitMs);
+    }
+    const verdict = await simulate(
+      await copy.bundleSimulator(mutant),
+      from,
+      mutant.seeds,
+      mutant.users === true,
+      limitMs,
+    );
     if (verdict.kind !== 'found' || !mutant.expect || mutant.expect.includes(verdict.by)) return verdict;
     return { kind: 'broken', sentence: `found by ${verdict.by}, not by ${mutant.expect.join(' or ')}` };
   } finally {
