@@ -16,6 +16,8 @@ const run = promisify(execFile);
 const MiB = 2 ** 20;
 const key = Buffer.from('key');
 const value = Buffer.alloc(500_000, 'x');
+/** A busy host writes as little as 2 MB/s. */
+const fillMs = 300_000;
 
 let cluster: TestCluster;
 let client: ApiClient;
@@ -88,10 +90,14 @@ test('distinct keys fill the disk up to the reserve, and deleting them is enough
   const fill = async (): Promise<void> => {
     while (await put(Buffer.from(`k${next++}`)));
   };
-  await until('the disk stays full', async () => {
-    await Promise.all(Array.from({ length: 8 }, fill));
-    return Number((await client.call(kvService.range, { ...all, count_only: true })).count) > 260;
-  });
+  await until(
+    'the disk stays full',
+    async () => {
+      await Promise.all(Array.from({ length: 8 }, fill));
+      return Number((await client.call(kvService.range, { ...all, count_only: true })).count) > 260;
+    },
+    fillMs,
+  );
   await client.call(kvService.deleteRange, all);
   await untilAlarms('');
   expect(await put()).toBe(true);
@@ -100,7 +106,7 @@ test('distinct keys fill the disk up to the reserve, and deleting them is enough
 
 test('without automatic compaction, a manual one gives the space back', async () => {
   await start(256, 'retention: { compaction: off }');
-  await until('the disk is full', async () => !(await put()) && (await alarms()) === 'diskfull n3', 120_000, 0);
+  await until('the disk is full', async () => !(await put()) && (await alarms()) === 'diskfull n3', fillMs, 0);
   await client.call(clusterService.compact, {});
   await untilAlarms('');
   expect(await put()).toBe(true);

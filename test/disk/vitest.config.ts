@@ -6,7 +6,7 @@ export default defineConfig({
     include: ['test/disk/*.verify.ts'],
     globalSetup: 'test/support/build.ts',
     fileParallelism: false,
-    testTimeout: 180_000,
+    testTimeout: 600_000,
     hookTimeout: 120_000,
   },
 });
