@@ -152,10 +152,10 @@ async function judge(directory: string, problems: readonly string[]): Promise<bo
       const finding = validate(history);
       const checked = Object.entries(finding.checked).map(([what, count]) => `${count} ${what}`);
       console.log(`  ${name.padEnd(9)} ${finding.violations.length} violations; checked ${checked.join(', ')}`);
-      for (const message of finding.violations.slice(0, maxPrinted)) console.log(`    VIOLATION ${message}`);
+      for (const message of finding.violations.slice(0, maxPrinted)) console.log(`    VIOLATION ${name}: ${message}`);
       violations += finding.violations.length;
     }
   } else console.log('  not run: the run ended early');
-  for (const message of problems) console.log(`  VIOLATION ${message}`);
+  for (const message of problems) console.log(`  VIOLATION run: ${message}`);
   return violations === 0;
 }

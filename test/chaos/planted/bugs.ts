@@ -6,6 +6,8 @@ import type { Mutant } from '../../sim/mutants/mutant.js';
 export interface PlantedBug extends Pick<Mutant, 'name' | 'plants' | 'why' | 'edits'> {
   /** A seed whose schedule includes the faults that expose the bug. */
   readonly seed: number;
+  /** The violation that counts as a detection. An overloaded host can cause others, such as missed deadlines. */
+  readonly expect: RegExp;
 }
 
 export const bugs: readonly PlantedBug[] = [
@@ -13,6 +15,7 @@ export const bugs: readonly PlantedBug[] = [
     name: 'reads-answered-from-local-state',
     plants: 'Members serve linearizable reads without contacting the leader.',
     seed: 46,
+    expect: /^reads: /,
     why: 'Dissertation §6.4: a member that lags or is partitioned would return stale data.',
     edits: [
       {
@@ -26,6 +29,7 @@ export const bugs: readonly PlantedBug[] = [
     name: 'acknowledged-before-commit',
     plants: 'A leader commits entries that are only on its own disk.',
     seed: 23,
+    expect: /^(writes|reads|members): |^run: .* (assertion|commit)/,
     why: 'Raft §5.3: an entry that only the leader has is lost when the leader fails.',
     edits: [
       {
@@ -39,6 +43,7 @@ export const bugs: readonly PlantedBug[] = [
     name: 'event-lost-at-resume',
     plants: 'A watch that resumes after a revision skips the next one.',
     seed: 46,
+    expect: /^watches: /,
     why: 'As in etcd, a watch that resumes after a revision must receive the next one.',
     edits: [
       {
@@ -53,6 +58,7 @@ export const bugs: readonly PlantedBug[] = [
     name: 'removed-member-goes-on',
     plants: 'A member that was removed does not stop.',
     seed: 62,
+    expect: /^run: the removed member \S+ kept running/,
     why: 'Dissertation §4.2.3: a removed member must not keep running and disrupt the cluster.',
     edits: [
       {
@@ -62,8 +68,8 @@ export const bugs: readonly PlantedBug[] = [
       },
     ],
   },
-  { ...ofSimulator('request-id-ignored'), seed: 23 },
-  { ...ofSimulator('read-without-quorum-round'), seed: 85 },
+  { ...ofSimulator('request-id-ignored'), seed: 23, expect: /^(writes|watches): / },
+  { ...ofSimulator('read-without-quorum-round'), seed: 85, expect: /^(reads|etcd): / },
 ];
 
 /** Returns a simulator mutant that the chaos test must detect too. */

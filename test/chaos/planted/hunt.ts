@@ -44,7 +44,7 @@ interface Verdict {
   readonly sentence: string;
 }
 
-/** Runs the chaos test on one planted bug and returns the first violation. */
+/** Runs the chaos test on one planted bug and returns the first expected violation. */
 async function hunt(copy: Copy, bug: PlantedBug): Promise<Verdict> {
   const revert = copy.plant(bug);
   try {
@@ -53,8 +53,10 @@ async function hunt(copy: Copy, bug: PlantedBug): Promise<Verdict> {
     if (built.code !== 0) return { isFound: false, sentence: `DOES NOT COMPILE: ${built.output}` };
     const run = ['--import', 'tsx', 'test/chaos/main.ts', '--minutes', '1', '--seed', `${bug.seed}`];
     const { code, output } = await node(copy, run);
-    const [, violation] = /VIOLATION (.*)/.exec(output) ?? [];
-    if (violation !== undefined) return { isFound: true, sentence: violation };
+    const violations: string[] = output.match(/(?<=VIOLATION ).*/g) ?? [];
+    const expected = violations.find((violation) => bug.expect.test(violation));
+    if (expected !== undefined) return { isFound: true, sentence: expected };
+    if (violations.length > 0) return { isFound: false, sentence: `ONLY OTHER VIOLATIONS: ${violations.join('\n')}` };
     return { isFound: false, sentence: code === 0 ? 'SURVIVED' : `DOES NOT RUN: ${output.slice(-2_000)}` };
   } finally {
     revert();
