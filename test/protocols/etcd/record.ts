@@ -32,13 +32,18 @@ for (const etcdctl of [buildEtcdctl(), ...(missing ? [] : ['etcdctl'])])
 function check(name: string, transcript: Transcript<unknown>): void {
   const saved = isRecorded(name) ? recorded(name) : [];
   for (let i = 0; i < Math.max(saved.length, transcript.length); i++) {
-    const [before, now] = [saved[i], transcript[i]].map((line) => JSON.stringify(line));
+    const [before, now] = [saved[i], transcript[i]].map((line) => JSON.stringify(line, maskRemainingTtl));
     if (before === now) continue;
     console.log(`${name}: line ${i + 1} is out of date\n  recorded ${before}\n  received ${now}`);
     process.exitCode = 1;
     return;
   }
   console.log(`${name}: ${saved.length} responses are up to date`);
+}
+
+/** A live lease's remaining TTL depends on the speed of the run. */
+function maskRemainingTtl(this: object, field: string, value: unknown): unknown {
+  return field === 'TTL' && 'grantedTTL' in this && Number(value) > 0 ? 'positive' : value;
 }
 
 async function besideOurs(compare: (etcd: Store, ours: Store) => Promise<readonly string[]>): Promise<void> {
