@@ -3,6 +3,7 @@
 import json
 import logging
 import threading
+import time
 import uuid
 from http.client import HTTPException
 from typing import NamedTuple, Optional
@@ -146,6 +147,7 @@ class Registration(_Worker):
                 drain = self._as_owner("POST", "/drain", DRAIN_SECONDS)
                 if drain and not drain["done"]:
                     log.warning("some consumers may still send requests: %s", drain)
+                    time.sleep(drain["remainingMs"] / 1000)
         finally:
             if self._lease:
                 self._as_owner("DELETE", "")

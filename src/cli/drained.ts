@@ -1,8 +1,8 @@
 /** Formats the result of a drain. */
 
+import { formatDuration } from '../base/duration.js';
 import type { Drained, InstanceRef } from '../client/index.js';
 import { counted } from './table.js';
-import { formatDuration } from '../base/duration.js';
 
 /** Returns, for example, `3 of 4 consumers acknowledged the drain`. */
 export function drainedText({ subscribers, acknowledged, unconfirmed }: Drained): string {

@@ -7,6 +7,7 @@ import { present } from '../base/assert.js';
 import { type Component, every } from '../base/components.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { MemberId } from '../base/ids.js';
+import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
 import { heapLimit } from '../base/memory.js';
 import { packageVersion } from '../base/package.js';
@@ -44,7 +45,6 @@ import { auditDirectoryOf } from './settings/audit-directory.js';
 import { boundAddress } from './settings/listening.js';
 import type { MemoryBudget } from './settings/memory-budget.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
-import { limits } from '../base/limits.js';
 
 /** How long a stopping leader waits for the leadership transfer. */
 const transferTimeoutMs = 2_500;

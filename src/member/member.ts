@@ -1,5 +1,7 @@
 /** Runs one member until a signal, its removal from the cluster, or a fatal failure. */
 
+import { readdirSync, statSync } from 'node:fs';
+import path from 'node:path';
 import { startInOrder, stopInReverse } from '../base/components.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
@@ -12,8 +14,6 @@ import { type Joining, openConfigured, openJoining } from './open-member.js';
 import { notifyReady } from './service-manager.js';
 import { holdingOf } from './settings/memory-budget.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
-import { readdirSync, statSync } from 'node:fs';
-import path from 'node:path';
 
 /** How long a graceful stop waits for in-flight requests. */
 const stopGraceMs = 2_500;

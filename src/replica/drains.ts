@@ -9,7 +9,7 @@ import { SubscribersQuery as Query, SubscribersState as State } from '../wire/pr
 import { DrainReporter } from './drain-reporter.js';
 import type { SubscribersMessage, Transport } from './transport/transport.js';
 import type { DrainQuery, SubscriberProgress, Waiting } from './types.js';
-import type { Subscribers, ConsumersReport } from './watch/subscribers.js';
+import type { ConsumersReport, Subscribers } from './watch/subscribers.js';
 
 /** A query is resent if its response takes longer than this. */
 const responseTimeoutMs = 250;

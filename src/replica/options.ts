@@ -5,9 +5,9 @@ import type { BoundsAt } from '../core/machine/bounds.js';
 import type { Identity, Store, StoredState } from '../storage/store.js';
 import type { ReplicaBounds } from './bounds.js';
 import type { DiskSettings } from './monitor/disk-thresholds.js';
+import type { ReconnectOptions } from './reconnect-window.js';
 import type { Transport } from './transport/transport.js';
 import type { MemberInfo } from './types.js';
-import type { ReconnectOptions } from './reconnect-window.js';
 
 /** Clocks and scheduling, injected so that the simulator can control them. */
 export interface Scheduler {

@@ -36,6 +36,7 @@ import { Persister } from './persister.js';
 import { QuotaCompaction } from './quota-compaction.js';
 import { createRaft } from './raft-setup.js';
 import { type ReadCallback, Reads } from './reads.js';
+import { ReconnectWindow } from './reconnect-window.js';
 import { loadOf, statusOf } from './report.js';
 import { Retention } from './retention.js';
 import { SnapshotSender } from './snapshots/snapshots.js';
@@ -59,7 +60,6 @@ import { Leadership } from './writes/leadership.js';
 import { PendingWrites } from './writes/pending-writes.js';
 import { maxGrowthOf, QuotaGate, type Rejection } from './writes/quota-gate.js';
 import { rejectUnlessRetry } from './writes/quota-rejection.js';
-import { ReconnectWindow } from './reconnect-window.js';
 
 /** Number of election timeouts for which a member that has lost data waits for an intact majority. */
 const giveUpElections = 5;

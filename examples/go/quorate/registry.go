@@ -30,8 +30,9 @@ func (c *Client) Register(ctx context.Context, namespace, service string, instan
 	path := "/api/v1/services/" + namespace + "/" + service + "/instances/" + instance.ID
 	// Each response sets the fields that it has.
 	var state struct {
-		Lease   string `json:"lease"`
-		Drained bool   `json:"done"`
+		Lease       string `json:"lease"`
+		Drained     bool   `json:"done"`
+		RemainingMs int    `json:"remainingMs"`
 	}
 	send := func(method, action string, wait time.Duration, fields map[string]any) error {
 		body, _ := json.Marshal(fields) // Marshal cannot fail for strings and integers.
@@ -67,6 +68,7 @@ func (c *Client) Register(ctx context.Context, namespace, service string, instan
 		fields := map[string]any{"lease": state.Lease, "waitMs": drainWait.Milliseconds()}
 		if err := send(http.MethodPost, "/drain", drainWait, fields); !state.Drained {
 			slog.Warn("some consumers may still send requests", "error", err)
+			time.Sleep(time.Duration(state.RemainingMs) * time.Millisecond)
 		}
 	}
 	if state.Lease != "" {

@@ -1,5 +1,6 @@
 /** Wires up and runs `quorate agent`. See docs/internals/agent.md. */
 import { type EventEmitter, once } from 'node:events';
+import { finished } from 'node:stream/promises';
 import { type Address, formatAddress } from '../../base/address.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
@@ -14,7 +15,6 @@ import { type Host, HostSession } from './host-session.js';
 import { HttpProxy } from './http-proxy.js';
 import { Members } from './members.js';
 import { Registrar } from './registrar.js';
-import { finished } from 'node:stream/promises';
 
 export interface AgentOptions {
   readonly host: Host;

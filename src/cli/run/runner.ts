@@ -5,6 +5,7 @@
 import { formatDuration } from '../../base/duration.js';
 import { QuorateError } from '../../base/errors.js';
 import { timeoutSignal } from '../../base/timers.js';
+import { restOfDrainMs } from '../../client/drain.js';
 import type { InstanceData, QuorateClient } from '../../client/index.js';
 import type { Registration, RegistrationState } from '../../client/registration.js';
 import type { Check } from '../../server/registry/checks/check.js';
@@ -13,7 +14,6 @@ import { CommandError } from '../exit-codes.js';
 import type { Program } from './program.js';
 import { aborted, type Signals } from './signals.js';
 import { waitForChecks } from './start-check.js';
-import { restOfDrainMs } from '../../client/drain.js';
 
 export interface RunOptions {
   readonly client: QuorateClient;

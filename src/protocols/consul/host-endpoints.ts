@@ -2,15 +2,18 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { isHost, isUnspecified } from '../../base/address.js';
+import type { Key } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import { isProbed, nodeKey, nodeRecordOf } from '../../core/model/agent-record.js';
 import { need } from '../../core/model/grant.js';
+import { parseInstanceKey } from '../../core/model/registry-keys.js';
 import { checkNodeName } from '../../core/model/validate.js';
 import { featureLevelError } from '../../server/call/level.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import type { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
+import { drainQuery } from '../../server/registry/drain-query.js';
 import { agentPaths } from '../../wire/agent.js';
 import {
   agentLeaseIn,
@@ -32,9 +35,6 @@ import { checkCheckCount } from './record-limits.js';
 import { findCheck, nodeIn } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
-import type { Key } from '../../base/ids.js';
-import { parseInstanceKey } from '../../core/model/registry-keys.js';
-import { drainQuery } from '../../server/registry/drain-query.js';
 import { unsupportedMessage } from './unsupported-endpoints.js';
 
 /** The member's DNS resolver. */

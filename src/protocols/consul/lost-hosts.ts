@@ -13,6 +13,7 @@ import type { Replica } from '../../replica/types.js';
 import type { Watcher } from '../../replica/watch/types.js';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
 import { type RecordTxn, transactAsMember } from '../../server/call/record-txn.js';
+import { conditionAt } from '../../server/registry/condition-at.js';
 import { agentLeaseIn, lostSince } from './agent-leases.js';
 import { planHolds } from './host-holds.js';
 import { markLost, removeLeftHost, setHold, withdrawHost } from './host-writes.js';
@@ -20,7 +21,6 @@ import { indexedAgents, recordsIn } from './index-records.js';
 import { agentKey, allAgents, allNodes, servicesOf, stoppedKey } from './names.js';
 import { nodeIn } from './registrations.js';
 import { deregisterNode } from './service-writes.js';
-import { conditionAt } from '../../server/registry/condition-at.js';
 import { nodeMaintenance } from './views.js';
 
 const tickMs = 250;

@@ -12,13 +12,13 @@ import type { ReadFilter } from '../../core/model/read-filter.js';
 import { namespacePrefix, servicePrefix } from '../../core/model/registry-keys.js';
 import { isSanitized, sanitizeName } from '../../core/model/sanitize-name.js';
 import { scan } from '../../server/paging/scan.js';
+import { noteReader } from '../../server/registry/note-reader.js';
 import { serveBlockingQuery } from './blocking.js';
 import { filteredQuery } from './filtered.js';
 import { allNodes } from './names.js';
 import type { ConsulRequest } from './request.js';
 import { entireCatalog, serviceNamed } from './service-permissions.js';
 import { type NodeView, nodeOf, nodeOfRecord, nodeOfVersion, type ServiceView, serviceOf } from './views.js';
-import { noteReader } from '../../server/registry/note-reader.js';
 
 export interface Located {
   readonly node: NodeView;

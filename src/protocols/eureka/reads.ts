@@ -2,12 +2,12 @@
 import { need, type RequiredPermission, type VerbOf } from '../../core/model/grant.js';
 import { Rights } from '../../core/model/rights.js';
 import type { HttpResponse } from '../../server/http/http-call.js';
+import { noteReader } from '../../server/registry/note-reader.js';
 import type { Context } from './context.js';
 import { type Details, type Entry, findEntry, serviceOfApp } from './entry.js';
 import { instanceInfo } from './instance-info.js';
 import { type ListQuery, mayRead } from './lists.js';
 import { type EurekaRequest, empty } from './request.js';
-import { noteReader } from '../../server/registry/note-reader.js';
 
 /** The default of `registryFetchIntervalSeconds`. Requests do not state it. */
 const refresh = { protocol: 'Eureka', pollMs: 30_000 };

@@ -14,6 +14,7 @@ import type { Member } from '../../server/call/access.js';
 import type { Call } from '../../server/call/call.js';
 import { headerOf } from '../../server/call/header.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
+import { drainQuery } from '../../server/registry/drain-query.js';
 import { instanceCommands } from '../../server/registry/registrar.js';
 import type {
   AcknowledgeRequest,
@@ -22,7 +23,6 @@ import type {
   DrainResponseIn,
 } from '../../wire/proto/gen/quorate.js';
 import { checkSetter } from './status-setter.js';
-import { drainQuery } from '../../server/registry/drain-query.js';
 
 /** Progress of a service's subscribers in acknowledging a revision. */
 export interface DrainProgress {

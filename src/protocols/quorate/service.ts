@@ -2,6 +2,7 @@
 
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { need } from '../../core/model/grant.js';
@@ -17,6 +18,7 @@ import {
 import { checkNamespace, checkNotNegative, checkRequestId, checkServiceName } from '../../core/model/validate.js';
 import type { Access } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
+import { featureLevelError } from '../../server/call/level.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import { scan } from '../../server/paging/scan.js';
 import { type InstanceRow, readRow } from '../../server/registry/instance-row.js';
@@ -28,8 +30,6 @@ import type {
   PutServiceRequest,
   PutServiceResponseIn,
 } from '../../wire/proto/gen/quorate.js';
-import { since } from '../../base/levels.js';
-import { featureLevelError } from '../../server/call/level.js';
 
 export function onPutService(request: PutServiceRequest, call: UnaryCall<PutServiceResponseIn>): void {
   const { settings, ifVersion, requestId } = request;

@@ -6,12 +6,14 @@
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { prefixEnd } from '../../base/ranges.js';
+import { placeOf } from '../../core/machine/znodes/discovery/paths.js';
 import type { ZnodeTree } from '../../core/machine/znodes/tree.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { statOf, type Znode, ZnodeCode } from '../../core/model/znode.js';
 import { type AclEntry, Permission, permits, READ_ONLY_ACL } from '../../core/model/znode-acl.js';
 import { childPrefix, ROOT } from '../../core/model/znode-path.js';
 import type { Caller } from '../../server/call/caller.js';
+import { noteReader } from '../../server/registry/note-reader.js';
 import type { Client } from './context.js';
 import { nameIn } from './credentials.js';
 import { JuteError, type JuteReader } from './jute/reader.js';
@@ -19,8 +21,6 @@ import { beginPart, endParts, Op, readParts, writeAcl, writeFailedPart, writeSta
 import { isListed, needForDerived, needToRead, needToSee, sees } from './permissions.js';
 import type { Read } from './request.js';
 import { Watch } from './watches.js';
-import { noteReader } from '../../server/registry/note-reader.js';
-import { placeOf } from '../../core/machine/znodes/discovery/paths.js';
 
 /** Returns undefined if the operation is not a read. */
 export function decodeRead(op: number, input: JuteReader, client: Client): Read | undefined {

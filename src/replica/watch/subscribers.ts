@@ -2,8 +2,8 @@
 
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import { type Followed, Subscriptions, type WatchPosition } from './subscriptions.js';
 import { Readers, type ReadersState } from './readers.js';
+import { type Followed, Subscriptions, type WatchPosition } from './subscriptions.js';
 
 /** The progress of a service's subscribers on this member toward a revision. */
 export interface SubscribersState {

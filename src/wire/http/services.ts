@@ -114,6 +114,10 @@ export const registering = {
   status: Status.optional().describe('Default: UP.'),
   checks: z.array(Check.partial().required({ kind: true })).optional(),
   ttlMs: count.optional().describe('The TTL of the new lease. Default: 10,000.'),
+  shared: z
+    .boolean()
+    .optional()
+    .describe('Share the instance with other processes that register its ID, address and port. Default: true.'),
 };
 
 export const Instance = Endpoint.extend({

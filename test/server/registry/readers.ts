@@ -5,8 +5,10 @@ import { present } from '../../../src/base/assert.js';
 import { silentLog } from '../../../src/base/log.js';
 import { Roster } from '../../../src/client/balancing/roster.js';
 import { isUsable } from '../../../src/client/instance.js';
+import { DISCOVERY_KEY } from '../../../src/core/machine/znodes/discovery/paths.js';
 import { DnsResolver } from '../../../src/protocols/dns/resolver.js';
 import { EvidenceCollector } from '../../../src/server/config/canary/evidence.js';
+import { ServiceIndex } from '../../../src/server/registry/service-index.js';
 import { ReleaseDriver } from '../../core/machine/release-builders.js';
 import { createWebhook } from '../../core/machine/webhook-builders.js';
 import { dataOf, queryFor, read } from '../../protocols/dns/zones.js';
@@ -18,8 +20,6 @@ import { FakeReplica } from '../../support/fake-replica.js';
 import { HttpApi } from '../../support/http-api.js';
 import { freePort } from '../../support/ports.js';
 import { until } from '../../support/until.js';
-import { DISCOVERY_KEY } from '../../../src/core/machine/znodes/discovery/paths.js';
-import { ServiceIndex } from '../../../src/server/registry/service-index.js';
 
 export const namespace = 'default';
 

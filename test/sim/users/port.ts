@@ -22,11 +22,11 @@ import { PasswordHasher } from '../../../src/server/auth/password-hasher.js';
 import { Calls } from '../../../src/server/call/calls.js';
 import { type Dialect, nativeDialect } from '../../../src/server/call/dialect.js';
 import { HandlerTable } from '../../../src/server/grpc/handlers.js';
+import { ServiceIndex } from '../../../src/server/registry/service-index.js';
 import type { SimMember } from '../members.js';
 import type { Scope, World } from '../world.js';
 import type { Credential } from './policy.js';
 import { type Listener, Wire } from './wire.js';
-import { ServiceIndex } from '../../../src/server/registry/service-index.js';
 
 const hashMs = 20;
 

@@ -1,5 +1,6 @@
 import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
 import { policyNames } from '../../../base/balancing-policy.js';
+import { limits } from '../../../base/limits.js';
 import type {
   BalancingPolicy,
   GuardSettings,
@@ -16,7 +17,6 @@ import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 import { addRoutingOptions, changedRouting, type RoutingOptions, warnAboutRouting } from './routing.js';
 import { serviceText } from './status.js';
-import { limits } from '../../../base/limits.js';
 
 interface Options extends CheckOptions, RoutingOptions {
   readonly policy?: BalancingPolicy;

@@ -12,8 +12,8 @@ import type { Parts } from '../parts.js';
 import { checkPutQuota } from '../quotas/demand.js';
 import { valueBytesOf } from '../quotas/txn-quota.js';
 import type { ErrorResult, PutCommand, PutResult } from '../types.js';
-import type { CommandType } from './command-type.js';
 import { checkRawPut } from '../znodes/discovery/raw-puts.js';
+import type { CommandType } from './command-type.js';
 
 export const put: CommandType<'put', PutCommand> = {
   toMessage: putToMessage,

@@ -15,13 +15,13 @@ import { reservedKey, touchesReserved } from '../kv/reserved.js';
 import type { Parts } from '../parts.js';
 import { checkTxnQuota } from '../quotas/txn-quota.js';
 import type { DeleteRangeCommand, ErrorResult, Operation, OperationResult, TxnCommand, TxnResult } from '../types.js';
+import { checkRawPut } from '../znodes/discovery/raw-puts.js';
 import type { CommandType } from './command-type.js';
 import { runDeleteRange } from './delete-range.js';
 import { checkPutIgnoreFlags, checkPutLease, runPut } from './put.js';
 import { txnFromMessage, txnToMessage } from './txn-message.js';
 import { grantLeases, releaseGrants, settleLeases, writeInstances } from './txn-registry.js';
 import { validateTxn } from './txn-validation.js';
-import { checkRawPut } from '../znodes/discovery/raw-puts.js';
 
 export const txn: CommandType<'txn', TxnCommand> = {
   toMessage: txnToMessage,

@@ -1,8 +1,8 @@
 /** Parses the service settings that the state machine needs. src/core/model/service-settings.ts defines the format. */
 
 import { isObject, type JsonObject, objectBytes, parseObject } from '../../../base/json-object.js';
-import { selfPreservationDefaults } from '../../model/service-settings.js';
 import { since } from '../../../base/levels.js';
+import { selfPreservationDefaults } from '../../model/service-settings.js';
 
 export interface SelfPreservationSettings {
   readonly off: boolean;

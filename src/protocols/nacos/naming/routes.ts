@@ -4,6 +4,7 @@ import { isObject } from '../../../base/json-object.js';
 import { limits } from '../../../base/limits.js';
 import { need } from '../../../core/model/grant.js';
 import type { HttpCall, HttpResponse } from '../../../server/http/http-call.js';
+import { noteReader } from '../../../server/registry/note-reader.js';
 import { invalid } from '../errors.js';
 import type { Route } from '../http-router.js';
 import type { Parameters } from '../parameters.js';
@@ -17,7 +18,6 @@ import type { Naming } from './naming.js';
 import { heartbeatTimes, readEndpoint, readRegistration } from './registration.js';
 import { serviceInfo } from './service-info.js';
 import { deregister, entriesAt, heartbeat, notFound, register, requireRegister, update, write } from './writes.js';
-import { noteReader } from '../../../server/registry/note-reader.js';
 
 type Handler = Route<Naming>[2];
 

@@ -11,6 +11,7 @@ import type { Calls } from '../../../server/call/calls.js';
 import { KeepAliveBatcher } from '../../../server/grpc/keep-alive.js';
 import { type InTurns, readBack } from '../../../server/paging/walk.js';
 import { PeerQuerier, type PeerResponses } from '../../../server/peer-query/peer-querier.js';
+import { drainQuery } from '../../../server/registry/drain-query.js';
 import { readRow } from '../../../server/registry/instance-row.js';
 import { type InstanceName, notRegistered, renewInstance } from '../../../server/registry/registrar.js';
 import type { ServiceIndex } from '../../../server/registry/service-index.js';
@@ -25,8 +26,6 @@ import { lastEventOf } from './instance-state.js';
 import { describerOf, summarize } from './listed-service.js';
 import { json, native, type RouteHandlers } from './router.js';
 import { checkJson, checkMessage, requireService } from './services.js';
-import { drainQuery } from '../../../server/registry/drain-query.js';
-
 
 const defaultTtlMs = 10_000;
 const maxEvents = 20;
@@ -44,11 +43,11 @@ export function instanceRoutes({ replica }: Calls, index: ServiceIndex) {
     'PUT /services/{namespace}/{service}/instances/{id}': native(
       registryService.register,
       onRegister,
-      ({ status, checks, lease, ttlMs, requestId, ...fields }) => {
+      ({ status, checks, lease, ttlMs, shared = true, requestId, ...fields }) => {
         if (lease !== undefined && ttlMs !== undefined)
           throw invalidField('ttlMs', 'must not be set together with lease, which keeps its TTL');
         const instance = { ...fields, status: statusOfName(status), checks: checks?.map(checkMessage) };
-        return { instance, lease, ttlMs: ttlMs ?? defaultTtlMs, requestId };
+        return { instance, lease, ttlMs: ttlMs ?? defaultTtlMs, shared, requestId };
       },
       (response) => ({ ...written(response), lease: response.lease, ttlMs: response.ttlMs }),
     ),
@@ -140,8 +139,10 @@ function lastProbe({ answers }: PeerResponses<'probes'>, check: number): Instanc
 }
 
 /** The drain does not count as done if the instance has been set back to UP in the meantime. */
-function drainOf(machine: StateMachine, name: InstanceName, progress: DrainProgress): Drain {
+function drainOf(machine: StateMachine, name: InstanceName & { lease?: string }, progress: DrainProgress): Drain {
   const stored = storedOf(machine, name);
+  // Another worker keeps a shared instance in service.
+  if (name.lease !== undefined && stored?.lease !== name.lease) return progress;
   return { ...progress, done: progress.done && (!stored || readRow(stored).status !== 'UP') };
 }
 

@@ -7,10 +7,10 @@ import { instancePath, servicePrefix } from '../../../core/model/registry-keys.j
 import { checkNamespace, checkServiceName } from '../../../core/model/validate.js';
 import type { HttpCall } from '../../../server/http/http-call.js';
 import { scan } from '../../../server/paging/scan.js';
+import { noteReader } from '../../../server/registry/note-reader.js';
 import { readInstance } from '../../../server/registry/stored-instance.js';
 import type { Instance } from '../../../wire/proto/gen/quorate.js';
 import { ConditionalRead, checkQuery, flagOf } from './conditional-read.js';
-import { noteReader } from '../../../server/registry/note-reader.js';
 
 /**
  * `GET /api/v1/services/NAMESPACE/SERVICE`: lists a service's instances. `?usable` lists only the instances that may

@@ -54,7 +54,7 @@ it('responds to a renewal with 404 when the instance must register again', async
 it('keeps a replaced process from changing its successor', async () => {
   const { own, register, list } = program();
   const old = await register();
-  await register();
+  await own.call(`PUT ${path}`, { ...instance, port: 8081 });
   for (const route of [`POST ${path}/renew`, `POST ${path}/drain`, `DELETE ${path}`] as const)
     await expect(own.call(route, old)).rejects.toMatchObject({ reason: 'LEASE_MISMATCH' });
   expect(await list()).toMatchObject([{ usable: true }]);
@@ -106,4 +106,16 @@ it("audits changes and an attempt to renew another team's lease, but no ordinary
     'user1: service status prod/compute c1 DRAINING ok',
     'user1: service deregister prod/compute c1 ok',
   ]);
+});
+
+it('keeps an instance in service until its last worker has drained', async () => {
+  const { own, register, list } = program();
+  const [older, newer] = [await register(), await register()];
+  replica.advance(3_000);
+  await own.call(`POST ${path}/renew`, older);
+  expect(await own.call(`POST ${path}/drain`, newer)).toMatchObject({ done: true });
+  await own.call(`DELETE ${path}`, newer);
+  expect(await list()).toMatchObject([{ usable: true }]);
+  await own.call(`POST ${path}/drain`, { ...older, waitMs: 1 });
+  expect(await list()).toMatchObject([{ usable: false }]);
 });

@@ -1,7 +1,6 @@
 import type { BasePath } from '../../../../base/base-paths.js';
-import type { Key } from '../../../../base/ids.js';
+import type { Key, Principal } from '../../../../base/ids.js';
 import type { Place } from './paths.js';
-import type { Principal } from '../../../../base/ids.js';
 
 export interface Registration extends Place {
   readonly json: Uint8Array;

@@ -57,6 +57,7 @@ public final class Registration extends Worker {
         var drain = send("POST", "/drain", Map.of("lease", lease, "waitMs", DRAIN_WAIT.toMillis()), DRAIN_WAIT);
         if (drain != null && !drain.get("done").getAsBoolean()) {
           LOG.log(Level.WARNING, "some consumers may still send requests: {0}", drain);
+          Thread.sleep(drain.get("remainingMs").getAsLong());
         }
       }
     } finally {
