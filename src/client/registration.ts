@@ -130,12 +130,11 @@ export class Registration {
     this.assertOpen();
     this.data = { ...this.data, status: 'DRAINING' };
     if (this.restoring === undefined) {
+      const lease = this.leaseId;
       try {
-        return await this.calls.drain(this.data, { ...options, lease: this.leaseId });
+        return await this.calls.drain(this.data, { ...options, lease });
       } catch (error) {
-        if (reasonOf(error) === 'LEASE_MISMATCH') this.onReplaced();
-        if (reasonOf(error) !== 'INSTANCE_NOT_FOUND') throw error;
-        this.onLost();
+        this.recover(error, 'INSTANCE_NOT_FOUND', lease);
       }
     }
     await this.restored(options);
@@ -164,6 +163,7 @@ export class Registration {
     const data = { ...before, ...changes };
     this.data = data;
     if (this.restoring === undefined) {
+      const lease = this.leaseId;
       try {
         await call(data);
         this.accept(data);
@@ -172,13 +172,24 @@ export class Registration {
         // Revert rejected data, so that it does not break later updates and re-registrations.
         const isRejected = isInvalidData(error) || reasonOf(error) === 'QUOTA_EXCEEDED';
         if (isRejected && this.data === data) this.data = before;
-        if (reasonOf(error) === 'LEASE_MISMATCH') this.onReplaced();
-        if (reasonOf(error) !== gone) throw error;
-        this.onLost();
+        this.recover(error, gone, lease);
       }
     }
     await this.restored(options);
     if (this.rejected?.data === data) throw this.rejected.error;
+  }
+
+  /** Handles the failure of a request that used `lease`. Throws the error unless a re-registration resolves it. */
+  private recover(error: unknown, gone: Reason, lease: string): void {
+    const reason = reasonOf(error);
+    if (reason !== gone && reason !== 'LEASE_MISMATCH') throw error;
+    // The request was overtaken by this handle's own re-registration, which carries the change.
+    if (this.restoring !== undefined || lease !== this.leaseId) return;
+    if (reason === 'LEASE_MISMATCH') {
+      this.onReplaced();
+      throw error;
+    }
+    this.onLost();
   }
 
   /**

@@ -3,7 +3,7 @@ import type { Reason } from '../../src/base/errors.js';
 import type { Registration, RegistrationState } from '../../src/client/registration.js';
 import { type DeregisterRequest, type RegisterRequest, registryService } from '../../src/wire/proto/gen/quorate.js';
 import { until } from '../support/until.js';
-import { FakeCluster, type FakeKeepAlive } from './fake-server.js';
+import { type FakeCall, FakeCluster, type FakeKeepAlive } from './fake-server.js';
 
 const instance = { namespace: 'prod', service: 'compute', id: 'c1', address: '127.0.0.1', port: 5000 };
 const ttlMs = 450;
@@ -243,6 +243,26 @@ describe('a registration', () => {
       await expect(calls[i]?.(registration)).rejects.toMatchObject({ reason: 'LEASE_MISMATCH' });
       expect([registration.replaced, registration.state]).toEqual([true, 'closed']);
     }
+  });
+
+  test.each([
+    ['drain', (registration: Registration) => registration.drain()],
+    ['status change', (registration: Registration) => registration.setStatus('DRAINING')],
+  ])('is not replaced by its own re-registration when that overtakes a %s', async (_, request) => {
+    const registration = await cluster.client().registry.register(instance, { ttlMs });
+    const expired = registration.lease;
+    const respond = async ({ lease }: { lease: string }, call: FakeCall<object>) => {
+      if (lease !== expired) return call.respond({});
+      leases.delete(expired);
+      await until('it has registered again', () => registration.lease !== expired);
+      call.reject('LEASE_MISMATCH');
+    };
+    for (const member of cluster.members) {
+      member.onUnary(registryService.drain, respond);
+      member.onUnary(registryService.setStatus, respond);
+    }
+    await request(registration);
+    expect([registration.replaced, granted.at(-1)?.instance?.status]).toEqual([false, 2]);
   });
 
   test('re-registers before completing an update that finds the lease gone', async () => {

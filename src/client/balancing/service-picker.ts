@@ -179,9 +179,7 @@ class ServiceTargets {
 
   pick(key: string | undefined, tried: readonly Picked[]): Picked {
     if (this.now() >= this.tryAgainMs) this.updateBalancer();
-    const names = new Set(tried.map(({ authority }) => authority));
-    const avoid = tried.length > 0 ? (slot: Slot<RosterEntry>) => names.has(slot.name) : undefined;
-    const slot = this.balancer.pick(key, 0, avoid) ?? this.balancer.pick(key);
+    const slot = this.pickUntried(key, tried) ?? this.balancer.pick(key);
     if (!slot) throw new QuorateError('NO_INSTANCE', `no usable instance of ${this.options.namespace}/${this.name}`);
     slot.inFlight++;
     const pick = ++this.picks;
@@ -205,6 +203,19 @@ class ServiceTargets {
   close(): void {
     this.stopListening();
     this.release();
+  }
+
+  /**
+   * Prefers instances whose last request succeeded. Instances that died together return from their ejections together,
+   * and would use up all attempts of one request.
+   */
+  private pickUntried(key: string | undefined, tried: readonly Picked[]): Slot<RosterEntry> | undefined {
+    if (tried.length === 0) return undefined;
+    const names = new Set(tried.map(({ authority }) => authority));
+    return (
+      this.balancer.pick(key, 0, ({ name }) => names.has(name) || this.failures.has(name)) ??
+      this.balancer.pick(key, 0, ({ name }) => names.has(name))
+    );
   }
 
   private onChange(): void {

@@ -107,6 +107,21 @@ describe('a picker', () => {
     expect(await web.pick('web')).toBeDefined();
   });
 
+  test('does not spend a retry on another instance whose ejection has just ended', async () => {
+    listed = [
+      ...['a', 'b', 'c'].map((id) => instance(id, { zone: 'lost' })),
+      instance('d', { zone: 'alive', weight: 1 }),
+    ];
+    const web = picker({ zone: 'lost' });
+    for (let i = 0; i < 3; i++) (await web.pick('web')).done('failed');
+    now = 1000;
+    const first = await web.pick('web');
+    first.done('failed');
+    const second = await web.pick('web', undefined, { tried: [first] });
+    const third = await web.pick('web', undefined, { tried: [first, second] });
+    expect([first, second, third].map(({ instance }) => instance.zone)).toEqual(['lost', 'alive', 'lost']);
+  });
+
   test('counts concurrent failures once, and does not readmit an instance on an earlier success', async () => {
     const web = picker({ policy: 'round_robin' });
     const calls: Awaited<ReturnType<ServicePicker['pick']>>[] = [];
