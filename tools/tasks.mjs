@@ -61,6 +61,11 @@ const tasks = {
       { needs: ['dns-programs'] },
       vitest('test/protocols/dns/programs/vitest.config.ts'),
     ],
+    drills: [
+      'Failed requests of every kind of consumer, including Envoy and Spring, during deployments and crashes (3 min; needs Envoy, Java 17 and Maven)',
+      { needs: ['java', 'python', 'envoy'] },
+      vitest('test/drills/vitest.config.ts'),
+    ],
     envoy: [
       "Requests through a real Envoy, and every xDS resource against Envoy's API definitions (2 min; needs Go and Envoy)",
       { needs: ['go', 'python', 'envoy'] },

@@ -1,6 +1,7 @@
 package example;
 
 import java.util.List;
+import java.util.Optional;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -52,10 +53,10 @@ public class Greeter {
     }
   }
 
-  /** Calls a greeter by service name. */
-  @GetMapping("/call")
-  String call() {
-    return balanced.get().uri("http://greeter/hello").retrieve().body(String.class);
+  /** Calls a greeter, or another service, by name. */
+  @GetMapping({"/call", "/call/{service}"})
+  String call(@PathVariable Optional<String> service) {
+    return balanced.get().uri("http://{service}/hello", service.orElse("greeter")).retrieve().body(String.class);
   }
 
   @GetMapping("/instances/{service}")

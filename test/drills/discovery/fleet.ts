@@ -1,0 +1,148 @@
+/** One event's provider processes. Each has instances in every consumer's namespace, on separate ports. */
+import assert from 'node:assert/strict';
+import type { ChildProcess } from 'node:child_process';
+import { freePort } from '../../../src/testing/index.js';
+import { hasEnded, stop } from '../../compat/processes.js';
+import type { Site } from '../site.js';
+import type { Caller } from './caller.js';
+import type { Outcome } from './programs/consume.js';
+import type { Drained, Provided, ProviderCommand, ProviderInput } from './programs/provider.js';
+
+export interface Host {
+  readonly ids: readonly string[];
+  readonly child: ChildProcess;
+  /** Whether its health checks should pass. */
+  isHealthy: boolean;
+}
+
+/** Enough requests to reach every instance twice. */
+const sampleSize = 10;
+
+export class Fleet {
+  private readonly hosts: Host[] = [];
+  private readonly drains: Drained[] = [];
+
+  constructor(
+    private readonly site: Site,
+    private readonly token: string,
+    private readonly service: string,
+    private readonly callers: readonly Caller[],
+  ) {}
+
+  /** Gives the service a health check, by default at the default interval. */
+  async configure(intervalMs?: number): Promise<void> {
+    for (const { namespace, protocol, minDrainMs } of this.callers) {
+      const check = protocol ? { kind: protocol } : ({ kind: 'http', path: '/ready' } as const);
+      await this.site.admin.registry.putService(namespace, this.service, {
+        checks: [{ ...check, intervalMs }],
+        minDrainMs,
+      });
+    }
+  }
+
+  /** Starts a host, and waits until its instances have been checked. */
+  async start(name: string, count: number, { zone = 'a', listens = true } = {}): Promise<Host> {
+    const { site, service, token } = this;
+    const ids = Array.from({ length: count }, (_, n) => `${name}-${n + 1}`);
+    const instances: Provided[] = [];
+    for (const { namespace, protocol } of this.callers)
+      for (const id of ids)
+        instances.push({ namespace, service, id, zone, protocol: protocol ?? 'http', port: await freePort() });
+    const child = await site.run<ProviderInput, Drained>(
+      new URL('programs/provider.ts', import.meta.url),
+      { endpoints: site.cluster.endpoints, token, instances, listens },
+      (drained) => this.drains.push(drained),
+    );
+    const host = { ids, child, isHealthy: listens };
+    this.hosts.push(host);
+    await this.untilChecked(host);
+    return host;
+  }
+
+  /** Changes a host's health, and waits until the checks have noticed. */
+  async command(host: Host, command: ProviderCommand): Promise<void> {
+    host.child.send(command);
+    host.isHealthy = command === 'listen';
+    await this.untilChecked(host);
+  }
+
+  async terminate({ child, ids }: Host): Promise<void> {
+    child.kill('SIGTERM');
+    await this.site.until(`${ids} have stopped`, () => hasEnded(child));
+    assert.equal(this.drains.filter(({ id }) => ids.includes(id)).length, ids.length * this.callers.length);
+  }
+
+  async kill({ child }: Host): Promise<void> {
+    await stop(child, 'SIGKILL');
+  }
+
+  /** Starts the requests, and waits until every consumer has had a response. */
+  async startTraffic(): Promise<void> {
+    const { service, callers } = this;
+    for (const caller of callers) caller.send({ service, isCalling: true });
+    for (const { name, outcomes } of callers) {
+      await this.site.until(`${name} calls ${service}`, () => outcomes(service).length > 0);
+      const error = outcomes(service)[0]?.error;
+      assert(!error, `the first request of ${name} failed: ${error}`);
+    }
+  }
+
+  async stop(): Promise<void> {
+    for (const caller of this.callers) caller.send({ service: this.service, isCalling: false });
+    await Promise.all(this.hosts.map((host) => this.kill(host)));
+  }
+
+  /** Waits until every consumer has finished a sample of requests that started after its given time. */
+  async observe(afterMs: (caller: Caller) => number): Promise<void> {
+    for (const caller of this.callers) {
+      const hasSample = () => (caller.outcomes(this.service).at(-sampleSize)?.startMs ?? 0) > afterMs(caller);
+      await this.site.until(`${caller.name} has sent enough requests`, hasSample);
+    }
+  }
+
+  drainsFor({ namespace }: Caller): Drained[] {
+    return this.drains.filter((drain) => drain.namespace === namespace);
+  }
+
+  /** Returns a consumer's requests. One that started after its instance's drain had ended counts as failed. */
+  requestsOf(caller: Caller): Outcome[] {
+    const drains = this.drainsFor(caller);
+    return caller.outcomes(this.service).map((outcome) => {
+      const lateMs = outcome.startMs - (drains.find(({ id }) => id === outcome.by)?.atMs ?? Infinity);
+      return lateMs > 0 ? { ...outcome, error: `sent to ${outcome.by} ${lateMs} ms after its drain` } : outcome;
+    });
+  }
+
+  /** Checks Quorate's claims against the processes. */
+  async checkClaims(): Promise<void> {
+    const healthy = this.hosts
+      .flatMap(({ ids, child, isHealthy }) => (isHealthy && !hasEnded(child) ? ids : []))
+      .sort();
+    for (const caller of this.callers) {
+      const passing = await this.listed(caller, 'PASSING');
+      assert.deepEqual(passing, healthy, `${caller.namespace} lists [${passing}] as passing, not [${healthy}]`);
+    }
+    assert.deepEqual(
+      this.drains.filter(({ isComplete }) => !isComplete),
+      [],
+    );
+  }
+
+  private async untilChecked({ ids, isHealthy }: Host): Promise<void> {
+    const health = isHealthy ? 'PASSING' : 'FAILING';
+    const isChecked = async (caller: Caller) => {
+      const listed = await this.listed(caller, health);
+      return ids.every((id) => listed.includes(id));
+    };
+    // Polling only one namespace at first saves CPU time.
+    for (const callers of [this.callers.slice(0, 1), this.callers])
+      await this.site.until(`${ids} are ${health}`, async () =>
+        (await Promise.all(callers.map(isChecked))).every(Boolean),
+      );
+  }
+
+  private async listed({ namespace }: Caller, health: string): Promise<string[]> {
+    const instances = await this.site.admin.registry.listInstances(namespace, this.service);
+    return instances.flatMap((instance) => (instance.health === health ? instance.id : [])).sort();
+  }
+}

@@ -1,0 +1,96 @@
+/** A host with several instances, each of which responds with its ID. It shuts down as the discovery guide says. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { setTimeout as delay } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { type handleUnaryCall, Server, ServerCredentials } from '@grpc/grpc-js';
+import { HealthImplementation } from 'grpc-health-check';
+import { connect } from 'quorate';
+import { input, report } from '../../program.js';
+
+export interface Provided {
+  readonly namespace: string;
+  readonly service: string;
+  readonly id: string;
+  readonly zone: string;
+  readonly port: number;
+  readonly protocol: 'http' | 'grpc';
+}
+
+export interface ProviderInput {
+  readonly endpoints: readonly string[];
+  readonly token: string;
+  readonly instances: readonly Provided[];
+  readonly listens: boolean;
+}
+
+export type ProviderCommand = 'listen' | 'fail checks';
+
+export interface Drained {
+  readonly namespace: string;
+  readonly id: string;
+  readonly atMs: number;
+  readonly tookMs: number;
+  /** Whether Quorate reported the drain as successful. */
+  readonly isComplete: boolean;
+}
+
+/** Lets requests that started before a drain ended arrive. The drill counts any that started later as failed. */
+const inFlightMs = 2_000;
+
+const { endpoints, token, instances, listens } = input<ProviderInput>();
+const health = new HealthImplementation({ '': 'SERVING' });
+let isReady = true;
+
+function httpServer({ id, port }: Provided) {
+  const server = createServer({ keepAliveTimeout: 0 }, ({ url }, response) => {
+    response.statusCode = url === '/ready' && !isReady ? 503 : 200;
+    response.end(id);
+  });
+  return { listen: () => once(server.listen(port, '127.0.0.1'), 'listening'), close: () => server.close() };
+}
+
+function grpcServer({ id, port }: Provided) {
+  const server = new Server();
+  const hello: handleUnaryCall<string, string> = (_, respond) => respond(null, id);
+  server.register('/drill.Web/Hello', hello, (text: string) => Buffer.from(text), String, 'unary');
+  health.addToServer(server);
+  return {
+    listen: () => promisify(server.bindAsync.bind(server))(`127.0.0.1:${port}`, ServerCredentials.createInsecure()),
+    close: () => server.forceShutdown(),
+  };
+}
+
+const quorate = connect({ endpoints, token });
+const started = Promise.all(
+  instances.map(async (instance) => {
+    const { protocol, ...fields } = instance;
+    const server = protocol === 'grpc' ? grpcServer(instance) : httpServer(instance);
+    if (listens) await server.listen();
+    return { ...fields, server, registration: await quorate.registry.register({ ...fields, address: '127.0.0.1' }) };
+  }),
+);
+
+process.on('message', async (command: ProviderCommand) => {
+  if (command === 'listen') await Promise.all((await started).map(({ server }) => server.listen()));
+  else {
+    isReady = false;
+    health.setStatus('', 'NOT_SERVING');
+  }
+});
+
+process.once('SIGTERM', async () => {
+  await Promise.all(
+    (await started).map(async ({ namespace, id, server, registration }) => {
+      const startMs = Date.now();
+      const { missing, silentMembers, remainingMs } = await registration.drain();
+      const isComplete = missing.length + silentMembers.length === 0 && !remainingMs;
+      report<Drained>({ namespace, id, atMs: Date.now(), tookMs: Date.now() - startMs, isComplete });
+      await delay(inFlightMs);
+      server.close();
+      await registration.close();
+    }),
+  );
+  await quorate.close();
+  process.exit();
+});

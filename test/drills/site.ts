@@ -1,0 +1,112 @@
+/** A cluster with authentication and default timers, and the programs of a drill. */
+import type { ChildProcess } from 'node:child_process';
+import { createRequire, isBuiltin } from 'node:module';
+import path from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { build, type Plugin } from 'esbuild';
+import { connect, type QuorateClient } from '../../src/client/index.js';
+import { type ClusterOptions, startCluster, type TemporaryCluster, until } from '../../src/testing/index.js';
+import { collect, launch, stop } from '../compat/processes.js';
+import type { Login } from './program.js';
+
+const password = 'only for this drill';
+const timeoutMs = 60_000;
+
+/** Leaves packages unmodified, and resolves `quorate` to the built client. */
+const installedPackages: Plugin = {
+  name: 'installed-packages',
+  setup(bundler) {
+    const { resolve } = createRequire(import.meta.url);
+    bundler.onResolve({ filter: /^[^.]/ }, ({ path: name, kind }) =>
+      kind === 'entry-point' || isBuiltin(name)
+        ? undefined
+        : { path: pathToFileURL(resolve(name)).href, external: true },
+    );
+  },
+};
+
+export class Site {
+  readonly admin: QuorateClient;
+  private readonly compiled = new Map<string, Promise<string>>();
+  private readonly cleanups: (() => Promise<unknown>)[] = [];
+  private failure: Error | undefined;
+
+  private constructor(readonly cluster: TemporaryCluster) {
+    this.admin = connect({ endpoints: cluster.endpoints, user: 'root', password, timeoutMs });
+  }
+
+  /** Starts a site, and stops it with all its programs when `use` ends. */
+  static async with<T>(options: ClusterOptions, use: (site: Site) => Promise<T>): Promise<T> {
+    const cluster = await startCluster(options);
+    try {
+      const anonymous = connect({ endpoints: cluster.endpoints, anonymous: true, timeoutMs });
+      await anonymous.auth.enable('root', password).finally(() => anonymous.close());
+      const site = new Site(cluster);
+      return await use(site).finally(() => site.stop());
+    } finally {
+      await cluster.dispose();
+    }
+  }
+
+  async addUser(user: string, grants: readonly string[]): Promise<Login> {
+    const { auth } = this.admin;
+    await auth.addRole(user, grants);
+    await auth.addUser(user, { password, roles: [user] });
+    return { user, password, token: (await auth.createToken('drill', { user })).secret };
+  }
+
+  /** Runs a TypeScript program that uses program.ts. It inherits no environment, and so no proxy settings. */
+  async run<Input, Message>(
+    source: URL,
+    input: Input,
+    onMessage: (message: Message) => void,
+    env = {},
+  ): Promise<ChildProcess> {
+    const compiled = this.compiled.get(source.href) ?? this.compile(source);
+    this.compiled.set(source.href, compiled);
+    const child = launch([process.execPath, await compiled], {
+      env: { ...env, HOME: this.cluster.directory, DRILL_INPUT: JSON.stringify(input) },
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+    });
+    this.adopt(child, collect(child.stderr));
+    return child.on('message', (message) => onMessage(message as Message));
+  }
+
+  /** Stops a process with the site. If it fails or exits unasked, so does every wait. */
+  adopt(child: ChildProcess, log: () => string): void {
+    this.onStop(() => stop(child, 'SIGKILL'));
+    child.on('close', (code) => {
+      if (code || !child.killed) this.failure ??= new Error(`${child.spawnargs.at(-1)} has exited: ${log()}`);
+    });
+  }
+
+  onStop(cleanup: () => Promise<unknown>): void {
+    this.cleanups.push(cleanup);
+  }
+
+  async until(what: string, probe: () => boolean | Promise<boolean>): Promise<void> {
+    await until(what, () => (this.failure ? Promise.reject(this.failure) : probe()), 300_000, 500);
+  }
+
+  private async stop(): Promise<void> {
+    this.failure ??= new Error('the drill has ended');
+    await Promise.all([...this.cleanups.map((cleanup) => cleanup()), this.admin.close()]);
+  }
+
+  /** Compiles a program once, so that its processes need no TypeScript loader. */
+  private async compile(source: URL): Promise<string> {
+    const entry = fileURLToPath(source);
+    const outfile = path.join(this.cluster.directory, `${this.compiled.size}-${path.basename(entry, '.ts')}.mjs`);
+    await build({
+      entryPoints: [entry],
+      outfile,
+      bundle: true,
+      platform: 'node',
+      format: 'esm',
+      plugins: [installedPackages],
+      // Otherwise an imported example would take itself for the main module.
+      define: { 'process.argv': '[]' },
+    });
+    return outfile;
+  }
+}

@@ -1,0 +1,6 @@
+import { defineConfig } from 'vitest/config';
+
+/** Config for `npm run verify -- drills`. */
+export default defineConfig({
+  test: { include: ['test/drills/**/*.verify.ts'], reporters: 'verbose', fileParallelism: false, testTimeout: 900_000 },
+});
