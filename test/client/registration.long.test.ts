@@ -258,8 +258,8 @@ describe('a registration', () => {
       call.reject('LEASE_MISMATCH');
     };
     for (const member of cluster.members) {
-      member.onUnary(registryService.drain, respond);
-      member.onUnary(registryService.setStatus, respond);
+      member.onUnary(registryService.drain, (sent, call) => void respond(sent, call));
+      member.onUnary(registryService.setStatus, (sent, call) => void respond(sent, call));
     }
     await request(registration);
     expect([registration.replaced, granted.at(-1)?.instance?.status]).toEqual([false, 2]);

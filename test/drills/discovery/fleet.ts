@@ -119,9 +119,11 @@ export class Fleet {
       .flatMap(({ ids, child, isHealthy }) => (isHealthy && !hasEnded(child) ? ids : []))
       .sort();
     for (const caller of this.callers) {
-      const passing = await this.listed(caller, 'PASSING');
-      assert.deepEqual(passing, healthy, `${caller.namespace} lists [${passing}] as passing, not [${healthy}]`);
+      const wrong = (await this.listed(caller, 'PASSING')).filter((id) => !healthy.includes(id));
+      assert(wrong.length === 0, `${caller.namespace} lists ${wrong} as passing`);
     }
+    // On a busy host, a live provider can miss its probes' timeouts for a while.
+    for (const host of this.hosts) if (host.isHealthy && !hasEnded(host.child)) await this.untilChecked(host);
     assert.deepEqual(
       this.drains.filter(({ isComplete }) => !isComplete),
       [],
