@@ -29,7 +29,7 @@ export const bugs: readonly PlantedBug[] = [
     name: 'acknowledged-before-commit',
     plants: 'A leader commits entries that are only on its own disk.',
     seed: 23,
-    expect: /^(writes|reads|members): |^run: .* (assertion|commit)/,
+    expect: /^(writes|reads|members): |^run: .*AssertionFailure/,
     why: 'Raft §5.3: an entry that only the leader has is lost when the leader fails.',
     edits: [
       {

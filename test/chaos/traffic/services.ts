@@ -4,7 +4,7 @@
  * Consumers of both record their views.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { QuorateClient, Registration } from '../../../src/client/index.js';
+import type { QuorateClient, Registration, RegistryView } from '../../../src/client/index.js';
 import { until } from '../../support/until.js';
 import type { Caller, TrafficOptions } from './caller.js';
 
@@ -24,8 +24,10 @@ const heldWithinMs = 12_000;
 
 const instance = (service: string, id: string) => ({ namespace, service, id, address: '127.0.0.1', port: 9 });
 
-/** Registers the initial fleet, then repeatedly replaces its oldest instance. */
-export async function rollOut(caller: Caller): Promise<void> {
+type Loop = () => Promise<void>;
+
+/** Registers the initial fleet, and returns the loop that replaces its oldest instance. */
+export async function prepareFleet(caller: Caller): Promise<Loop> {
   const { registry } = caller.client;
   const running: Registration[] = [];
   let made = 0;
@@ -33,28 +35,33 @@ export async function rollOut(caller: Caller): Promise<void> {
     running.push(await registry.register(instance(fleet, `f${made++}`), { ttlMs: fleetTtlMs }));
   };
   while (made < fleetSize) await start();
-  await caller.repeat(rolloutEveryMs, async () => {
-    await start().catch(() => undefined);
-    const oldest = running.length > fleetSize ? running.shift() : undefined;
-    if (!oldest) return;
-    const { id } = oldest.instance;
-    await caller.call({ kind: 'drain', service: fleet, id }, async () => {
-      const { revision, subscribers, acknowledged, missing, silentMembers } = await oldest.drain({ waitMs });
-      return { revision, subscribers, acknowledged, missing, silentMembers };
+  return () =>
+    caller.repeat(rolloutEveryMs, async () => {
+      await start().catch(() => undefined);
+      const oldest = running.length > fleetSize ? running.shift() : undefined;
+      if (!oldest) return;
+      const { id } = oldest.instance;
+      await caller.call({ kind: 'drain', service: fleet, id }, async () => {
+        const { revision, subscribers, acknowledged, missing, silentMembers } = await oldest.drain({ waitMs });
+        return { revision, subscribers, acknowledged, missing, silentMembers };
+      });
+      await oldest.close();
     });
-    await oldest.close();
-  });
 }
 
-/** Keeps two flock instances alive. The others stop renewing together, and return once they are held. */
-export async function cutOff(caller: Caller): Promise<void> {
-  const { client, options } = caller;
-  const { registry } = client;
-  const { signal } = options;
+/** Keeps two flock instances alive, and returns the loop for the others. */
+export async function prepareFlock(caller: Caller): Promise<Loop> {
+  const { registry } = caller.client;
   await registry.putService(namespace, flock, { guard: { windowMs: 6_000 } });
   for (const id of ['stays-0', 'stays-1']) await registry.register(instance(flock, id), { ttlMs: flockTtlMs });
   const view = registry.view(namespace, flock, { subscriber: false });
   await view.ready();
+  return () => cutOff(caller, view);
+}
+
+/** Most flock instances stop renewing together, and return once they are held. */
+async function cutOff({ client: { registry }, options }: Caller, view: RegistryView): Promise<void> {
+  const { signal } = options;
   const suspects = (): number => [...view.current.values()].filter(({ health }) => health === 'SUSPECT').length;
   while (!signal.aborted) {
     const there = await Promise.all(

@@ -9,7 +9,7 @@ import { DocumentCalls, Keys, namespace, versionOf } from './documents.js';
 import { EtcdTraffic } from './etcd.js';
 import { ProtocolTraffic } from './protocols/traffic.js';
 import { changeStatus, InstanceWatcher, keepRegistrations, listInstances, registerBriefly } from './registrations.js';
-import { consume, cutOff, fleet, flock, rollOut } from './services.js';
+import { consume, fleet, flock, prepareFleet, prepareFlock } from './services.js';
 import { DocumentWatcher } from './watches.js';
 
 /** The number of callers that know all members. */
@@ -47,6 +47,13 @@ export class Traffic {
     const ofAll = () => world.cluster.client();
     this.keeper = ofAll();
     await keepRegistrations(this.keeper, options);
+    const [deployer, fickle] = [ofAll(), ofAll()];
+    this.owners.push(deployer, fickle);
+    // These requests must succeed, so they have to finish before the first fault.
+    const serviceLoops = await Promise.all([
+      prepareFleet(new Caller('owner', deployer, options)),
+      prepareFlock(new Caller('owner', fickle, options)),
+    ]);
     world.listener = this;
     for (const name of world.names) this.onJoined(name);
     for (let n = 0; n < callersOfAll; n++) this.running.push(this.documents(`all.${n}`, ofAll(), options).run());
@@ -62,9 +69,7 @@ export class Traffic {
     const any = new Caller('any', ofAll(), options);
     this.running.push(registerBriefly(any), registerBriefly(new Caller('some', ofAll(), options)), listInstances(any));
     this.running.push(changeStatus(new Caller('status', ofAll(), options)));
-    this.owners.push(ofAll(), ofAll());
-    const [deployer, fickle] = this.owners.map((client) => new Caller('owner', client, options));
-    if (deployer && fickle) this.running.push(rollOut(deployer), cutOff(fickle));
+    this.running.push(...serviceLoops.map((loop) => loop()));
     this.running.push(
       admin.repeat(compactEveryMs, () =>
         admin.call({ kind: 'compact' }, async () => {
