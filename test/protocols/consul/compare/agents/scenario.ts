@@ -57,6 +57,12 @@ class Host {
     await eventually(`${this.node} has joined`, async () => (await this.get(`health/node/${this.node}`)).length > 1);
   }
 
+  /** Waits for fresh results, because Consul's agent restarts its checks as critical. */
+  async untilChecked(): Promise<void> {
+    for (const target of ['agent/checks', `health/node/${this.node}`])
+      await eventually('its checks have run', async () => !(await this.checks(target)).join().includes('critical'));
+  }
+
   killAgent(): Promise<void> {
     return kill(this.agent);
   }
@@ -156,7 +162,10 @@ export async function runScenario(system: System, network: Hosts): Promise<Outco
   await eventually('a write succeeds', async () => (await b.request('PUT kv/watched', 'after')).status === 200);
   // Either system may fail a query that was in flight, which a client then repeats.
   let response = await blocked;
-  if (response.status !== 200) response = await a.request(`GET kv/watched?raw&index=${index}`);
+  await eventually('the query succeeds', async () => {
+    if (response.status !== 200) response = await a.request(`GET kv/watched?raw&index=${index}`);
+    return response.status === 200;
+  });
   observed.set('a killed server: a blocking query', response.text);
   observed.set('a killed server: services, DNS and the lock', [
     await a.passing('web'),
@@ -165,9 +174,7 @@ export async function runScenario(system: System, network: Hosts): Promise<Outco
   ]);
 
   await b.restartAgent();
-  // Consul's agent restarts its checks as critical. Quorate keeps their last status.
-  for (const target of ['agent/checks', 'health/node/host-b'])
-    await eventually('its checks have run', async () => !(await b.checks(target)).join().includes('critical'));
+  await b.untilChecked();
   observed.set('a restarted agent: its checks and lock', [await b.checks('agent/checks'), await lock()]);
 
   const killedAt = performance.now();
@@ -184,6 +191,7 @@ export async function runScenario(system: System, network: Hosts): Promise<Outco
   observed.set('a killed host: agent/members', await members());
 
   await b.restartAgent();
+  await b.untilChecked();
   await eventually('the host has returned', async () => (await a.passing('web')).length === 2);
   observed.set('a returned host', [await a.checks('health/node/host-b'), await lock()]);
   return { observed, secondsToNoticeLostHost };
