@@ -108,7 +108,9 @@ export class Target {
 
   private isComplete(record: WatchRecord): boolean {
     if (record.canceled !== undefined) return true;
-    return !startsCompacted(record) && record.events.length >= expectedEvents(record, this.history).length;
+    // A watch from revision 0 also gets the deletions that emptied the store, which the history does not contain.
+    const received = record.events.filter(({ revision }) => revision > 0);
+    return !startsCompacted(record) && received.length >= expectedEvents(record, this.history).length;
   }
 
   /** Returns each watch's events since the previous comparison. */
