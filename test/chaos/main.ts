@@ -6,7 +6,7 @@
  *    npm run chaos -- [--minutes 1] [--seed N] [--members 3] [--tls] [--keep]
  *    npm run chaos -- --check DIRECTORY                    validates a saved history again
  *    npm run chaos -- --damage [--rounds 100] [--seed N]   corrupts members' files (damage/rounds.ts)
- *    npm run chaos -- --planted [--only name,…]            checks that one minute of chaos finds each planted bug
+ *    npm run chaos -- --planted [--only name,…]            checks that a short chaos run finds each planted bug
  */
 import { setMaxListeners } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';

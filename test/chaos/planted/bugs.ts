@@ -1,4 +1,4 @@
-/** Bugs that a one-minute chaos run must detect. */
+/** Bugs that a short chaos run must detect. */
 import { present } from '../../../src/base/assert.js';
 import { mutants } from '../../sim/mutants/index.js';
 import type { Mutant } from '../../sim/mutants/mutant.js';
@@ -50,7 +50,7 @@ export const bugs: readonly PlantedBug[] = [
         file: 'src/protocols/quorate/watch-stream.ts',
         find: '    this.lastChange = after;\n    this.follow(after);\n',
         replace:
-          '    this.lastChange = after;\n    this.follow(Math.min(after + 1, this.replica.machine.revision) as Revision);\n',
+          '    this.lastChange = after;\n    this.follow(Math.min(after + 1, this.call.revision) as Revision);\n',
       },
     ],
   },

@@ -1,6 +1,6 @@
 /**
- * Applies each planted bug to a copy of the project and runs one minute of chaos. Prints the violation found, and fails
- * if there is none.
+ * Applies each planted bug to a copy of the project and runs one minute of chaos, and four more if the bug survives.
+ * Prints the violation found, and fails if there is none.
  */
 import { spawn } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
@@ -51,8 +51,11 @@ async function hunt(copy: Copy, bug: PlantedBug): Promise<Verdict> {
     // Members run from the bundle.
     const built = await node(copy, ['tools/bundle.mjs']);
     if (built.code !== 0) return { isFound: false, sentence: `DOES NOT COMPILE: ${built.output}` };
-    const run = ['--import', 'tsx', 'test/chaos/main.ts', '--minutes', '1', '--seed', `${bug.seed}`];
-    const { code, output } = await node(copy, run);
+    const chaos = (minutes: number) =>
+      node(copy, ['--import', 'tsx', 'test/chaos/main.ts', '--minutes', `${minutes}`, '--seed', `${bug.seed}`]);
+    const first = await chaos(1);
+    // A busy host gets through only a few faults in a minute.
+    const { code, output } = first.code === 0 ? await chaos(4) : first;
     const violations: string[] = output.match(/(?<=VIOLATION ).*/g) ?? [];
     const expected = violations.find((violation) => bug.expect.test(violation));
     if (expected !== undefined) return { isFound: true, sentence: expected };

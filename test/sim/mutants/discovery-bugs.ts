@@ -268,8 +268,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/drains.ts',
-        find: 'known.acknowledged === known.subscribers && !members.some(',
-        replace: '!members.some(',
+        find: 'known.acknowledged === known.subscribers &&',
+        replace: '',
       },
     ],
     seeds: 20,
