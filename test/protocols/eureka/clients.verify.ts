@@ -80,6 +80,9 @@ describe.skipIf(missingJava)("Spring Cloud's and Netflix's clients, with a passw
 
   it('deregister', async () => {
     for (const program of [spring, netflix.program]) await stage.java.end(program);
-    expect(await stage.rest().listed()).toEqual([]);
+    // Spring does not wait for its own registration as DOWN, which can therefore arrive after the deregistration.
+    const hasRaced = /Unregistering \.\.\..*GREETER\S+ - registration status: 204/s.test(stage.java.output);
+    const listed = await stage.rest().listed();
+    expect(listed.filter((line) => !(hasRaced && /^GREETER\S+ DOWN$/.test(line)))).toEqual([]);
   });
 });
