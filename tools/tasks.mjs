@@ -16,7 +16,7 @@ const languageExample = (name, needs) => [
 const tasks = {
   verify: {
     all: [
-      'Installs the prerequisites, runs the tasks below that have not yet passed, and prints one table (2 h; needs root, Debian and micromamba)',
+      'Installs the prerequisites, runs the tasks below that have not yet passed, and prints one table (hours; needs root, Debian and micromamba)',
       ts('tools/verify/main.ts'),
     ],
     mutants: [
