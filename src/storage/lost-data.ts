@@ -41,7 +41,7 @@ export function divergedError(directory: string, why: string): FatalError {
 /**
  * Moves a corrupt data directory aside so that the member can start empty. Never overwrites one that was moved earlier.
  * @returns the directory's new path
- * @throws CorruptDirectory if an earlier one is still there
+ * @throws CorruptDirectory if an earlier one is still there, or if the directory cannot be renamed
  */
 export async function quarantine(damaged: CorruptDirectory): Promise<string> {
   const aside = quarantinePathOf(damaged.directory);
@@ -49,7 +49,11 @@ export async function quarantine(damaged: CorruptDirectory): Promise<string> {
     throw damaged.withAdvice(
       `${aside} was already moved aside because it was corrupt, and repeated corruption suggests a failing disk: check or replace the disk, then remove ${aside} and restart this member`,
     );
-  await renamePath(damaged.directory, aside);
+  await renamePath(damaged.directory, aside).catch(({ code }: NodeJS.ErrnoException) => {
+    throw damaged.withAdvice(
+      `the directory could not be moved aside (${code}), for example because it is a mount point: if a majority of the members is healthy, move its contents elsewhere and restart this member, which will then catch up from the others`,
+    );
+  });
   await syncDirectory(path.dirname(aside));
   return aside;
 }

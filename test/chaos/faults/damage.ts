@@ -1,7 +1,8 @@
 /**
  * Flips a bit on a stopped member's disk. In a write-ahead log, the later records are lost and the member recovers them
  * from its peers. For other files, an initial member moves its data directory aside and starts empty. A member that
- * joined later must refuse to start, and recover when its instructions are followed.
+ * joined later, or whose directory is a mount point, must refuse to start, and recover when its instructions are
+ * followed.
  */
 import { open, readdir, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -15,7 +16,7 @@ import { empty } from './directory.js';
 import type { Fault } from './fault.js';
 import { expectRefusal, replaceWiped } from './membership.js';
 
-const expectedError = /corrupt.*move its data directory aside and restart it/;
+const expectedError = /corrupt.*move its data directory aside and restart it|move its contents elsewhere and restart/;
 
 export const damage: Fault = {
   kind: 'damage',
@@ -29,7 +30,9 @@ export const damage: Fault = {
       return;
     }
     const printed = world.cluster.output(victim).length;
-    if (!world.cluster.joins(victim)) {
+    const hasJoined = world.cluster.joins(victim);
+    const isMountPoint = (await stat(directory)).dev !== (await stat(path.dirname(directory))).dev;
+    if (!hasJoined && !isMountPoint) {
       await world.boot(victim);
       const aside = `${directory}.damaged`;
       const saysSo = () => world.cluster.output(victim).slice(printed).includes(`moved the data directory to ${aside}`);
@@ -48,6 +51,10 @@ export const damage: Fault = {
       );
     await world.kill(victim);
     await empty(directory);
+    if (!hasJoined) {
+      await world.boot(victim);
+      return;
+    }
     await expectRefusal(world, victim);
     await replaceWiped(world, victim);
   },
