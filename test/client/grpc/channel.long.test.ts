@@ -73,7 +73,7 @@ describe('a channel', () => {
     await reaches(client, ['a', 'b', 'c']);
     service.list(a, { health: 2 });
     await until('a is left out', async () => !('a' in (await callMany(client, 6))));
-    service.list(b, { health: 3 });
+    service.list(b, { health: 2 });
     await reaches(client, ['a', 'b', 'c']);
   });
 

@@ -163,11 +163,12 @@ describe('lists', () => {
     const range = machine.range.bind(machine);
     machine.range = (...query) => {
       const result = range(...query);
-      // A write between two turns: the list must not show it.
-      registerDirectly(`z-${machine.revision}`);
+      // A write between two turns: the list must not show it. The service index may also be scanning.
+      if (query[0].key.includes('/prod/compute/')) registerDirectly(`z-${machine.revision}`);
       return result;
     };
     const { instances, header } = await api.client.call(listInstances, { namespace: 'prod', service: 'compute' });
+    expect(machine.revision).toBeGreaterThan(revision + 1);
     expect(instances).toHaveLength(count);
     expect(header?.revision).toBe(revision);
   });
