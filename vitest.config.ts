@@ -7,6 +7,8 @@ const long = 'test/**/*.long.test.ts';
 /** Fakes timers, mocks a module, or measures its process, and so needs a process of its own. */
 const isolated = 'test/**/*.isolated.test.ts';
 const isolatedLong = 'test/**/*.isolated.long.test.ts';
+/** A drill's programs lose their leases if other tests starve them, so drills run last and alone. */
+const drills = 'test/drills/**/*.long.test.ts';
 
 const project = (name: string, include: string[], exclude: string[], options = {}) =>
   ({
@@ -34,8 +36,9 @@ export default defineConfig({
     projects: [
       project('quick', [all], [long, isolated]),
       project('quick-isolated', [isolated], [], { isolate: true }),
-      project('long', [long], [isolatedLong]),
+      project('long', [long], [isolatedLong, drills]),
       project('long-isolated', [isolatedLong], [], { isolate: true, sequence: { groupOrder: 1 } }),
+      project('long-drills', [drills], [], { sequence: { groupOrder: 2 } }),
     ],
   },
 });
