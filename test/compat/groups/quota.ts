@@ -4,6 +4,7 @@ import { expectEqual } from '../checks.js';
 import type { Play } from '../group.js';
 import { MixedCluster, membersOnFreePorts } from '../mixed-cluster.js';
 import type { Raw } from '../raw.js';
+import { isAtLeast } from '../releases.js';
 
 const quotaBytes = 2 ** 21;
 
@@ -30,9 +31,13 @@ async function upgrade({ versions, checks }: Play, size: 'ordinary' | 'large', e
     });
   const statusOf = (raw: Raw) => raw.callWithRetry<Status>('quorate.v1.ClusterService/Status');
 
+  // From 0.3.0 on, a large instance is charged by size, so the ones that are registered below need room.
+  const isRecharged = size === 'large' && !isAtLeast(versions.release, '0.3.0');
+  const fill = size === 'large' && !isRecharged ? 0.7 : 0.9;
+
   await cluster.up('old');
   const first = cluster.raw('n1');
-  while (Number((await statusOf(first)).data_bytes) < 0.9 * quotaBytes)
+  while (Number((await statusOf(first)).data_bytes) < fill * quotaBytes)
     await Promise.all(Array.from({ length: 10 }, () => register(first)));
 
   for (const { name } of cluster.members) {
@@ -47,8 +52,8 @@ async function upgrade({ versions, checks }: Play, size: 'ordinary' | 'large', e
       }
     });
   }
-  await checks.check(`${size} instances: only large ones are charged more`, async () => {
-    expectEqual(Number((await statusOf(first)).data_bytes) > quotaBytes, size === 'large', 'usage above the quota');
+  await checks.check(`${size} instances: only large ones of 0.2.0 are charged more`, async () => {
+    expectEqual(Number((await statusOf(first)).data_bytes) > quotaBytes, isRecharged, 'usage above the quota');
   });
   await checks.check(`${size} instances: all members have the same state`, () => cluster.expectSameState());
   await cluster.down();
