@@ -26,7 +26,12 @@ it('an overwrite loop hits its quota, which survives a leader failure and a rest
   await until('the history is compacted', async () => (await put('/loop/k')) === 'ok' || undefined);
 
   cluster.boot(leader);
-  const [restarted] = await until('it has caught up', () => cluster.pinned(leader).quotas.list());
+  const [restarted] = await until('it has caught up', () =>
+    cluster
+      .pinned(leader)
+      .quotas.list()
+      .catch(() => undefined),
+  );
   expect(restarted?.limits).toEqual({ bytes: max });
   expect(restarted?.used.bytes).toBeLessThanOrEqual(max);
   expect(restarted?.used.bytes).toBeGreaterThan(100_000);
