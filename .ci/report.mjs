@@ -37,7 +37,11 @@ printList(
 
 const testsWhere = (matches) =>
   files.flatMap(({ name, assertionResults }) =>
-    assertionResults.filter(({ status }) => matches(status)).map(({ fullName }) => `${name}: ${fullName}`),
+    assertionResults
+      .filter(({ status }) => matches(status))
+      .map(({ fullName, failureMessages = [] }) =>
+        [`${name}: ${fullName}`, ...failureMessages.flatMap((text) => text.split('\n', 3))].join('\n    '),
+      ),
   );
 const skipped = new Set(testsWhere((status) => status !== 'passed' && status !== 'failed'));
 printList(`skipped tests: ${skipped.size}`, [...skipped].sort());

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -12,6 +12,15 @@ const foldersOf = (parent: string) =>
 test.each([...foldersOf(''), 'e2e'])('npm test covers %s', (folder) => {
   const files = readdirSync(path.join('test', folder), { recursive: true, encoding: 'utf8' });
   expect(files.filter((file) => /(?<!\.long)\.test\.ts$/.test(file))).not.toEqual([]);
+});
+
+// In a shared process, a mock misses modules that are already loaded, and a shared timer can be left on a fake clock.
+test('files that mock a module or fake timers are isolated', () => {
+  const shared = readdirSync('test', { recursive: true, encoding: 'utf8' }).filter(
+    (file) => file.endsWith('.test.ts') && !/\.isolated\.|node_modules/.test(file),
+  );
+  const fakes = /vi\.(mock|doMock|useFakeTimers)\(|\bfreezeClock\b/;
+  expect(shared.filter((file) => fakes.test(readFileSync(path.join('test', file), 'utf8')))).toEqual([]);
 });
 
 const quick = JSON.stringify({
