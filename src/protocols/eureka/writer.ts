@@ -98,7 +98,7 @@ export class EurekaWriter {
     const entry = this.find(name);
     if (!entry || this.isProtected(entry)) return false;
     await this.amend(name);
-    return this.registrar.remove(entry.instance);
+    return this.registrar.leave(entry.instance, NO_LEASE);
   }
 
   async override(name: Name, status: Status): Promise<boolean> {

@@ -102,8 +102,9 @@ export class Registrar {
   }
 
   /** Removes an instance that is shutting down in order. */
-  async leave(name: InstanceName, lease: LeaseId): Promise<void> {
-    await Promise.all([this.markLeaving(name, lease), this.remove(name, lease)]);
+  async leave(name: InstanceName, lease: LeaseId): Promise<boolean> {
+    const [, isRemoved] = await Promise.all([this.markLeaving(name, lease), this.remove(name, lease)]);
+    return isRemoved;
   }
 
   /** Removes a lease with its instances. Those that are not listed as `leaving` count as crashed. */

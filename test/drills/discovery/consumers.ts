@@ -25,13 +25,9 @@ export const clusterSettings = {
   zookeeper: { discovery: [{ path: '/services', namespace: 'zookeeper' }] },
 };
 
-export const trustsTheList = {
-  'lost majority': 'Self-preservation lists the dead instances for 10 minutes, and this consumer calls what is listed.',
-};
-const lacksPanicMode = {
+const gaps = {
   'bad check': 'This protocol has no panic mode, so it lists no instance while all fail their check.',
 };
-const gaps = { ...trustsTheList, ...lacksPanicMode };
 
 export const nodeConsumers: readonly Consumer[] = [
   {
@@ -39,7 +35,6 @@ export const nodeConsumers: readonly Consumer[] = [
     namespace: 'picker',
     program: 'picker',
     prepare: async () => ({ attempts: 1 }),
-    notApplicable: { 'lost majority': 'A picker tests an ejected instance with a real request, so it needs retries.' },
   },
   { name: 'fetch with retries', namespace: 'fetch', program: 'picker' },
   { name: 'gRPC, quorate:///', namespace: 'resolver', program: 'resolver', protocol: 'grpc' },
@@ -68,7 +63,7 @@ export const nodeConsumers: readonly Consumer[] = [
   },
   { name: 'Consul', namespace: 'consul', program: 'consul', gaps },
   { name: 'Eureka', namespace: 'eureka', program: 'eureka', cacheMs: 30_000, gaps },
-  { name: 'Nacos', namespace: 'nacos', program: 'nacos', cacheMs: 10_000, gaps: trustsTheList },
+  { name: 'Nacos', namespace: 'nacos', program: 'nacos', cacheMs: 10_000 },
   {
     name: 'ZooKeeper',
     namespace: 'zookeeper',

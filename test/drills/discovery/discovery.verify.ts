@@ -7,7 +7,7 @@ import { spring } from '../../protocols/nacos/clients/toolchains.js';
 import { startEnvoy } from '../../protocols/xds/envoy/envoy.js';
 import { httpGet } from '../../support/http-get.js';
 import { Programs } from '../../support/programs.js';
-import { type Consumer, nodeConsumers, trustsTheList } from './consumers.js';
+import { type Consumer, nodeConsumers } from './consumers.js';
 import { runDiscoveryDrill } from './run.js';
 
 const envoy: Consumer = {
@@ -29,7 +29,6 @@ const springCloudAlibaba: Consumer = {
   program: 'proxied',
   cacheMs: 35_000,
   minDrainMs: 40_000,
-  gaps: trustsTheList,
   async prepare(site, { members, user, password }) {
     await site.admin.auth.grant(user, ['config read default/*', 'service register default/greeter']);
     await site.admin.config.put('default/greeter.properties', 'greeting.format=%d');

@@ -9,8 +9,11 @@ import type { InstanceMirror, InstanceSubscriber } from '../mirror.js';
 import { type Check, checksOf } from './check.js';
 
 export interface CheckCatalogListener {
-  /** Called whenever an instance with at least one check is added or changed. */
-  onChecked(key: Key, instance: Instance, checks: readonly Check[]): void;
+  /**
+   * Called whenever an instance with at least one check is added or changed.
+   * @param hasExpired true if only self-preservation keeps the instance
+   */
+  onChecked(key: Key, instance: Instance, checks: readonly Check[], hasExpired: boolean): void;
   /** Called when an instance previously passed to onChecked is removed or has no checks left. */
   onUnchecked(key: Key): void;
 }
@@ -52,7 +55,7 @@ export class CheckCatalog implements InstanceSubscriber {
     const found = this.checkedInstance(version);
     if (found) {
       this.checked.add(key);
-      this.listener.onChecked(key, found.instance, found.checks);
+      this.listener.onChecked(key, found.instance, found.checks, found.instance.lease !== version.lease);
     } else this.onGone(key);
   }
 
@@ -66,8 +69,6 @@ export class CheckCatalog implements InstanceSubscriber {
     const { buffer, byteOffset, byteLength } = version.value;
     if (inherited.length === 0 && !Buffer.from(buffer, byteOffset, byteLength).includes(checksField)) return undefined;
     const instance = instanceFromVersion(version);
-    // Do not check an instance whose lease has expired.
-    if (instance.lease !== version.lease) return undefined;
     const checks = checksOf(instance, instance.checks.length > 0 ? checksWithSecrets(version) : inherited);
     return checks.length > 0 ? { instance, checks } : undefined;
   }

@@ -26,6 +26,9 @@ import { TargetPolicy, type TargetRules } from './target-policy.js';
 import { isThisHost } from './this-host.js';
 import type { Verdict } from './threshold-counter.js';
 import { type Pool, WorkAssignments } from './work-assignments.js';
+import { instanceCommands } from '../registrar.js';
+import { ExpiredInstance } from './expired-instance.js';
+import type { SingleCommand } from '../../../core/machine/commands/all.js';
 
 /** Minimum interval between warnings that probes cannot be run. */
 const warnIntervalMs = 60_000;
@@ -57,7 +60,9 @@ export interface StoredCheckOptions {
 }
 
 /** The instance fields that are kept in memory. Metadata is excluded because it can be large. */
-type Registered = Pick<Instance, 'namespace' | 'service' | 'id' | 'lease' | 'health'>;
+type Registered = Pick<Instance, 'namespace' | 'service' | 'id' | 'port' | 'lease' | 'health'> & {
+  readonly hasExpired: boolean;
+};
 
 /** An instance with checks, whichever member runs them. */
 interface Subject {
@@ -67,7 +72,7 @@ interface Subject {
   /** The serialized checks, used to detect changes. */
   signature: string;
   /** Set while this member runs the instance's checks. */
-  checked: CheckedInstance | undefined;
+  checked: CheckedInstance | ExpiredInstance | undefined;
 }
 
 export class HealthChecks implements CheckCatalogListener {
@@ -120,13 +125,19 @@ export class HealthChecks implements CheckCatalogListener {
 
   /** Returns the last probe of each of an instance's checks, or an empty list if another member checks the instance. */
   lastProbes(key: Key): (LastProbe | undefined)[] {
-    const probes = this.subjects.get(key)?.checked?.lastProbes ?? [];
+    const checked = this.subjects.get(key)?.checked;
+    const probes = checked instanceof CheckedInstance ? checked.lastProbes : [];
     return probes.map((probe) => probe && { ...probe, why: oneLine(probe.why) });
   }
 
-  onChecked(key: Key, { namespace, service, id, lease, health }: Instance, checks: readonly Check[]): void {
-    const instance = { namespace, service, id, lease, health };
-    const signature = JSON.stringify(checks);
+  onChecked(
+    key: Key,
+    { namespace, service, id, port, lease, health }: Instance,
+    checks: readonly Check[],
+    hasExpired: boolean,
+  ): void {
+    const instance = { namespace, service, id, port, lease, health, hasExpired };
+    const signature = JSON.stringify([checks, hasExpired && lease]);
     const known = this.subjects.get(key);
     if (!known) {
       const subject = { key, instance, checks, signature, checked: undefined };
@@ -143,7 +154,7 @@ export class HealthChecks implements CheckCatalogListener {
         this.begin(known);
       }
     }
-    known.checked?.onKnown(verdictOf(instance));
+    if (known.checked instanceof CheckedInstance) known.checked.onKnown(verdictOf(instance));
   }
 
   onUnchecked(key: Key): void {
@@ -182,14 +193,15 @@ export class HealthChecks implements CheckCatalogListener {
   }
 
   private begin(subject: Subject): void {
-    subject.checked = new CheckedInstance({
-      ...this.runtime,
-      owner: ownerOf(subject.key),
-      checks: subject.checks,
-      known: verdictOf(subject.instance),
-      key: subject.key,
-      report: (verdict, reason, done) => this.report(subject.instance, verdict, reason, done),
-    });
+    const { key, checks, instance } = subject;
+    const common = { ...this.runtime, owner: ownerOf(key), checks, key };
+    subject.checked = instance.hasExpired
+      ? new ExpiredInstance({ ...common, port: instance.port, onDead: () => this.removeDead(instance) })
+      : new CheckedInstance({
+          ...common,
+          known: verdictOf(instance),
+          report: (verdict, reason, done) => this.report(subject.instance, verdict, reason, done),
+        });
     subject.checked.start();
   }
 
@@ -204,10 +216,9 @@ export class HealthChecks implements CheckCatalogListener {
     reason: string,
     done: () => void,
   ): void {
-    const { replica, log } = this.options;
     const health = verdict === 'passing' ? 'PASSING' : 'FAILING';
-    log.debug({ namespace, service, instance: id, health, reason }, 'instance health changed');
-    replica.submit(
+    this.options.log.debug({ namespace, service, instance: id, health, reason }, 'instance health changed');
+    this.submit(
       {
         kind: 'setHealth',
         namespace,
@@ -218,12 +229,22 @@ export class HealthChecks implements CheckCatalogListener {
         atMs: this.clock.wallMs(),
         lease: lease as LeaseId,
       },
-      '',
-      performance.now() + limits.healthReportMs,
       done,
-      this.queue,
-      MEMBER,
     );
+  }
+
+  /** Names the expired lease, so that a new registration is left alone. */
+  private removeDead(instance: Registered): void {
+    const { namespace, service, id, lease } = instance;
+    this.options.log.info(
+      { namespace, service, instance: id },
+      'removing an expired instance that refuses connections',
+    );
+    this.submit(instanceCommands.deregister(instance, lease as LeaseId), () => {});
+  }
+
+  private submit(command: SingleCommand, done: () => void): void {
+    this.options.replica.submit(command, '', performance.now() + limits.healthReportMs, done, this.queue, MEMBER);
   }
 
   private warnUnable(subject: string, why: string): void {

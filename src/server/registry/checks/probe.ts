@@ -38,6 +38,7 @@ export function failed(why: string): ProbeResult {
   return { kind: 'failed', why };
 }
 
+export const connectionRefused = 'connection refused';
 export const connectionEnded = failed('the connection closed without a response');
 
 /** Converts a system error to a probe result. */
@@ -51,7 +52,7 @@ export function resultOf(error: unknown): ProbeResult {
 const localErrors = new Set(['EMFILE', 'ENFILE', 'ENOBUFS', 'ENOMEM', 'EADDRNOTAVAIL', lookupBusy]);
 
 const errorMessages = new Map([
-  ['ECONNREFUSED', 'connection refused'],
+  ['ECONNREFUSED', connectionRefused],
   ['ECONNRESET', 'connection reset'],
   ['EHOSTUNREACH', 'host unreachable'],
   ['ENETUNREACH', 'network unreachable'],

@@ -41,24 +41,3 @@ it('is not misled by metadata that looks like a check', async () => {
   const { ids } = await follow(replica);
   expect(ids()).toEqual([]);
 });
-
-it('ignores instances kept by self-preservation, whether suspect or failing', async () => {
-  const replica = new FakeReplica();
-  for (const id of ['a', 'b', 'c']) register(replica, id);
-  const { ids } = await follow(replica);
-  const lease = replica.machine.leaseIds().find((each) => replica.machine.lease(each)?.keys[0]?.endsWith('/a'));
-  replica.apply({
-    kind: 'setHealth',
-    ...names,
-    instance: 'a',
-    health: 'FAILING',
-    reason: '',
-    atMs: 1,
-    lease: lease ?? ('' as LeaseId),
-  });
-  expect(ids()).toEqual(['a', 'b', 'c']);
-  replica.advance(60_001);
-  expect(replica.machine.service(names.namespace, names.service)).toMatchObject({ suspects: 3 });
-  await turns();
-  expect(ids()).toEqual([]);
-});

@@ -63,6 +63,7 @@ class Member {
     const run = probe.run.bind(probe);
     probe.run = (done: (result: ProbeResult) => void) => {
       probe.state = this.world.down.has(check.port) ? 'down' : 'up';
+      if (this.world.silent.has(check.port)) probe.state = 'silent';
       return run(done);
     };
     this.probes.set(check.port, probe);
@@ -75,6 +76,7 @@ class World {
   readonly replica = new FakeReplica();
   readonly members: Member[] = [];
   readonly down = new Set<number>();
+  readonly silent = new Set<number>();
   private port = 5_000;
 
   /** Starts the health check engine on `count` members. */
@@ -140,6 +142,7 @@ class World {
 
 const PASSING = 1;
 const FAILING = 2;
+const SUSPECT = 3;
 const UNCHECKED = 4;
 
 let world: World;
@@ -155,6 +158,23 @@ describe('health checks', () => {
     expect(world.members[0]?.checks.status()).toEqual({ instances: 0, own: 0 });
     expect(world.clock.waiting).toBe(0);
     expect(world.health()).toEqual({ a: PASSING });
+  });
+
+  it('remove a preserved instance only if its host refuses connections to all its ports', async () => {
+    world = await new World().start(3);
+    const portOf = (id: string, check = {}) => world.register(id, { checks: [{ ...tcp, ...check }] }).port;
+    const [alive, dead, partitioned] = [portOf('alive'), portOf('dead'), portOf('partitioned')];
+    const udp = portOf('udp', { port: 1 });
+    portOf('wrong-check', { port: 2 });
+    await world.pass(200);
+    world.down.add(dead).add(udp).add(2);
+    world.silent.add(partitioned);
+    world.replica.advance(60_001);
+    await world.pass(5_000);
+    expect(world.health()).toEqual({ alive: SUSPECT, partitioned: SUSPECT, udp: SUSPECT, 'wrong-check': SUSPECT });
+    world.down.add(alive);
+    await world.pass(1_100);
+    expect(world.health()).not.toHaveProperty('alive');
   });
 
   it('cover existing and newly registered instances', async () => {
