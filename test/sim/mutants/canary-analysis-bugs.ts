@@ -12,7 +12,7 @@ export const canaryAnalysisBugs: readonly Mutant[] = [
         replace: "badInRow: verdict !== 'BAD' ? 0",
       },
     ],
-    seeds: 100,
+    seeds: 600,
     expect: ['judgements'],
   },
   {

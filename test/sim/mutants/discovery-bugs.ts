@@ -203,7 +203,7 @@ export const discoveryBugs: readonly Mutant[] = [
       },
     ],
     seeds: 500,
-    expect: ['healths'],
+    expect: ['healths', 'consul registry'],
   },
   {
     name: 'failing-made-suspect',
