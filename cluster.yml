@@ -163,6 +163,20 @@ dns:
 #   # Ports and port ranges that webhooks may connect to. Default: all
 #   ports: [443]
 
+# Lets canary releases use PromQL conditions (docs/guides/canary-releases.md). Version 0.3.0 rejects this section.
+# Default: none
+# releases:
+#   # The server that the leader queries.
+#   prometheus:
+#     # Its base URL, without /api/v1.
+#     url: http://127.0.0.1:9090
+#     # A file with a bearer token or, with `user`, a password. It is read for each query. Default: none
+#     credentialsFile: prometheus.secret
+#     # The user for basic authentication. Default: none
+#     user: quorate
+#     # The X-Scope-OrgID header, for Mimir and Cortex. Default: none
+#     tenant: platform
+
 etcd:
   # Serve the etcd API. Version 0.2.0 rejects this field. Default: true
   # enabled: true

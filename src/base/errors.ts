@@ -184,6 +184,12 @@ export const reasons = {
    */
   RELEASE_NOT_FOUND: Code.NOT_FOUND,
   /**
+   * No release policy has exactly this name.
+   * @action Check the name with `config policy list`.
+   * @metadata `namespace`
+   */
+  POLICY_NOT_FOUND: Code.NOT_FOUND,
+  /**
    * The document, or a document that uses it as a layer, is part of an open canary release.
    * @action Promote or abort the release, or publish with `replace`.
    * @metadata `namespace`, `key`, `release`
@@ -243,6 +249,24 @@ export const reasons = {
    * @metadata `namespace`
    */
   REVIEW_NEEDED: Code.FAILED_PRECONDITION,
+  /**
+   * A release policy forbids changing the document for all consumers at once.
+   * @action Use `config release`. In an emergency, add `--override` with a reason.
+   * @metadata `namespace`, `key`
+   */
+  RELEASE_REQUIRED: Code.FAILED_PRECONDITION,
+  /**
+   * A release policy requires canary analysis with a health signal.
+   * @action Add a health check or a metric condition, and let the analysis advance the release.
+   * @metadata `namespace`
+   */
+  HEALTH_SIGNAL_REQUIRED: Code.FAILED_PRECONDITION,
+  /**
+   * A release policy forbids deleting a document that has consumers.
+   * @action Stop the consumers that `config consumers` lists. In an emergency, add `--override` with a reason.
+   * @metadata `namespace`, `key`
+   */
+  DOCUMENT_IN_USE: Code.FAILED_PRECONDITION,
   /**
    * The caller is an author of the proposal, has already approved it, or authenticated with a token.
    * @action Ask someone else to approve.

@@ -120,6 +120,11 @@ export const since = {
   agentLeave: 15,
   /** A raw put cannot forge the znode of a service instance. */
   protectedZnodes: 15,
+  /**
+   * Canary analysis records whether it had a health signal, and acts on services and metric conditions. Releases can
+   * bake, and namespaces have release policies.
+   */
+  releaseEvidence: 16,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -698,6 +698,19 @@ export const limits = {
   leaderWarmupMs: 10_000,
   /** A consumer whose watch has been disconnected for this long counts as failing. */
   consumerGoneMs: 15_000,
+  /** A consumer that restarts this often within `crashLoopMs`, without shutting down in order, counts as failing. */
+  crashLoopRestarts: 3,
+  crashLoopMs: 120_000,
+  /** The longest time that a release step waits for a Consul check or a PromQL range to reflect the new version. */
+  signalDelayMs: 300_000,
+  /** Maximum PromQL conditions in a release request or policy, and the maximum length of each. */
+  releaseConditions: 10,
+  releaseConditionLength: 2_000,
+  /** The timeout of a query to Prometheus, and the maximum size of its response. */
+  prometheusTimeoutMs: 3_000,
+  prometheusResponseBytes: 1 * MiB,
+  /** Maximum release policies in a namespace. */
+  releasePolicies: 32,
   /** An audit log page ends after this many entries, bytes returned, or bytes scanned. */
   auditPageEntries: 1_000,
   auditPageBytes: 1_024 * 1_024,

@@ -9,7 +9,8 @@ export function formatSpan(ms: number): string {
   return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
 }
 
-export function formatStepSize({ count, percent }: ReleaseStep): string {
+export function formatStepSize({ count, percent, bake }: ReleaseStep): string {
+  if (bake) return 'all consumers';
   return percent ? `${percent}%` : `${count ?? 'all matching consumers'}`;
 }
 
@@ -19,14 +20,15 @@ export function releaseText(release: Release): string {
   const by = movedBy && ` by ${movedBy}`;
   const why = release.why && `: ${release.why}`;
   const current = steps[step - 1] ?? {};
-  const at = `step ${step} of ${steps.length}, to ${formatStepSize(current)}`;
-  if (state === 'FOR_ALL') return 'promoted';
+  const at = `step ${step} of ${steps.length}, ${current.bake ? 'baking on' : 'to'} ${formatStepSize(current)}`;
+  if (state === 'FOR_ALL') return release.byGuard && judgement?.unverified ? 'promoted, unverified' : 'promoted';
   if (state === 'TAKEN_BACK')
     return `${release.byGuard ? 'rolled back' : 'aborted'}${by} after ${formatSpan(release.movedAtMs - release.beganAtMs)}${why}`;
   if (state === 'WAITING') return `paused${by} at ${at}${why}`;
   if (!judgement) return release.byHand ? `${at}, manual` : at;
-  if (judgement.verdict === 'GOOD')
-    return `${at}, healthy for ${formatSpan(judgement.goodMs)} of ${formatSpan(current.forMs ?? 0)}`;
+  const elapsed = `for ${formatSpan(judgement.goodMs)} of ${formatSpan(current.forMs ?? 0)}`;
+  if (judgement.unverified) return `${at}, running ${elapsed}, ${judgement.why}`;
+  if (judgement.verdict === 'GOOD') return `${at}, healthy ${elapsed}`;
   return `${at}, ${judgement.verdict.toLowerCase()}: ${judgement.why}`;
 }
 

@@ -59,6 +59,7 @@ import type { CallOptions, ReadOptions } from './options.js';
 import { ProposalClient } from './proposals.js';
 import { type Purged, type PurgeOptions, purge } from './purge.js';
 import { readMessage } from './read.js';
+import { PolicyClient } from './release-policies.js';
 import { type BegunRelease, type CanaryOptions, ReleaseClient } from './releases.js';
 import { SchemaClient } from './schemas.js';
 import { type SearchOptions, search } from './search.js';
@@ -144,6 +145,8 @@ export interface ConfigWatchOptions extends ConfigSelection, WatchOptions {}
 export class ConfigClient {
   /** Canary releases. */
   readonly releases: ReleaseClient;
+  /** Release policies. */
+  readonly policies: PolicyClient;
   /** Reviewed and scheduled changes. */
   readonly proposals: ProposalClient;
   /** JSON Schemas that validate documents. */
@@ -153,6 +156,7 @@ export class ConfigClient {
   /** @internal Created by `connect()`. */
   constructor(private readonly connection: Connection) {
     this.releases = new ReleaseClient(connection);
+    this.policies = new PolicyClient(connection);
     this.proposals = new ProposalClient(connection);
     this.schemas = new SchemaClient(connection);
   }

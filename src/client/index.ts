@@ -17,12 +17,16 @@ export type {
   Comparison,
 } from '../wire/proto/plain-comparison.js';
 export type {
+  AnalysisSample,
   ConsumerCounts,
+  GroupSample,
   Judgement,
   PreviewedConsumer,
   Release,
+  ReleasePolicy,
   ReleasePreview,
   ReleaseStep,
+  Rollout,
   RolloutOptions,
   StepPreview,
 } from '../wire/proto/plain-release.js';
@@ -147,6 +151,7 @@ export type {
   StatusSet,
 } from './registry.js';
 export type { RegistrySelection } from './registry-watch.js';
+export type { PolicyClient } from './release-policies.js';
 export type {
   BeginReleaseOptions,
   BegunRelease,

@@ -4,6 +4,7 @@ import {
   type BeginReleaseResponse,
   type GetReleaseResponse,
   type ListReleasesResponse,
+  type PreviewReleaseResponse,
   type RolloutIn,
   releaseService,
 } from '../wire/proto/gen/quorate.js';
@@ -59,6 +60,8 @@ export interface BegunRelease extends Release {
 export interface MoveReleaseOptions extends MutationOptions {
   /** Fails with RELEASE_MOVED unless the release is at this step. */
   readonly ifStep?: number;
+  /** The reason for bypassing a release policy that requires a health signal. Needs `config override`. */
+  readonly override?: string;
 }
 
 /** Options for `releases.list`. */
@@ -70,7 +73,7 @@ export interface ListReleasesOptions extends ReadOptions {
 }
 
 const pollMs = 500;
-const stepFields = ['count', 'percent', 'services', 'zones', 'versions', 'expressions', 'by', 'forMs'];
+const stepFields = ['count', 'percent', 'services', 'zones', 'versions', 'expressions', 'by', 'forMs', 'bake'];
 
 /** Manages canary releases. Available as `quorate.config.releases`. */
 export class ReleaseClient {
@@ -82,6 +85,7 @@ export class ReleaseClient {
    * @throws QuorateError RELEASE_RUNNING, TAKEN_BACK, or any error of `config.publish`
    */
   async begin(changes: readonly PublishChange[], options: BeginReleaseOptions = {}): Promise<BegunRelease> {
+    await this.checkSupport(changes, options);
     const begun = await this.connection.unary(procedures.begin, this.beginRequest(changes, options), options);
     return { ...begun, ended: (waiting) => this.ended(begun, waiting) };
   }
@@ -128,9 +132,9 @@ export class ReleaseClient {
    * @throws QuorateError RELEASE_NOT_FOUND, RELEASE_MOVED
    */
   async move({ namespace, id }: ReleaseRef, move: ReleaseMove, options: MoveReleaseOptions = {}): Promise<Release> {
-    const { ifStep, author, comment } = options;
+    const { ifStep, override, author, comment } = options;
     const requestId = this.connection.nextRequestId();
-    const request = { namespace, id, move: moveNumbers[move], ifStep, author, comment, requestId };
+    const request = { namespace, id, move: moveNumbers[move], ifStep, override, author, comment, requestId };
     return this.connection.unary(procedures.move, request, options);
   }
 
@@ -169,6 +173,15 @@ export class ReleaseClient {
     }
   }
 
+  /** A member that runs 0.3.0 would ignore the conditions and the bake time, and release without them. */
+  private async checkSupport(changes: readonly PublishChange[], options: BeginReleaseOptions): Promise<void> {
+    if (!options.conditions?.length && !options.bakeMs) return;
+    const request = { release: this.beginRequest(changes, options), skipChecks: true };
+    const rollout = await this.connection.unary(procedures.rollout, request, options);
+    if (rollout?.conditions.length || rollout?.bakeMs) return;
+    throw new QuorateError('LEVEL_NOT_KNOWN', 'conditions and bake time need version 0.4.0: upgrade all members');
+  }
+
   private beginRequest(changes: readonly PublishChange[], options: BeginReleaseOptions) {
     return { ...publishRequest(this.connection, changes, options), rollout: checkedRollout(options) };
   }
@@ -182,6 +195,7 @@ export function checkedRollout(options: CanaryOptions): RolloutIn {
   for (const [i, step] of list(options.steps ?? [], 'steps').entries())
     if (typeof step !== 'object' || !step || Object.keys(step).some((name) => !stepFields.includes(name)))
       throw invalidArgument(`steps[${i}]`, `an object with only the fields ${stepFields.join(', ')}`, step);
+  list(options.conditions ?? [], 'conditions');
   const { manual = options.byHand, acceptRejections = options.acceptRefusals } = options;
   return rolloutRequest({ ...options, byHand: manual, acceptRefusals: acceptRejections });
 }
@@ -204,6 +218,7 @@ const procedures = {
     }),
   },
   preview: { method: releaseService.preview, convert: plainPreview },
+  rollout: { method: releaseService.preview, convert: ({ rollout }: PreviewReleaseResponse) => rollout },
   move: { method: releaseService.move, convert: releaseOf },
   get: { method: releaseService.get, convert: releaseOf },
   list: { method: releaseService.list, convert: (page: ListReleasesResponse) => page },

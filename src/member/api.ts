@@ -50,6 +50,9 @@ import type { PasswordHasher } from '../server/auth/password-hasher.js';
 import { CallCounts } from '../server/call/call-counts.js';
 import { Calls } from '../server/call/calls.js';
 import { RecordScan } from '../server/call/record-scan.js';
+import { InstanceLinks } from '../server/config/canary/instance-links.js';
+import { Prometheus, type PrometheusSettings } from '../server/config/canary/metrics/prometheus.js';
+import { ReleaseMetrics } from '../server/config/release-metrics.js';
 import { HealthService } from '../server/grpc/health-service.js';
 import { Readiness } from '../server/grpc/readiness.js';
 import { addReflection } from '../server/grpc/reflection.js';
@@ -62,6 +65,7 @@ import { servePeerQueries } from '../server/peer-query/handlers.js';
 import { MasterKeyMonitor } from '../server/peer-query/master-key-monitor.js';
 import type { HealthChecks } from '../server/registry/checks/health-checks.js';
 import type { TargetRules } from '../server/registry/checks/target-policy.js';
+import { addInstanceHealthMetrics } from '../server/registry/health-metrics.js';
 import type { ServiceIndex } from '../server/registry/service-index.js';
 import { Keyring } from '../server/secrets/keyring.js';
 import { QuotaMonitor } from '../server/usage/quota-monitor.js';
@@ -96,7 +100,7 @@ export interface ApiOptions {
   };
   readonly dns?: Pick<DnsResolverOptions, 'namespace' | 'ttlSeconds' | 'nameServers'>;
   readonly eureka?: EurekaSettings;
-  readonly apollo?: Pick<ApolloSettings, 'publicNamespaces'>;
+  readonly apollo?: ApolloSettings;
   /** host:port of the dedicated ZooKeeper port. */
   readonly zookeeper?: string | undefined;
   readonly zookeeperDiscovery?: readonly BasePath[];
@@ -117,6 +121,7 @@ export interface ApiOptions {
   readonly checks?: Pick<HealthChecks, 'lastProbes'>;
   /** Where webhooks may connect. */
   readonly webhookTargets?: TargetRules | undefined;
+  readonly releases?: { readonly prometheus: PrometheusSettings } | undefined;
   /** The audit log to write to. If this option is omitted, requests are not audited. */
   readonly audit?: Audit;
   /** Path of the master key file. */
@@ -134,6 +139,7 @@ export interface Api {
   readonly port: ClientPort;
   /** Delivers events only if its `tick` is called. */
   readonly webhooks: LazyWebhooks;
+  readonly releaseMetrics: ReleaseMetrics;
   /** The components, in startup order. */
   readonly components: readonly Component[];
 }
@@ -144,6 +150,7 @@ interface Mount extends ApiOptions {
   readonly port: ClientPort;
   readonly security: PortSecurity;
   readonly readiness: Readiness;
+  readonly releaseMetrics: ReleaseMetrics;
 }
 
 export function assembleApi(options: ApiOptions): Api {
@@ -158,6 +165,7 @@ export function assembleApi(options: ApiOptions): Api {
     new Keyring(replica, options.keyFile),
     new CallCounts(options.etcd?.timesCalls),
     callerLimits(options.limits),
+    options.releases && new Prometheus(options.releases.prometheus),
   );
   const security = new PortSecurity({ port: 'client', tls, log });
   const port: ClientPort = new ClientPort({
@@ -166,12 +174,15 @@ export function assembleApi(options: ApiOptions): Api {
     security,
     acceptZooKeeper: (socket, slot) => zookeeper.accept(socket, slot, true),
   });
-  const mount = { ...options, calls, port, security, readiness: new Readiness(calls) };
+  const releaseMetrics = new ReleaseMetrics(replica, calls.pollers);
+  const mount = { ...options, calls, port, security, releaseMetrics, readiness: new Readiness(calls) };
   const records = new RecordScan(calls, consulRecordRules, log, options.alarms);
   const webhooks = new LazyWebhooks({ ...options, targets: options.webhookTargets });
 
   serveQuorate(port.grpc, port.http, calls, { ...options, tls, records, webhooks });
-  servePeerQueries(calls, options.checks, enabled?.consul === false);
+  const serviceNamespaces = [options.consul?.namespace ?? 'default', options.eureka?.namespace ?? 'default'];
+  const links = new InstanceLinks(replica, options.instances, serviceNamespaces);
+  servePeerQueries(calls, links, options.checks, enabled?.consul === false);
   mountEtcd(mount);
   mountConsole(mount);
   const zookeeper = mountZooKeeper(mount);
@@ -196,7 +207,7 @@ export function assembleApi(options: ApiOptions): Api {
     new QuotaMonitor(calls, log),
     ...monitors,
   ];
-  return { calls, port, webhooks, components };
+  return { calls, port, webhooks, releaseMetrics, components };
 }
 
 function mountEtcd({ port, calls, etcd, enabled }: Mount): void {
@@ -243,9 +254,8 @@ function mountEureka({ port, calls, instances, log, eureka, enabled }: Mount): C
   return {};
 }
 
-function mountApollo({ port, calls, enabled, apollo, consul, eureka }: Mount): void {
-  const serviceNamespaces = [consul?.namespace ?? 'default', eureka?.namespace ?? 'default'];
-  if (enabled?.apollo) lazyApollo(port.http, calls, { publicNamespaces: [], ...apollo, serviceNamespaces });
+function mountApollo({ port, calls, enabled, apollo }: Mount): void {
+  if (enabled?.apollo) lazyApollo(port.http, calls, apollo ?? { publicNamespaces: [] });
   else rejectPrefix(port.http, '/apollo/', 'apollo');
 }
 
@@ -297,6 +307,8 @@ function mountMonitoring(mount: Mount, nacos: ProtocolPort | undefined, xds: Pro
       credentials: mount.tls?.credentials,
       snapshots: mount.snapshots,
       addOthers: (page) => {
+        mount.releaseMetrics.addTo(page);
+        addInstanceHealthMetrics(page, mount.instances, replica.leadsSinceMs !== undefined);
         addEtcdMetrics(page, replica, port.listener.traffic());
         nacos?.addMetrics(page);
         addPeerMetrics(page, mount.peers?.() ?? new Map());

@@ -11,6 +11,7 @@ import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
 import { heapLimit } from '../base/memory.js';
 import { packageVersion } from '../base/package.js';
+import type { Proposal } from '../core/model/proposal.js';
 import type { Release } from '../core/model/release.js';
 import { DivergedLog } from '../core/raft/accepted-loss.js';
 import type { Connections } from '../net/connections/connections.js';
@@ -28,6 +29,7 @@ import { Audit } from '../server/audit/audit.js';
 import { CanaryAnalyzer } from '../server/config/canary/analyzer.js';
 import { noteMove } from '../server/config/canary/notice.js';
 import { HistoryRetention } from '../server/config/history-retention.js';
+import { checkProposedDeletions } from '../server/config/in-use.js';
 import { ProposalSchedule } from '../server/config/proposal-schedule.js';
 import { clusterConsumers } from '../server/peer-query/cluster-consumers.js';
 import { ConsulCheckers } from '../server/peer-query/consul-checkers.js';
@@ -232,18 +234,24 @@ function apiSettings(context: MemberContext) {
     eureka,
     apollo: settings.apollo,
     webhookTargets: settings.webhooks,
+    releases: settings.releases,
     keyFile,
   };
 }
 
 /** Drives Raft's timers and the leader's periodic tasks. */
-function ticks(context: MemberContext, replica: MemberReplica, audit: Audit, { calls, webhooks }: Api): Component {
+function ticks(context: MemberContext, replica: MemberReplica, audit: Audit, api: Api): Component {
+  const { calls, webhooks, releaseMetrics } = api;
   const { settings, self, log, start, fail } = context;
   const queryClocks = async () => (await new PeerQuerier(replica, 'wallClock').queryAll(null)).answers;
-  const onMoved = (release: Release) => noteMove(release, log, audit);
+  const onMoved = (release: Release): void => {
+    noteMove(release, log, audit);
+    releaseMetrics.onMoved(release);
+  };
+  const checkDue = (proposal: Proposal) => checkProposedDeletions({ machine: replica.machine, replica }, proposal);
   const tasks = [
-    new CanaryAnalyzer({ replica, consumers: clusterConsumers(replica), clock, onMoved }),
-    new ProposalSchedule({ replica, audit, log, queryClocks, alarms: replica.warnings }),
+    new CanaryAnalyzer({ replica, consumers: clusterConsumers(replica), prometheus: calls.prometheus, clock, onMoved }),
+    new ProposalSchedule({ replica, audit, log, queryClocks, checkDue, alarms: replica.warnings }),
     new HistoryRetention({ replica, audit, log, queryClocks, retentionMs: settings.retention.deletedDocumentsMs }),
   ];
   const tickMs = tickMsOf(settings);

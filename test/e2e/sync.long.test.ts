@@ -126,6 +126,14 @@ it('withdraws a rejection when a retry succeeds', async () => {
   expect(read('retry/a')).toBe('1');
 });
 
+it('is not current until its first reload has succeeded, and retries it', async () => {
+  await config.put('prod/first/a', '1');
+  await prints(begin('config', 'sync', 'prod/first', 'first', '--reload', 'test -e running'), 'no earlier ones');
+  expect(await config.consumers('prod/first/a', { waitMs: 1_500 })).toMatchObject({ total: 1, current: 0, refused: 0 });
+  writeFileSync(at('running'), '');
+  expect(await config.consumers('prod/first/a', { waitMs: 60_000 })).toMatchObject({ current: 1 });
+});
+
 it('--once reports the result in its exit code', async () => {
   const once = async (...options: string[]) =>
     (await quorate(cluster, 'config', 'sync', 'prod/once', 'once', '--once', ...options)).code;

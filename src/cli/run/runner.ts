@@ -78,11 +78,18 @@ export async function runRegistered(
         exited.catch(() => {}),
       ]);
     const { replaced } = registration;
+    if (!signals.ended.aborted && !replaced) await reportCrash(registration, await exited.catch(() => 1));
     await registration.close({ timeoutMs: deregisterMs });
     if (!replaced) options.report('deregistered', 'deregistered');
   }
   signals.handOver();
   return exited;
+}
+
+/** A plain deregistration would look like an orderly shutdown to canary analysis. */
+async function reportCrash(registration: Registration, code: number): Promise<void> {
+  if (code === 0) return;
+  await registration.setStatus('DOWN', { timeoutMs: drainGraceMs }).catch(() => {});
 }
 
 /**

@@ -67,6 +67,8 @@ export class Sync {
   private foundNothing = false;
   /** Failed sets of documents by fingerprint, so that unrelated publications do not run them again. */
   private readonly failures = new Map<string, Error>();
+  /** Why the program has not loaded the installed documents, if no reload has succeeded yet. */
+  private unloaded: Error | undefined;
   private rejection: string | undefined;
   private outage: string | undefined;
   private silence: Timer | undefined;
@@ -200,8 +202,10 @@ export class Sync {
       // Publishing the same content again is a request to try it again.
       if (publications.heldKeys.length === publication.size) this.failures.clear();
     }
+    const wasUnloaded = this.unloaded;
     const [error] = (await publications.settle((documents) => this.attempt(documents))).issues;
     if (this.stopping.signal.aborted) return;
+    if (wasUnloaded && this.unloaded === wasUnloaded && this.documents) await this.loadAgain(this.documents);
     const { heldKeys } = publications;
     const { document, reason, retry } = error instanceof Rejection ? error.details : { retry: true };
     const names = heldKeys.map((key) => `${scope.namespace}/${key}`);
@@ -211,7 +215,8 @@ export class Sync {
       path: [],
     }));
     source.reporter.setRejected(rejectedDocumentsOf(scope, publications, issues));
-    source.acknowledge(revision);
+    // The program may only not be running yet, so this is no rejection, which would roll a release back.
+    if (!this.unloaded) source.acknowledge(revision);
     // A retry can change the result without changing the revision.
     source.reporter.sendSoon();
     const failure = heldKeys.length > 0 ? error : undefined;
@@ -219,7 +224,7 @@ export class Sync {
     if (rejection !== undefined && rejection !== this.rejection) report('rejected', rejection);
     this.rejection = rejection;
     if (!failure) this.failures.clear();
-    else if (retry) this.retryLater();
+    if (this.unloaded || (failure && retry)) this.retryLater();
     if (this.documents)
       await directory
         ?.remember({ documents: this.documents, holds: source.holds })
@@ -269,6 +274,7 @@ export class Sync {
     this.documents = documents;
     try {
       await reload(documents, false);
+      this.unloaded = undefined;
     } catch (error) {
       if (before) {
         await this.restore(before);
@@ -276,11 +282,23 @@ export class Sync {
       }
       // There is nothing to restore, and the program may be waiting for these files in order to start.
       report('trouble', `${messageOf(error)}; keeping the files, because there are no earlier ones`);
-      this.onResult(toError(error));
+      this.unloaded = toError(error);
+      this.onResult(this.unloaded);
     }
     await directory?.commit().catch((error: unknown) => report('trouble', messageOf(error)));
     report('synced', `synced ${counted(documents.size, 'document')} from ${scopeName(scope)}`);
     this.onUsable();
+  }
+
+  private async loadAgain(documents: Documents): Promise<void> {
+    const { reload, report, scope } = this.options;
+    try {
+      await reload(documents, false);
+      this.unloaded = undefined;
+      report('synced', `reloaded ${counted(documents.size, 'document')} from ${scopeName(scope)}`);
+    } catch (error) {
+      this.unloaded = toError(error);
+    }
   }
 
   /** Reloads again after reverting, because a reload that failed may have taken effect in part. */

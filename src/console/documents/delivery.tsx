@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import type { DocumentChange } from '../../wire/http/documents.js';
 import { api } from '../data/api.js';
 import { href } from '../frame/router.js';
-import { useSettings } from '../rules/use-rules.js';
+import { usePoliciesOf, useSettings } from '../rules/use-rules.js';
 import { count } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { useForceOptions } from './force-options.js';
@@ -33,9 +33,13 @@ export interface Delivery {
  * @param chosen The delivery plan. Undefined until the user opens the rollout options.
  */
 export function useDeliveryTerms(documents: Documents, chosen: Plan | undefined, onChange: (plan: Plan) => void) {
-  const plan = chosen ?? defaultPlan;
+  const policies = usePoliciesOf(documents.namespace, documents.keys);
+  const needsRelease = policies.some(({ requireRelease }) => requireRelease);
+  const hasRules = needsRelease || policies.some(({ requireSignal, protectInUse }) => requireSignal || protectInUse);
+  const given = chosen ?? (needsRelease ? { ...defaultPlan, inSteps: true } : defaultPlan);
+  const plan = policies.some(({ steps }) => steps.length > 0) ? { policySteps: true, ...given } : given;
   const requiredApprovals = useSettings(documents.namespace).data?.approvals ?? 0;
-  const override = (requiredApprovals > 0 && plan.override.trim()) || undefined;
+  const override = ((requiredApprovals > 0 || hasRules) && plan.override.trim()) || undefined;
   const approvals = override ? 0 : requiredApprovals || Number(plan.reviewed);
   const rollout = rolloutOf(plan);
   const times = timesOf(plan);
@@ -43,8 +47,15 @@ export function useDeliveryTerms(documents: Documents, chosen: Plan | undefined,
   const { boxes, attempt } = useForceOptions({ mayReplace: !isProposal });
   const fields = (
     <>
-      {chosen ? (
-        <PlanFields {...documents} plan={plan} approvals={requiredApprovals} onChange={onChange} />
+      {chosen || needsRelease ? (
+        <PlanFields
+          {...documents}
+          plan={plan}
+          approvals={requiredApprovals}
+          hasRules={hasRules}
+          takesFocus={chosen === defaultPlan}
+          onChange={onChange}
+        />
       ) : (
         <p class="field">
           <Button onClick={() => onChange(defaultPlan)}>Rollout and schedule options</Button>

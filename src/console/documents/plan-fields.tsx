@@ -4,7 +4,7 @@ import { CanaryFields } from '../releases/canary-fields.js';
 import { ReleasePreview } from '../releases/preview.js';
 import { Checkbox } from '../ui/checkbox.js';
 import { TextField } from '../ui/text-field.js';
-import { defaultPlan, type Plan, planProblems, rolloutOf, timeZone } from './plan.js';
+import { type Plan, planProblems, rolloutOf, timeZone } from './plan.js';
 
 interface Props {
   readonly namespace: string;
@@ -12,17 +12,20 @@ interface Props {
   readonly plan: Plan;
   /** The number of approvals that the namespace requires. */
   readonly approvals: number;
+  /** Whether a release policy restricts changes to the documents. */
+  readonly hasRules: boolean;
+  readonly takesFocus: boolean;
   readonly onChange: (plan: Plan) => void;
 }
 
-type Keys<Value> = { [Key in keyof Plan]: Plan[Key] extends Value ? Key : never }[keyof Plan];
+type Keys<Value> = { [Key in keyof Plan]-?: Plan[Key] extends Value ? Key : never }[keyof Plan];
 
-export function PlanFields({ namespace, keys, plan, approvals, onChange }: Props) {
+export function PlanFields({ namespace, keys, plan, approvals, hasRules, takesFocus, onChange }: Props) {
   const { usersOn, may } = useSession();
   const box = useRef<HTMLFieldSetElement>(null);
   useEffect(() => {
     // The rollout fields replace the button that opened them, so move the focus to the first field.
-    if (plan === defaultPlan) box.current?.querySelector('input')?.focus();
+    if (takesFocus) box.current?.querySelector('input')?.focus();
   }, []);
   const rollout = !Object.values(planProblems(plan)).some(Boolean) && rolloutOf(plan);
   // The preview of affected consumers does not depend on the documents' content, so placeholder changes are sent
@@ -48,9 +51,9 @@ export function PlanFields({ namespace, keys, plan, approvals, onChange }: Props
           )}
         </div>
         {usersOn && approvals === 0 && <Checkbox {...flag('reviewed')}>Require approval from someone else</Checkbox>}
-        {approvals > 0 && keys.every((key) => covers(may.overrideDocuments, namespace, key)) && (
+        {(approvals > 0 || hasRules) && keys.every((key) => covers(may.overrideDocuments, namespace, key)) && (
           <TextField
-            label="Reason for bypassing review"
+            label={`Reason for bypassing ${approvals > 0 ? 'review' : 'the release policy'}`}
             {...text('override')}
             hint="For emergencies. Recorded in the history and the audit log."
           />

@@ -20,6 +20,10 @@ export interface Plan {
   readonly laterSteps: string;
   readonly guarded: boolean;
   readonly stepTime: string;
+  /** Whether to use the steps of the release policy. Undefined if it has none. */
+  readonly policySteps?: boolean | undefined;
+  readonly bakeTime: string;
+  readonly condition: string;
   readonly at: string;
   readonly until: string;
   readonly reviewed: boolean;
@@ -38,6 +42,8 @@ export const defaultPlan: Plan = {
   laterSteps: '',
   guarded: true,
   stepTime: '5m',
+  bakeTime: '',
+  condition: '',
   at: '',
   until: '',
   reviewed: false,
@@ -49,11 +55,15 @@ export function timeZone(): string {
   return Intl.DateTimeFormat().resolvedOptions().timeZone;
 }
 
-export function planProblems(plan: Plan): { target?: string; steps?: string; stepTime?: string } {
+export function planProblems(plan: Plan): { target?: string; steps?: string; stepTime?: string; bakeTime?: string } {
   const { inSteps, guarded, stepTime } = plan;
   if (!inSteps) return {};
+  const bake = plan.bakeTime.trim();
+  const bakeTime = guarded && bake && !parseDuration(bake) ? 'Enter a duration such as 30m, or nothing' : undefined;
+  if (plan.policySteps) return { bakeTime };
   const isShare = (part: string) => /^([1-9]\d{0,8}|([1-9]\d?|100) ?%)$/.test(part.trim());
   return {
+    bakeTime,
     target: targetProblem(plan),
     steps: sharesOf(plan).every(isShare)
       ? undefined
@@ -84,7 +94,12 @@ export function rolloutOf(plan: Plan): Input<'POST /proposals'>['rollout'] {
     }),
   );
   if (plan.target === 'names') steps.unshift({ expressions: [namesSelector(plan)], forMs });
-  return { steps, byHand: !plan.guarded };
+  const condition = plan.condition.trim();
+  const analysis = plan.guarded && {
+    bakeMs: parseDuration(plan.bakeTime.trim()),
+    conditions: condition ? [condition] : undefined,
+  };
+  return { steps: plan.policySteps ? [] : steps, byHand: !plan.guarded, ...analysis };
 }
 
 function sharesOf({ target, steps, laterSteps }: Plan): string[] {

@@ -11,7 +11,7 @@ import { fullName, releaseHref } from '../documents/names.js';
 import { namespaceCrumbs } from '../documents/namespace-tabs.js';
 import { timeZone } from '../documents/plan.js';
 import { contentOfDocument } from '../documents/versions.js';
-import { Steps } from '../releases/steps.js';
+import { Conditions, Steps } from '../releases/steps.js';
 import { list, quoted, sentence } from '../text/words.js';
 import { Fact, Head, Section } from '../ui/layout.js';
 import { Loading } from '../ui/loading.js';
@@ -71,6 +71,7 @@ function Details({ of }: { of: Proposal }) {
       {rollout && (
         <Section title={rollout.byHand ? 'Steps (manual)' : 'Steps (with canary analysis)'}>
           <Steps steps={rollout.steps} />
+          <Conditions of={rollout.conditions} />
         </Section>
       )}
       <ChangeList changes={useMemo(() => of.changes.map(listed), [of])} />

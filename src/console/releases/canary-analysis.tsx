@@ -6,11 +6,13 @@ import { State } from '../ui/state.js';
 import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
+import { HistoryPlots } from './history-plots.js';
 
 type Side = NonNullable<Release['judgement']>['chosen'] & { readonly who: string };
 
 const verdicts = {
   GOOD: { tone: 'ok', text: 'healthy' },
+  UNVERIFIED: { tone: 'warn', text: 'unverified' },
   BAD: { tone: 'bad', text: 'unhealthy' },
   UNSURE: { tone: 'warn', text: 'inconclusive' },
 } as const;
@@ -28,8 +30,20 @@ const columns: Column<Side>[] = [
   },
 ];
 
+const tones: Readonly<Record<string, 'ok' | 'warn' | 'rest'>> = { healthy: 'ok', unverified: 'warn', unknown: 'rest' };
+
+const canaryColumns: Column<{ readonly name: string; readonly health: string }>[] = [
+  { title: 'Canary', names: true, cell: ({ name }) => name },
+  {
+    title: 'Health',
+    cell: ({ health }) => (
+      <State tone={tones[health] ?? 'bad'}>{health === 'unknown' ? 'no result yet' : health}</State>
+    ),
+  },
+];
+
 /** Shows the latest canary analysis result and the counts that it compared. */
-export function CanaryAnalysis({ of: { judgement, state, steps, step } }: { of: Release }) {
+export function CanaryAnalysis({ of: { judgement, state, steps, step, conditions = [] } }: { of: Release }) {
   const runs = state === 'RUNNING';
   if (!judgement)
     return runs ? (
@@ -37,12 +51,14 @@ export function CanaryAnalysis({ of: { judgement, state, steps, step } }: { of: 
         <p class="lead">No result yet.</p>
       </Section>
     ) : null;
-  const { verdict, why, chosen, rest, before, goodMs, atMs } = judgement;
+  const { why, chosen, rest, before, goodMs, atMs, canaries = [], history = [] } = judgement;
+  const verdict = judgement.unverified ? 'UNVERIFIED' : judgement.verdict;
   const leftMs = (steps[step - 1]?.forMs ?? 0) - goodMs;
   const outlook = {
     GOOD: `If the canaries stay healthy, the release advances ${ahead(leftMs)}.`,
+    UNVERIFIED: `Unless a failure shows, the release advances ${ahead(leftMs)}.`,
     BAD: 'If the canaries stay unhealthy, the release is rolled back.',
-    UNSURE: 'Until there is a result, the release does not advance, and only a rejection by a consumer rolls it back.',
+    UNSURE: 'Until there is a result, the release does not advance. After 15 minutes, it pauses.',
   };
   return (
     <Section title="Canary analysis" beside={<State tone={verdicts[verdict].tone}>{verdicts[verdict].text}</State>}>
@@ -58,6 +74,10 @@ export function CanaryAnalysis({ of: { judgement, state, steps, step } }: { of: 
         ]}
         keyOf={({ who }) => who}
       />
+      <HistoryPlots samples={history} endMs={atMs} conditions={conditions} />
+      {canaries.length > 0 && (
+        <Table label="Canaries" columns={canaryColumns} rows={canaries} keyOf={({ name }) => name} />
+      )}
     </Section>
   );
 }

@@ -13,7 +13,41 @@ interface Props {
 }
 
 /** The settings of a canary release: its canaries, steps and analysis. */
-export function CanaryFields({ namespace, keys, plan, onChange }: Props) {
+export function CanaryFields(props: Props) {
+  const { plan, onChange } = props;
+  return (
+    <>
+      <Checkbox checked={plan.guarded} onChange={(guarded) => onChange({ ...plan, guarded })}>
+        Advance or roll back automatically, based on canary analysis
+      </Checkbox>
+      {plan.policySteps !== undefined && (
+        <Checkbox checked={plan.policySteps} onChange={(policySteps) => onChange({ ...plan, policySteps })}>
+          Use the steps of the release policy
+        </Checkbox>
+      )}
+      {!plan.policySteps && <StepFields {...props} />}
+      {plan.guarded && (
+        <div class="beside">
+          <TextField
+            label="Metric condition"
+            value={plan.condition}
+            onChange={(condition) => onChange({ ...plan, condition })}
+            hint="Optional PromQL with a threshold, such as max(queue_length) < 100."
+          />
+          <TextField
+            label="Bake time"
+            value={plan.bakeTime}
+            onChange={(bakeTime) => onChange({ ...plan, bakeTime })}
+            problem={planProblems(plan).bakeTime}
+            hint="Optional. Keeps analyzing all consumers before the promotion."
+          />
+        </div>
+      )}
+    </>
+  );
+}
+
+function StepFields({ namespace, keys, plan, onChange }: Props) {
   const [search, setSearch] = useState('');
   const candidates = useCandidates(namespace, keys, plan.target === 'any' ? '' : search);
   const problems = planProblems(plan);
@@ -21,9 +55,6 @@ export function CanaryFields({ namespace, keys, plan, onChange }: Props) {
   const labels = new Set([plan.by, ...(candidates.data?.labels.map(({ name }) => name) ?? [])]);
   return (
     <>
-      <Checkbox checked={plan.guarded} onChange={(guarded) => onChange({ ...plan, guarded })}>
-        Advance or roll back automatically, based on canary analysis
-      </Checkbox>
       <TargetPicker
         plan={plan}
         candidates={candidates}

@@ -4,7 +4,9 @@ import { api } from '../data/api.js';
 import { covers, useSession } from '../data/session.js';
 import { Comment } from '../documents/comment.js';
 import { useAuthor } from '../documents/permissions.js';
+import { usePoliciesOf } from '../rules/use-rules.js';
 import { Button } from '../ui/button.js';
+import { TextField } from '../ui/text-field.js';
 import { WriteDialog } from '../ui/write-dialog.js';
 import { isOpen } from './release-state.js';
 import { audienceOf } from './steps.js';
@@ -61,6 +63,12 @@ export function Moves({ of }: { of: Release }) {
 function MoveDialog({ move, release, onClose }: { move: Move; release: Release; onClose: () => void }) {
   const [comment, setComment] = useState('');
   const { namespace, id, step } = release;
+  const [override, setOverride] = useState('');
+  const policies = usePoliciesOf(
+    namespace,
+    release.versions.map(({ key }) => key),
+  );
+  const isBypass = (move === 'NEXT' || move === 'FINISH') && policies.some(({ requireSignal }) => requireSignal);
   const { button, effect } = moves[move];
   const fields = {
     namespace,
@@ -68,6 +76,7 @@ function MoveDialog({ move, release, onClose }: { move: Move; release: Release; 
     move,
     ifStep: move === 'NEXT' ? step : undefined,
     comment,
+    override: override || undefined,
     author: useAuthor(),
   };
   return (
@@ -81,6 +90,14 @@ function MoveDialog({ move, release, onClose }: { move: Move; release: Release; 
       onClose={onClose}
     >
       <p class="breaks">{effect(release)}</p>
+      {isBypass && (
+        <TextField
+          label="Reason for bypassing the release policy"
+          value={override}
+          onChange={setOverride}
+          hint="For emergencies. Recorded in the audit log."
+        />
+      )}
       <Comment value={comment} onChange={setComment} />
     </WriteDialog>
   );

@@ -2,7 +2,7 @@ import type { ReleasePreview as Preview } from '../../wire/http/releases.js';
 import type { Input } from '../../wire/http/routes.js';
 import { api } from '../data/api.js';
 import { useLive } from '../data/use-live.js';
-import { count, list, number } from '../text/words.js';
+import { count, list, number, sentence } from '../text/words.js';
 import { Step } from '../ui/layout.js';
 import { Notice } from '../ui/notice.js';
 
@@ -29,10 +29,11 @@ export function ReleasePreview({ request }: { request: Request }) {
           instance its own client.
         </Notice>
       )}
-      {data.unmonitored > 0 && (
+      {data.unverified > 0 && (
         <Notice tone="warn">
-          No health check covers {count(data.unmonitored, 'Nacos or Apollo consumer')}, so canary analysis detects only
-          crashes there. Add a health check to the service.
+          The release is unverified for {count(data.unverified, 'consumer')} without a health signal: it advances on
+          time, unless one rejects it, crashes or reports DOWN.{' '}
+          {data.missingSignals.map((each) => sentence(each)).join(' ')} A metric condition is a health signal too.
         </Notice>
       )}
       {data.withheld > 0 && (
@@ -42,11 +43,11 @@ export function ReleasePreview({ request }: { request: Request }) {
         </Notice>
       )}
       <ol class="steps rollout">
-        {data.steps.map(({ chosen, of, consumers, unlisted }, at) => {
+        {data.steps.map(({ step, chosen, of, consumers, unlisted }, at) => {
           const names = consumers.slice(0, maxNames).map(nameOf);
           const more = consumers.length - names.length + unlisted;
           return (
-            <Step key={at} title={`Step ${at + 1}`}>
+            <Step key={at} title={step.bake ? 'Bake' : `Step ${at + 1}`}>
               <span class="breaks">
                 {number(chosen)} of {count(of, 'process', 'processes')}. Adds{' '}
                 {list(more > 0 ? [...names, count(more, 'unlisted consumer')] : names, maxNames + 1) || 'no consumers'}.

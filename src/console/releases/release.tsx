@@ -10,7 +10,7 @@ import { Time } from '../ui/time.js';
 import { CanaryAnalysis } from './canary-analysis.js';
 import { Moves } from './moves.js';
 import { isOpen, progressOf } from './release-state.js';
-import { Steps } from './steps.js';
+import { Conditions, Steps } from './steps.js';
 import { useRelease } from './use-release.js';
 
 /** The release page: its steps, canary analysis and changes. */
@@ -49,7 +49,7 @@ function Details({ of }: { of: Release }) {
   }));
   return (
     <>
-      {why && (
+      {why && !(byGuard && state === 'RUNNING') && (
         <Notice tone={byGuard && (state === 'WAITING' || state === 'TAKEN_BACK') ? 'warn' : 'calm'}>
           {byGuard ? 'Canary analysis' : of.movedBy || 'Someone'}, <Time at={of.movedAtMs} />: {sentence(why)}
           {state === 'TAKEN_BACK' &&
@@ -58,6 +58,7 @@ function Details({ of }: { of: Release }) {
       )}
       <Section title={of.byHand ? 'Steps (manual)' : 'Steps'}>
         <Steps steps={of.steps} release={of} />
+        <Conditions of={of.conditions} />
         <Moves of={of} />
       </Section>
       {!of.byHand && <CanaryAnalysis of={of} />}

@@ -47,12 +47,24 @@ export function Steps({ steps, release }: { steps: readonly ReleaseStep[]; relea
   return (
     <ol class="steps rollout">
       {steps.map((step, at) => (
-        <Step key={at} title={`Roll out to ${audienceOf(step)}`}>
+        <Step key={at} title={step.bake ? 'Bake on all consumers' : `Roll out to ${audienceOf(step)}`}>
           {step.forMs ? <span class="quiet">for {formatDuration(step.forMs)}</span> : null}
           {standing(at + 1)}
         </Step>
       ))}
       <Step title="Promote to all consumers">{release?.state === 'FOR_ALL' && <State tone="ok">done</State>}</Step>
     </ol>
+  );
+}
+
+export function Conditions({ of = [] }: { of: readonly string[] | undefined }) {
+  return (
+    <>
+      {of.map((condition, at) => (
+        <p key={condition} class="breaks">
+          Metric condition {at + 1}: <code>{condition}</code>
+        </p>
+      ))}
+    </>
   );
 }

@@ -12,6 +12,7 @@ import { Loading } from '../ui/loading.js';
 import { ReadFailure } from '../ui/notice.js';
 import { WriteDialog } from '../ui/write-dialog.js';
 import { MergeRulesField, mergeRuleNames } from './merge-rules-field.js';
+import { PolicyFacts } from './release-policies.js';
 import { useSettings } from './use-rules.js';
 
 export function NamespaceRules({ namespace }: { namespace: string }) {
@@ -49,6 +50,7 @@ export function NamespaceRules({ namespace }: { namespace: string }) {
           <Fact name="Merge rules">
             {mergeRuleNames[settings.merge ?? 'patch']} (the default for newly layered documents)
           </Fact>
+          <PolicyFacts namespace={namespace} />
         </dl>
       ) : (
         !live.error && <Loading what="the settings" />

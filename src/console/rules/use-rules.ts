@@ -1,4 +1,6 @@
+import { closestMatch } from '../../base/key-pattern.js';
 import type { NamespaceSettings, SchemaSummary } from '../../wire/http/config-rules.js';
+import type { ReleasePolicy } from '../../wire/http/releases.js';
 import { api } from '../data/api.js';
 import { changesNamespace } from '../data/in-progress.js';
 import { type Live, useLive } from '../data/use-live.js';
@@ -18,4 +20,18 @@ export function useSchemas(namespace: string, key?: string): Live<SchemaSummary[
     [namespace, key],
     (event) => changesNamespace(event, namespace),
   );
+}
+
+export function usePolicies(namespace: string): Live<ReleasePolicy[]> {
+  return useLive(
+    async () => (await api('GET /policies/{namespace}', { namespace, stale: true })).policies,
+    [namespace],
+    (event) => changesNamespace(event, namespace),
+  );
+}
+
+/** Returns the release policies that apply to these documents. */
+export function usePoliciesOf(namespace: string, keys: readonly string[]): ReleasePolicy[] {
+  const all = usePolicies(namespace).data ?? [];
+  return keys.flatMap((key) => closestMatch(all, key) ?? []);
 }

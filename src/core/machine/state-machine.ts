@@ -55,7 +55,7 @@ import type { Growth } from './growth.js';
 import { Compaction } from './kv/compaction.js';
 import { Journal } from './kv/journal.js';
 import { KeySpace } from './kv/key-space.js';
-import { checkRevision, keysOf, lastChangeIn, rangeOf } from './kv/range.js';
+import { checkRevision, keysChangedIn, keysOf, lastChangeIn, rangeOf } from './kv/range.js';
 import { expire } from './leases/expiry.js';
 import { LeaseTable } from './leases/leases.js';
 import { OriginTable } from './origins.js';
@@ -424,6 +424,11 @@ export class StateMachine {
     return lastChangeIn(this.keys, range);
   }
 
+  /** Lists the keys of a range that were put or deleted after a revision. Compacted deletes are lost. */
+  changedKeys(range: Pick<KeysQuery, 'key' | 'end'>, after: number): Key[] {
+    return keysChangedIn(this.keys, range, after);
+  }
+
   /**
    * Executes a read-only txn.
    * @throws QuorateError TOO_MANY_CHANGES, REVISION_COMPACTED, REVISION_IN_FUTURE
@@ -510,7 +515,8 @@ export class StateMachine {
 
   /** Returns the error that starting a release of the publication would cause now, or undefined if it would start. */
   checkRelease(publication: Publication): ErrorResult | undefined {
-    return checkPublication(this.parts, publication) ?? checkRelease(this.parts, publication);
+    // The release policy is checked when the release is planned.
+    return checkPublication(this.parts, publication, { skipsPolicy: true }) ?? checkRelease(this.parts, publication);
   }
 
   /** Returns the error that the command would cause now, apart from authorization (see CommandType.check). */

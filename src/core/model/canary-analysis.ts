@@ -6,6 +6,7 @@
  * and must stay byte for byte. Changing a string or a threshold requires a feature level (src/base/levels.ts).
  */
 import type { Key } from '../../base/ids.js';
+import type { Sample } from './analysis-history.js';
 import { type AnalysisSettings, type Release, releasePath } from './release.js';
 
 export const ANALYSIS_ROOT = '/quorate/judgement/';
@@ -56,11 +57,34 @@ export interface Evidence {
    * (`Release.pinned`).
    */
   readonly baseline?: Baseline | undefined;
+  /** Ignored below feature level `releaseEvidence`. */
+  readonly signals?: Signals | undefined;
+}
+
+/** The leader's findings beyond the counts. Each text is empty if it does not apply. */
+export interface Signals {
+  /** Why the release is bad, whatever the counts say. */
+  readonly fault: string;
+  /** Why the release must not advance. Unlike a doubt, this does not prevent a rollback. */
+  readonly hold: string;
+  /** Why the absence of failures does not show that the canaries are healthy. */
+  readonly unverified: string;
+  /** A few canaries, the failing ones first. */
+  readonly canaries: readonly Canary[];
+  /** The value of each metric condition's query, or null if it has none. */
+  readonly values: readonly (number | null)[];
+}
+
+export interface Canary {
+  readonly name: string;
+  readonly health: 'rejected' | 'failing' | 'unknown' | 'unverified' | 'healthy';
 }
 
 export interface Finding {
   readonly verdict: 'GOOD' | 'BAD' | 'UNSURE';
   readonly why: string;
+  /** Qualifies GOOD: the step's timer runs, but no health signal confirms the release. */
+  readonly unverified?: true | undefined;
 }
 
 export interface AnalysisResult extends Finding, Pick<Evidence, 'chosen' | 'rest'> {
@@ -81,6 +105,8 @@ export interface AnalysisResult extends Finding, Pick<Evidence, 'chosen' | 'rest
   readonly clock: number;
   readonly atMs: number;
   readonly baseline?: KeptBaseline | undefined;
+  readonly canaries?: readonly Canary[] | undefined;
+  readonly history?: readonly Sample[] | undefined;
 }
 
 export function analysisResultKey({ namespace, id }: Release): Key {
@@ -95,6 +121,17 @@ export function isRejected({ chosen }: Evidence, { acceptRefusals }: AnalysisSet
 }
 
 export function evaluate(evidence: Evidence, guard: AnalysisSettings): Finding {
+  const finding = evaluateCounts(evidence, guard);
+  const { signals, doubt } = evidence;
+  if (!signals || finding.verdict === 'BAD' || doubt !== '') return finding;
+  if (signals.fault !== '') return bad(signals.fault);
+  if (finding.verdict === 'UNSURE') return finding;
+  if (signals.hold !== '') return inconclusive(signals.hold);
+  if (signals.unverified === '') return finding;
+  return { verdict: 'GOOD', why: `unverified: ${signals.unverified}; ${finding.why}`, unverified: true };
+}
+
+function evaluateCounts(evidence: Evidence, guard: AnalysisSettings): Finding {
   const { chosen, rest, doubt, baseline } = evidence;
   if (isRejected(evidence, guard))
     return bad(`${chosen.refused} of ${chosen.consumers} that had it refused it (${evidence.refusal})`);

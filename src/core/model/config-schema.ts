@@ -3,6 +3,7 @@
  */
 
 import type { Key } from '../../base/ids.js';
+import { prefixOf } from '../../base/key-pattern.js';
 import { prefixRange } from '../../base/ranges.js';
 import { configKey } from './config-keys.js';
 import { type NamedGrant, need } from './grant.js';
@@ -16,16 +17,6 @@ export interface SchemaName {
 
 export function schemaKey(namespace: string, pattern: string): Key {
   return `${SCHEMA_ROOT}${namespace}/${pattern}` as Key;
-}
-
-/** Returns the pattern's prefix, or undefined if the pattern matches a single key. */
-export function prefixOf(pattern: string): string | undefined {
-  return pattern.endsWith('*') ? pattern.slice(0, -1) : undefined;
-}
-
-export function covers(pattern: string, key: string): boolean {
-  const prefix = prefixOf(pattern);
-  return prefix === undefined ? key === pattern : key.startsWith(prefix);
 }
 
 /** Returns the key range of the documents that the schema matches. */

@@ -2,6 +2,7 @@
 
 import type { Key } from '../../base/ids.js';
 import type { MergeRules } from '../../base/merge-rules.js';
+import type { ReleasePolicy } from './release-policy.js';
 
 export const NAMESPACE_ROOT = '/quorate/namespace/';
 
@@ -12,6 +13,8 @@ export interface NamespaceSettings {
   readonly approvals: number;
   /** The merge mode for documents that are given layers from now on. Absent means `patch`. */
   readonly merge?: MergeRules;
+  /** Sorted by pattern. */
+  readonly policies?: readonly ReleasePolicy[] | undefined;
 }
 
 export const defaultNamespaceSettings: NamespaceSettings = { checkForm: false, approvals: 0 };

@@ -50,6 +50,8 @@ export interface Step {
   readonly by: string;
   /** How long the analysis must be healthy before the release advances. 0 without canary analysis. */
   readonly forMs: number;
+  /** Marks the bake time: a final step that includes every consumer. */
+  readonly bake?: true;
 }
 
 /**
@@ -88,6 +90,8 @@ export interface ReleasedVersion {
 export interface AnalysisSettings {
   /** The number of canaries that may reject the release without triggering a rollback. */
   readonly acceptRefusals: number;
+  /** PromQL conditions that must hold. The leader evaluates them. */
+  readonly conditions?: readonly string[] | undefined;
 }
 
 export interface Release {
@@ -148,6 +152,16 @@ export function isOpen({ state }: Release): boolean {
 /** Returns the zero-based index of the current step. */
 export function currentStep({ admissions }: Release): number {
   return admissions.at(-1)?.step ?? 0;
+}
+
+/** Returns the revision at which the current step started. */
+export function stepStart(release: Release): number {
+  const index = currentStep(release);
+  return release.admissions.find(({ step }) => step === index)?.revision ?? release.id;
+}
+
+export function isBaking(release: Release): boolean {
+  return release.steps[currentStep(release)]?.bake === true;
 }
 
 export function currentLimit({ admissions }: Release): number {

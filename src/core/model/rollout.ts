@@ -32,8 +32,10 @@ export interface Group {
   readonly place: number;
   /** True if any consumer in the group is already in the release. */
   readonly admitted: boolean;
-  /** True if any consumer in the group is failing its health checks, which makes it useless as a canary. */
+  /** True if any consumer in the group is failing or not ready, which makes it useless as a canary. */
   readonly failing: boolean;
+  /** True if no consumer in the group has a health signal. */
+  readonly unverified?: boolean;
 }
 
 /**
@@ -60,7 +62,11 @@ export function select(
   const absent = [...pinned].filter((place) => !present.has(place));
   const unseen = isComplete ? 0 : absent.length;
   const size = Math.max(0, sizeOf(step, groups.length + unseen) - unseen);
-  const rank = ({ admitted, failing }: Group) => (admitted ? 0 : failing ? 2 : 1);
+  const rank = ({ admitted, failing, unverified }: Group): number => {
+    if (admitted) return 0;
+    if (failing) return 3;
+    return unverified && size <= maxPinnedShare ? 2 : 1;
+  };
   const ranked = groups.toSorted((a, b) => rank(a) - rank(b) || a.place - b.place);
   let limit = step.count > 0 || groups.length === 0 ? NO_PLACE : shareOfPlaces(step);
   for (const { place, admitted, failing } of ranked.slice(size))
@@ -78,7 +84,7 @@ export function needsRefill(step: Step, groups: readonly Group[]): boolean {
   return !isForWholeAudience(step) && 10 * admitted < 9 * sizeOf(step, groups.length);
 }
 
-function isForWholeAudience({ count, percent }: Step): boolean {
+export function isForWholeAudience({ count, percent }: Step): boolean {
   return count === 0 && (percent === 0 || percent === 100);
 }
 

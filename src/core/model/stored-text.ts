@@ -37,7 +37,7 @@ const rules: readonly (readonly [stored: RegExp, shown: string])[] = [
   [/ that had it refused it/, ' canaries rejected the release'],
   [/ that had it FAILING/, ' canaries failing'],
   [/\bnobody has it$/, 'no consumer has the release'],
-  [/^nobody had it$/, 'no consumer had the release'],
+  [/^nobody had it$/, 'the step has selected new canaries'],
   [/(?<=\d) fail without it$/, ' consumers on the stable version are failing'],
   [/all that have it were already failing/, 'all canaries were already failing'],
   [/the health of those who have it is/, "the canaries' health is"],

@@ -394,6 +394,18 @@ const callerLimits = section({
 
 export const defaultKeyFile = 'secrets.keys';
 
+const prometheusServer = section({
+  url: z
+    .url({ protocol: /^https?$/, error: 'must be the base URL of Prometheus, such as http://prometheus:9090' })
+    .refine((url) => !/^[^/]*\/\/[^/]*@/.test(url), 'must not contain credentials: set user and credentialsFile'),
+  user: z.string({ error: 'must be a string; put it in quotes' }).optional(),
+  credentialsFile: file('a file').optional(),
+  tenant: name.optional(),
+}).refine(
+  ({ user, credentialsFile }) => !user || credentialsFile,
+  'must have a credentialsFile with the password of the user',
+);
+
 const secrets = section({ keys: file('a file').default(defaultKeyFile) });
 
 const log = section({
@@ -421,6 +433,7 @@ export const settingsSchema = section({
   http: http.prefault({}),
   checks: targets.optional(),
   webhooks: targets.optional(),
+  releases: section({ prometheus: prometheusServer }).optional(),
   dns: dns.prefault({}),
   etcd: etcd.prefault({}),
   consul: consul.prefault({}),

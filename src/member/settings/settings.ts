@@ -117,6 +117,7 @@ export interface Settings {
   readonly checks?: SettingsFile['checks'];
   /** Allowed targets of webhooks. Undefined allows any target. */
   readonly webhooks?: SettingsFile['webhooks'];
+  readonly releases?: SettingsFile['releases'];
   readonly eureka: Omit<SettingsFile['eureka'], 'enabled'>;
   /** "host:port" under which xDS clients reach all members, if any. */
   readonly xdsAdvertised?: string | undefined;
@@ -173,6 +174,10 @@ export function parseSettings(text: string, file: string, problem?: string, defa
   if (snapshots)
     snapshots.directory = pathAt(['snapshots', 'directory'], snapshots.directory, document, lines, file).path;
   audit.directory &&= pathAt(['audit', 'directory'], audit.directory, document, lines, file).path;
+  const prometheus = parsed.data.releases?.prometheus;
+  const credentials = ['releases', 'prometheus', 'credentialsFile'];
+  if (prometheus?.credentialsFile)
+    prometheus.credentialsFile = pathAt(credentials, prometheus.credentialsFile, document, lines, file).path;
   return resolved(parsed.data, path.resolve(file), pathAt(['data'], data, document, lines, file));
 }
 
@@ -319,6 +324,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
     http: settings.http,
     checks: settings.checks,
     webhooks: settings.webhooks,
+    releases: settings.releases,
     dns: { namespace: settings.dns.namespace, ttlSeconds: settings.dns.ttl / 1_000 },
     enabled: {
       etcd: settings.etcd.enabled,

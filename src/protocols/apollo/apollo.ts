@@ -6,8 +6,8 @@ import { HttpCall } from '../../server/http/http-call.js';
 import type { HttpServer } from '../../server/http/http-server.js';
 import type { ApolloSettings, Context } from './context.js';
 import { Directory } from './directory.js';
+import { Downloads } from './downloads.js';
 import { Contents } from './formats.js';
-import { InstanceFinder } from './instances.js';
 import { ClientLabels } from './labels.js';
 import { onNotifications } from './notifications.js';
 import { onConfig, onConfigFile, onServices } from './reads.js';
@@ -34,7 +34,7 @@ export function serveApollo(http: HttpServer, calls: Calls, settings: ApolloSett
     directory: new Directory(replica, settings.publicNamespaces),
     contents: new Contents(calls.keyring),
     labels: new ClientLabels(waiters),
-    instances: new InstanceFinder(replica, settings.serviceNamespaces),
+    downloads: new Downloads(),
     waiters,
   };
   const route = (path: string, serve: (call: HttpCall) => void): void =>

@@ -1,14 +1,12 @@
 import type { DocumentWaiters } from '../../server/config/polling/document-waiters.js';
 import type { Directory } from './directory.js';
+import type { Downloads } from './downloads.js';
 import type { Contents } from './formats.js';
-import type { InstanceFinder } from './instances.js';
 import type { ClientLabels } from './labels.js';
 
 export interface ApolloSettings {
   /** Entries of the form `APP/NAMESPACE` or `APP/*`. */
   readonly publicNamespaces: readonly string[];
-  /** The namespaces in which to look for a client's instances, besides that of its documents. */
-  readonly serviceNamespaces: readonly string[];
 }
 
 /** The state that all Apollo requests on a member share. */
@@ -16,6 +14,6 @@ export interface Context {
   readonly directory: Directory;
   readonly contents: Contents;
   readonly labels: ClientLabels;
-  readonly instances: InstanceFinder;
+  readonly downloads: Downloads;
   readonly waiters: DocumentWaiters;
 }

@@ -31,7 +31,12 @@ export class ClientLabels {
     const isNew = this.known.get(entryOf(client, 0)) !== label;
     const copy = copyOf(label);
     this.known.set(entryOf(client, 0), copy).set(entryOf(client, tagOf(label)), copy);
-    if (isNew) for (const poll of this.polls.get(client) ?? []) this.waiters.wake(poll);
+    if (isNew) this.wake(client);
+  }
+
+  /** Makes the client's open polls check how they are listed. */
+  wake(client: string): void {
+    for (const poll of this.polls.get(client) ?? []) this.waiters.wake(poll);
   }
 
   /** Called for a process's first poll. The previous process at that address may have had another label. */

@@ -6,17 +6,17 @@ import * as z from 'zod';
 import { limits } from '../../base/limits.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { historyKey } from '../../core/model/config-keys.js';
-import { need } from '../../core/model/grant.js';
 import { checkAtMost, invalidField } from '../../core/model/validate.js';
 import type { Waiting } from '../../replica/types.js';
 import { staleRead } from '../../server/call/call.js';
+import { enteredAt } from '../../server/config/canary/rank.js';
 import type { DocumentWaiter } from '../../server/config/polling/document-waiters.js';
-import type { Poller, PollRequest } from '../../server/config/polling/pollers.js';
+import type { Poller } from '../../server/config/polling/pollers.js';
 import type { Context } from './context.js';
-import type { Chain } from './directory.js';
-import type { InstanceFinder } from './instances.js';
+import { releaseReadMs } from './downloads.js';
 import { tagOf, tagRange } from './labels.js';
 import { type ApolloRequest, headersOf } from './request.js';
+import { hasOpenRelease, keysOf, track, visibleKeys } from './subscription.js';
 
 /** Some clients send the ID as a string. Java sends -1 until it has been notified. */
 const Id = z.union([z.number(), z.string().transform(Number)]).pipe(z.number());
@@ -24,6 +24,9 @@ const Notifications = z.array(z.object({ namespaceName: z.string().nullish(), no
 
 /** Estimated heap usage of one namespace of an open poll, without its document keys. */
 const subscriptionBytes = 512;
+
+/** How long a canary gets to read its version from this member, before it is notified again. */
+const downloadMs = 3_000;
 
 /** One namespace of a poll. */
 interface Subscription {
@@ -67,7 +70,7 @@ function parseJson(text: string): unknown {
 }
 
 class LongPoll implements DocumentWaiter, Waiting {
-  private readonly end = performance.now() + limits.apolloPollMs;
+  private readonly startedAt = performance.now();
   private readonly client: string;
   private readonly tag: number;
   /** The label and documents with which the client is listed as a consumer. */
@@ -105,11 +108,13 @@ class LongPoll implements DocumentWaiter, Waiting {
 
   private readonly readFirst = (machine: StateMachine): void => {
     this.request.accessKey.check();
-    const { labels } = this.context;
+    const { labels, downloads } = this.context;
     const states = this.statesOf(machine);
     const existing = states.filter(({ revision }) => revision > 0);
     if (existing.length > 0 && this.subscriptions.every(({ id }) => id < 0)) labels.onStart(this.client);
-    if (existing.length > 0 && labels.shouldAsk(this.client, this.tag)) {
+    const mayHideCanary =
+      downloads.onPoll(this.request) && this.isReleasing(states) && this.subscriptions.some(({ id }) => id > 0);
+    if (existing.length > 0 && (labels.shouldAsk(this.client, this.tag) || mayHideCanary)) {
       this.notify(existing, this.tag);
       return;
     }
@@ -125,58 +130,78 @@ class LongPoll implements DocumentWaiter, Waiting {
 
   private respondOrWait(states: readonly State[]): void {
     const { call, namespace, accessKey } = this.request;
-    const { labels, waiters } = this.context;
+    const { labels, waiters, downloads } = this.context;
     const label = labels.labelOf(this.client, this.tag);
     const tag = label === '' ? this.tag : tagOf(label);
-    const listing = JSON.stringify([label, states.map(({ keys }) => keys)]);
-    if (this.listedAs === undefined) for (const state of states) this.track(state, label);
+    const isTranslated = !this.request.namesIp && downloads.isTranslated(this.request);
+    const toRead = states.filter((state) =>
+      isTranslated ? state.revision > 0 : this.unreadSince(state, label) !== undefined,
+    );
+    const listing = JSON.stringify([label, isTranslated, toRead.length, states.map(({ keys }) => keys)]);
+    const remainingMs = this.startedAt + this.holdMs(toRead, isTranslated) - performance.now();
+    if (this.listedAs === undefined) for (const state of states) this.track(state, label, isTranslated);
     this.listedAs ??= listing;
     // Any other ID is outdated, even a higher one, which comes from Apollo or from before a restore.
     const changed = states.filter(
       ({ subscription, revision }) => revision > 0 && subscription.id !== idOf(revision, tag),
     );
     if (changed.length > 0) this.notify(changed, tag);
+    else if (remainingMs <= 0 && toRead.length > 0) this.notify(toRead, tag);
     // The client's next poll updates an outdated listing.
-    else if (listing !== this.listedAs || performance.now() >= this.end) call.reply({ status: 304, headers: {} });
+    else if (listing !== this.listedAs || remainingMs <= 0) call.reply({ status: 304, headers: {} });
     else {
       waiters.add(this, [accessKey.document, ...states.flatMap(({ keys }) => keys.map((key) => ({ namespace, key })))]);
       this.stopFollowing = labels.follow(this.client, this);
-      this.timer = setTimeout(this.wake, this.end - performance.now());
+      this.timer = setTimeout(this.wake, remainingMs);
       call.endsAtStop = true;
       call.wait(this);
     }
   }
 
+  /** @param toRead the namespaces that the client must read once the poll ends */
+  private holdMs(toRead: readonly State[], isTranslated: boolean): number {
+    if (!this.isReleasing(toRead)) return limits.apolloPollMs;
+    return isTranslated ? releaseReadMs : downloadMs;
+  }
+
+  private isReleasing(states: readonly State[]): boolean {
+    return states.some(({ keys }) => hasOpenRelease(this.request, keys));
+  }
+
   private statesOf(machine: StateMachine): State[] {
-    const { request } = this;
-    const { namespace, call } = request;
+    const { namespace } = this.request;
     return this.subscriptions.map((subscription) => {
-      // Skip an unreadable public namespace. Denying the poll would cut the client off from its other namespaces.
-      const keys = this.context.directory
-        .chains(request, subscription.name)
-        .flatMap((chain) => withoutHidden(machine, namespace, chain))
-        .filter((key) => call.rights.allows(need.document('read', namespace, key)));
+      const keys = keysOf(this.request, this.context.directory, subscription.name);
       return { subscription, keys, revision: Math.max(0, ...keys.map((key) => lastChange(machine, namespace, key))) };
     });
   }
 
-  /** A client is still served if the member has no room to list it. */
-  private track({ subscription, keys, revision }: State, label: string): void {
-    const { call, namespace, app, ip, cluster, dataCenter } = this.request;
-    // A client must not be chosen as a canary, or waited for, because of a secret that it cannot read.
-    const visible = keys.filter(
-      (key) =>
-        call.rights.allows(need.document('secrets', namespace, key)) || !call.machine.secrets.has(namespace, key),
-    );
-    const held = Math.max(0, Math.floor(subscription.id / tagRange));
-    subscription.poller = call.pollers.track(call, {
-      namespace,
-      selection: JSON.stringify(['apollo', cluster, dataCenter, subscription.name]),
-      ...lookupsOf(visible, this.context.instances, { namespace, app, ip }),
+  /** Returns the revision at which the client became a canary, if this member has not served it the release. */
+  private unreadSince({ keys }: State, label: string): number | undefined {
+    const { request } = this;
+    for (const key of visibleKeys(request, keys)) {
+      const release = request.call.machine.releases.openReleaseOf(request.namespace, key);
+      const entered = release && enteredAt(release, request.consumer(label));
+      if (release && entered && !keys.some((each) => this.context.downloads.hasRead(request, release.id, each)))
+        return entered;
+    }
+    return undefined;
+  }
+
+  private track(state: State, label: string, isTranslated: boolean): void {
+    const { subscription, keys, revision } = state;
+    const notified = Math.max(0, Math.floor(subscription.id / tagRange));
+    const isValid = notified <= revision && (notified > 0 || revision === 0);
+    const held = Math.min(notified, (this.unreadSince(state, label) ?? Number.POSITIVE_INFINITY) - 1);
+    subscription.poller = track(this.request, subscription.name, keys, {
       consumer: this.request.consumer(label),
-      cursor: held <= revision && (held > 0 || revision === 0) ? { revision: held } : undefined,
+      cursor: isValid ? { revision: held } : undefined,
       ttlMs: limits.pollerTtlMs,
+      isFirst: subscription.id < 0 && revision > 0,
+      isLeaving: isTranslated,
     });
+    // The client may have read from another member, so a crash from here on counts against the release.
+    if (isValid) subscription.poller?.deliver({ revision: notified });
   }
 
   private notify(states: readonly State[], tag: number): void {
@@ -192,23 +217,6 @@ class LongPoll implements DocumentWaiter, Waiting {
 
 function idOf(revision: number, tag: number): number {
   return revision * tagRange + tag;
-}
-
-/** A poller outlives its request, so its closures are created here, where they cannot keep the request alive. */
-function lookupsOf(
-  keys: readonly string[],
-  finder: InstanceFinder,
-  { namespace, app, ip }: Pick<ApolloRequest, 'namespace' | 'app' | 'ip'>,
-): Pick<PollRequest, 'selects' | 'instances'> {
-  return { selects: (key) => keys.includes(key), instances: () => finder.find(namespace, app, ip) };
-}
-
-/** Cuts a chain after the first document that exists for every client. An open release may delete it for some. */
-function withoutHidden({ documents, releases }: StateMachine, namespace: string, chain: Chain): Chain {
-  const last = chain.findIndex(
-    (key) => documents.currentVersion(namespace, key) > 0 && !releases.openReleaseOf(namespace, key),
-  );
-  return last < 0 ? chain : chain.slice(0, last + 1);
 }
 
 /**

@@ -1,16 +1,21 @@
 /** The routes that respond at once: the member list and a namespace's content. */
+
+import { limits } from '../../base/limits.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ConfigVersion } from '../../core/model/config-keys.js';
 import type { Consumer } from '../../core/model/consumer.js';
 import { need } from '../../core/model/grant.js';
 import { isSecret } from '../../core/model/secret.js';
 import { checkNamespace, shown } from '../../core/model/validate.js';
+import { enteredAt } from '../../server/config/canary/rank.js';
 import { versionFor } from '../../server/config/canary/served-version.js';
 import type { HttpCall } from '../../server/http/http-call.js';
 import type { Context } from './context.js';
 import type { Chain } from './directory.js';
+import { releaseReadMs } from './downloads.js';
 import { type Format, mediaTypeOf, releaseKeyOf, type Sources } from './formats.js';
 import { type ApolloRequest, headersOf } from './request.js';
+import { hasOpenRelease, keysOf, track, visibleKeys } from './subscription.js';
 
 const json = headersOf('application/json');
 
@@ -56,7 +61,8 @@ export function onConfigFile(format: Format, request: ApolloRequest, context: Co
 }
 
 /** The read is linearizable, so the response is never older than a notification from another member. */
-function read(request: ApolloRequest, { directory, labels }: Context, found: (sources: Sources) => void): void {
+function read(request: ApolloRequest, context: Context, found: (sources: Sources) => void): void {
+  const { directory, labels } = context;
   const { call, namespace, app } = request;
   const { name = '' } = call.values;
   const label = call.query.get('label') ?? '';
@@ -67,6 +73,7 @@ function read(request: ApolloRequest, { directory, labels }: Context, found: (so
     const [first, ...rest] = directory
       .chains(request, name)
       .flatMap((chain) => firstServed(machine, namespace, consumer, chain) ?? []);
+    recordRead(request, context, name, consumer);
     if (!first) {
       const body = `app ${app} has no Apollo namespace ${shown(name)} in ${namespace}, and no public one has that name\n`;
       call.reply({ status: 404, headers: headersOf('text/plain'), body });
@@ -75,6 +82,35 @@ function read(request: ApolloRequest, { directory, labels }: Context, found: (so
     const sources: Sources = [first, ...rest];
     call.require(...sources.map((each) => need.document(isSecret(each) ? 'secrets' : 'read', namespace, each.key)));
     found(sources);
+  });
+}
+
+/** Records the releases that the read delivers, and lists the client if its polls cannot. */
+function recordRead(
+  request: ApolloRequest,
+  { directory, labels, downloads }: Context,
+  name: string,
+  consumer: Consumer,
+): void {
+  const { namespace, call } = request;
+  if (downloads.onRead(request)) labels.wake(request.gatewayId);
+  const isTranslated = downloads.isTranslated(request);
+  if (!isTranslated && call.machine.releases.openCount === 0) return;
+  const keys = keysOf(request, directory, name);
+  let confirmed: number = call.revision;
+  for (const key of visibleKeys(request, keys)) {
+    const release = call.machine.releases.openReleaseOf(namespace, key);
+    const entered = release && enteredAt(release, consumer);
+    if (!release || !entered || downloads.hasRead(request, release.id, key)) continue;
+    downloads.onCanaryRead(request, release.id, key);
+    labels.wake(request.clientId);
+    // Only its next read shows that the client has survived this version.
+    confirmed = Math.min(confirmed, entered - 1);
+  }
+  if (!isTranslated) return;
+  const ttlMs = limits.consumerGoneMs + (hasOpenRelease(request, keys) ? releaseReadMs : limits.apolloPollMs);
+  track(request, name, keys, { consumer, cursor: { revision: confirmed }, ttlMs })?.deliver({
+    revision: call.revision,
   });
 }
 

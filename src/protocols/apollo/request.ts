@@ -71,6 +71,15 @@ export class ApolloRequest implements Reader {
     return JSON.stringify([this.call.caller.userName, this.namespace, this.app, this.ip]);
   }
 
+  /** The client ID of a request from the same address that has no `ip`. */
+  get gatewayId(): string {
+    return JSON.stringify([this.call.caller.userName, this.namespace, this.app, this.call.caller.origin.address]);
+  }
+
+  get namesIp(): boolean {
+    return Boolean(this.call.query.get('ip'));
+  }
+
   /** @throws QuorateError INVALID_FIELD */
   consumer(label: string): Consumer {
     checkLabel(label, 'label');

@@ -138,6 +138,7 @@ export class MountedDocuments {
       selects: selectorOf(call.pollers, call.rights, namespace, key, isTree),
       consumer: consumerOf(request),
       cursor: { revision: index },
+      isPassive: true,
       ttlMs: limits.consulPollerTtlMs,
     });
     return poller ? [poller] : [];

@@ -11,6 +11,7 @@ import { RESERVED_ROOT } from '../../base/ranges.js';
 import type { SingleCommand } from '../../core/machine/commands/all.js';
 import type { AuthChange } from '../../core/machine/commands/change-auth.js';
 import type { ChangeWebhookCommand } from '../../core/machine/commands/change-webhook.js';
+import type { PutNamespaceCommand } from '../../core/machine/commands/put-namespace.js';
 import type { PutQuotaCommand } from '../../core/machine/commands/put-quota.js';
 import type { ReleaseMoveCommand } from '../../core/machine/commands/release-move.js';
 import type { SecretKeysCommand } from '../../core/machine/commands/secret-keys.js';
@@ -56,11 +57,16 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
         },
       ];
     case 'putNamespace':
-      return [on('config namespace', command.namespace, JSON.stringify(command.change))];
+      return [onNamespace(command)];
     case 'releaseBegin':
       return command.changes.map((each) => onChange('config release', each));
     case 'releaseMove':
-      return [onRelease(command)];
+      return command.override
+        ? [
+            onRelease(command),
+            on('config override', `${command.namespace}/`, `release ${command.id}: ${command.override}`),
+          ]
+        : [onRelease(command)];
     case 'propose': {
       const { override } = command.terms;
       return command.changes.map((each) => onChange(override ? 'config override' : 'config propose', each, override));
@@ -214,6 +220,15 @@ function recordTxnActions(
 
 export function onRelease({ namespace, id, move }: Pick<ReleaseMoveCommand, 'namespace' | 'id' | 'move'>): Action {
   return on(`config ${move.toLowerCase()}`, `${namespace}/`, `release ${id}`);
+}
+
+function onNamespace({ namespace, change, policy }: PutNamespaceCommand): Action {
+  if (!policy) return on('config namespace', namespace, JSON.stringify(change));
+  return on(
+    policy.rules ? 'policy put' : 'policy delete',
+    `${namespace}/${policy.pattern}`,
+    JSON.stringify(policy.rules),
+  );
 }
 
 function onQuota({ scope, name, limits, unset }: PutQuotaCommand): Action {

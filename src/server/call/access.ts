@@ -87,6 +87,10 @@ export abstract class Access implements Suspendable {
     return this.calls.keyring;
   }
 
+  get prometheus(): Calls['prometheus'] {
+    return this.calls.prometheus;
+  }
+
   get pollers(): Calls['pollers'] {
     return this.calls.pollers;
   }

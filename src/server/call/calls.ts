@@ -9,6 +9,7 @@ import { AnonymousCallers } from '../auth/anonymous-callers.js';
 import { Authenticator } from '../auth/authenticator.js';
 import { Logouts } from '../auth/logouts.js';
 import { ClientBalancer } from '../balance/client-balancer.js';
+import type { MetricSource } from '../config/canary/metrics/prometheus.js';
 import { Pollers } from '../config/polling/pollers.js';
 import { Keyring } from '../secrets/keyring.js';
 import { Meters } from '../usage/meters.js';
@@ -60,6 +61,7 @@ export class Calls {
     readonly keyring = new Keyring(replica),
     readonly counts = new CallCounts(),
     readonly limits = callerLimits(),
+    readonly prometheus?: MetricSource,
   ) {
     this.logouts = new Logouts(replica, () => this.checkPermissions());
     this.budgets = new Budgets(limits);

@@ -14,6 +14,7 @@ import {
 import type { Access } from '../call/access.js';
 import { ContentJob } from './content-job.js';
 import { encryptSecrets, markSecrets } from './encrypt.js';
+import { checkDeletions } from './in-use.js';
 import type { RequestedChange } from './publish-request.js';
 import type { Candidate } from './worker/jobs.js';
 
@@ -33,7 +34,9 @@ export async function prepareOperations(
   const admitted = new Map<number, RequestedChange>();
   for (const [position, change] of changes) {
     try {
-      admitted.set(position, admit(call, change));
+      const allowed = admit(call, change);
+      if (change.content === 'delete') await checkDeletions(call, { changes: [change] });
+      admitted.set(position, allowed);
     } catch (error) {
       prepared.set(position, asRejection(error));
     }

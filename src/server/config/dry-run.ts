@@ -1,6 +1,7 @@
 import { isProvisional } from '../../base/errors.js';
 import { asError } from '../../core/machine/failure.js';
 import type { Access } from '../call/access.js';
+import { checkDeletions } from './in-use.js';
 import type { Merged } from './merge-and-check.js';
 import { prepare } from './prepare.js';
 import type { ChangeCommand } from './publish.js';
@@ -19,5 +20,6 @@ export async function dryRun(call: Access, command: CheckedCommand): Promise<Mer
       ? machine.checkRelease(prepared)
       : machine.check(prepared, caller.principal, caller.wallMs);
   if (rejection && !isProvisional(rejection.reason)) throw asError(rejection);
+  await checkDeletions(call, prepared);
   return merged;
 }

@@ -23,6 +23,7 @@ export function needsPreparing(machine: StateMachine, change: RequestedChange): 
   if (mayBeSecret(machine, change)) return true;
   const { rules } = machine;
   if (change.content !== 'delete' && change.content.part === 'own') return true;
+  if (change.content === 'delete' && rules.protectedSince(change) > 0) return true;
   return !rules.isEmpty && (rules.checkedSince(change) > 0 || rules.mergedAt(change) > 0);
 }
 

@@ -24,6 +24,8 @@ import { remerge } from './remerge.js';
 export interface ProposalScheduleOptions {
   readonly replica: Pick<Replica, 'machine' | 'memberId' | 'members' | 'submit' | 'leadsSinceMs' | 'faults'>;
   readonly audit: Pick<Audit, 'note'>;
+  /** Throws a QuorateError to postpone a proposal. */
+  readonly checkDue?: (proposal: Proposal) => Promise<void>;
   readonly log: Log;
   readonly queryClocks: QueryClocks;
   readonly alarms?: Pick<Alarms, 'set'>;
@@ -118,10 +120,11 @@ export class ProposalSchedule {
     const deadline = this.now() + limits.defaultDeadlineMs;
     let command: ProposalMoveCommand;
     try {
+      await this.options.checkDue?.(proposal);
       const remerged = await remerge(replica.machine, proposal, move, deadline, merge);
       command = { kind: 'proposalMove', ...move, id, names: proposal.changes.map(fullName), remerged };
     } catch (error) {
-      // The content worker is busy, so leave the proposal for the next check of due proposals.
+      // The content worker is busy or a document is in use, so leave the proposal for the next check of due proposals.
       if (error instanceof QuorateError) return true;
       throw error;
     }

@@ -15,6 +15,7 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type ConfigChange, withKeptType } from '../../core/model/publication.js';
 import { execute, readBarrier, waitForLevel } from '../call/async-call.js';
 import { type Call, resultOf } from '../call/call.js';
+import { checkDeletions } from './in-use.js';
 import type { Merged } from './merge-and-check.js';
 import { needsPreparing, type Prepared, prepare } from './prepare.js';
 import { asRequested, levelToMerge, type RequestedChange } from './publish-request.js';
@@ -55,6 +56,7 @@ export async function publish<Res>(call: Call<Res>, command: PublishCommand, req
       prepared = call.machine.hasCachedOutcome(requestId, call.caller.principal)
         ? { changes: [], preparedAt: call.revision }
         : await prepare(call, changesOf(command, call.machine));
+      await checkDeletions(call, { ...command, ...prepared });
     }
     const applied = await tryApply(call, withPrepared(command, prepared), requestId, attempt);
     if (applied) return { ...applied, changes: prepared.changes, merged: prepared.merged };

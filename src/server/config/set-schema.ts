@@ -5,9 +5,10 @@
 
 import { QuorateError } from '../../base/errors.js';
 import { type Revision, revision as revisionOf } from '../../base/ids.js';
+import { covers } from '../../base/key-pattern.js';
 import { limits } from '../../base/limits.js';
 import { type DocumentName, parseConfigKey } from '../../core/model/config-keys.js';
-import { coveredKeys, covers, type SchemaName } from '../../core/model/config-schema.js';
+import { coveredKeys, type SchemaName } from '../../core/model/config-schema.js';
 import type { ConfigContent } from '../../core/model/publication.js';
 import type { Access } from '../call/access.js';
 import { readBarrier } from '../call/async-call.js';

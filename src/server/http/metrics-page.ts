@@ -8,6 +8,19 @@ export type Labels = Readonly<Record<string, string>>;
 
 export const metricsContentType = 'text/plain; version=0.0.4; charset=utf-8';
 
+/** Clients choose label values such as namespaces, so a metric with those has at most this many series. */
+export const maxSeries = 1_000;
+
+/** Counts equal label sets, and returns the most frequent ones. */
+export function countByLabels(all: Iterable<Labels>): (readonly [Labels, number])[] {
+  const counts = new Map<string, readonly [Labels, number]>();
+  for (const labels of all) {
+    const key = JSON.stringify(labels);
+    counts.set(key, [labels, (counts.get(key)?.[1] ?? 0) + 1]);
+  }
+  return [...counts.values()].sort((a, b) => b[1] - a[1]).slice(0, maxSeries);
+}
+
 export class MetricsPage {
   private readonly lines: string[] = [];
 

@@ -2,6 +2,7 @@ import { decodeJson } from '../../base/bytes.js';
 import type { Calls } from '../call/calls.js';
 import { localIdentities } from '../config/canary/candidate-list.js';
 import { localCandidates, localRanks, localWatches } from '../config/canary/consumer-list.js';
+import type { InstanceLinks } from '../config/canary/instance-links.js';
 import { listedScopes, pollerCandidates, pollerWatches } from '../config/polling/poller-rows.js';
 import type { HealthChecks } from '../registry/checks/health-checks.js';
 import { localUsage } from '../usage/local-usage.js';
@@ -17,6 +18,7 @@ type QueryHandlers = {
 /** Starts serving peer queries from other members and from this one. */
 export function servePeerQueries(
   calls: Calls,
+  links: InstanceLinks,
   checks: Pick<HealthChecks, 'lastProbes'> | undefined,
   consulDisabled = false,
 ): void {
@@ -30,12 +32,16 @@ export function servePeerQueries(
     adoptionChange: (query) => holdUntilAdoptionChanges(replica, pollers, query),
     load: () => calls.balancer.report(),
     places: (query) => localRanks(replica.subscribers.all, query, listedScopes(pollers)),
-    candidates: (query) => [...localCandidates(replica.subscribers.all, query), ...pollerCandidates(pollers, query)],
+    candidates: (query) => {
+      const rows = [...localCandidates(replica.subscribers.all, query), ...pollerCandidates(pollers, query)];
+      return links.link(rows, query.namespace, replica.machine.revision);
+    },
     identities: (query) => localIdentities(replica.subscribers.all, pollers, query),
     releaseWatches: ({ namespace, id, step }) => {
       const release = replica.machine.releases.get(namespace, id);
       if (!release) return null;
-      return [...localWatches(replica.subscribers.all, release, step), ...pollerWatches(pollers, release, step)];
+      const rows = [...localWatches(replica.subscribers.all, release, step), ...pollerWatches(pollers, release, step)];
+      return links.link(rows, namespace, id);
     },
     probes: (key) => checks?.lastProbes(key).map((probe) => probe ?? null) ?? [],
     usage: () => localUsage(calls.meters, replica.machine),

@@ -3,6 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { QuorateError } from '../../base/errors.js';
 import type { Boundary, TaskName } from '../../base/faults.js';
 import type { Key, Revision } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { REGISTRY_ROOT, SERVICE_ROOT, serviceOf } from '../../core/model/registry-keys.js';
 import type { Replica } from '../../replica/types.js';
@@ -13,8 +14,8 @@ import { InstanceMirror, type InstanceSubscriber } from './mirror.js';
 import { readInstance } from './stored-instance.js';
 import { Unparsed } from './unparsed.js';
 
-/** How long the index is kept after its last use, if it has no listeners. */
-const idleTimeoutMs = 60_000;
+/** How long the index is kept after its last use, if it has no listeners. It outlasts a usual scrape interval. */
+const idleTimeoutMs = 150_000;
 /** The index lags only while it loads, or when a batch is too large to deliver in one event loop turn. */
 const lagPollMs = 5;
 
@@ -74,7 +75,7 @@ export class ServiceIndex {
     return this.services.get(`${namespace}/${service}`) ?? new IndexedService({ namespace, service });
   }
 
-  /** Starts loading if needed, and keeps the index for another minute. */
+  /** Starts loading if needed, and keeps the index for a while. */
   use(): this {
     if (!this.idleTimer) this.retain();
     this.idleTimer ??= setTimeout(() => {
@@ -88,6 +89,20 @@ export class ServiceIndex {
   /** Runs the step once the index is as fresh as `Call.readAt` requires. */
   read<Res>(call: Call<Res>, minRevision: Revision | undefined, step: () => void): void {
     call.readAt(minRevision, ({ revision }) => waitFor(call, () => this.use().revision >= revision, step));
+  }
+
+  /**
+   * Resolves once the index has everything that this member has applied by now.
+   * @throws QuorateError MEMBER_STARTING
+   */
+  async current(): Promise<this> {
+    const { revision } = this.replica.machine;
+    const end = performance.now() + limits.defaultDeadlineMs;
+    while (this.use().revision < revision) {
+      if (performance.now() >= end) throw stillLoading();
+      await pause(lagPollMs);
+    }
+    return this;
   }
 
   feed(listener: IndexListener): IndexFeed {
@@ -204,7 +219,11 @@ function waitFor<Res>(call: Call<Res>, isReady: () => boolean, step: () => void,
   if (isReady()) step();
   else if (performance.now() < end)
     call.after(pause(lagPollMs), () => call.readAt(staleRead, () => waitFor(call, isReady, step, end)));
-  else throw new QuorateError('MEMBER_STARTING', 'this member is still loading the registry; try another member');
+  else throw stillLoading();
+}
+
+function stillLoading(): QuorateError {
+  return new QuorateError('MEMBER_STARTING', 'this member is still loading the registry; try another member');
 }
 
 /** Returns `namespace/service` for an instance key or a service settings key. */

@@ -21,6 +21,10 @@ export const ReleaseStep = z
     forMs: count
       .optional()
       .describe('How long canary analysis must be healthy before the release advances. Default: 5 minutes.'),
+    bake: z
+      .boolean()
+      .optional()
+      .describe('Marks the final step that `bakeMs` adds. In a request, such a step is ignored.'),
   })
   .meta({ id: 'ReleaseStep' });
 export type ReleaseStep = z.infer<typeof ReleaseStep>;
@@ -29,10 +33,45 @@ export const Rollout = z.object({
   steps: z
     .array(ReleaseStep)
     .readonly()
-    .describe('The release is promoted after the last step. Default: one consumer, then 25%.'),
+    .describe(
+      "The release is promoted after the last step. Default: the release policy's, or one consumer and then 25%.",
+    ),
   byHand: z.boolean().describe('Manual mode: canary analysis neither advances nor rolls back the release.'),
   acceptRefusals: z.int32(),
+  conditions: texts.describe('PromQL queries that end with a threshold, such as `max(queue_length) < 100`.'),
+  bakeMs: count
+    .optional()
+    .describe('After the last step, how long all consumers have the release before its promotion.'),
 });
+
+export const ReleasePolicy = z
+  .object({
+    pattern: z.string().describe('A document key, or a prefix followed by `*`. The most specific pattern applies.'),
+    steps: z.array(ReleaseStep).readonly().describe('The steps of a release that specifies none.'),
+    conditions: z.array(z.string()).readonly().describe('PromQL conditions that are added to every automatic release.'),
+    bakeMs: count.describe('The default and minimum bake time.'),
+    requireRelease: z.boolean().describe('Documents change only through a release, a rollback or an override.'),
+    requireSignal: z.boolean().describe('Releases need canary analysis with a health signal.'),
+    protectInUse: z.boolean().describe('A document cannot be deleted while a consumer watches or polls it.'),
+  })
+  .meta({ id: 'ReleasePolicy' });
+export type ReleasePolicy = z.infer<typeof ReleasePolicy>;
+
+export const ReleasePolicies = z.object({ policies: z.array(ReleasePolicy) });
+
+const GroupSample = z
+  .object({ consumers: count, failing: count, errorRate: z.number().optional() })
+  .meta({ id: 'GroupSample' });
+
+export const AnalysisSample = z
+  .object({
+    atMs: time,
+    canaries: GroupSample,
+    control: GroupSample,
+    values: z.array(z.number().nullable()).readonly().describe("The value of each condition's query."),
+  })
+  .meta({ id: 'AnalysisSample' });
+export type AnalysisSample = z.infer<typeof AnalysisSample>;
 
 export const forceParams = {
   replace: z.boolean().optional().describe('Abort any release in progress that includes the document.'),
@@ -77,6 +116,13 @@ export const Release = z
         ),
         goodMs: count.describe('How long the current step has been healthy.'),
         atMs: time,
+        unverified: z.boolean().optional().describe('The verdict is GOOD, but no health signal has confirmed it.'),
+        canaries: z
+          .array(z.object({ name: z.string(), health: z.string() }))
+          .readonly()
+          .optional()
+          .describe('Up to 20, the worst first. `health` is healthy, unverified, unknown, failing or rejected.'),
+        history: z.array(AnalysisSample).readonly().optional().describe('Up to 48 samples. Each holds until the next.'),
       })
       .optional()
       .describe('The latest canary analysis result.'),
@@ -127,7 +173,9 @@ export const ReleasePreview = z
       .readonly()
       .describe('Names that several processes share, and clients with several instances of one service.'),
     silent: z.array(z.string()).readonly().describe('Members whose consumers are not counted.'),
-    unmonitored: count.describe('Number of Nacos and Apollo consumers that have no instance with a health check.'),
+    unverified: count.describe('Number of consumers that have no health signal.'),
+    missingSignals: z.array(z.string()).readonly().describe('What those consumers lack, and how to add it.'),
+    unmonitored: count.describe('Number of `unverified` consumers that use Nacos, Apollo or Consul.'),
     withheld: count.describe(
       'Number of consumers left out of the steps that use labels, because the caller cannot read their service.',
     ),

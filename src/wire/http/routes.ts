@@ -29,7 +29,16 @@ import { ifRevision, KeyDetails, KeyValue } from './keys.js';
 import { Change, Hit, Namespace } from './overview.js';
 import { Proposal, proposing } from './proposals.js';
 import { Quota, QuotaAmounts, quotaName, Usage, unsetLimits, usageParams } from './quotas.js';
-import { forceParams, OpenRelease, Release, ReleaseCandidates, ReleasePreview, Rollout } from './releases.js';
+import {
+  forceParams,
+  OpenRelease,
+  Release,
+  ReleaseCandidates,
+  ReleasePolicies,
+  ReleasePolicy,
+  ReleasePreview,
+  Rollout,
+} from './releases.js';
 import { SecretsStatus } from './secrets.js';
 import {
   Check,
@@ -200,6 +209,13 @@ export const routes = {
     { ...NamespaceSettings.partial().shape, ...writeParams },
     NamespaceSettings,
   ),
+  'GET /policies/{namespace}': route('List the release policies of a namespace', readParams, ReleasePolicies),
+  'PUT /policies/{namespace}/{pattern...}': route(
+    'Create or replace a release policy',
+    { ...ReleasePolicy.omit({ pattern: true }).partial().shape, ...writeParams },
+    ReleasePolicies,
+  ),
+  'DELETE /policies/{namespace}/{pattern...}': route('Delete a release policy', writeParams, ReleasePolicies),
   'GET /schemas/{namespace}': route(
     'List the schemas of a namespace',
     { key: text.describe('List only the schemas that apply to this document.'), ...readParams },
@@ -368,6 +384,7 @@ export const routes = {
     {
       move: z.enum(['NEXT', 'FINISH', 'BACK', 'HOLD']),
       ifStep: z.int32().optional(),
+      override: text.describe('The reason for bypassing a release policy that requires a health signal.'),
       comment: text,
       author,
       ...writeParams,

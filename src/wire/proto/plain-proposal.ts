@@ -1,7 +1,7 @@
 /** Converts a proposal to the plain object that the client and the HTTP API use. */
 import { present } from '../../base/assert.js';
 import type { Document, Proposal as ProposalMessage } from './gen/quorate.js';
-import { plainRollout, type RolloutOptions } from './plain-release.js';
+import { plainRollout, type Rollout } from './plain-release.js';
 
 /** The names of the protobuf enum's proposal states, in order, starting at value 1. */
 const proposalStates = ['WAITING', 'OUTDATED', 'TEMPORARY', 'PUBLISHED', 'EXPIRED', 'WITHDRAWN'] as const;
@@ -41,7 +41,7 @@ export interface PlainProposal<Content> {
   readonly approvalsNeeded: number;
   /** The reason for bypassing approvals. */
   readonly override?: string | undefined;
-  readonly rollout?: Required<RolloutOptions> | undefined;
+  readonly rollout?: Rollout | undefined;
   /** The revision that published the proposal. With a rollout, this is the ID of the release. */
   readonly revision?: number | undefined;
 }

@@ -4,6 +4,7 @@
 import { present } from '../../base/assert.js';
 import { _quorate_v1_MoveReleaseRequest_Move as Move } from './gen/quorate/v1/MoveReleaseRequest.js';
 import type {
+  PoliciesResponse,
   PreviewReleaseResponse,
   Release as ReleaseMessage,
   RolloutIn,
@@ -34,15 +35,63 @@ export interface ReleaseStep {
   readonly by?: string;
   /** How long canary analysis must be healthy before the release advances. Default: 5 minutes. */
   readonly forMs?: number;
+  /** Marks the final step that `bakeMs` adds. In a request, such a step is ignored. */
+  readonly bake?: boolean;
 }
 
 export interface RolloutOptions {
-  /** The release is promoted after the last step. Default: one consumer, then 25%. */
+  /** The release is promoted after the last step. Default: the release policy's, or one consumer and then 25%. */
   readonly steps?: readonly ReleaseStep[];
   /** Manual mode: canary analysis neither advances nor rolls back the release. */
   readonly byHand?: boolean;
   /** How many consumers may reject the new version before the release is rolled back. */
   readonly acceptRefusals?: number;
+  /** PromQL queries that end with a threshold, such as `max(queue_length) < 100`. A violation causes a rollback. */
+  readonly conditions?: readonly string[];
+  /** After the last step, gives the release to all consumers and keeps analyzing it for this long. */
+  readonly bakeMs?: number;
+  /** If the release policy has steps, uses those, with any filters, grouping and duration of the first of `steps`. */
+  readonly preferPolicySteps?: boolean;
+}
+
+/** The plan of a release, with the defaults filled in. */
+export type Rollout = Required<Pick<RolloutOptions, 'steps' | 'byHand' | 'acceptRefusals'>> &
+  Pick<RolloutOptions, 'conditions' | 'bakeMs'>;
+
+/** Defaults and rules for changing documents. A document follows the policy with the most specific pattern. */
+export interface ReleasePolicy {
+  /** A document key, or a prefix followed by `*`. */
+  readonly pattern: string;
+  /** The steps of a release that specifies none. */
+  readonly steps: readonly ReleaseStep[];
+  /** PromQL conditions that are added to every release with canary analysis. */
+  readonly conditions: readonly string[];
+  /** The default and minimum bake time. */
+  readonly bakeMs: number;
+  /** Documents change only through a release, a rollback or an override. */
+  readonly requireRelease: boolean;
+  /** Releases need canary analysis with a health signal, and only the analysis advances them. */
+  readonly requireSignal: boolean;
+  /** A document cannot be deleted while a consumer watches or polls it. */
+  readonly protectInUse: boolean;
+}
+
+/** The state of the canaries or the control group at one time. */
+export interface GroupSample {
+  readonly consumers: number;
+  /** Includes the consumers that rejected the release. */
+  readonly failing: number;
+  /** The failed fraction of the reported requests, if there were any. */
+  readonly errorRate?: number;
+}
+
+/** Measurements of canary analysis, which hold until the next sample. */
+export interface AnalysisSample {
+  readonly atMs: number;
+  readonly canaries: GroupSample;
+  readonly control: GroupSample;
+  /** The value of each condition's query, or null if it had none. */
+  readonly values: readonly (number | null)[];
 }
 
 export type ConsumerCounts = Readonly<
@@ -59,10 +108,16 @@ export interface Judgement {
   readonly before?: ConsumerCounts;
   /** How long the current step has been healthy. */
   readonly goodMs: number;
+  /** True if the verdict is GOOD only because no harm shows: no health signal has confirmed the canaries. */
+  readonly unverified?: boolean;
+  /** Up to 20 canaries, the worst first. `health` is healthy, unverified, unknown, failing or rejected. */
+  readonly canaries?: readonly { readonly name: string; readonly health: string }[];
+  /** Up to 48 samples that cover the whole release, oldest first. */
+  readonly history?: readonly AnalysisSample[];
   readonly atMs: number;
 }
 
-export interface Release extends Required<RolloutOptions> {
+export interface Release extends Rollout {
   readonly namespace: string;
   /** The revision at which the release started. */
   readonly id: number;
@@ -112,10 +167,11 @@ export interface ReleasePreview {
   readonly shared: readonly PreviewedConsumer[];
   /** Members whose consumers are not counted. */
   readonly silent: readonly string[];
-  /**
-   * The number of Nacos and Apollo consumers that have no instance with a health check. Canary analysis detects only
-   * their crashes.
-   */
+  /** The number of consumers that have no health signal. A release to them advances on time alone. */
+  readonly unverified: number;
+  /** What those consumers lack, and how to add it. */
+  readonly missingSignals: readonly string[];
+  /** The number of `unverified` consumers that use Nacos, Apollo or Consul, and so cannot reject a release either. */
   readonly unmonitored: number;
   /**
    * The number of consumers that are left out of the steps that select or group by label, because the caller may not
@@ -125,7 +181,7 @@ export interface ReleasePreview {
 }
 
 export function plainPreview(response: PreviewReleaseResponse): ReleasePreview {
-  const { rollout, steps, shared, silent, unmonitored, withheld } = response;
+  const { rollout, steps, shared, silent, unverified, missingSignals, unmonitored, withheld } = response;
   const plain = ({ name, processes, instances }: PreviewedConsumer) => ({ name, processes, instances });
   const asked = plainRollout(rollout).steps;
   return {
@@ -138,6 +194,8 @@ export function plainPreview(response: PreviewReleaseResponse): ReleasePreview {
     })),
     shared: shared.map(plain),
     silent,
+    unverified,
+    missingSignals,
     unmonitored,
     withheld,
   };
@@ -164,16 +222,35 @@ export function plainRelease(message: ReleaseMessage | null): Release {
   };
 }
 
-export function plainRollout(rollout: RolloutMessage | null): Required<RolloutOptions> {
-  const { steps = [], byHand = false, acceptRefusals = 0 } = rollout ?? {};
+export function plainRollout(rollout: RolloutMessage | null): Rollout {
+  const { steps = [], byHand = false, acceptRefusals = 0, conditions = [], bakeMs = 0 } = rollout ?? {};
   return {
-    steps: steps.map(({ who, count, percent, by, forMs }) => ({ count, percent, ...who, by, forMs })),
+    steps: steps.map(plainStep),
     byHand,
     acceptRefusals,
+    ...(conditions.length > 0 && { conditions }),
+    ...(bakeMs > 0 && { bakeMs }),
   };
 }
 
-export function rolloutRequest({ steps, byHand, acceptRefusals }: RolloutOptions): RolloutIn {
+function plainStep({ who, count, percent, by, forMs, bake }: RolloutMessage['steps'][number]): ReleaseStep {
+  return { count, percent, ...who, by, forMs, ...(bake && { bake }) };
+}
+
+export function plainPolicies({ policies }: PoliciesResponse): ReleasePolicy[] {
+  return policies.map(({ pattern, steps, conditions, bakeMs, requireRelease, requireSignal, protectInUse }) => ({
+    pattern,
+    steps: steps.map(plainStep),
+    conditions,
+    bakeMs,
+    requireRelease,
+    requireSignal,
+    protectInUse,
+  }));
+}
+
+export function rolloutRequest(options: RolloutOptions): RolloutIn {
+  const { steps, byHand, acceptRefusals, conditions, bakeMs, preferPolicySteps } = options;
   const stepOf = ({ services, zones, versions, expressions, ...rest }: ReleaseStep) => ({
     ...rest,
     who: {
@@ -183,18 +260,20 @@ export function rolloutRequest({ steps, byHand, acceptRefusals }: RolloutOptions
       expressions: expressions?.slice(),
     },
   });
-  return { steps: steps?.map(stepOf), byHand, acceptRefusals };
+  return {
+    steps: steps?.map(stepOf),
+    byHand,
+    acceptRefusals,
+    conditions: conditions?.slice(),
+    bakeMs,
+    preferPolicySteps,
+  };
 }
 
-function plainJudgement({
-  verdict,
-  why,
-  chosen,
-  rest,
-  before,
-  goodMs,
-  atMs,
-}: NonNullable<ReleaseMessage['judgement']>): Judgement {
+type JudgementMessage = NonNullable<ReleaseMessage['judgement']>;
+
+function plainJudgement(message: JudgementMessage): Judgement {
+  const { verdict, why, chosen, rest, before, goodMs, atMs, unverified, canaries, history } = message;
   return {
     verdict: verdicts[verdict - 1] ?? 'UNSURE',
     why,
@@ -203,6 +282,22 @@ function plainJudgement({
     ...(before && { before: plainCounts(before) }),
     goodMs,
     atMs,
+    unverified,
+    canaries: canaries.map(({ name, health }) => ({ name, health })),
+    history: history.map(plainSample),
+  };
+}
+
+function plainSample({ atMs, canaries, control, values }: JudgementMessage['history'][number]): AnalysisSample {
+  const group = (sample: GroupSample | null): GroupSample => {
+    const { consumers = 0, failing = 0, errorRate } = sample ?? {};
+    return { consumers, failing, errorRate };
+  };
+  return {
+    atMs,
+    canaries: group(canaries),
+    control: group(control),
+    values: values.map((value) => (Number.isNaN(value) ? null : value)),
   };
 }
 

@@ -135,6 +135,8 @@ export const httpApiOperations: readonly Operation[] = [
     ofDocument,
   ),
   call('PUT /namespaces/{namespace}/settings', { namespace, body: { checkForm: true, approvals: 0 } }),
+  call('PUT /policies/{namespace}/{key}', { namespace, key: 'ruled*', body: { bakeMs: 60_000, requireRelease: true } }),
+  call('DELETE /policies/{namespace}/{key}', { namespace, key: 'ruled*', body: {} }, { needs: [native.putPolicy] }),
   call('PUT /schemas/{namespace}/{key}', { ...name, body: { text: native.schemaText, fromNowOn: false } }, ofDocument),
   call('DELETE /schemas/{namespace}/{key}', { namespace, key: 'app*', body: {} }, { needs: [native.putSchema] }),
   call(

@@ -73,6 +73,10 @@ const createWebhook = rpc('WebhookService/Create', { ...webhook, ...webhookSetti
 export const ofWebhook = { needs: [createWebhook, put] };
 const putSecret = rpc('ConfigService/Put', { namespace, key: 'db.toml', value: 'a = 1', secret: true });
 export const putSchema = rpc('SchemaService/Put', { namespace, pattern: 'app*', text: schemaText }, ofDocument);
+export const putPolicy = rpc('ReleaseService/PutPolicy', {
+  namespace,
+  policy: { pattern: 'ruled*', steps: [{ count: 1 }], bakeMs: 60_000, protectInUse: true },
+});
 export const begin = rpc(
   'ReleaseService/Begin',
   {
@@ -185,6 +189,9 @@ export const nativeOperations: readonly Operation[] = [
     skipChecks: false,
   }),
   rpc('ReleaseService/List', { namespace }),
+  putPolicy,
+  rpc('ReleaseService/ListPolicies', { namespace }),
+  rpc('ReleaseService/DeletePolicy', { namespace, pattern: 'ruled*' }, { needs: [putPolicy] }),
   propose,
   rpc(
     'ProposalService/Propose',

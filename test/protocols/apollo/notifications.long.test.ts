@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
-import { InstanceFinder } from '../../../src/protocols/apollo/instances.js';
+import { clusterConsumers } from '../../../src/server/peer-query/cluster-consumers.js';
 import { until } from '../../support/until.js';
 import { limit } from '../eureka/member.js';
 import { application, startMember } from './member.js';
@@ -124,19 +124,57 @@ it('notifies more polls than one event loop turn wakes, through one watch', asyn
 });
 
 it("links a client to the instances of its app's service at its address", async () => {
-  const { replica, rootAt, endpoint } = await startMember();
+  const { replica, rootAt, endpoint, config, client } = await startMember();
   const { registry } = rootAt(endpoint).client;
   const register = (namespace: string, service: string, id: string, address = '127.0.0.2') =>
     registry.grant({ namespace, service, id, address, port: 1 }, { ttlMs: 60_000 });
-  const finder = new InstanceFinder(replica, ['default']);
-  expect(finder.find('prod', 'Shop', '127.0.0.2')).toEqual([]);
+  const document = 'prod/Shop/application.properties';
+  await config.put(document, 'a=1');
+  await client({ app: 'Shop', ip: '127.0.0.2' }).sync();
+  const { id } = await config.release(document, 'a=2', everyone);
+  const linked = async () => (await clusterConsumers(replica).followers('prod', id, 0)).followers[0]?.instances;
+  expect(await linked()).toEqual([]);
   await register('prod', 'Shop', 'a');
   await register('default', 'shop', 'b');
   await register('prod', 'Shop', 'elsewhere', '127.0.0.3');
   await register('prod', 'Shop2', 'other-service');
   await register('test', 'Shop', 'other-namespace');
-  expect(finder.find('prod', 'Shop', '127.0.0.2')).toEqual([
+  expect(await linked()).toEqual([
     { service: 'prod/Shop', instance: 'a' },
     { service: 'default/shop', instance: 'b' },
+  ]);
+});
+
+it('does not list a canary as having the release before it has read it', async () => {
+  const { config, client, held } = await startMember();
+  await config.put(application, 'a=1');
+  const shop = client({ ip: '127.0.0.2' });
+  await shop.sync();
+  await config.release(application, 'a=2', everyone);
+  await shop.poll();
+  const { response } = await held(() => shop.poll());
+  expect((await config.consumers(application)).consumers).toMatchObject([{ version: 1, current: false }]);
+  expect(await response).toEqual(['application']);
+  await shop.values();
+  await held(() => shop.poll().catch(() => {}));
+  expect((await config.consumers(application)).consumers).toMatchObject([{ version: 2, current: true }]);
+});
+
+it('lists clients behind NAT by the address in their reads', async () => {
+  const { config, client, held } = await startMember();
+  await config.put(application, 'a=1');
+  const polls = client();
+  const readAll = () => Promise.all(['127.0.0.2', '127.0.0.3'].map((ip) => client({ ip }).values()));
+  await polls.poll();
+  await readAll();
+  const { response } = await held(() => polls.poll());
+  const steps = [{ expressions: ['ip=127.0.0.3'] }];
+  expect(await config.release(application, 'a=2', { steps, manual: true })).toMatchObject({ chosen: 1 });
+  await response;
+  await readAll();
+  expect(await readAll()).toEqual([{ a: '1' }, { a: '2' }]);
+  expect((await config.consumers(application)).consumers).toMatchObject([
+    { name: 'shop@127.0.0.3', version: 2 },
+    { name: 'shop@127.0.0.2', version: 1 },
   ]);
 });

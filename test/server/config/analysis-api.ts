@@ -4,14 +4,18 @@ import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
 import { run } from '../../../src/cli/program.js';
 import { type ConnectOptions, connect } from '../../../src/client/index.js';
+import type { ApiOptions } from '../../../src/member/api.js';
 import { CanaryAnalyzer } from '../../../src/server/config/canary/analyzer.js';
+import { localWatches } from '../../../src/server/config/canary/consumer-list.js';
+import { Prometheus } from '../../../src/server/config/canary/metrics/prometheus.js';
 import { noteMove } from '../../../src/server/config/canary/notice.js';
 import { clusterConsumers } from '../../../src/server/peer-query/cluster-consumers.js';
 import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { until } from '../../support/until.js';
 import { startApi } from '../api-client.js';
 
-export async function startAnalysisApi(level: number = KNOWN_LEVEL) {
-  const api = await startApi();
+export async function startAnalysisApi(level: number = KNOWN_LEVEL, options: Partial<ApiOptions> = {}) {
+  const api = await startApi(silentLog, options);
   onTestFinished(() => api.stop());
   const replica = Object.assign(api.replica, { level, leadsSinceMs: 0 });
   Object.assign(replica, { members: replica.members.filter(({ id }) => id === replica.memberId) });
@@ -21,6 +25,7 @@ export async function startAnalysisApi(level: number = KNOWN_LEVEL) {
   const guard = new CanaryAnalyzer({
     replica,
     consumers: clusterConsumers(replica),
+    prometheus: options.releases && new Prometheus(options.releases.prometheus),
     clock: { now: () => performance.now(), wall: Date.now },
     onMoved: (release) => noteMove(release, silentLog, { note: (_caller, { action }) => void audited.push(action) }),
   });
@@ -28,7 +33,16 @@ export async function startAnalysisApi(level: number = KNOWN_LEVEL) {
     replica,
     endpoint,
     audited,
-    judge(afterMs = 5_000): Promise<void> {
+    guard,
+    /** Lets time pass, in which the consumers report what they have received, and runs the analysis. */
+    async judge(afterMs = 5_000): Promise<void> {
+      await until('the canaries have reported', () =>
+        replica.machine.releases
+          .open()
+          .every(
+            (release) => !localWatches(replica.subscribers.all, release).some(({ isUnconfirmed }) => isUnconfirmed),
+          ),
+      );
       replica.advance(afterMs);
       return guard.round();
     },

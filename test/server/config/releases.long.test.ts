@@ -2,8 +2,12 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import type { ReleaseOptions } from '../../../src/client/index.js';
 import { instanceKey } from '../../../src/core/model/registry-keys.js';
+import type { Release } from '../../../src/core/model/release.js';
 import { KEYED_HASH } from '../../../src/core/model/secret.js';
-import { EvidenceCollector } from '../../../src/server/config/canary/evidence.js';
+import { examineAll } from '../../../src/server/config/canary/consumer-health.js';
+import type { ReleaseConsumer } from '../../../src/server/config/canary/consumer-list.js';
+import { collectEvidence } from '../../../src/server/config/canary/evidence.js';
+import { Observations } from '../../../src/server/config/canary/observations.js';
 import { deregister, register, setHealth } from '../../core/machine/builders.js';
 import { ReleaseDriver } from '../../core/machine/release-builders.js';
 import { HttpApi } from '../../support/http-api.js';
@@ -62,7 +66,7 @@ it('a release does not advance while its analysis throws, and resumes afterwards
   const { config, replica, having, judgeFor, audited } = await fleet(4);
   await config.release(name, { limit: 2 }, { steps: [{ count: 1, forMs: 60_000 }] });
   await having(1);
-  const add = vi.spyOn(EvidenceCollector.prototype, 'add').mockImplementation(() => {
+  const add = vi.spyOn(Observations.prototype, 'record').mockImplementation(() => {
     throw new TypeError('a bug');
   });
   onTestFinished(() => add.mockRestore());
@@ -137,7 +141,7 @@ it('a release selects another consumer when its only canary has left', async () 
   const release = await config.release(name, { limit: 2 }, { byHand: true });
   await (await having(1))[0]?.client.close();
   await until('the limit is raised', () =>
-    judge().then(async () => (await config.releases.get(release)).why === 'no consumer had the release'),
+    judge().then(async () => (await config.releases.get(release)).why === 'the step has selected new canaries'),
   );
   await having(2);
 });
@@ -208,6 +212,12 @@ it('shows the text of a rejection only to callers who may read all documents of 
   await expect(ofOne.put('prod/a', '1')).rejects.toThrow(`(${why})`);
 });
 
+async function evidenceOf(driver: ReleaseDriver, release: Release, consumer: ReleaseConsumer) {
+  const consumers = await examineAll(driver, release, [consumer]);
+  const round = { release, consumers, doubt: '', observations: new Observations(), prometheus: undefined };
+  return (await collectEvidence(driver, round)).evidence;
+}
+
 const registered = (status: string) => register('w', { namespace: 'prod', service: 'web', id: 'w', status }, '');
 const [up, drained] = [registered('UP'), registered('DRAINING')];
 
@@ -218,11 +228,11 @@ it.each([
   ['was drained and is back', [drained, deregister('w'), up, up], true, 60_000, { consumers: 1, failing: 0 }],
   ['may be moving', [up], false, 14_000, { unchecked: 1 }],
   ['has no instance and stays away', [], false, 15_000, { failing: 1 }],
-])('counts a consumer that disconnected uncleanly and %s', (_what, commands, live, brokenMs, counts) => {
+])('counts a consumer that disconnected uncleanly and %s', async (_what, commands, live, brokenMs, counts) => {
   const driver = new ReleaseDriver();
-  const tally = new EvidenceCollector(driver.release(driver.begin({ a: '1' })), '');
+  const release = driver.release(driver.begin({ a: '1' }));
   for (const command of commands) driver.run(command);
-  tally.add(driver.machine, {
+  const evidence = await evidenceOf(driver, release, {
     name: 'w',
     service: 'prod/web',
     instance: 'w',
@@ -232,16 +242,15 @@ it.each([
     calls: 0,
     errors: 0,
   });
-  expect(tally.evidence.chosen).toMatchObject(counts);
+  expect(evidence.chosen).toMatchObject(counts);
 });
 
-it('keeps the rejection reason for a secret out of the log', () => {
+it('keeps the rejection reason for a secret out of the log', async () => {
   const driver = new ReleaseDriver();
   const release = driver.release(driver.begin({ a: '1' }));
   const version = driver.machine.configVersion('prod', 'a', 1);
   vi.spyOn(driver.machine, 'configVersion').mockReturnValue(version && { ...version, sha256: `${KEYED_HASH}00` });
-  const tally = new EvidenceCollector(release, '');
-  tally.add(driver.machine, {
+  const evidence = await evidenceOf(driver, release, {
     name: 'w',
     service: '',
     instance: '',
@@ -251,5 +260,5 @@ it('keeps the rejection reason for a secret out of the log', () => {
     calls: 0,
     errors: 0,
   });
-  expect(tally.evidence.refusal).toBe('w: (secret)');
+  expect(evidence.refusal).toBe('w: (secret)');
 });

@@ -64,12 +64,14 @@ const withPanicMode: Readonly<Record<string, string>> = {
 const isOutage = ({ instances }: Row) => !instances.some((each) => isUp(each) && each.health === 'PASSING');
 
 /**
- * Canary analysis asks whether a release did harm, not who gets traffic. Only checks are evidence of that, so a drain or
- * maintenance changes nothing. An instance that is SUSPECT or has not finished starting proves nothing.
+ * Canary analysis asks whether a release did harm, not who gets traffic. A failing check or a reported DOWN is evidence
+ * of that. An operator's override frees the canary's slot. An instance that is SUSPECT, starting or draining proves nothing.
  */
-function canaryResult({ health }: State, effectiveStatus: string | undefined) {
-  if (health === 'FAILING' || health === 'NEVER_PASSED') return 'failing';
-  return health === 'PASSING' && effectiveStatus !== 'STARTING' ? 'healthy' : 'unknown';
+function canaryResult({ status, health, override }: State) {
+  if (override) return 'left';
+  if (status !== 'UP') return status === 'DOWN' ? 'failing' : 'unknown';
+  if (health === 'FAILING') return 'failing';
+  return health === 'PASSING' ? 'running' : 'unknown';
 }
 
 const idOf = (position: number) => `127.0.0.${position + 1}`;
@@ -117,7 +119,7 @@ it('all readers agree on every state and mix of states, apart from their deliber
     for (const [position, state] of row.instances.entries()) {
       const stored = listed.find(({ id }) => id === idOf(position));
       expect(stored?.health, row.name).toBe(state.health.replace('NEVER_PASSED', 'FAILING'));
-      expect.soft(canary(service, idOf(position)), `canary: ${row.name}`).toBe(canaryResult(state, stored?.status));
+      expect.soft(canary(service, idOf(position)), `canary: ${row.name}`).toBe(canaryResult(state));
     }
     const usable = idsOf(row, isUsable);
     const balanced = idsOf(row, (state) => isUsable(state) || (isUp(state) && row.panic.includes(state.health)));

@@ -7,9 +7,8 @@ import { Roster } from '../../../src/client/balancing/roster.js';
 import { isUsable } from '../../../src/client/instance.js';
 import { DISCOVERY_KEY } from '../../../src/core/machine/znodes/discovery/paths.js';
 import { DnsResolver } from '../../../src/protocols/dns/resolver.js';
-import { EvidenceCollector } from '../../../src/server/config/canary/evidence.js';
+import { examine } from '../../../src/server/config/canary/consumer-health.js';
 import { ServiceIndex } from '../../../src/server/registry/service-index.js';
-import { ReleaseDriver } from '../../core/machine/release-builders.js';
 import { createWebhook } from '../../core/machine/webhook-builders.js';
 import { dataOf, queryFor, read } from '../../protocols/dns/zones.js';
 import { startMember } from '../../protocols/nacos/member.js';
@@ -55,8 +54,6 @@ export async function startReaders() {
   });
   onTestFinished(() => dns.stop());
   const zooKeeper = await Client.open(endpoint, { timeoutMs: 120_000 });
-  const driver = new ReleaseDriver();
-  const release = driver.release(driver.begin({ a: '1' }));
 
   const list = (service: string) => native.registry.listInstances(namespace, service);
   const get = async <Body>(path: string) =>
@@ -136,11 +133,9 @@ export async function startReaders() {
     },
     /** How canary analysis counts a consumer that is this instance. */
     canary(service: string, instance: string) {
-      const collector = new EvidenceCollector(release, '');
       const consumer = { name: instance, service: `${namespace}/${service}`, instance };
-      collector.add(replica.machine, { ...consumer, has: true, live: true, calls: 0, errors: 0 });
-      const { failing, unchecked } = collector.evidence.chosen;
-      return failing > 0 ? 'failing' : unchecked > 0 ? 'unknown' : 'healthy';
+      return examine(replica.machine, { id: 1 }, { ...consumer, has: true, live: true, calls: 0, errors: 0 }).health
+        .kind;
     },
   };
 }

@@ -61,7 +61,11 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
     };
     const error =
       checkTimeLimit(parts, target) ??
-      checkPublication(parts, publication, { needsNoReview: canRollBackUnreviewed(parts, target) }) ??
+      checkPublication(parts, publication, {
+        needsNoReview: canRollBackUnreviewed(parts, target),
+        // The version of an aborted release was never stable, so publishing it is no rollback.
+        skipsPolicy: target.release === undefined,
+      }) ??
       // A rollback ends an incident, so it may exceed a byte quota.
       demandOfPublication(parts, publication)?.check(OVERDRAFT_FACTOR);
     if (error !== undefined) return error;

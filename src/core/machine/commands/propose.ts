@@ -17,6 +17,7 @@ import { approvalsNeeded, isReady, signatureOf } from '../config/approvals.js';
 import { proposalEnded, proposalNotFound, proposedChanges, publishProposal } from '../config/proposing.js';
 import { checkPublication, growthOfPublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
+import { permissionsToBypass } from '../config/release-policy.js';
 import { checkRelease } from '../config/releasing.js';
 import { reviewNeedsUsers } from '../config/review.js';
 import { failure } from '../failure.js';
@@ -46,10 +47,11 @@ export const propose: CommandType<'propose', ProposeCommand> = {
     terms: JSON.parse(terms) as Terms,
     replaces,
   }),
-  missingPermission: (rights, command, { proposals }) =>
+  missingPermission: (rights, command, parts) =>
     [
       ...permissionsFor(command.terms.override ? 'override' : 'write', command),
-      ...permissionsFor('write', proposals.get(command.replaces)),
+      ...permissionsFor('write', parts.proposals.get(command.replaces)),
+      ...(command.terms.override ? permissionsToBypass(parts, command.changes) : []),
     ].find((each) => !rights.allows(each)),
   check(parts, command) {
     const superseded = parts.proposals.get(command.replaces);
@@ -95,9 +97,9 @@ function checkProposal(
 }
 
 function checkChanges(parts: Parts, command: ProposeCommand): ErrorResult | undefined {
-  const { plan, untilMs } = command.terms;
+  const { plan, untilMs, override } = command.terms;
   return (
-    checkPublication(parts, command, { needsNoReview: true }) ??
+    checkPublication(parts, command, { needsNoReview: true, rollout: plan, skipsPolicy: Boolean(override) }) ??
     (plan && checkRelease(parts, command)) ??
     (untilMs ? (checkUndoable(parts, command) ?? checkNotTemporary(parts, command)) : undefined)
   );

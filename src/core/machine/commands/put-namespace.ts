@@ -1,8 +1,11 @@
 import { since } from '../../../base/levels.js';
+import { limits } from '../../../base/limits.js';
 import { need } from '../../model/grant.js';
 import { type NamespaceSettings, namespaceKey } from '../../model/namespace-settings.js';
+import type { ReleasePolicy, ReleaseRules } from '../../model/release-policy.js';
 import { checkApprovals } from '../config/review.js';
 import { failure } from '../failure.js';
+import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType, isLive } from './command-type.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
@@ -10,19 +13,24 @@ export interface PutNamespaceCommand {
   readonly kind: 'putNamespace';
   readonly namespace: string;
   /** The settings to change. Omitted settings keep their values. */
-  readonly change: Partial<NamespaceSettings>;
+  readonly change: Partial<Omit<NamespaceSettings, 'policies'>>;
+  /** Replaces one release policy, or deletes it if `rules` is absent. */
+  readonly policy?: { readonly pattern: string; readonly rules?: ReleaseRules | undefined };
 }
 
 export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
   ...asJson,
   missingPermission: () => need.admin,
-  apply(parts, { namespace, change }) {
+  apply(parts, { namespace, change, policy }) {
     const { keys, rules, level } = parts;
-    if (level < levelFor(change))
+    if (level < (policy ? since.releaseEvidence : levelFor(change)))
       return failure('LEVEL_NOT_KNOWN', 'settings of namespaces need all members to know them');
     const error = change.approvals !== undefined && checkApprovals(parts, namespace, change.approvals);
     if (error) return error;
-    rules.write(namespaceKey(namespace), Buffer.from(JSON.stringify({ ...rules.settingsOf(namespace), ...change })));
+    const settings = { ...rules.settingsOf(namespace), ...change };
+    const policies = policy && withPolicy(settings.policies ?? [], namespace, policy);
+    if (policies && !Array.isArray(policies)) return policies;
+    rules.write(namespaceKey(namespace), Buffer.from(JSON.stringify(policies ? { ...settings, policies } : settings)));
     keys.commit();
     return { kind: 'configPublish', versions: [] };
   },
@@ -32,4 +40,21 @@ export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
 export function levelFor({ approvals, merge }: PutNamespaceCommand['change']): number {
   if (merge !== undefined) return since.springMerge;
   return approvals === undefined ? since.schemas : since.proposals;
+}
+
+function withPolicy(
+  policies: readonly ReleasePolicy[],
+  namespace: string,
+  { pattern, rules }: NonNullable<PutNamespaceCommand['policy']>,
+): ReleasePolicy[] | ErrorResult {
+  const others = policies.filter((each) => each.pattern !== pattern);
+  if (!rules)
+    return others.length < policies.length
+      ? others
+      : failure('POLICY_NOT_FOUND', `there is no release policy ${namespace}/${pattern}`, { namespace });
+  if (others.length >= limits.releasePolicies)
+    return failure('INVALID_FIELD', `${namespace} already has the maximum of ${others.length} release policies`, {
+      field: 'pattern',
+    });
+  return [...others, { ...rules, pattern }].sort((a, b) => (a.pattern < b.pattern ? -1 : 1));
 }

@@ -26,7 +26,9 @@ export const releaseBegin: CommandType<'releaseBegin', ReleaseBeginCommand> = {
   /** Starts a canary release. The release's id is the revision that this command creates. */
   apply(parts, command) {
     const error =
-      checkPublication(parts, command) ?? checkRelease(parts, command) ?? checkPublicationQuota(parts, command);
+      checkPublication(parts, command, { rollout: command.plan }) ??
+      checkRelease(parts, command) ??
+      checkPublicationQuota(parts, command);
     if (error !== undefined) return error;
     const versions = beginRelease(parts, command, command, command.plan);
     parts.keys.commit();

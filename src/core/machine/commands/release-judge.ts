@@ -5,6 +5,7 @@
  */
 import { MEMBER, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
+import { groupSample, withSample } from '../../model/analysis-history.js';
 import {
   type AnalysisResult,
   analysisResultKey,
@@ -93,7 +94,7 @@ function analyze(parts: Parts, release: Release, command: ReleaseJudgeCommand): 
 }
 
 function nextAnalysisResult(
-  { releases, clock, wallMs }: Parts,
+  { releases, clock, wallMs, level }: Parts,
   release: Release,
   evidence: Evidence,
   guard: AnalysisSettings,
@@ -102,7 +103,8 @@ function nextAnalysisResult(
   const timed = last?.movedAt === release.movedAt ? last : undefined;
   const baseline =
     release.pinned && evidence.baseline && keepBaseline(last?.baseline, evidence.baseline, currentStep(release));
-  const { verdict, why } = evaluate({ ...evidence, baseline }, guard);
+  const signals = level >= since.releaseEvidence ? evidence.signals : undefined;
+  const { verdict, why, unverified } = evaluate({ ...evidence, baseline, signals }, guard);
   const passedMs = timed?.verdict === verdict ? Math.min(clock - timed.clock, MAX_ANALYSIS_GAP_MS) : 0;
   return {
     round: (last?.round ?? 0) + 1,
@@ -117,6 +119,16 @@ function nextAnalysisResult(
     clock,
     atMs: wallMs,
     baseline,
+    unverified,
+    canaries: signals?.canaries,
+    history:
+      signals &&
+      withSample(last?.history ?? [], [
+        wallMs,
+        groupSample(evidence.chosen),
+        groupSample(evidence.rest),
+        signals.values,
+      ]),
   };
 }
 

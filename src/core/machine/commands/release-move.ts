@@ -2,6 +2,7 @@ import { need, type RequiredPermission } from '../../model/grant.js';
 import { currentStep, isOpen, type Pins, type Release } from '../../model/release.js';
 import type { Rights } from '../../model/rights.js';
 import { abort, advance, pause, promote } from '../config/release-moves.js';
+import { analysisRequired, permissionsToBypass } from '../config/release-policy.js';
 import { failure } from '../failure.js';
 import { checkPromotionQuota } from '../quotas/publication-quota.js';
 import type { ErrorResult } from '../types.js';
@@ -20,15 +21,20 @@ export interface ReleaseMoveCommand {
   readonly pins?: Pins | undefined;
   readonly author: string;
   readonly comment: string;
+  /** The reason for bypassing the release policy. */
+  readonly override?: string | undefined;
 }
 
 export const releaseMove: CommandType<'releaseMove', ReleaseMoveCommand> = {
   ...asJson,
-  apply(parts, { namespace, id, move, ifStep, limit, pins, author, comment }) {
+  apply(parts, { namespace, id, move, ifStep, limit, pins, author, comment, override }) {
     const release = parts.releases.get(namespace, id);
     if (!release) return releaseNotFound(namespace, id);
     const error = checkMove(release, ifStep) ?? (move === 'FINISH' ? checkPromotionQuota(parts, release) : undefined);
     if (error) return error;
+    const isForward = move === 'NEXT' || move === 'FINISH';
+    if (isForward && !override && parts.rules.policyOfRelease(release).requireSignal)
+      return analysisRequired(namespace);
     const mover = { movedBy: author, byGuard: false, why: comment };
     if (move === 'NEXT') advance(parts, release, { limit, pins }, mover);
     else if (move === 'FINISH') promote(parts, release, mover);
@@ -37,11 +43,13 @@ export const releaseMove: CommandType<'releaseMove', ReleaseMoveCommand> = {
     parts.keys.commit();
     return { kind: 'configPublish', versions: [] };
   },
-  missingPermission(rights, { namespace, id, move }, { releases }) {
-    const release = releases.get(namespace, id);
-    return release
-      ? missingForMove(rights, release, move)
-      : rights.missing(need.some(need.documents('write', namespace, '')));
+  missingPermission(rights, { namespace, id, move, override }, parts) {
+    const release = parts.releases.get(namespace, id);
+    if (!release) return rights.missing(need.some(need.documents('write', namespace, '')));
+    const bypassed = override ? release.versions.map(({ key }) => ({ namespace, key })) : [];
+    return (
+      missingForMove(rights, release, move) ?? permissionsToBypass(parts, bypassed).find((each) => !rights.allows(each))
+    );
   },
   growth: (_parts, { move }) => (move === 'BACK' || move === 'HOLD' ? 'none' : 'change'),
 };

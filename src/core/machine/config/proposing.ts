@@ -40,7 +40,12 @@ export function pendingPublication(parts: Parts, proposal: Proposal, remerged?: 
     again: proposal.again || isUndoing,
   };
   const error =
-    checkPublication(parts, publication, { stored: true, needsNoReview: true }) ??
+    checkPublication(parts, publication, {
+      stored: true,
+      needsNoReview: true,
+      rollout: proposal.terms.plan,
+      skipsPolicy: isUndoing || Boolean(proposal.terms.override),
+    }) ??
     (proposal.terms.plan && checkRelease(parts, publication));
   if (error?.reason !== 'RELEASE_RUNNING') return error?.message ?? publication;
   const { namespace, key, release } = error.metadata;

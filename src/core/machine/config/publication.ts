@@ -5,6 +5,7 @@ import { limits } from '../../../base/limits.js';
 import { configKey, fullName, historyKey } from '../../model/config-keys.js';
 import { layersKey } from '../../model/layers.js';
 import type { Publication, VersionLabel } from '../../model/publication.js';
+import type { Rollout } from '../../model/rollout.js';
 import { isSecret } from '../../model/secret.js';
 import { failure } from '../failure.js';
 import { memoryOfKey } from '../footprint.js';
@@ -15,6 +16,7 @@ import { checkKeptTypes } from './kept-types.js';
 import { checkNewLayers } from './layering.js';
 import { checkVersion, publish } from './publishing.js';
 import { abortReplaced, checkAgainstReleases } from './release-conflicts.js';
+import { checkPolicy } from './release-policy.js';
 import { checkReview } from './review.js';
 import { checkFresh, stale } from './staleness.js';
 
@@ -23,13 +25,17 @@ export interface CheckOptions {
   readonly stored?: boolean;
   /** Skips the review check, for a proposal (which counts its own approvals) or a rollback to a recent version. */
   readonly needsNoReview?: boolean;
+  /** Set if the publication starts a release. */
+  readonly rollout?: Rollout | undefined;
+  /** Skips the release policy, for a rollback or an emergency override. */
+  readonly skipsPolicy?: boolean;
 }
 
 /** Returns an error, or undefined if the publication can be written. */
 export function checkPublication(
   parts: Parts,
   publication: Publication,
-  { stored = false, needsNoReview = false }: CheckOptions = {},
+  { stored = false, needsNoReview = false, rollout, skipsPolicy = false }: CheckOptions = {},
 ): ErrorResult | undefined {
   return (
     checkNames(publication) ??
@@ -40,7 +46,8 @@ export function checkPublication(
     checkAgainstReleases(parts, publication) ??
     checkNewLayers(parts, publication) ??
     checkStaysEncrypted(parts, publication) ??
-    checkDeletions(parts, publication)
+    checkDeletions(parts, publication) ??
+    (skipsPolicy ? undefined : checkPolicy(parts, publication, rollout))
   );
 }
 

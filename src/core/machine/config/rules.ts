@@ -4,12 +4,14 @@
  */
 import { decodeJson } from '../../../base/bytes.js';
 import { type Key, NO_LEASE, type Revision, revision as revisionOf } from '../../../base/ids.js';
+import { closestMatch, covers } from '../../../base/key-pattern.js';
 import { RESERVED_ROOT } from '../../../base/ranges.js';
 import { type DocumentName, fullName, splitNamespace } from '../../model/config-keys.js';
-import { covers, SCHEMA_ROOT } from '../../model/config-schema.js';
+import { SCHEMA_ROOT } from '../../model/config-schema.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { LAYERS_ROOT, type Layer } from '../../model/layers.js';
 import { defaultNamespaceSettings, NAMESPACE_ROOT, type NamespaceSettings } from '../../model/namespace-settings.js';
+import { type ReleasePolicy, type ReleaseRules, strictest } from '../../model/release-policy.js';
 import type { KeySpace } from '../kv/key-space.js';
 
 export interface SchemaHead {
@@ -38,6 +40,20 @@ export class ConfigRules {
 
   settingsOf(namespace: string): NamespaceSettings {
     return this.namespaces.get(namespace)?.settings ?? defaultNamespaceSettings;
+  }
+
+  policyOf({ namespace, key }: DocumentName): ReleasePolicy | undefined {
+    const { policies } = this.settingsOf(namespace);
+    return policies && closestMatch(policies, key);
+  }
+
+  policyOfRelease({ namespace, versions }: { namespace: string; versions: readonly { key: string }[] }): ReleaseRules {
+    return strictest([...new Set(versions.flatMap(({ key }) => this.policyOf({ namespace, key }) ?? []))]);
+  }
+
+  /** Returns the revision of the policy that forbids deleting the document while it is in use, or 0 if none does. */
+  protectedSince(name: DocumentName): number {
+    return this.policyOf(name)?.protectInUse ? (this.namespaces.get(name.namespace)?.revision ?? 0) : 0;
   }
 
   /** Returns the namespace's schemas, sorted by pattern. */

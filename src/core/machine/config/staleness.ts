@@ -26,8 +26,9 @@ export function checkFresh(parts: Parts, publication: Publication, stored: boole
   if (changes.length === 0) return stale('the request that this one repeats is forgotten');
   if (preparedAt === parts.keys.revision) return undefined;
   for (const change of changes) {
-    if (!stored && change.content !== 'delete' && parts.rules.checkedSince(change) > preparedAt)
-      return stale(`the rules for ${fullName(change)} have changed meanwhile`);
+    const ruledSince =
+      change.content === 'delete' ? parts.rules.protectedSince(change) : parts.rules.checkedSince(change);
+    if (!stored && ruledSince > preparedAt) return stale(`the rules for ${fullName(change)} have changed meanwhile`);
     if (parts.rules.mergedAt(change) > preparedAt || hasSourceChanged(parts, change, changes, preparedAt))
       return stale(`the layers of ${fullName(change)}, or what builds on it, have changed meanwhile`);
   }

@@ -154,6 +154,15 @@ export function lastChangeIn(keys: KeySpace, { key, end }: Pick<KeysQuery, 'key'
   return last;
 }
 
+export function keysChangedIn(keys: KeySpace, { key, end }: Pick<KeysQuery, 'key' | 'end'>, after: number): Key[] {
+  const changed: Key[] = [];
+  eachKey(keys, key, end, (each, { modRevision }) => {
+    if (modRevision > after) changed.push(each);
+    return true;
+  });
+  return changed;
+}
+
 /** Visits the index entries of a range in key order. The range is empty if `end` sorts before `key`. */
 export function eachKey(
   keys: KeySpace,

@@ -129,6 +129,7 @@ class LongPoll implements DocumentWaiter {
       selects: equalTo(key),
       consumer: this.consumer,
       instances: this.context.links.lookupFor(programOf(httpClientOf(this.call))),
+      isPassive: true,
       cursor: undefined,
       rejection: kind === 'binary' ? rejectionOf(notText, 0) : undefined,
       ttlMs: limits.pollerTtlMs,

@@ -2,12 +2,13 @@
 
 import { asBuffer } from '../../../base/bytes.js';
 import { QuorateError } from '../../../base/errors.js';
+import { prefixOf } from '../../../base/key-pattern.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { schemaNotFound } from '../../../core/machine/commands/put-schema.js';
 import { asError } from '../../../core/machine/failure.js';
 import { current } from '../../../core/machine/kv/range-query.js';
-import { coveredBy, prefixOf, type SchemaName, schemaKey } from '../../../core/model/config-schema.js';
+import { coveredBy, type SchemaName, schemaKey } from '../../../core/model/config-schema.js';
 import { need } from '../../../core/model/grant.js';
 import { requiredPermissions, withKeptTypes } from '../../../core/model/publication.js';
 import { checkConfigKey, checkConfigPrefix, checkNamespace, checkRequestId } from '../../../core/model/validate.js';

@@ -56,7 +56,9 @@ function readAsConsumer(call: HttpCall, { namespace, key }: DocumentName, poll: 
   });
   // Track only GET requests as consumer polls, because a HEAD request does not deliver the document.
   const isTracked = call.request.method === 'GET';
-  const poller = isTracked ? call.pollers.track(call, poll) : undefined;
+  // A consumer may keep polling without an ETag while the document is missing.
+  const isFirst = poll.isFirst && call.machine.documents.currentVersion(namespace, key) > 0;
+  const poller = isTracked ? call.pollers.track(call, { ...poll, isFirst }) : undefined;
   if (isTracked && !poller)
     throw new QuorateError(
       'OVERLOADED',

@@ -57,6 +57,7 @@ export function pollRequestOf(
     consumer: consumerOf(identity.trim()),
     cursor: version === undefined ? undefined : { version },
     rejection: reason === null ? undefined : rejectionOf(reason, using),
+    isFirst: version === undefined && query.has('wait'),
     ttlMs: ttlOf(query.get('ttl')),
     isLeaving: flagOf(query, 'leaving'),
   };

@@ -3,8 +3,15 @@ import { currentStep, type Release } from '../../../core/model/release.js';
 import type { Access } from '../../../server/call/access.js';
 import type { OpenRelease } from '../../../wire/http/releases.js';
 import type { Input } from '../../../wire/http/routes.js';
-import { releaseService } from '../../../wire/proto/gen/quorate.js';
-import { moveNumbers, plainPreview, plainRelease, rolloutRequest } from '../../../wire/proto/plain-release.js';
+import { type PoliciesResponse, releaseService } from '../../../wire/proto/gen/quorate.js';
+import {
+  moveNumbers,
+  plainPolicies,
+  plainPreview,
+  plainRelease,
+  rolloutRequest,
+} from '../../../wire/proto/plain-release.js';
+import { onDeletePolicy, onListPolicies, onPutPolicy } from '../config/releases/policies.js';
 import { onPreviewRelease } from '../config/releases/preview.js';
 import { onGetRelease, onListReleases, readable, visibleExplanation } from '../config/releases/reads.js';
 import { onBeginRelease, onMoveRelease } from '../config/releases/releases.js';
@@ -61,7 +68,33 @@ export const releaseRoutes = {
     (input, call) => ({ ...input, id: idFrom(input), move: moveNumbers[input.move], author: authorOf(input, call) }),
     ({ release }) => plainRelease(release),
   ),
+  'GET /policies/{namespace}': native(
+    releaseService.listPolicies,
+    onListPolicies,
+    (input) => ({ ...input, read: readOf(input) }),
+    policiesJson,
+  ),
+  'PUT /policies/{namespace}/{pattern...}': native(
+    releaseService.putPolicy,
+    onPutPolicy,
+    ({ namespace, requestId, steps, conditions, ...policy }) => ({
+      namespace,
+      requestId,
+      policy: { ...rolloutRequest({ steps, conditions }), ...policy },
+    }),
+    policiesJson,
+  ),
+  'DELETE /policies/{namespace}/{pattern...}': native(
+    releaseService.deletePolicy,
+    onDeletePolicy,
+    (input) => input,
+    policiesJson,
+  ),
 } satisfies Partial<RouteHandlers>;
+
+function policiesJson(response: PoliciesResponse) {
+  return { policies: plainPolicies(response) };
+}
 
 function beginRequest(input: Input<'POST /releases/{namespace}'>, call: Access) {
   return { ...input, changes: changesFrom(input), rollout: rolloutRequest(input), author: authorOf(input, call) };

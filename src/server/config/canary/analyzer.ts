@@ -3,6 +3,7 @@
  * machine decides what to do with them.
  */
 
+import { present } from '../../../base/assert.js';
 import type { Boundary } from '../../../base/faults.js';
 import { MEMBER } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
@@ -21,13 +22,17 @@ import {
 import { needsRefill, select } from '../../../core/model/rollout.js';
 import type { Replica } from '../../../replica/types.js';
 import { CommandQueue } from '../../../replica/writes/command-queue.js';
+import { type ExaminedConsumer, examineAll } from './consumer-health.js';
 import type { ConsumerList, ConsumerSource } from './consumer-list.js';
-import { EvidenceCollector, forEachConsumer, groupsOf } from './evidence.js';
-import { isComplete, selectStep } from './plan.js';
+import { collectEvidence } from './evidence.js';
+import type { MetricSource } from './metrics/prometheus.js';
+import { Observations } from './observations.js';
+import { groupsOf, isComplete, selectStep } from './plan.js';
 
 export interface CanaryAnalyzerOptions {
   readonly replica: Pick<Replica, 'machine' | 'submit' | 'leadsSinceMs' | 'faults'>;
   readonly consumers: ConsumerSource;
+  readonly prometheus?: MetricSource | undefined;
   /** A monotonic clock and a Unix wall clock, both in milliseconds. */
   readonly clock: { now(): number; wall(): number };
   /** Called when an analysis result from this member has changed the release's step or state. */
@@ -51,6 +56,8 @@ export class CanaryAnalyzer {
   private readonly absent = new WeakMap<Release, ReadonlySet<number>>();
   /** For each release, the time since which one of its canaries has been unknown to every member. */
   private readonly missingSince = new WeakMap<Release, number>();
+  /** By release ID. */
+  private observations = new Map<number, Observations>();
   private dueAt = 0;
 
   constructor(private readonly options: CanaryAnalyzerOptions) {
@@ -75,6 +82,7 @@ export class CanaryAnalyzer {
 
   private async analyzeAll(): Promise<void> {
     const running = this.options.replica.machine.releases.open().filter(({ state }) => state === 'RUNNING');
+    this.observations = new Map(running.map(({ id }) => [id, this.observations.get(id) ?? new Observations()]));
     const waiting = running.values();
     const work = async (): Promise<void> => {
       for (const release of waiting)
@@ -84,20 +92,27 @@ export class CanaryAnalyzer {
   }
 
   private async analyze(release: Release): Promise<void> {
-    const { replica, consumers } = this.options;
+    const { replica, consumers, prometheus } = this.options;
     const { namespace, id, movedAt, guard, pinned } = release;
     const step = currentStep(release);
     const last = replica.machine.releases.analysisResultOf(release);
     const found = await consumers.followers(namespace, id, pinned && step);
-    const collector = new EvidenceCollector(release, this.doubt(found.silent));
-    await forEachConsumer(found.followers, (consumer) => collector.add(replica.machine, consumer));
-    const { evidence } = collector;
-    const more = await (pinned ? this.refill(release, found, evidence) : this.higherLimit(release, evidence));
+    const examined = await examineAll(replica, release, found.followers);
+    const { evidence, isObserved, mayGrow } = await collectEvidence(replica, {
+      release,
+      consumers: examined,
+      doubt: this.doubt(found.silent),
+      observations: present(this.observations.get(id), 'a running release is observed'),
+      prometheus,
+    });
+    const grow = () => (pinned ? this.refill(release, found, examined) : this.higherLimit(release, evidence));
+    const more = mayGrow || !guard ? await grow() : undefined;
     const refill = more && { ...more, hasCanaries: pinned && evidence.chosen.consumers > 0 };
     const command = { kind: 'releaseJudge', namespace, id, movedAt, round: last?.round ?? 0, ...refill } as const;
     if (guard) {
       const mayEnd = (last?.goodMs ?? 0) + MAX_ANALYSIS_GAP_MS >= (release.steps[step]?.forMs ?? 0);
-      const next = mayEnd ? await selectStep(replica, consumers, release, step + 1) : undefined;
+      const next =
+        mayEnd && isObserved && mayGrow ? await selectStep(replica, consumers, release, step + 1) : undefined;
       await this.propose({ ...command, evidence, nextLimit: next?.limit, nextPins: next?.pins });
     } else if (refill) await this.propose(command);
   }
@@ -119,7 +134,7 @@ export class CanaryAnalyzer {
    * Selects more canaries to restore a release step's target size, after canaries have left or consumers have been
    * added.
    */
-  private async refill(release: Release, found: ConsumerList, evidence: Evidence): Promise<Selection | undefined> {
+  private refill(release: Release, found: ConsumerList, examined: readonly ExaminedConsumer[]): Selection | undefined {
     const index = currentStep(release);
     const step = release.steps[index];
     const pinned = pinnedPlaces(release, index);
@@ -128,8 +143,8 @@ export class CanaryAnalyzer {
     // While consumers reconnect to other members, the canary count may be too low.
     const isEmpty = pinned.size === 0 && currentLimit(release) === NO_PLACE;
     if (!step || (!isEmpty && this.doubt(found.silent) !== '')) return undefined;
-    if (evidence.chosen.consumers > 0 && isFull(release)) return undefined;
-    const groups = await groupsOf(this.options.replica.machine, release, found.followers);
+    if (examined.some(({ has }) => has) && isFull(release)) return undefined;
+    const groups = groupsOf(examined);
     if (!needsRefill(step, groups)) return undefined;
     const selection = select(step, groups, pinned, isComplete(found));
     const removed = selection.pins?.removed ?? [];

@@ -82,10 +82,15 @@ export interface ReleaseConsumer extends Pick<Consumer, 'name' | 'service' | 'in
   readonly brokenMs?: number;
   /** The reason why the consumer rejected the release. */
   readonly refusal?: string;
-  /** True if the consumer polls, and has not been heard from since it was sent the release or since it hung up. */
+  /** True if the consumer has not confirmed the release that it was sent, or has hung up during a poll. */
   readonly isUnconfirmed?: boolean;
   /** True if the consumer's protocol can neither reject a version nor report errors. */
   readonly isPassive?: boolean;
+  readonly isPolling?: boolean;
+  /** How often it has recently restarted without shutting down in order. */
+  readonly restarts?: number;
+  /** Services that it seems to belong to, although its instance is unknown. */
+  readonly services?: readonly string[];
 }
 
 /** Consumer details that are collected only for releases that record their canaries individually (`Release.pinned`). */
@@ -118,6 +123,19 @@ export interface WatchRow extends Omit<ReleaseConsumer, 'live' | 'brokenMs'> {
   readonly poll?: PollStamp;
 }
 
+/** A row before its member has linked it to instances. */
+export interface LocalRow extends WatchRow {
+  readonly origin: { readonly address: string; readonly app?: string | undefined; readonly node?: string | undefined };
+}
+
+/** The adapters of passive consumers describe the program in labels. Other consumers' labels could mean anything. */
+export function originOf({ labels }: Consumer, address: string, isPassive: boolean): LocalRow['origin'] {
+  if (!isPassive) return { address };
+  return labels.app === undefined
+    ? { address: labels.address ?? address, node: labels.node }
+    : { address: labels.ip ?? address, app: labels.app };
+}
+
 /** One row more than the limit signals that the list is truncated. */
 const maxRows = limits.consumersPerRelease + 1;
 const noCalls: CallCounts = { calls: 0, errors: 0 };
@@ -144,8 +162,8 @@ export function localRanks(
   return { places: [...places], samples: [...samples].map(([service, instance]) => ({ service, instance })) };
 }
 
-export function localCandidates(subscriptions: Subscriptions, { namespace, keys, salt, step }: RanksQuery): WatchRow[] {
-  const rows: WatchRow[] = [];
+export function localCandidates(subscriptions: Subscriptions, { namespace, keys, salt, step }: RanksQuery): LocalRow[] {
+  const rows: LocalRow[] = [];
   for (const subscription of [...subscriptions].filter(isDocumentSubscription)) {
     const { consumer, selects, reports } = subscription.subject;
     if (!consumer || subscription.subject.namespace !== namespace || reports?.leaving) continue;
@@ -153,7 +171,8 @@ export function localCandidates(subscriptions: Subscriptions, { namespace, keys,
     const place = rankOf(salt, consumer, step.by, true);
     if (place === undefined) continue;
     const row = { ...identityOf(subscription, consumer), ...clientOf(subscription, consumer), place };
-    if (rows.push({ ...row, has: false, leaving: false, ...noCalls }) === maxRows) break;
+    const counts = reports?.countsFrom(0, subscriptions.now()) ?? noCalls;
+    if (rows.push({ ...row, has: false, leaving: false, ...counts }) === maxRows) break;
   }
   return rows;
 }
@@ -162,10 +181,10 @@ export function localCandidates(subscriptions: Subscriptions, { namespace, keys,
  * Returns a row for each watch of a release's documents on this member.
  * @param step see ConsumerSource.followers
  */
-export function localWatches(subscriptions: Subscriptions, release: Release, step?: number): WatchRow[] {
+export function localWatches(subscriptions: Subscriptions, release: Release, step?: number): LocalRow[] {
   const nowMs = subscriptions.now();
   const rankInStep = step === undefined ? undefined : ranksIn(release, step);
-  const rows: WatchRow[] = [];
+  const rows: LocalRow[] = [];
   for (const subscription of [...subscriptions, ...subscriptions.ended].filter(isDocumentSubscription)) {
     const { subject, end } = subscription;
     const { consumer, reports } = subject;
@@ -199,9 +218,10 @@ export function ranksIn(release: Release, index: number): (consumer: Consumer, i
   };
 }
 
-function identityOf({ name: watch }: Subscription, consumer: Consumer) {
+function identityOf({ name: watch, address, subject }: Subscription<Documents>, consumer: Consumer) {
   const name = consumerName(consumer);
-  return { watch: watch || name, name, service: consumer.service, instance: consumer.instance };
+  const origin = originOf(consumer, address, subject.instances !== undefined);
+  return { watch: watch || name, name, origin, service: consumer.service, instance: consumer.instance };
 }
 
 function clientOf({ name, address, end, subject }: Subscription<Documents>, consumer: Consumer) {
@@ -221,7 +241,7 @@ function rowOf(
   release: Release,
   entered: number,
   nowMs: number,
-): WatchRow {
+): LocalRow {
   const { position, end } = subscription;
   const { reports } = subscription.subject;
   const has = position.lastChange >= entered;
@@ -229,6 +249,7 @@ function rowOf(
   return {
     ...identityOf(subscription, consumer),
     has,
+    isUnconfirmed: (has && !end && reports && reports.revision < entered) || undefined,
     refusal: heldBack.find((held) => release.versions.some(({ key }) => key === held.key))?.reason,
     endedMs: end && Math.round(nowMs - end.atMs),
     leaving: reports?.leaving ?? false,
@@ -272,6 +293,9 @@ function mergeConsumer(rows: readonly [WatchRow, ...WatchRow[]]): ReleaseConsume
     refusal: rows.find(({ refusal }) => refusal !== undefined)?.refusal,
     isUnconfirmed: rows.some(({ isUnconfirmed }) => isUnconfirmed) || undefined,
     isPassive: rows.every(({ isPassive }) => isPassive) || undefined,
+    isPolling: rows.every(({ poll }) => poll) || undefined,
+    restarts: restartsOf(rows),
+    services: [...new Set(rows.flatMap(({ services }) => services ?? []))],
     ...sumOfCounts(rows),
     place,
     enteredAt,
@@ -280,4 +304,13 @@ function mergeConsumer(rows: readonly [WatchRow, ...WatchRow[]]): ReleaseConsume
     instances: [...new Map(instances.map((each) => [`${each.service}/${each.instance}`, each])).values()],
     before: sumOfCounts(rows.flatMap(({ before }) => before ?? [])),
   };
+}
+
+/** The watches of one process break together, so breaks count once if they are less than a quarter of a second apart. */
+function restartsOf(newestFirst: readonly WatchRow[]): number {
+  const breaks = newestFirst.flatMap(({ leaving, poll, endedMs = limits.crashLoopMs }) =>
+    leaving || poll || endedMs >= limits.crashLoopMs ? [] : endedMs,
+  );
+  const separate = breaks.filter((ms, at) => at === 0 || ms - (breaks[at - 1] ?? 0) >= 250);
+  return newestFirst.reduce((most, { restarts = 0 }) => Math.max(most, restarts), separate.length);
 }

@@ -5,7 +5,6 @@ import { QuorateError } from '../../../base/errors.js';
 import { since } from '../../../base/levels.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { DocumentName } from '../../../core/model/config-keys.js';
-import type { ConsumerInstance } from '../../../core/model/consumer.js';
 import {
   type Admission,
   attributesUsedBy,
@@ -16,13 +15,12 @@ import {
   type Selection,
   type Step,
 } from '../../../core/model/release.js';
-import { limitFor, type ReleasePlan, type Rollout, select } from '../../../core/model/rollout.js';
+import { type Group, limitFor, type ReleasePlan, type Rollout, select } from '../../../core/model/rollout.js';
 import { featureLevelError } from '../../call/level.js';
+import { type ExaminedConsumer, examineAll, recordsOf } from './consumer-health.js';
 import type { CandidateSource, ConsumerSource, Coverage, ReleaseConsumer } from './consumer-list.js';
-import { forEachConsumer, groupsOf, instanceOf, minStepMs } from './evidence.js';
-
-/** Installing a Raft snapshot replaces the state machine, so it is looked up on each use. */
-type Host = { readonly machine: StateMachine };
+import type { MachineHost } from './in-turns.js';
+import { minStepMs } from './instance-signal.js';
 
 export interface Planned {
   readonly plan: ReleasePlan;
@@ -38,6 +36,8 @@ export interface Planned {
 
 export interface PlannedStep {
   readonly audience: readonly ReleaseConsumer[];
+  /** The part of the audience that has no health signal of its own. */
+  readonly unverified: readonly ExaminedConsumer[];
   /** The consumers that match the step's filters and receive the release in this step. */
   readonly added: readonly ReleaseConsumer[];
   /**
@@ -49,7 +49,7 @@ export interface PlannedStep {
 
 /** @throws QuorateError INVALID_FIELD if a step is too short for a health check to fail; LEVEL_NOT_KNOWN */
 export async function planRelease(
-  host: Host,
+  host: MachineHost,
   consumers: CandidateSource,
   documents: readonly DocumentName[],
   { steps, guard }: Rollout,
@@ -62,7 +62,7 @@ export async function planRelease(
   if (host.machine.level < since.canaryAccuracy)
     return planByLimits(host, consumers, namespace, keys, { steps, guard });
   const salt = saltOf(host.machine, namespace, documents);
-  const draft = { id: host.machine.revision + 1, pinned: true } as const;
+  const draft = { id: host.machine.revision + 1 };
   const query = async (step: Step) => ({ step, ...(await consumers.candidates({ namespace, keys, salt, step })) });
   const found = await Promise.all(steps.map(query));
   const admissions: Admission[] = [];
@@ -70,12 +70,10 @@ export async function planRelease(
   const reached = new Set<string>();
   const isReached = (consumer: ReleaseConsumer) => processesOf([consumer]).some((process) => reached.has(process));
   for (const [index, { step, followers, ...coverage }] of found.entries()) {
-    if (guard)
-      await forEachConsumer(followers, (each) =>
-        checkDuration(host.machine, step, [each, ...(each.instances ?? [])], index),
-      );
     const audience = followers.map((each) => (isReached(each) ? { ...each, enteredAt: draft.id } : each));
-    const groups = await groupsOf(host.machine, draft, audience);
+    const examined = await examineAll(host, draft, audience);
+    if (guard) for (const each of examined) checkDuration(step, index, each.services.join(' or '), each.minStepMs);
+    const groups = groupsOf(examined);
     const selection = select(step, groups, pinnedPlaces({ steps, admissions }, index), isComplete(coverage));
     admissions.push({ ...selection, step: index, revision: draft.id });
     const pins = new Set(selection.pins?.added);
@@ -86,6 +84,7 @@ export async function planRelease(
     const all = processesOf(followers);
     planned.push({
       audience: followers,
+      unverified: examined.filter(({ hasSignal }) => !hasSignal),
       added,
       chosen: all.filter((each) => reached.has(each)).length,
       of: all.length,
@@ -115,7 +114,7 @@ function saltOf(machine: StateMachine, namespace: string, documents: readonly Do
  * hash is below a threshold.
  */
 async function planByLimits(
-  host: Host,
+  host: MachineHost,
   consumers: ConsumerSource,
   namespace: string,
   keys: readonly string[],
@@ -125,7 +124,10 @@ async function planByLimits(
   const query = async (step: Step) => ({ step, ...(await consumers.places({ namespace, keys, salt, step })) });
   const found = await Promise.all((rollout.guard ? rollout.steps : rollout.steps.slice(0, 1)).map(query));
   if (rollout.guard)
-    for (const [i, { step, samples }] of found.entries()) checkDuration(host.machine, step, samples, i);
+    for (const [i, { step, samples }] of found.entries())
+      for (const sample of samples)
+        for (const record of recordsOf(host.machine, sample))
+          checkDuration(step, i, sample.service, minStepMs(host.machine, record));
   const { step, places, tooMany, silent } = present(found[0], 'a release has at least one step');
   const limit = limitFor(step, places, tooMany);
   const chosen = places.filter((place) => place <= limit).length;
@@ -137,7 +139,7 @@ async function planByLimits(
  * @param index the zero-based step index; past the last step, no consumers are selected
  */
 export async function selectStep(
-  host: Host,
+  host: MachineHost,
   consumers: ConsumerSource,
   release: Release,
   index: number,
@@ -150,8 +152,27 @@ export async function selectStep(
     return { limit: limitFor(step, places, tooMany) };
   }
   const { followers, ...coverage } = await consumers.followers(namespace, id, index);
-  const groups = await groupsOf(host.machine, release, followers);
+  const groups = groupsOf(await examineAll(host, release, followers));
   return select(step, groups, pinnedPlaces(release, index), isComplete(coverage));
+}
+
+/**
+ * Returns the consumer groups that a release step can select as canaries. A crashed canary is not replaced, or a bad
+ * release would spread to the next consumer.
+ */
+export function groupsOf(consumers: readonly ExaminedConsumer[]): Group[] {
+  const groups = new Map<number, Group>();
+  for (const { place, enteredAt, live, health, hasSignal } of consumers) {
+    if (place === undefined || !(live || enteredAt !== undefined)) continue;
+    const known = groups.get(place);
+    groups.set(place, {
+      place,
+      admitted: known?.admitted || enteredAt !== undefined,
+      failing: known?.failing || health.kind !== 'running',
+      unverified: (known?.unverified ?? true) && !hasSignal,
+    });
+  }
+  return [...groups.values()];
 }
 
 export function isComplete({ tooMany, silent }: Coverage): boolean {
@@ -171,20 +192,11 @@ export function keysWithDependents(
   return [...keys];
 }
 
-function checkDuration(
-  machine: StateMachine,
-  { forMs }: Step,
-  samples: readonly ConsumerInstance[],
-  index: number,
-): void {
-  const field = `steps[${index}]`;
-  for (const sample of samples) {
-    const instance = instanceOf(machine, sample);
-    const minMs = instance ? minStepMs(machine, instance) : 0;
-    if (forMs >= minMs) continue;
-    const text =
-      `${field} lasts ${forMs / 1_000} s, too short for a health check of ${sample.service} to fail; ` +
-      `use at least ${minMs / 1_000} s`;
-    throw new QuorateError('INVALID_FIELD', text, { field });
-  }
+function checkDuration({ forMs, bake }: Step, index: number, service: string, minMs: number): void {
+  if (forMs >= minMs) return;
+  const field = bake ? 'bake_ms' : `steps[${index}]`;
+  const text =
+    `${field} lasts ${forMs / 1_000} s, too short for a health check of ${service} to fail; ` +
+    `use at least ${minMs / 1_000} s`;
+  throw new QuorateError('INVALID_FIELD', text, { field });
 }

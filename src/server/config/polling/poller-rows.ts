@@ -6,7 +6,7 @@ import { inAudience, type Release } from '../../../core/model/release.js';
 import type { Replica } from '../../../replica/types.js';
 import type { ConsumerState } from '../../../wire/proto/gen/quorate.js';
 import { shownReason, type UptakeQuery, versionFinder } from '../adoption.js';
-import { type RanksQuery, ranksIn, type WatchRow } from '../canary/consumer-list.js';
+import { type LocalRow, originOf, type RanksQuery, ranksIn } from '../canary/consumer-list.js';
 import { enteredAt, rankOf } from '../canary/rank.js';
 import { concerns, type DocumentReadScope, type ServedVersion, servedFinder } from '../canary/served-version.js';
 import type { PollRow, PollStamp } from './latest-polls.js';
@@ -88,7 +88,7 @@ export function listedScopes(pollers: Pollers): DocumentReadScope[] {
  * Returns the polling consumers that are eligible for a step of a release that has not started, as localCandidates does
  * for watches.
  */
-export function pollerCandidates(pollers: Pollers, { namespace, keys, salt, step }: RanksQuery): WatchRow[] {
+export function pollerCandidates(pollers: Pollers, { namespace, keys, salt, step }: RanksQuery): LocalRow[] {
   const nowMs = pollers.now();
   return [...pollers].flatMap((poller) => {
     const { request } = poller;
@@ -100,7 +100,7 @@ export function pollerCandidates(pollers: Pollers, { namespace, keys, salt, step
 }
 
 /** Returns a row for each polling consumer of a release's documents, as localWatches does for watches. */
-export function pollerWatches(pollers: Pollers, release: Release, step?: number): WatchRow[] {
+export function pollerWatches(pollers: Pollers, release: Release, step?: number): LocalRow[] {
   const nowMs = pollers.now();
   const rankInStep = step === undefined ? undefined : ranksIn(release, step);
   return [...pollers].flatMap((poller) => {
@@ -126,6 +126,7 @@ export function pollerWatches(pollers: Pollers, release: Release, step?: number)
       // Treat a consumer that stopped polling before it received the release as a graceful exit, because the release
       // cannot have crashed it.
       leaving: isLeaving || (!isListed && !has),
+      restarts: poller.restartsSince(entered ?? release.id, nowMs),
       isUnconfirmed: has && isListed && (!hasProcessed || poller.hasHungUp),
       place: rankInStep?.(consumer, entered !== undefined),
       enteredAt: rankInStep && entered,
@@ -134,7 +135,7 @@ export function pollerWatches(pollers: Pollers, release: Release, step?: number)
 }
 
 function commonFields(poller: Poller, nowMs: number) {
-  const { consumer } = poller.request;
+  const { consumer, isPassive } = poller.request;
   return {
     watch: poller.id,
     poll: stampOf(poller, nowMs),
@@ -142,7 +143,8 @@ function commonFields(poller: Poller, nowMs: number) {
     service: consumer.service,
     instance: consumer.instance,
     instances: poller.request.instances?.(),
-    isPassive: poller.request.instances && true,
+    isPassive,
+    origin: originOf(consumer, poller.address, isPassive === true),
     processes: poller.isListed(nowMs) ? [processOf(poller)] : [],
     calls: 0,
     errors: 0,

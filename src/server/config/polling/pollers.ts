@@ -30,6 +30,10 @@ export interface PollRequest extends DocumentReadScope {
   readonly ttlMs: number;
   /** True if this is the consumer's last poll. */
   readonly isLeaving?: boolean;
+  /** True if only a process that has just started sends such a poll. */
+  readonly isFirst?: boolean;
+  /** True if the protocol can neither reject a version nor announce a shutdown. */
+  readonly isPassive?: true;
   /** Looks up the service instances whose health counts as the consumer's in canary analysis. */
   readonly instances?: () => readonly ConsumerInstance[];
 }
@@ -54,6 +58,7 @@ export class Poller {
   endedAtMs = 0;
   address = '';
   bytes = 0;
+  private restarts: readonly { readonly revision: number; readonly atMs: number }[] = [];
 
   /** @param id identifies the poller, and is the same on every member */
   constructor(
@@ -68,6 +73,16 @@ export class Poller {
   deliver(cursor: Cursor, isApplied = false): void {
     this.received = cursor;
     if (isApplied) this.processed = cursor;
+  }
+
+  /** Workers that share a name start together, so starts within a second count once. */
+  onRestart(revision: number, atMs: number): void {
+    if (this.restarts.some((each) => atMs - each.atMs < 1_000)) return;
+    this.restarts = [...this.restarts, { revision, atMs }].slice(-limits.crashLoopRestarts);
+  }
+
+  restartsSince(revision: number, nowMs: number): number {
+    return this.restarts.filter((each) => each.revision >= revision && nowMs - each.atMs < limits.crashLoopMs).length;
   }
 
   idleMs(nowMs: number): number {
@@ -119,6 +134,8 @@ export class Pollers implements Iterable<Poller> {
     }
     this.bytes += bytes - poller.bytes;
     this.byId.set(id, poller);
+    if (request.isFirst && poller.received && poller.openPolls === 0 && !poller.request.isLeaving)
+      poller.onRestart(this.host.machine.revision, this.now());
     poller.bytes = bytes;
     poller.request = request;
     poller.address = origin.address;

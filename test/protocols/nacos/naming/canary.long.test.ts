@@ -63,7 +63,10 @@ async function fleet() {
 it("rolls a release back when the canary's health check fails, and warns if there is none", async () => {
   const { config, addCheck, release, setHealth } = await fleet();
   const preview = () => config.releases.preview([{ name: document, put: 'canary' }], plan);
-  expect(warningsOf(await preview())).toEqual([expect.stringContaining('no health check covers 4 Nacos')]);
+  expect(warningsOf(await preview())).toEqual([
+    expect.stringContaining('unverified for 4 consumers'),
+    expect.stringContaining('quorate service set default/web --check'),
+  ]);
   await addCheck();
   expect(warningsOf(await preview())).toEqual([]);
   const { canary, analyze } = await release();

@@ -1,8 +1,8 @@
 /** The namespaces and keys that `config diff` and `config copy` work on. */
 import { Argument } from 'commander';
 import { QuorateError } from '../../../../base/errors.js';
+import { covers } from '../../../../base/key-pattern.js';
 import type { Comparison, ConfigClient, LayerMode } from '../../../../client/index.js';
-import { covers } from '../../../../core/model/config-schema.js';
 import { CommandError, CommandExit } from '../../../exit-codes.js';
 import type { DocumentName } from '../../../parse.js';
 import type { Terminal } from '../../../terminal.js';

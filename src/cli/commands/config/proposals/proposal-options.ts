@@ -30,7 +30,7 @@ export function addScheduleOptions(command: Command): Command {
       term('--at <time>', 'schedule the change: "2027-03-01 09:00 Europe/Paris", RFC 3339 with an offset, or +90m'),
     )
     .addOption(term('--until <time>', 'make the change temporary: restore the previous content at this time'))
-    .addOption(term('--override <reason>', 'bypass the approvals that the namespace requires, and record this reason'));
+    .addOption(term('--override <reason>', 'bypass required approvals and the release policy, and record this reason'));
 }
 
 function nonEmpty(text: string): string {

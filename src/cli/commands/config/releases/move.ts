@@ -1,6 +1,6 @@
 /** `config advance`, `promote`, `abort` and `pause`. */
-import { Argument, type Command } from 'commander';
-import type { ReleaseMove } from '../../../../client/index.js';
+import { Argument, type Command, Option } from 'commander';
+import type { MoveReleaseOptions, ReleaseMove } from '../../../../client/index.js';
 import { callCommand } from '../../../call.js';
 import { CommandError, CommandExit } from '../../../exit-codes.js';
 import { type DocumentName, documentName, positive } from '../../../parse.js';
@@ -22,8 +22,14 @@ export function moveCommand(move: ReleaseMove): (terminal: Terminal) => Command 
     addAuthorOptions(callCommand(name, description))
       .addArgument(new Argument('<document>', 'namespace/key of any document in the release').argParser(documentName))
       .option('--if-step <n>', 'apply only if the release is at this step', positive)
+      .addOption(
+        new Option(
+          '--override <reason>',
+          'bypass a release policy that requires a health signal, and record this reason',
+        ).hideHelp(move === 'BACK' || move === 'HOLD'),
+      )
       .addHelpText('after', `\nExample:\n  quorate config ${name} prod/web/limits.json`)
-      .action(({ namespace, key }: DocumentName, options: ChangeOptions & { ifStep?: number }, self: Command) =>
+      .action(({ namespace, key }: DocumentName, options: ChangeOptions & MoveReleaseOptions, self: Command) =>
         withClient(self, terminal, async ({ client, currentUser, printResult }) => {
           const { releases } = client.config;
           // Find the document's newest release even if it has ended, so that the server's error can explain how it
@@ -33,6 +39,7 @@ export function moveCommand(move: ReleaseMove): (terminal: Terminal) => Command 
           const moved = await releases.move(newest, move, {
             ...(await changeOptions(options, currentUser)),
             ifStep: options.ifStep,
+            override: options.override,
           });
           printResult(moved, () => releaseLine(moved));
         }),

@@ -15,12 +15,14 @@ function stepLines({ step, chosen, of, consumers, unlisted }: StepPreview, index
   const names = consumers.map(({ name, processes }) => name + (processes > 1 ? ` (${processes} processes)` : ''));
   if (unlisted > 0) names.push(`${unlisted} not listed`);
   return [
-    `step ${index + 1}, to ${formatStepSize(step)}: ${chosen} of ${of} ${of === 1 ? 'process' : 'processes'}`,
+    `step ${index + 1}, ${step.bake ? 'baking on' : 'to'} ${formatStepSize(step)}: ${chosen} of ${of} ${of === 1 ? 'process' : 'processes'}`,
     ...(names.length > 0 ? names : ['no additional consumers']).map((name) => `  ${escapeControls(name)}`),
   ];
 }
 
-export function warningsOf({ steps: [first], shared, unmonitored, withheld }: ReleasePreview): string[] {
+export function warningsOf(preview: ReleasePreview): string[] {
+  const { steps, shared, missingSignals, unverified, unmonitored, withheld } = preview;
+  const [first] = steps;
   const warnings = shared.slice(0, maxWarnings).map(sharedText);
   if (shared.length > maxWarnings) warnings.push(`${shared.length - maxWarnings} more consumer names are shared`);
   if (withheld > 0)
@@ -35,9 +37,12 @@ export function warningsOf({ steps: [first], shared, unmonitored, withheld }: Re
   )
     warnings.push(`the first step reaches all ${first.of} processes of its audience`);
   else if (first?.of === 0) warnings.push('no consumer matches the first step, so the release waits until one does');
-  if (unmonitored > 0)
+  // A member that runs 0.3.0 reports only `unmonitored`.
+  const blind = Math.max(unverified, unmonitored);
+  if (blind > 0)
     warnings.push(
-      `no health check covers ${unmonitored} Nacos or Apollo ${unmonitored === 1 ? 'consumer' : 'consumers'}, so canary analysis detects only crashes there: add one with "quorate service set SERVICE --check …"`,
+      `the release is unverified for ${counted(blind, 'consumer')} without a health signal: it advances on time, unless one rejects it, crashes or reports DOWN. Add a health check or a --condition`,
+      ...missingSignals,
     );
   return warnings.map((text) => `warning: ${escapeControls(text)}`);
 }

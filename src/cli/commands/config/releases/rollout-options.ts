@@ -13,11 +13,14 @@ export interface StepOptions {
   readonly service?: readonly string[];
   readonly where?: readonly string[];
   readonly by?: string;
+  readonly condition?: readonly string[];
+  readonly bake?: number;
   readonly byHand?: boolean;
   readonly acceptRefusals?: number;
 }
 
-export function addRolloutOptions(command: Command): Command {
+/** Adds the options that a release policy has too. */
+export function addStepOptions(command: Command): Command {
   return command
     .option(
       '--to <share>',
@@ -32,6 +35,20 @@ export function addRolloutOptions(command: Command): Command {
       conditions,
     )
     .option('--by <label>', 'select consumers in groups that share this label, or the same zone, version or instance')
+    .option(
+      '--condition <promql>',
+      "roll back unless this PromQL query meets its threshold, as in 'max(queue_length) < 100' (repeatable)",
+      (text: string, previous: readonly string[] = []) => [...previous, text],
+    )
+    .option(
+      '--bake <duration>',
+      'after the last step, keep analyzing all consumers for this long before the promotion',
+      duration,
+    );
+}
+
+export function addRolloutOptions(command: Command): Command {
+  return addStepOptions(command)
     .addOption(
       new RenamedOption(
         '--accept-rejections <n>',
@@ -44,12 +61,17 @@ export function addRolloutOptions(command: Command): Command {
         '--manual',
         '--by-hand',
         'disable canary analysis; control the release with "config advance", "promote" and "abort"',
-      ).conflicts(['for', 'acceptRefusals']),
+      ).conflicts(['for', 'acceptRefusals', 'condition', 'bake']),
     );
 }
 
-export function hasRollout({ to, for: forMs, service, where, by, byHand, acceptRefusals }: StepOptions): boolean {
-  return (to ?? forMs ?? service ?? where ?? by ?? byHand ?? acceptRefusals) !== undefined;
+export function hasSteps({ to, for: forMs, service, where, by }: StepOptions): boolean {
+  return (to ?? forMs ?? service ?? where ?? by) !== undefined;
+}
+
+export function hasRollout(options: StepOptions): boolean {
+  const { byHand, acceptRefusals, condition, bake } = options;
+  return hasSteps(options) || (byHand ?? acceptRefusals ?? condition ?? bake) !== undefined;
 }
 
 export function rolloutOptions(options: StepOptions): RolloutOptions {
@@ -63,6 +85,9 @@ export function rolloutOptions(options: StepOptions): RolloutOptions {
   } = options;
   return {
     steps: to.map((step) => ({ ...step, services, expressions, by, forMs: options.for })),
+    preferPolicySteps: !options.to,
+    conditions: options.condition,
+    bakeMs: options.bake,
     byHand,
     acceptRefusals,
   };
@@ -78,6 +103,9 @@ const flagNames: readonly (readonly [field: RegExp, flag: string])[] = [
   [/^steps\[\d+\] must last/, '--for must be'],
   [/^steps\[\d+\] lasts/, '--for is'],
   [/^steps(?= has \d+ entries)/, '--to'],
+  [/^bake_ms must last/, '--bake must be'],
+  [/^bake_ms lasts/, '--bake is'],
+  [/^conditions(?:\[\d+\])?(?= (?:must|has|is|needs) )/, '--condition'],
 ];
 
 /** Rethrows an error. If it is about a field of a release step, the message names the flag that set the field. */

@@ -34,7 +34,7 @@ export function releaseCommand(terminal: Terminal): Command {
       'after',
       `
 After the last step, the release is promoted to the stable version. The content type is unchanged unless you
-specify one.
+specify one. A release policy ("config policy list") can replace the default steps, and add conditions and bake time.
 --where and --service only narrow the candidates: add --to 100% to reach all matching consumers. To start a
 release at a scheduled time or after approval, use "config propose --to".
 

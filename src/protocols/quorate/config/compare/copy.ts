@@ -8,18 +8,17 @@ import { checkConfigKey, checkNotNegative, invalidField } from '../../../../core
 import { readBarrier, runAsync, waitForLevel } from '../../../../server/call/async-call.js';
 import { headerOf } from '../../../../server/call/header.js';
 import type { UnaryCall } from '../../../../server/call/unary-call.js';
-import { planRelease } from '../../../../server/config/canary/plan.js';
 import { type Direction, permissionsToCopy } from '../../../../server/config/compare/copied-content.js';
 import { copyRequest } from '../../../../server/config/compare/copy.js';
 import { dryRun } from '../../../../server/config/dry-run.js';
 import { type ChangeCommand, publish } from '../../../../server/config/publish.js';
-import { clusterConsumers } from '../../../../server/peer-query/cluster-consumers.js';
 import type { CopyRequest, CopyResponseIn } from '../../../../wire/proto/gen/quorate.js';
 import { replyToPublisher, requireWait } from '../consumers.js';
 import { proposalMessage } from '../proposals/message.js';
 import { proposalOf } from '../proposals/reads.js';
 import { noTerms, proposalCommand } from '../proposals/writes.js';
 import { checkCount, checkDistinct, checkProvenance, labelOf } from '../publish.js';
+import { planRequested } from '../releases/plan-request.js';
 import { releaseMessage, requireRelease } from '../releases/reads.js';
 import { rolloutOf } from '../releases/rollout.js';
 import { directionOf } from './direction.js';
@@ -94,7 +93,7 @@ async function copyCommand(
   }
   const publication = { changes, preconditions, ...labelOf(provenance), ...forceFlagsOf(request) };
   if (!rollout) return { kind: 'configPublish', ...publication };
-  const { plan } = await planRelease(call, clusterConsumers(call.replica), changes, rollout);
+  const { plan } = await planRequested(call, changes, request.rollout);
   return { kind: 'releaseBegin', ...publication, plan };
 }
 

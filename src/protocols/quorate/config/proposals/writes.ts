@@ -14,14 +14,14 @@ import { isSecret } from '../../../../core/model/secret.js';
 import { checkLabel, checkRange, checkRequestId, invalidField, shown } from '../../../../core/model/validate.js';
 import type { Access } from '../../../../server/call/access.js';
 import { readBarrier, runAsync, waitForLevel } from '../../../../server/call/async-call.js';
-import { planRelease } from '../../../../server/config/canary/plan.js';
+import { checkProposedDeletions } from '../../../../server/config/in-use.js';
 import { publish, tryApply } from '../../../../server/config/publish.js';
 import { asRequested, type RequestedChange } from '../../../../server/config/publish-request.js';
 import { remerge } from '../../../../server/config/remerge.js';
-import { clusterConsumers } from '../../../../server/peer-query/cluster-consumers.js';
 import type { ApproveRequest, ProposeRequest, WithdrawRequest } from '../../../../wire/proto/gen/quorate.js';
 import { checkProvenance, labelOf, publishRequestOf } from '../publish.js';
-import { rolloutOf } from '../releases/rollout.js';
+import { planRequested } from '../releases/plan-request.js';
+import { rolloutMessage } from '../releases/rollout.js';
 import { type ProposalCall, proposalOf, replyWith } from './reads.js';
 
 export const noTerms: Terms = { atMs: 0, untilMs: 0, approvals: 0, override: '' };
@@ -65,8 +65,8 @@ export async function proposalCommand(
   if (former && !isUnpublished(former)) throw asError(proposalEnded(former));
   const terms = termsOf(request, Date.now(), former?.terms);
   const changes = former ? amended(changesToResubmit(call.machine, former), given) : (given ?? []);
-  const rollout = request.rollout ? rolloutOf(request.rollout) : former?.terms.plan;
-  const planned = rollout && (await planRelease(call, clusterConsumers(call.replica), changes, rollout));
+  const rollout = request.rollout ?? (former?.terms.plan && rolloutMessage(former.terms.plan));
+  const planned = rollout && (await planRequested(call, changes, rollout, { skipsPolicy: terms.override !== '' }));
   // Store the plan without a canary selection. The leader selects the canaries when the release starts, from the
   // consumers that exist then.
   const plan = planned && { ...planned.plan, limit: NO_PLACE, pins: undefined };
@@ -152,6 +152,7 @@ function move({ id, requestId }: ApproveRequest, how: ProposalMove, call: Propos
     for (let attempt = 1; ; attempt++) {
       await readBarrier(call);
       const proposal = proposalOf(call, id, 'read');
+      if (how.move === 'approve') await checkProposedDeletions(call, proposal);
       const remerged = await remerge(call.machine, proposal, how, call.waitUntil);
       const command = { kind: 'proposalMove', ...how, id, names: proposal.changes.map(fullName), remerged } as const;
       if (await tryApply(call, command, requestId, attempt)) break;

@@ -2,7 +2,6 @@
 
 import { since } from '../../../../base/levels.js';
 import { limits } from '../../../../base/limits.js';
-import { need } from '../../../../core/model/grant.js';
 import { forceFlagsOf, requiredPermissions } from '../../../../core/model/publication.js';
 import type { Step } from '../../../../core/model/release.js';
 import { invalidField } from '../../../../core/model/validate.js';
@@ -12,15 +11,16 @@ import { headerOf } from '../../../../server/call/header.js';
 import { featureLevelError } from '../../../../server/call/level.js';
 import type { UnaryCall } from '../../../../server/call/unary-call.js';
 import type { ReleaseConsumer } from '../../../../server/config/canary/consumer-list.js';
-import { forEachConsumer, isUnmonitored } from '../../../../server/config/canary/evidence.js';
 import { mayReadLabels, usesLabels } from '../../../../server/config/canary/label-access.js';
-import { type Planned, planRelease } from '../../../../server/config/canary/plan.js';
+import { adviceFor, unverifiedOf } from '../../../../server/config/canary/missing-signals.js';
+import type { Planned } from '../../../../server/config/canary/plan.js';
 import { dryRun } from '../../../../server/config/dry-run.js';
 import { clusterConsumers } from '../../../../server/peer-query/cluster-consumers.js';
 import type { PreviewReleaseRequest, PreviewReleaseResponseIn } from '../../../../wire/proto/gen/quorate.js';
 import type { PreviewedConsumer } from '../../../../wire/proto/plain-release.js';
 import { checkProvenance, publishRequestOf } from '../publish.js';
-import { rolloutMessage, rolloutOf } from './rollout.js';
+import { mayReadAll, planRequested } from './plan-request.js';
+import { rolloutMessage } from './rollout.js';
 
 export function onPreviewRelease(
   { release: request, skipChecks }: PreviewReleaseRequest,
@@ -30,7 +30,6 @@ export function onPreviewRelease(
   checkProvenance(request);
   const requested = { ...publishRequestOf(request), ...forceFlagsOf(request) };
   const { changes } = requested;
-  const rollout = rolloutOf(request.rollout);
   const namespace = changes[0]?.namespace ?? '';
   call.require(...requiredPermissions(requested));
   runAsync(call, async () => {
@@ -44,12 +43,19 @@ export function onPreviewRelease(
       call.replica,
       ({ service }, { step }) => mayReadLabels(call.rights, service) || !usesLabels(step),
     );
-    const planned = await planRelease(call, visible, changes, rollout);
+    const planned = await planRequested(call, changes, request.rollout, { consumers: visible });
     const withheld = await countWithheld(call, namespace, planned);
-    const mayRead = planned.keys.every((key) => call.rights.allows(need.document('read', namespace, key)));
-    const unmonitored = rollout.guard ? await countUnmonitored(call, planned) : 0;
-    const header = headerOf(call.replica, call.revision);
-    call.reply({ header, rollout: rolloutMessage(rollout), ...previewOf(planned, mayRead), unmonitored, withheld });
+    const mayRead = mayReadAll(call, namespace, planned);
+    const unverified = unverifiedOf(planned);
+    call.reply({
+      header: headerOf(call.replica, call.revision),
+      rollout: rolloutMessage(planned.plan),
+      ...previewOf(planned, mayRead),
+      unverified: unverified.length,
+      missingSignals: adviceFor(unverified, mayRead),
+      unmonitored: unverified.filter(({ isPassive }) => isPassive).length,
+      withheld,
+    });
   });
 }
 
@@ -61,15 +67,6 @@ async function countWithheld(call: Access, namespace: string, { keys, plan }: Pl
     hidden.candidates({ namespace, keys, salt: plan.salt, step: { who: { ...who, expressions: [] }, by: '' } });
   const found = await Promise.all(plan.steps.filter(usesLabels).map(query));
   return new Set(found.flatMap(({ followers }) => followers.map(({ name }) => name))).size;
-}
-
-async function countUnmonitored(call: Access, { steps }: Planned): Promise<number> {
-  const names = new Set<string>();
-  for (const { audience } of steps)
-    await forEachConsumer(audience, (consumer) => {
-      if (isUnmonitored(call.machine, consumer)) names.add(consumer.name);
-    });
-  return names.size;
 }
 
 function previewOf({ steps, silent }: Planned, mayRead: boolean): PreviewReleaseResponseIn {

@@ -4,6 +4,7 @@ import { limits } from '../../../../base/limits.js';
 import { releaseNotFound } from '../../../../core/machine/commands/release-move.js';
 import { asError } from '../../../../core/machine/failure.js';
 import type { StateMachine } from '../../../../core/machine/state-machine.js';
+import type { GroupSample, Sample } from '../../../../core/model/analysis-history.js';
 import { type AnalysisResult, type Counts, withoutQuote } from '../../../../core/model/canary-analysis.js';
 import { need } from '../../../../core/model/grant.js';
 import { currentStep, isOpen, type Release, type ReleasedVersion } from '../../../../core/model/release.js';
@@ -15,6 +16,7 @@ import type { UnaryCall } from '../../../../server/call/unary-call.js';
 import { _quorate_v1_Judgement_Verdict as Verdict } from '../../../../wire/proto/gen/quorate/v1/Judgement.js';
 import { _quorate_v1_Release_State as State } from '../../../../wire/proto/gen/quorate/v1/Release.js';
 import type {
+  AnalysisSampleIn,
   GetReleaseRequest,
   GetReleaseResponseIn,
   ListReleasesRequest,
@@ -87,6 +89,7 @@ export function releaseMessage(call: Access, release: Release): ReleaseIn {
   const judgement = call.machine.releases.analysisResultOf(release);
   const isCurrentStep = judgement?.movedAt === release.movedAt;
   const versions = readable(call, release);
+  const isComplete = versions.length === release.versions.length;
   const redact = (why: string) => visibleExplanation(call, release, why);
   return {
     ...release,
@@ -99,10 +102,21 @@ export function releaseMessage(call: Access, release: Release): ReleaseIn {
       ...judgement,
       why: redact(judgement.why),
       before: baselineCounts(judgement),
+      canaries: isComplete ? judgement.canaries?.slice() : [],
+      history: judgement.history?.map(sampleMessage),
       verdict: Verdict[judgement.verdict],
       goodMs: isCurrentStep ? judgement.goodMs : 0,
     },
   };
+}
+
+function sampleMessage([atMs, canaries, control, values]: Sample): AnalysisSampleIn {
+  const group = ([consumers, failing, errorsPerMille]: GroupSample) => ({
+    consumers,
+    failing,
+    errorRate: errorsPerMille < 0 ? undefined : errorsPerMille / 1_000,
+  });
+  return { atMs, canaries: group(canaries), control: group(control), values: values.map((each) => each ?? Number.NaN) };
 }
 
 function baselineCounts({ chosen, rest, baseline }: AnalysisResult): Counts | undefined {

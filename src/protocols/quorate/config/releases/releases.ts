@@ -5,11 +5,11 @@ import type { ReleaseMoveCommand } from '../../../../core/machine/commands/relea
 import { need } from '../../../../core/model/grant.js';
 import { forceFlagsOf, requiredPermissions } from '../../../../core/model/publication.js';
 import { currentStep, NO_PLACE } from '../../../../core/model/release.js';
-import { checkNamespace, checkNotNegative } from '../../../../core/model/validate.js';
+import { checkLabel, checkNamespace, checkNotNegative } from '../../../../core/model/validate.js';
 import { readBarrier, runAsync, waitForLevel } from '../../../../server/call/async-call.js';
 import { headerOf } from '../../../../server/call/header.js';
 import type { UnaryCall } from '../../../../server/call/unary-call.js';
-import { planRelease, selectStep } from '../../../../server/config/canary/plan.js';
+import { selectStep } from '../../../../server/config/canary/plan.js';
 import { publish } from '../../../../server/config/publish.js';
 import type { Handlers } from '../../../../server/grpc/handlers.js';
 import { clusterConsumers } from '../../../../server/peer-query/cluster-consumers.js';
@@ -22,9 +22,10 @@ import {
 } from '../../../../wire/proto/gen/quorate.js';
 import { releaseMoves } from '../../../../wire/proto/plain-release.js';
 import { checkProvenance, labelOf, publishRequestOf } from '../publish.js';
+import { planRequested } from './plan-request.js';
+import { onDeletePolicy, onListPolicies, onPutPolicy } from './policies.js';
 import { onPreviewRelease } from './preview.js';
 import { onGetRelease, onListReleases, releaseMessage, requireRelease } from './reads.js';
-import { rolloutOf } from './rollout.js';
 
 export function serveReleases(table: Handlers): void {
   table.unary(releaseService.begin, onBeginRelease);
@@ -32,22 +33,21 @@ export function serveReleases(table: Handlers): void {
   table.unary(releaseService.move, onMoveRelease);
   table.unary(releaseService.get, onGetRelease);
   table.unary(releaseService.list, onListReleases);
+  table.unary(releaseService.putPolicy, onPutPolicy);
+  table.unary(releaseService.deletePolicy, onDeletePolicy);
+  table.unary(releaseService.listPolicies, onListPolicies);
 }
 
 export function onBeginRelease(request: BeginReleaseRequest, call: UnaryCall<BeginReleaseResponseIn>): void {
   checkProvenance(request);
   const requested = { ...publishRequestOf(request), ...forceFlagsOf(request) };
-  const rollout = rolloutOf(request.rollout);
   call.require(...requiredPermissions(requested));
   runAsync(call, async () => {
     await waitForLevel(call, since.canaryAnalysis);
     await readBarrier(call);
-    const { plan, chosen, of, silent } = await planRelease(
-      call,
-      clusterConsumers(call.replica),
-      requested.changes,
-      rollout,
-    );
+    // A retry gets the original response, even if the consumers have changed since.
+    const skipsPolicy = call.machine.hasCachedOutcome(request.requestId, call.caller.principal);
+    const { plan, chosen, of, silent } = await planRequested(call, requested.changes, request.rollout, { skipsPolicy });
     const command = { kind: 'releaseBegin', ...requested, ...labelOf(request), plan } as const;
     const { revision: id } = await publish(call, command, request.requestId);
     const release = requireRelease(call, requested.changes[0]?.namespace ?? '', id);
@@ -84,8 +84,20 @@ function moveOf(request: MoveReleaseRequest): ReleaseMoveCommand {
   checkNamespace(namespace);
   checkNotNegative(id, 'id');
   checkNotNegative(ifStep, 'if_step');
+  checkLabel(request.override, 'override');
+  const override = request.override.trim() || undefined;
   const move = releaseMoves[request.move - 1];
   if (!move)
     throw new QuorateError('INVALID_FIELD', `move must be one of ${releaseMoves.join(', ')}`, { field: 'move' });
-  return { kind: 'releaseMove', namespace, id, move, ifStep, limit: NO_PLACE, author, comment };
+  return {
+    kind: 'releaseMove',
+    namespace,
+    id,
+    move,
+    ifStep,
+    limit: NO_PLACE,
+    author,
+    comment: comment || (override ?? ''),
+    override,
+  };
 }

@@ -5,44 +5,109 @@ import { limits } from '../../../../base/limits.js';
 import { checkService } from '../../../../core/model/consumer.js';
 import { metadataFilter } from '../../../../core/model/expression.js';
 import type { Audience, Step } from '../../../../core/model/release.js';
+import { type ReleaseRules, strictest } from '../../../../core/model/release-policy.js';
 import type { Rollout } from '../../../../core/model/rollout.js';
 import { checkAtMost, checkLabel, checkNotNegative, invalidField } from '../../../../core/model/validate.js';
-import type { RolloutIn, Rollout as RolloutMessage } from '../../../../wire/proto/gen/quorate.js';
+import { parseCondition } from '../../../../server/config/canary/metrics/condition.js';
+import type { Rollout as RolloutMessage } from '../../../../wire/proto/gen/quorate.js';
 
 type StepMessage = RolloutMessage['steps'][number];
 
 const defaultStepMs = 300_000;
 const defaultSteps: readonly StepMessage[] = [
-  { who: null, count: 1, by: '', forMs: 0 },
-  { who: null, percent: 25, by: '', forMs: 0 },
+  { who: null, count: 1, by: '', forMs: 0, bake: false },
+  { who: null, percent: 25, by: '', forMs: 0, bake: false },
 ];
 
 /**
  * Validates the rollout and applies defaults.
  * @throws QuorateError INVALID_FIELD, INVALID_NAME
  */
-export function rolloutOf(message: RolloutMessage | null): Rollout {
-  const { steps: given = [], byHand = false, acceptRefusals = 0 } = message ?? {};
-  checkAtMost('steps', given.length, 'entries', limits.stepsPerRelease);
+export function rolloutOf(message: RolloutMessage | null, policy = strictest([])): Rollout {
+  const { byHand = false, acceptRefusals = 0, conditions: own = [], bakeMs = 0 } = message ?? {};
   checkNotNegative(acceptRefusals, 'accept_refusals');
-  if (byHand && acceptRefusals > 0) throw requiresAnalysis('accept_refusals');
-  const steps = (given.length > 0 ? given : defaultSteps).map((step, i) => stepOf(step, byHand, `steps[${i}]`));
-  const bytes = Buffer.byteLength(JSON.stringify(steps));
-  checkAtMost('steps', bytes, 'bytes', limits.rolloutBytes);
-  return { steps, guard: byHand ? undefined : { acceptRefusals } };
+  checkConditions(own.filter((each) => !policy.conditions.includes(each)));
+  checkStepDuration(bakeMs, 'bake_ms');
+  const steps = stepsOf(requestedSteps(message, policy), byHand);
+  if (byHand) {
+    for (const [field, value] of Object.entries({
+      accept_refusals: acceptRefusals,
+      conditions: own.length,
+      bake_ms: bakeMs,
+    }))
+      if (value > 0) throw requiresAnalysis(field);
+    return { steps, guard: undefined };
+  }
+  const forMs = Math.max(bakeMs, policy.bakeMs);
+  if (forMs > 0) steps.push({ who: audienceOf(null, ''), count: 0, percent: 0, by: '', forMs, bake: true });
+  const conditions = [...new Set([...own, ...policy.conditions])];
+  return { steps, guard: { acceptRefusals, ...(conditions.length > 0 && { conditions }) } };
 }
 
-export function rolloutMessage({ steps, guard }: Rollout): RolloutIn {
-  return {
-    steps: steps.map(({ who: { services, zones, versions, expressions }, count, percent, by, forMs }) => ({
-      who: { services: [...services], zones: [...zones], versions: [...versions], expressions: [...expressions] },
-      count: count || undefined,
-      percent: percent || undefined,
+/** Fills in the steps and durations that the request leaves to the policy. */
+function requestedSteps(message: RolloutMessage | null, policy: ReleaseRules): readonly StepMessage[] {
+  const given = message?.steps.filter(({ bake }) => !bake) ?? [];
+  const [first] = given;
+  const defaults = policy.steps.map((step) => ({ ...stepMessage(step), forMs: message?.byHand ? 0 : step.forMs }));
+  if (defaults.length === 0) return first ? given : defaultSteps;
+  if (!first) return defaults;
+  if (!message?.preferPolicySteps)
+    return given.map(({ who, count, percent, by, forMs, bake }, i) => ({
+      who,
+      count,
+      percent,
       by,
-      forMs,
-    })),
+      bake,
+      forMs: forMs || ((defaults[i] ?? defaults.at(-1))?.forMs ?? 0),
+    }));
+  const hasFilter = Object.values(first.who ?? {}).some(({ length }) => length > 0);
+  return defaults.map((step) => ({
+    ...step,
+    who: hasFilter ? first.who : step.who,
+    by: first.by || step.by,
+    forMs: first.forMs || step.forMs,
+  }));
+}
+
+export function stepsOf(given: readonly StepMessage[], byHand: boolean): Step[] {
+  checkAtMost('steps', given.length, 'entries', limits.stepsPerRelease);
+  const steps = given.filter(({ bake }) => !bake).map((step, i) => stepOf(step, byHand, `steps[${i}]`));
+  checkAtMost('steps', Buffer.byteLength(JSON.stringify(steps)), 'bytes', limits.rolloutBytes);
+  return steps;
+}
+
+export function checkConditions(conditions: readonly string[]): void {
+  checkAtMost('conditions', conditions.length, 'entries', limits.releaseConditions);
+  for (const [i, text] of conditions.entries()) parseCondition(text, `conditions[${i}]`);
+}
+
+/** Accepts 0, which stands for the default. */
+export function checkStepDuration(forMs: number, field: string): void {
+  if (forMs === 0 || (forMs >= limits.minStepMs && forMs <= limits.maxStepMs)) return;
+  const [given, min, max] = [forMs, limits.minStepMs, limits.maxStepMs].map(formatDuration);
+  throw invalidField(field, `must last between ${min} and ${max} (got ${given})`);
+}
+
+export function rolloutMessage({ steps, guard }: Rollout): RolloutMessage {
+  return {
+    steps: steps.map(stepMessage),
     byHand: !guard,
-    acceptRefusals: guard?.acceptRefusals,
+    acceptRefusals: guard?.acceptRefusals ?? 0,
+    conditions: [...(guard?.conditions ?? [])],
+    bakeMs: steps.find(({ bake }) => bake)?.forMs ?? 0,
+    preferPolicySteps: false,
+  };
+}
+
+export function stepMessage({ who, count, percent, by, forMs, bake }: Step): StepMessage {
+  const { services, zones, versions, expressions } = who;
+  return {
+    who: { services: [...services], zones: [...zones], versions: [...versions], expressions: [...expressions] },
+    count: count || undefined,
+    percent: percent || undefined,
+    by,
+    forMs,
+    bake: bake === true,
   };
 }
 
@@ -54,10 +119,7 @@ function stepOf({ who, count, percent, by, forMs }: StepMessage, byHand: boolean
     throw invalidField(`${field}.percent`, `must be between 1 and 100 (got ${percent})`);
   checkLabel(by, `${field}.by`);
   if (byHand && forMs !== 0) throw requiresAnalysis(`${field}.for_ms`);
-  if (forMs !== 0 && (forMs < limits.minStepMs || forMs > limits.maxStepMs)) {
-    const [given, min, max] = [forMs, limits.minStepMs, limits.maxStepMs].map(formatDuration);
-    throw invalidField(field, `must last between ${min} and ${max} (got ${given})`);
-  }
+  checkStepDuration(forMs, field);
   return {
     who: audienceOf(who, `${field}.who`),
     count: count ?? 0,

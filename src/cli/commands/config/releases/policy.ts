@@ -1,0 +1,120 @@
+import { type Command, InvalidArgumentError } from 'commander';
+import { formatDuration } from '../../../../base/duration.js';
+import type { ReleasePolicy, ReleaseStep } from '../../../../client/index.js';
+import { callCommand } from '../../../call.js';
+import { namespaceName } from '../../../parse.js';
+import { formatStepSize } from '../../../release-text.js';
+import { type Session, withClient } from '../../../session.js';
+import { withSubcommands } from '../../../subcommands.js';
+import { type Cell, table } from '../../../table.js';
+import { hint, type Terminal } from '../../../terminal.js';
+import { addStepOptions, hasSteps, rethrowWithFlagNames, rolloutOptions, type StepOptions } from './rollout-options.js';
+
+type PolicyOptions = StepOptions & Partial<Pick<ReleasePolicy, 'requireRelease' | 'requireSignal' | 'protectInUse'>>;
+
+const nameHelp = "a namespace, a prefix ('namespace/prefix*') or a document (namespace/key)";
+
+/** `quorate config policy …` */
+export function policyCommands(): Command {
+  return withSubcommands(callCommand('policy', 'manage release policies: defaults and rules for changing documents'), {
+    put: async () => putCommand,
+    list: async () => listCommand,
+    delete: async () => deleteCommand,
+  });
+}
+
+function policyName(text: string): string {
+  if (!/^[^/*]+(?:\/|$)/.test(text))
+    throw new InvalidArgumentError("Expected a name such as prod, 'prod/web/*' or prod/app.json.");
+  return text.includes('/') ? text.replace(/\/$/, '/*') : `${text}/*`;
+}
+
+function putCommand(terminal: Terminal): Command {
+  return addStepOptions(
+    callCommand('put', 'create or replace a release policy').argument('<name>', nameHelp, policyName),
+  )
+    .option('--require-release', 'reject changes that would reach all consumers at once, except rollbacks')
+    .option('--require-signal', 'reject manual and unverified releases, and manual promotions')
+    .option('--protect-in-use', 'reject deleting a document that a consumer watches or polls')
+    .addHelpText(
+      'after',
+      `
+Only administrators can change policies. Omitted options are turned off. A document follows only its most specific
+policy, so a policy without options exempts a prefix.
+
+Examples:
+  quorate config policy put 'prod/payments/*' --to 1 --to 25% --for 10m --bake 30m --require-release
+  quorate config policy put prod --require-release --require-signal --protect-in-use`,
+    )
+    .action((name: string, options: PolicyOptions, self: Command) =>
+      withClient(self, terminal, async (session) => {
+        const { requireRelease, requireSignal, protectInUse } = options;
+        const { steps, conditions, bakeMs } = rolloutOptions(options);
+        const rules = {
+          steps: hasSteps(options) ? steps : [],
+          conditions,
+          bakeMs,
+          requireRelease,
+          requireSignal,
+          protectInUse,
+        };
+        print(session, name, await session.client.config.policies.put(name, rules));
+        if (!/\*$|\.\w+$/.test(name))
+          hint(
+            terminal,
+            `this policy applies only to the document with exactly this name; use '${name}/*' for the documents under it`,
+          );
+        if (requireSignal && !requireRelease)
+          hint(terminal, 'direct writes are still allowed; --require-release rejects them');
+      }).catch(rethrowWithFlagNames),
+    );
+}
+
+function listCommand(terminal: Terminal): Command {
+  return callCommand('list', 'list the release policies of a namespace')
+    .argument('<namespace>', 'name of the namespace, such as prod', namespaceName)
+    .addHelpText('after', '\nExample:\n  quorate config policy list prod')
+    .action((namespace: string, _options: unknown, self: Command) =>
+      withClient(self, terminal, async (session) =>
+        print(session, namespace, await session.client.config.policies.list(namespace)),
+      ),
+    );
+}
+
+function deleteCommand(terminal: Terminal): Command {
+  return callCommand('delete', 'delete a release policy')
+    .argument('<name>', nameHelp, policyName)
+    .addHelpText('after', "\nExample:\n  quorate config policy delete 'prod/payments/*'")
+    .action((name: string, _options: unknown, self: Command) =>
+      withClient(self, terminal, async ({ client, printResult }) => {
+        await client.config.policies.delete(name);
+        printResult({ name }, () => `release policy ${name} is deleted`);
+      }),
+    );
+}
+
+function print({ printResult }: Session, name: string, policies: readonly ReleasePolicy[]): void {
+  const [namespace] = name.split('/');
+  const rowOf = (policy: ReleasePolicy): Cell[] => [
+    `${namespace}/${policy.pattern}`,
+    policy.steps.map(stepText).join(', ') || 'default',
+    policy.bakeMs > 0 ? formatDuration(policy.bakeMs) : '',
+    [
+      policy.requireRelease && 'require-release',
+      policy.requireSignal && 'require-signal',
+      policy.protectInUse && 'protect-in-use',
+    ]
+      .filter(Boolean)
+      .join(' '),
+    policy.conditions.join('; '),
+  ];
+  printResult({ namespace, policies }, () =>
+    table(['POLICY', 'STEPS', 'BAKE', 'RULES', 'CONDITIONS'], policies.map(rowOf)),
+  );
+}
+
+function stepText(step: ReleaseStep): string {
+  const { services = [], zones = [], versions = [], expressions = [], by, forMs = 0 } = step;
+  const filters = [...services, ...zones, ...versions, ...expressions, ...(by ? [`by ${by}`] : [])].join(', ');
+  return `${formatStepSize(step)}${filters && ` (${filters})`} for ${formatDuration(forMs)}`;
+}

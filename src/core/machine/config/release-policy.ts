@@ -1,0 +1,55 @@
+/** Enforces release policies. None exists below feature level `releaseEvidence`. */
+import { fullName } from '../../model/config-keys.js';
+import { need, type RequiredPermission } from '../../model/grant.js';
+import type { ConfigChange, Publication } from '../../model/publication.js';
+import type { Rollout } from '../../model/rollout.js';
+import { isSecret } from '../../model/secret.js';
+import { failure } from '../failure.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import { configVersion } from './config-view.js';
+
+/** @param rollout undefined if all consumers would get the publication at once */
+export function checkPolicy(
+  parts: Parts,
+  { changes }: Publication,
+  rollout: Rollout | undefined,
+): ErrorResult | undefined {
+  if (parts.rules.isEmpty) return undefined;
+  for (const change of changes) {
+    const { namespace, key, derived } = change;
+    const policy = parts.rules.policyOf(change);
+    if (policy?.requireSignal && rollout && !rollout.guard) return analysisRequired(namespace);
+    if (!policy?.requireRelease || rollout || isUnchanged(parts, change)) continue;
+    const message =
+      `the release policy ${namespace}/${policy.pattern} requires a canary release for ${fullName(change)}` +
+      `${derived ? ', which uses this layer' : ''}: use "quorate config release", or --override in an emergency`;
+    return failure('RELEASE_REQUIRED', message, { namespace, key });
+  }
+  return undefined;
+}
+
+export function analysisRequired(namespace: string): ErrorResult {
+  const message = `a release policy of ${namespace} requires a health signal, so only canary analysis may advance a release; use --override in an emergency`;
+  return failure('HEALTH_SIGNAL_REQUIRED', message, { namespace });
+}
+
+/** Overriding a change to a layer also bypasses the policies of its dependents. */
+export function permissionsToBypass(
+  { rules }: Parts,
+  changes: readonly Pick<ConfigChange, 'namespace' | 'key'>[],
+): RequiredPermission[] {
+  return changes.flatMap((change) => {
+    const policy = rules.policyOf(change);
+    return policy?.requireRelease || policy?.requireSignal
+      ? need.document('override', change.namespace, change.key)
+      : [];
+  });
+}
+
+/** A release cannot add layers, so a document must be able to get them in a publication that keeps its value. */
+function isUnchanged({ keys, documents }: Parts, { namespace, key, content }: ConfigChange): boolean {
+  const stable = configVersion(keys, namespace, key, documents.currentVersion(namespace, key));
+  if (!stable || content === 'delete' || isSecret(content) || isSecret(stable)) return false;
+  return stable.sha256 === content.sha256 && stable.contentType === content.contentType;
+}

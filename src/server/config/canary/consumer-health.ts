@@ -1,0 +1,187 @@
+/** Derives one consumer's health from its watches and from the instances that it is linked to. */
+import type { Key } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import { current } from '../../../core/machine/kv/range-query.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
+import type { ConsumerInstance } from '../../../core/model/consumer.js';
+import type { KeyVersion } from '../../../core/model/key-version.js';
+import { instancePath, REGISTRY_ROOT } from '../../../core/model/registry-keys.js';
+import type { Release } from '../../../core/model/release.js';
+import { endOf, type InstanceEnd } from '../../registry/instance-history.js';
+import { type InstanceRow, readRow } from '../../registry/instance-row.js';
+import { serviceNameOf } from '../../registry/service-index.js';
+import type { ReleaseConsumer } from './consumer-list.js';
+import { inTurns, type MachineHost } from './in-turns.js';
+import { detectionMs, failureText, type InstanceSignal, minStepMs, signalOf } from './instance-signal.js';
+
+/**
+ * - `running`: no failure shows. That means healthy only if the consumer has a health signal.
+ * - `unknown`: it is starting, reconnecting or draining, or has not confirmed the version.
+ * - `left`: it shut down in order or is in maintenance, and belongs to neither group.
+ */
+export type ConsumerHealth = { readonly kind: 'running' | 'unknown' | 'left' } | Failure;
+
+interface Failure {
+  readonly kind: 'failing';
+  readonly why: string;
+  /** True if it was already failing before it received the release. */
+  readonly isOld: boolean;
+}
+
+export interface ExaminedConsumer extends Omit<ReleaseConsumer, 'instances'> {
+  readonly health: ConsumerHealth;
+  readonly instances: readonly InstanceRow[];
+  /** All services that it belongs to. */
+  readonly services: readonly string[];
+  /** The time that its health checks need to fail, or 0 if it has none. */
+  readonly detectionMs: number;
+  readonly minStepMs: number;
+  /** Whether a health check or its reported requests would show that it works. */
+  readonly hasSignal: boolean;
+}
+
+interface Listed {
+  readonly version: KeyVersion;
+  readonly row: InstanceRow;
+  readonly signal: InstanceSignal;
+}
+
+export type ReleaseStart = Pick<Release, 'id'>;
+
+const running = { kind: 'running' } as const;
+const unknown = { kind: 'unknown' } as const;
+const left = { kind: 'left' } as const;
+
+/** How long the remaining instances of a disconnected consumer get to show a crash, after another ended in order. */
+const crashEvidenceMs = 60_000;
+
+/** Omits the consumers that have left. */
+export async function examineAll(
+  host: MachineHost,
+  release: ReleaseStart,
+  consumers: readonly ReleaseConsumer[],
+): Promise<ExaminedConsumer[]> {
+  const all: ExaminedConsumer[] = [];
+  await inTurns(
+    consumers,
+    (consumer) => all.push(examine(host.machine, release, consumer)),
+    ({ instances = [] }) => 1 + instances.length,
+  );
+  return all.filter(({ health }) => health.kind !== 'left');
+}
+
+export function examine(machine: StateMachine, release: ReleaseStart, consumer: ReleaseConsumer): ExaminedConsumer {
+  const since = (consumer.has && consumer.enteredAt) || release.id;
+  const listed = recordsOf(machine, consumer).map((version) => ({
+    version,
+    row: readRow(version),
+    signal: signalOf(machine, version, since),
+  }));
+  const ends = keysOf(consumer)
+    .flatMap((key) => endOf(machine, key, release.id) ?? [])
+    .sort((a, b) => b.revision - a.revision);
+  const failures = listed.flatMap((each) => failureOf(consumer, each) ?? []);
+  const disconnect = afterDisconnect(consumer, listed, ends[0]);
+  const health =
+    failures.find(({ isOld }) => !isOld) ??
+    (disconnect?.kind === 'unknown' ? undefined : disconnect) ??
+    lostInstance(listed, ends, since) ??
+    failures[0] ??
+    disconnect ??
+    whileConnected(machine, consumer, listed, ends);
+  const active = listed.filter(({ signal }) => signal !== 'withdrawn');
+  const longest = (time: typeof detectionMs) => Math.max(0, ...active.map(({ version }) => time(machine, version)));
+  const checksMs = longest(detectionMs);
+  const services = [consumer, ...(consumer.instances ?? [])].flatMap(({ service }) => service || []);
+  return {
+    ...consumer,
+    services: [...new Set([...services, ...(consumer.services ?? [])])],
+    // A rejection stays evidence after its consumer has left.
+    health: health.kind === 'left' && consumer.refusal !== undefined ? running : health,
+    instances: listed.map(({ row }) => row),
+    detectionMs: checksMs,
+    minStepMs: longest(minStepMs),
+    hasSignal: checksMs > 0 || consumer.calls > 0 || (consumer.before?.calls ?? 0) > 0,
+  };
+}
+
+type Linked = ConsumerInstance & Pick<ReleaseConsumer, 'instances'>;
+
+/** Returns the records of the consumer's registered instances. */
+export function recordsOf(machine: StateMachine, consumer: Linked): KeyVersion[] {
+  return keysOf(consumer).flatMap((key) => current(machine, key) ?? []);
+}
+
+function keysOf(consumer: Linked): Key[] {
+  const named = [consumer, ...(consumer.instances ?? [])].filter(({ instance }) => instance !== '');
+  return [...new Set(named.map(instanceKeyOf))];
+}
+
+export function instanceKeyOf({ service, instance }: ConsumerInstance): Key {
+  return `${REGISTRY_ROOT}${service}/${instance}` as Key;
+}
+
+function failureOf(consumer: ReleaseConsumer, { version: { key }, row, signal }: Listed): Failure | undefined {
+  if (signal !== 'failed' && signal !== 'alreadyFailed') return undefined;
+  const subject = key === instanceKeyOf(consumer) ? '' : `instance ${instancePath(key)}: `;
+  return failing(subject + failureText(row), signal === 'alreadyFailed');
+}
+
+/** Judges a consumer whose watch ended without a graceful close. Returns undefined if there is no break that matters. */
+function afterDisconnect(
+  consumer: ReleaseConsumer,
+  listed: readonly Listed[],
+  end?: InstanceEnd,
+): ConsumerHealth | undefined {
+  const { live, brokenMs, restarts = 0, processes, has, enteredAt } = consumer;
+  if (live && restarts >= limits.crashLoopRestarts * (processes?.length || 1)) return failing('keeps restarting');
+  if (brokenMs === undefined) return undefined;
+  // It was selected, but ended before the release reached it.
+  if (!live && !has && enteredAt !== undefined) return left;
+  const own = listed.find(({ version }) => version.key === instanceKeyOf(consumer));
+  const remaining = (own ? [own] : listed).filter(({ signal }) => signal !== 'withdrawn');
+  // A process may exit without closing its watch once its instance is drained.
+  if ((listed.length > 0 && remaining.length === 0) || isOrderly(consumer, end)) {
+    if (live) return undefined;
+    return remaining.length > 0 && brokenMs < crashEvidenceMs ? unknown : left;
+  }
+  if (live) return own || end ? failing('exited unexpectedly and restarted') : undefined;
+  if (end) return failing('exited unexpectedly');
+  return brokenMs < limits.consumerGoneMs ? unknown : failing('its watch disconnected');
+}
+
+/** A consumer with a watch reports its own shutdown. If it did not, its supervisor deregistered it after a crash. */
+function isOrderly({ isPassive, isPolling }: ReleaseConsumer, end: InstanceEnd | undefined): boolean {
+  return end?.kind === 'drained' || (end?.kind === 'deregistered' && Boolean(isPassive || isPolling));
+}
+
+/** A program that hangs, or that crashes beside a file sync, loses its instance but not its watch. */
+function lostInstance(listed: readonly Listed[], ends: readonly InstanceEnd[], since: number): Failure | undefined {
+  const isReplaced = ({ last, revision }: InstanceEnd) =>
+    listed.some(({ row }) => row.service === last.service && (row.id === last.id || revision <= since));
+  const lost = ends.find((end) => end.kind === 'lost' && !isReplaced(end));
+  if (!lost) return undefined;
+  const { namespace, service, id } = lost.last;
+  return failing(`instance ${namespace}/${service}/${id} was lost`, lost.revision <= since);
+}
+
+function whileConnected(
+  machine: StateMachine,
+  consumer: ReleaseConsumer,
+  listed: readonly Listed[],
+  ends: readonly InstanceEnd[],
+): ConsumerHealth {
+  const active = listed.filter(({ signal }) => signal !== 'withdrawn');
+  // An instance that drains itself may be restarting with the new version, so only an operator's override frees its slot.
+  if (listed.length > 0 && active.length === 0) return listed.every(({ row }) => row.mark) ? left : unknown;
+  if (listed.length === 0 && consumer.isPassive && isOrderly(consumer, ends[0])) return left;
+  if (consumer.isUnconfirmed || active.some(({ signal }) => signal !== 'serving')) return unknown;
+  if (listed.length > 0 || consumer.instance === '') return running;
+  // Its instance is not registered. If others of its service are, it may be failing to start.
+  const { namespace, service } = serviceNameOf(consumer.service);
+  return machine.service(namespace, service)?.listed ? unknown : running;
+}
+
+function failing(why: string, isOld = false): Failure {
+  return { kind: 'failing', why, isOld };
+}

@@ -1,0 +1,78 @@
+/** What a service instance tells canary analysis, and how long it needs for that. */
+import { limits } from '../../../base/limits.js';
+import { current } from '../../../core/machine/kv/range-query.js';
+import type { StateMachine } from '../../../core/machine/state-machine.js';
+import { agentOfVersion, type CheckDefinition } from '../../../core/model/agent-record.js';
+import type { KeyVersion } from '../../../core/model/key-version.js';
+import { settingsKey } from '../../../core/model/registry-keys.js';
+import { settingsFromVersion } from '../../../core/model/service-settings.js';
+import { instanceAt } from '../../registry/instance-history.js';
+import { type InstanceRow, readRow } from '../../registry/instance-row.js';
+import { readFields, readInstance } from '../../registry/stored-instance.js';
+
+/**
+ * - `failed`: it failed after the given revision.
+ * - `alreadyFailed`: it has been failing since before then.
+ * - `unsettled`: it looks failed, as an instance also does while it starts or stops.
+ */
+export type InstanceSignal = 'serving' | 'unknown' | 'withdrawn' | 'unsettled' | 'alreadyFailed' | 'failed';
+
+/** Eureka's clients report DOWN about 3 s before they deregister. */
+const eurekaShutdownMs = 5_000;
+const consulTimeoutMs = 10_000;
+
+export function signalOf(machine: StateMachine, version: KeyVersion, since: number): InstanceSignal {
+  const row = readRow(version);
+  switch (row.condition) {
+    case 'serving':
+    case 'withdrawn':
+      return row.condition;
+    case 'starting':
+    case 'preserved':
+      return 'unknown';
+    case 'failed': {
+      const mayBeStopping = row.status === 'DOWN' && readFields(version).eureka !== undefined;
+      if (isSameFailure(instanceAt(machine, version.key, since), row)) return 'alreadyFailed';
+      if (mayBeStopping && Math.abs(Date.now() - row.statusChangedAtMs) < eurekaShutdownMs) return 'unsettled';
+      return row.status === 'UP' && row.neverPassed && row.createRevision > since ? 'unsettled' : 'failed';
+    }
+  }
+}
+
+function isSameFailure(before: InstanceRow | undefined, now: InstanceRow): boolean {
+  if (before?.condition !== 'failed' || before.status !== now.status) return false;
+  return now.status === 'UP'
+    ? before.healthChangedAtMs === now.healthChangedAtMs
+    : before.statusChangedAtMs === now.statusChangedAtMs;
+}
+
+export function failureText({ status, statusReason, healthReason }: InstanceRow): string {
+  return status === 'UP' ? healthReason || 'FAILING' : `reports ${status}${statusReason && `: ${statusReason}`}`;
+}
+
+/** Returns the longest time that the instance's health checks need to fail, or 0 if it has none. */
+export function detectionMs(machine: StateMachine, version: KeyVersion): number {
+  const consul = (agentOfVersion(version)?.checks ?? []).map(({ definition }) => consulDetectionMs(definition));
+  return Math.max(nativeDetectionMs(machine, version), ...consul.filter((ms) => ms <= limits.signalDelayMs));
+}
+
+/** Returns the minimum step duration for the instance's native checks to fail, and for the analysis to see that twice. */
+export function minStepMs(machine: StateMachine, version: KeyVersion): number {
+  return limits.minStepMs + nativeDetectionMs(machine, version);
+}
+
+function nativeDetectionMs(machine: StateMachine, version: KeyVersion): number {
+  const { namespace, service, checks } = readInstance(version);
+  const inherited = () => settingsFromVersion(namespace, service, current(machine, settingsKey(namespace, service)));
+  const all = checks.length > 0 ? checks : inherited().checks;
+  return Math.max(0, ...all.map(({ fall, intervalMs, timeoutMs }) => fall * intervalMs + timeoutMs));
+}
+
+function consulDetectionMs({
+  ttlMs = 0,
+  intervalMs,
+  timeoutMs,
+  failuresBeforeCritical = 0,
+}: CheckDefinition = {}): number {
+  return intervalMs ? (failuresBeforeCritical + 1) * (intervalMs + (timeoutMs || consulTimeoutMs)) : ttlMs;
+}

@@ -1,0 +1,110 @@
+/** Runs instant queries against Prometheus' HTTP API. */
+import { readFile } from 'node:fs/promises';
+import * as z from 'zod';
+import { parseObject } from '../../../../base/json-object.js';
+import { limits } from '../../../../base/limits.js';
+import { decodeTextFile } from '../../../../base/text-file.js';
+
+export interface PrometheusSettings {
+  readonly url: string;
+  readonly user?: string | undefined;
+  /** Holds the user's password, or a bearer token if there is no user. */
+  readonly credentialsFile?: string | undefined;
+  readonly tenant?: string | undefined;
+}
+
+export type QueryResult =
+  | { readonly kind: 'values'; readonly values: readonly number[] }
+  /** `invalid`: the query can never succeed. Users read `why`, so it has neither the URL nor the credentials. */
+  | { readonly kind: 'invalid' | 'failed'; readonly why: string };
+
+export interface MetricSource {
+  /**
+   * Never rejects.
+   * @param atMs the evaluation time; by default Prometheus' current time
+   */
+  query(query: string, atMs?: number): Promise<QueryResult>;
+}
+
+const Value = z
+  .tuple([z.number(), z.string()])
+  .transform(([, text]) => Number(text.replace(/Inf$/, 'Infinity').trim() || 'NaN'));
+const Body = z.discriminatedUnion('status', [
+  z.object({ status: z.literal('error'), errorType: z.string().optional(), error: z.string() }),
+  z.object({
+    status: z.literal('success'),
+    data: z.discriminatedUnion('resultType', [
+      z.object({ resultType: z.literal('scalar'), result: Value }),
+      z.object({ resultType: z.literal('vector'), result: z.array(z.object({ value: Value })) }),
+      z.object({ resultType: z.enum(['matrix', 'string']) }),
+    ]),
+  }),
+]);
+
+export class Prometheus implements MetricSource {
+  constructor(private readonly settings: PrometheusSettings) {}
+
+  async query(query: string, atMs?: number): Promise<QueryResult> {
+    const headers = await this.headers().catch(() => undefined);
+    if (!headers) return failed("the member cannot read the file with Prometheus' credentials");
+    const signal = AbortSignal.timeout(limits.prometheusTimeoutMs);
+    const body = new URLSearchParams({ query, timeout: String(limits.prometheusTimeoutMs / 1_000) });
+    if (atMs !== undefined) body.set('time', String(atMs / 1_000));
+    const url = new URL(this.settings.url);
+    url.pathname = url.pathname.replace(/\/?$/, '/api/v1/query');
+    try {
+      // A redirect could send the query and the credentials to another server.
+      return await resultOf(await fetch(url, { method: 'POST', headers, body, signal, redirect: 'manual' }));
+    } catch (error) {
+      if (signal.aborted) return failed(`Prometheus did not respond within ${limits.prometheusTimeoutMs / 1_000} s`);
+      const code = z.object({ cause: z.object({ code: z.string() }) }).safeParse(error).data?.cause.code;
+      return failed(`the request to Prometheus failed${code ? ` with ${code}` : ''}`);
+    }
+  }
+
+  /** Reads the file each time, so that rotating a credential needs no restart. */
+  private async headers(): Promise<Headers> {
+    const { user, credentialsFile, tenant } = this.settings;
+    const headers = new Headers(tenant ? { 'x-scope-orgid': tenant } : {});
+    if (!credentialsFile) return headers;
+    const secret = await readSecret(credentialsFile);
+    headers.set(
+      'authorization',
+      user ? `Basic ${Buffer.from(`${user}:${secret}`).toString('base64')}` : `Bearer ${secret}`,
+    );
+    return headers;
+  }
+}
+
+async function readSecret(file: string): Promise<string> {
+  const { text, problem } = decodeTextFile(await readFile(file));
+  if (problem) throw new Error(problem);
+  return text.trim();
+}
+
+async function resultOf(response: Response): Promise<QueryResult> {
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of response.body ?? []) {
+    bytes += chunk.length;
+    if (bytes > limits.prometheusResponseBytes) return failed('the result is too large; aggregate it with max or sum');
+    chunks.push(chunk);
+  }
+  const body = Body.safeParse(parseObject(Buffer.concat(chunks))).data;
+  if (body?.status === 'error') {
+    const why = Buffer.from(body.error.slice(0, limits.labelLength))
+      .toString()
+      .replace(/[\s\p{Cc}]+/gu, ' ');
+    return { kind: body.errorType === 'bad_data' ? 'invalid' : 'failed', why };
+  }
+  if (!response.ok) return failed(`Prometheus returned HTTP ${response.status}`);
+  if (!body) return failed('the response is not a numeric query result');
+  const { data } = body;
+  if (data.resultType === 'scalar') return { kind: 'values', values: [data.result] };
+  if (data.resultType === 'vector') return { kind: 'values', values: data.result.map(({ value }) => value) };
+  return { kind: 'invalid', why: `the query returns a ${data.resultType}, not an instant vector or a scalar` };
+}
+
+function failed(why: string): QueryResult {
+  return { kind: 'failed', why };
+}
