@@ -91,7 +91,7 @@ func run() error {
 	watches.Add(1)
 	go func() {
 		defer watches.Done()
-		consumer := quorate.Consumer{Name: id, Service: "demo/greeter"}
+		consumer := quorate.Consumer{Service: "demo/greeter", Instance: id}
 		client.WatchDocument(watching, "demo", "greeter.json", consumer, func(body []byte, exists bool) error {
 			if err := g.applySettings(body, exists); err != nil {
 				return err

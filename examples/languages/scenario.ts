@@ -122,7 +122,7 @@ export async function runScenario(language: Language, options: ScenarioOptions =
       [first.name],
     );
     const { consumers } = await admin.config.consumers(document);
-    const names = consumers.map(({ name }) => name);
+    const names = consumers.map(({ name }) => name.replace('demo/greeter/', ''));
     assert.deepEqual([names.includes(first.name), names.includes(second.name)], [true, false]);
     await until('the view has seen the drain', () => wasDrained);
     await expectState([first], 'Good evening');

@@ -74,7 +74,7 @@ def main():
     endpoints = os.environ.get("QUORATE_ENDPOINTS", "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103")
     client = Client(endpoints, os.environ.get("QUORATE_TOKEN", ""))
 
-    consumer = {"name": instance_id, "service": "demo/greeter"}
+    consumer = {"service": "demo/greeter", "instance": instance_id}
     with (
         DocumentWatch(client, "demo", "greeter.json", consumer, parse_settings) as settings,
         ServiceWatch(client, "demo", "greeter") as greeters,

@@ -11,9 +11,10 @@ import (
 
 // Consumer identifies a process to canary releases.
 type Consumer struct {
-	Name    string            `json:"name"`
-	Service string            `json:"service,omitempty"` // namespace/service
-	Labels  map[string]string `json:"labels,omitempty"`
+	Name     string            `json:"name,omitempty"`
+	Service  string            `json:"service,omitempty"`  // namespace/service
+	Instance string            `json:"instance,omitempty"` // The registered ID, whose health counts.
+	Labels   map[string]string `json:"labels,omitempty"`
 }
 
 // ApplyFunc validates a version of a document and puts it into effect. An error rejects the version.

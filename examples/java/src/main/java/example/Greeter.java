@@ -67,7 +67,7 @@ public final class Greeter {
     String endpoints = env.getOrDefault("QUORATE_ENDPOINTS", "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103");
     var client = new Client(endpoints, env.getOrDefault("QUORATE_TOKEN", ""));
 
-    var consumer = Map.of("name", id, "service", "demo/greeter");
+    var consumer = Map.of("service", "demo/greeter", "instance", id);
     try (var settings = DocumentWatch.start(client, "demo", "greeter.json", consumer, Settings::parse);
         var greeters = ServiceWatch.start(client, "demo", "greeter")) {
       settings.awaitReady();
