@@ -151,3 +151,34 @@ groups:
         annotations:
           summary: The {{ $labels.resource }} quota of {{ $labels.scope }} {{ $labels.name }} is rejecting requests.
           runbook_url: docs/operations/runbook.md#tenant-quota
+
+      - alert: QuorateReleaseRolledBack
+        expr: sum by (job) (increase(quorate_release_decisions_total{decision="rolled_back"}[15m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Canary analysis has rolled back a release.
+          runbook_url: docs/operations/runbook.md#release-problems
+
+      - alert: QuorateReleaseStalled
+        expr: max by (job, quorate_namespace) (quorate_releases_open{status=~"inconclusive|stalled"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A release in {{ $labels.quorate_namespace }} is not advancing, and its canaries may be failing.
+          runbook_url: docs/operations/runbook.md#release-problems
+
+      - alert: QuorateConfigRejected
+        expr: sum by (job, quorate_namespace) (quorate_config_rejecting_consumers) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Consumers reject a document in {{ $labels.quorate_namespace }}.
+          runbook_url: docs/operations/runbook.md#release-problems
+
+      - alert: QuorateServiceUnhealthy
+        expr: max by (job, quorate_namespace, quorate_service) (quorate_service_unhealthy_ratio) >= 0.2
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: At least a fifth of {{ $labels.quorate_namespace }}/{{ $labels.quorate_service }} is unhealthy.
+          runbook_url: docs/operations/runbook.md#unhealthy-service

@@ -26,8 +26,13 @@ test('a member exports every metric that the rules use', async () => {
   const cluster = await TestCluster.start({ members: 1, tls: true, settings: 'snapshots: { directory: backups }' });
   onTestFinished(() => cluster.stop());
   const text = await (await fetch(`http://${cluster.endpoints[0]}/metrics`)).text();
-  // Prometheus itself adds "up", and alarms and tenant quotas have no samples in a new cluster.
-  const exported = ['up', ...(text.match(/^\w+|(?<=^# TYPE )quorate_(?:alarm|tenant_quota_\w+)\b/gm) ?? [])];
+  // Prometheus itself adds "up", and some metrics have no samples in a new cluster.
+  const exported = [
+    'up',
+    ...(text.match(
+      /^\w+|(?<=^# TYPE )quorate_(?:alarm|releases_open|(?:tenant_quota|config_rejecting|service_unhealthy)_\w+)\b/gm,
+    ) ?? []),
+  ];
   for (const { alert, expr } of rules) {
     expect(metricsOf(expr), alert).not.toEqual([]);
     expect(metricsOf(expr).filter((name) => !exported.includes(name))).toEqual([]);

@@ -241,3 +241,24 @@ tests:
         exp_samples:
           - { labels: '{alertname="QuorateTenantQuotaNearlyFull", severity="warning", job="quorate", scope="user", name="ann", resource="leases"}', value: 1 }
           - { labels: '{alertname="QuorateTenantQuotaExceeded", severity="warning", job="quorate", scope="user", name="ann", resource="leases"}', value: 1 }
+
+  - name: a bad release
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_release_decisions_total{instance="n1", job="quorate", decision="rolled_back"}', values: 0x5 1x30 }
+      - { series: 'quorate_releases_open{instance="n1", job="quorate", quorate_namespace="prod", status="inconclusive"}', values: 1x10 }
+      - { series: 'quorate_releases_open{instance="n1", job="quorate", quorate_namespace="test", status="paused"}', values: 1x10 }
+      - { series: 'quorate_config_rejecting_consumers{instance="n1", job="quorate", quorate_namespace="prod"}', values: 1x10 }
+      - { series: 'quorate_service_unhealthy_ratio{instance="n1", job="quorate", quorate_namespace="prod", quorate_service="web"}', values: 0.25x10 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="QuorateReleaseRolledBack", severity="warning", job="quorate"}', value: 1 }
+          - { labels: '{alertname="QuorateReleaseStalled", severity="warning", job="quorate", quorate_namespace="prod"}', value: 1 }
+          - { labels: '{alertname="QuorateConfigRejected", severity="warning", job="quorate", quorate_namespace="prod"}', value: 1 }
+          - { labels: '{alertname="QuorateServiceUnhealthy", severity="warning", job="quorate", quorate_namespace="prod", quorate_service="web"}', value: 1 }
