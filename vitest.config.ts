@@ -38,7 +38,7 @@ export default defineConfig({
       project('quick-isolated', [isolated], [], { isolate: true }),
       project('long', [long], [isolatedLong, drills]),
       project('long-isolated', [isolatedLong], [], { isolate: true, sequence: { groupOrder: 1 } }),
-      project('long-drills', [drills], [], { sequence: { groupOrder: 2 } }),
+      project('long-drills', [drills], [], { maxWorkers: 1, sequence: { groupOrder: 2 } }),
     ],
   },
 });

@@ -52,7 +52,7 @@ export class Site {
     const { auth } = this.admin;
     await auth.addRole(user, grants);
     await auth.addUser(user, { password, roles: [user] });
-    return { user, password, token: (await auth.createToken('drill', { user })).secret };
+    return { user, password, token: (await auth.createToken('drill', { user, grants })).secret };
   }
 
   /** Runs a TypeScript program that uses program.ts. It inherits no environment, and so no proxy settings. */
@@ -62,14 +62,19 @@ export class Site {
     onMessage: (message: Message) => void,
     env = {},
   ): Promise<ChildProcess> {
-    const compiled = this.compiled.get(source.href) ?? this.compile(source);
-    this.compiled.set(source.href, compiled);
-    const child = launch([process.execPath, await compiled], {
+    const child = launch(await this.commandOf(source), {
       env: { ...env, HOME: this.cluster.directory, DRILL_INPUT: JSON.stringify(input) },
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
     this.adopt(child, collect(child.stderr));
     return child.on('message', (message) => onMessage(message as Message));
+  }
+
+  /** Returns the command line of a TypeScript program, for a drill that supervises the process itself. */
+  async commandOf(source: URL): Promise<string[]> {
+    const compiled = this.compiled.get(source.href) ?? this.compile(source);
+    this.compiled.set(source.href, compiled);
+    return [process.execPath, await compiled];
   }
 
   /** Stops a process with the site. If it fails or exits unasked, so does every wait. */

@@ -1,0 +1,93 @@
+/** The values that are released, what happens meanwhile, and the outcome that each must have. */
+import assert from 'node:assert/strict';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { CanaryOptions, Release } from '../../../src/client/index.js';
+import type { Verdict } from '../drill.js';
+import { type Fleet, stepMs } from './fleet.js';
+
+export const badValues = ['rejects', 'crashes', 'crash-loops', 'hangs', 'DOWN', 'check', 'errors', 'slow'] as const;
+
+/** A release that has not advanced after this long is held. */
+const heldMs = 3 * stepMs;
+const promotionMs = 180_000;
+const oneCanary = [{ count: 1, forMs: stepMs }];
+
+/** Only the TypeScript client reports errors. For other programs, and for latency, the release asks Prometheus. */
+export function conditionsFor({ consumer }: Fleet, event: string): string[] {
+  const canaries = consumer.names ? 'name=~$canary_names' : 'instance=~$canary_addresses';
+  const perCall = (name: string) => `sum(rate(${name}{${canaries}}[10s])) / sum(rate(calls_total{${canaries}}[10s]))`;
+  if (event === 'slow' || event === 'deployment') return [`${perCall('seconds_total')} < 0.3`];
+  return event === 'errors' && consumer.reads !== 'client' ? [`${perCall('errors_total')} < 0.05`] : [];
+}
+
+export async function releaseBad(fleet: Fleet, mode: (typeof badValues)[number]): Promise<Verdict> {
+  fleet.restarts = mode === 'crash-loops';
+  const begun = await begin(fleet, mode, { conditions: conditionsFor(fleet, mode) });
+  const seen = await follow(fleet, begun, heldMs);
+  const { state, movedAtMs } = seen.at(-1) ?? begun;
+  if (state === 'FOR_ALL') await fleet.around.site.until('the value has spread', () => fleet.loaded(mode).length > 1);
+  const claim = seen.find(({ judgement }) => judgement?.verdict === 'GOOD' && !judgement.unverified);
+  assert(!claim, `${fleet.consumer.name}: the release was called healthy: ${claim?.judgement?.why}`);
+  if (fleet.loaded(mode).length > 1) return { summary: 'spread', violation: `${fleet.loaded(mode)} loaded the value` };
+  if (state === 'TAKEN_BACK') return { summary: `back ${Math.round((movedAtMs - begun.beganAtMs) / 1_000)}s` };
+  // A failure that cannot be attributed, or that comes and goes, only has to stop the release.
+  const mayBeHeld = fleet.consumer.names !== undefined || mode === 'crash-loops';
+  return { summary: 'held', violation: mayBeHeld ? undefined : `not rolled back: ${seen.at(-1)?.judgement?.why}` };
+}
+
+/** Replaces every program, starting with the canary. The release also has a metric condition, and bakes. */
+export function releaseDuringDeployment(fleet: Fleet): Promise<Verdict> {
+  return releaseGood(fleet, { conditions: conditionsFor(fleet, 'deployment'), bakeMs: stepMs }, async () => {
+    for (const id of canaryFirst(fleet)) {
+      await fleet.add(1);
+      await fleet.terminate(id);
+    }
+  });
+}
+
+/** Stops the canary and one other program. */
+export function releaseDuringScaleIn(fleet: Fleet): Promise<Verdict> {
+  return releaseGood(fleet, {}, () =>
+    Promise.all(
+      canaryFirst(fleet)
+        .slice(0, 2)
+        .map((id) => fleet.terminate(id)),
+    ),
+  );
+}
+
+export async function releaseGood(
+  fleet: Fleet,
+  options: CanaryOptions,
+  meanwhile: () => Promise<unknown>,
+): Promise<Verdict> {
+  const begun = await begin(fleet, 'good', options);
+  await meanwhile();
+  const { state, movedAtMs, judgement } = (await follow(fleet, begun, promotionMs)).at(-1) ?? begun;
+  if (state !== 'FOR_ALL') return { summary: state, violation: `not promoted: ${judgement?.why}` };
+  await fleet.around.site.until('every program has the value', () =>
+    [...fleet.programs.keys()].every((id) => fleet.loaded('good').includes(id)),
+  );
+  assert.equal(judgement?.unverified, fleet.consumer.names !== undefined && !options.conditions, judgement?.why);
+  return { summary: `${Math.round((movedAtMs - begun.beganAtMs) / 1_000)}s` };
+}
+
+/** Starts a release, and waits until a program has loaded it. */
+async function begin(fleet: Fleet, mode: string, options: CanaryOptions): Promise<Release> {
+  const { site } = fleet.around;
+  const begun = await site.admin.config.release(fleet.document, `mode=${mode}`, { steps: oneCanary, ...options });
+  await site.until(`a canary has loaded ${fleet.document}`, () => fleet.loaded(mode).length > 0);
+  return begun;
+}
+
+/** Returns the states that the release was seen in, until it stopped running or the time was up. */
+async function follow({ around }: Fleet, release: Release, forMs: number): Promise<Release[]> {
+  const seen = [release];
+  for (const endMs = Date.now() + forMs; seen.at(-1)?.state === 'RUNNING' && Date.now() < endMs; await pause(2_000))
+    seen.push(await around.site.admin.config.releases.get(release));
+  return seen;
+}
+
+function canaryFirst(fleet: Fleet): string[] {
+  return [...new Set([...fleet.loaded('good'), ...fleet.programs.keys()])];
+}
