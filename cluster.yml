@@ -168,7 +168,7 @@ dns:
 # releases:
 #   # The server that the leader queries.
 #   prometheus:
-#     # Its base URL, without /api/v1.
+#     # Its base URL, without /api/v1. Required.
 #     url: http://127.0.0.1:9090
 #     # A file with a bearer token or, with `user`, a password. It is read for each query. Default: none
 #     credentialsFile: prometheus.secret

@@ -42,6 +42,10 @@ it.each<[string, RequestListener]>([
   ['not a numeric query result', (_, response) => response.end('<html>')],
   ['too large', (_, response) => response.end(' '.repeat(2 ** 21))],
   ['failed with', ({ socket }) => socket.destroy()],
+  [
+    'request to Prometheus failed',
+    (_, response) => response.writeHead(101, { connection: 'upgrade', upgrade: 'x' }).end(),
+  ],
   ['did not respond', (_, response) => response.write('{')],
 ])('a query fails with "%s"', async (why, listener) => {
   const result = await new Prometheus({ url: await serve(listener) }).query('up');
@@ -96,9 +100,9 @@ describe.runIf(hasPrometheus)('with Prometheus', () => {
     ] as const;
     for (const [condition, state, why] of cases) {
       const { release } = await pollingFleet({ releases, isChecked: false, size: 2 });
-      const { after, begun } = await release({ conditions: [condition] });
+      const { analyzeFor, begun } = await release({ conditions: [condition] });
       const now = vi.spyOn(Date, 'now').mockReturnValue(begun.beganAtMs + 80_000);
-      const result = await after(80).finally(() => now.mockRestore());
+      const result = await analyzeFor(80).finally(() => now.mockRestore());
       expect(result, condition).toMatchObject({
         state,
         judgement: { why: expect.stringMatching(why), unverified: false },

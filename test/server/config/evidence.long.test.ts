@@ -9,11 +9,11 @@ const onlyService = (id: string) => ({ name: `reader-${id}`, service: 'prod/web'
 
 describe('a canary', () => {
   it('is healthy only once its checks had time to fail', async () => {
-    const { after, canary } = await (await pollingFleet()).release();
+    const { analyzeFor, canary } = await (await pollingFleet()).release();
     const canaries = (health: string) => [{ name: `prod/web/${canary.id}`, health }];
-    expect((await after(40)).judgement).toMatchObject({ unverified: true, canaries: canaries('unknown') });
-    expect((await after(10)).judgement).toMatchObject({ unverified: false, canaries: canaries('healthy') });
-    expect(await after(20)).toMatchObject({ state: 'FOR_ALL' });
+    expect((await analyzeFor(40)).judgement).toMatchObject({ unverified: true, canaries: canaries('unknown') });
+    expect((await analyzeFor(10)).judgement).toMatchObject({ unverified: false, canaries: canaries('healthy') });
+    expect(await analyzeFor(20)).toMatchObject({ state: 'FOR_ALL' });
   });
 
   it.each([
@@ -22,10 +22,10 @@ describe('a canary', () => {
     ['only the instance ID', (id: string) => ({ name: id })],
   ])('that names %s fails by reporting DOWN', async (_, identityOf) => {
     const { release, having } = await pollingFleet({ isChecked: false, identityOf });
-    const { after, canary } = await release();
-    await after(10);
+    const { analyzeFor, canary } = await release();
+    await analyzeFor(10);
     canary.setStatus('DOWN');
-    const { state, why, judgement } = await after(20);
+    const { state, why, judgement } = await analyzeFor(20);
     expect([state, why, having()]).toEqual(['TAKEN_BACK', expect.stringContaining('reports DOWN'), []]);
     expect(judgement?.history?.map(({ canaries, control }) => [canaries.failing, control.failing])).toEqual([
       [0, 0],
@@ -35,39 +35,39 @@ describe('a canary', () => {
 
   it('that an operator takes out of service is replaced', async () => {
     const { release, having } = await pollingFleet();
-    const { after, canary } = await release();
+    const { analyzeFor, canary } = await release();
     canary.setStatus('DOWN', 'ann');
-    await after(30);
+    await analyzeFor(30);
     expect(having()).toEqual([expect.not.objectContaining({ id: canary.id })]);
-    expect(await after(70)).toMatchObject({ state: 'FOR_ALL' });
+    expect(await analyzeFor(70)).toMatchObject({ state: 'FOR_ALL' });
   });
 
   it('that drains itself keeps its slot and proves nothing', async () => {
     const { release, having } = await pollingFleet();
-    const { after, canary } = await release();
+    const { analyzeFor, canary } = await release();
     canary.setStatus('DRAINING');
-    expect([(await after(120)).judgement?.verdict, having()]).toEqual(['UNSURE', [canary]]);
+    expect([(await analyzeFor(120)).judgement?.verdict, having()]).toEqual(['UNSURE', [canary]]);
   });
 
   it('whose check flaps between two rounds never passes', async () => {
-    const { after, canary } = await (await pollingFleet()).release();
+    const { analyzeFor, canary } = await (await pollingFleet()).release();
     for (let flap = 0; flap < 6; flap++) {
       canary.check('FAILING');
       canary.check('PASSING');
-      expect(await after(20)).toMatchObject({ state: 'RUNNING' });
+      expect(await analyzeFor(20)).toMatchObject({ state: 'RUNNING' });
     }
   });
 
   it('of a later step counts only once it has the version', async () => {
     const { release, programs, polling } = await pollingFleet();
-    const { after, canary } = await release({ steps: [1, 3].map((count) => ({ count, forMs: 60_000 })) });
+    const { analyzeFor, canary } = await release({ steps: [1, 3].map((count) => ({ count, forMs: 60_000 })) });
     for (const each of programs) if (each !== canary) polling.delete(each.poller);
-    expect(await after(200)).toMatchObject({
+    expect(await analyzeFor(200)).toMatchObject({
       state: 'RUNNING',
       judgement: { why: 'no result from 2 of 3 canaries yet' },
     });
     for (const { poller } of programs) polling.add(poller);
-    expect(await after(60)).toMatchObject({ state: 'FOR_ALL' });
+    expect(await analyzeFor(60)).toMatchObject({ state: 'FOR_ALL' });
   });
 
   it('that never confirms the version does not pass', async () => {
@@ -87,12 +87,15 @@ describe('a canary', () => {
 
   it('is not replaced forever if each one shuts down', async () => {
     const { release, having, polling } = await pollingFleet({ size: 6 });
-    const { after } = await release();
+    const { analyzeFor } = await release();
     for (let turn = 0; turn < 5; turn++) {
-      await after(30);
+      await analyzeFor(30);
       await having()[0]?.leave();
     }
-    expect([polling.size, (await after(10)).judgement?.why]).toEqual([3, expect.stringContaining('has shut down')]);
+    expect([polling.size, (await analyzeFor(10)).judgement?.why]).toEqual([
+      3,
+      expect.stringContaining('has shut down'),
+    ]);
   });
 });
 
@@ -100,13 +103,13 @@ describe('without attribution', () => {
   it('a release waits while the service is worse, even if another instance recovers', async () => {
     const { release, start, having } = await pollingFleet({ identityOf: onlyService });
     const sick = await start('sick', 'FAILING');
-    const { after, canary } = await release({ steps: [{ expressions: ['@name=reader-w0'], forMs: 60_000 }] });
+    const { analyzeFor, canary } = await release({ steps: [{ expressions: ['@name=reader-w0'], forMs: 60_000 }] });
     canary.check('FAILING');
     sick.check('PASSING');
-    expect((await after(120)).judgement?.why).toMatch(/^prod\/web got worse during the step: 1 of 5/);
+    expect((await analyzeFor(120)).judgement?.why).toMatch(/^prod\/web got worse during the step: 1 of 5/);
     expect(having()).toEqual([canary]);
     canary.check('PASSING');
-    expect(await after(70)).toMatchObject({ state: 'FOR_ALL' });
+    expect(await analyzeFor(70)).toMatchObject({ state: 'FOR_ALL' });
   });
 
   it.each([
@@ -116,9 +119,9 @@ describe('without attribution', () => {
     const { release, registry } = await pollingFleet({ identityOf: onlyService, isChecked: false });
     const other = { namespace: 'prod', service: 'web', id: 'other', address: '127.0.0.1', port: 1 };
     await registry.grant(other, { ttlMs: 15_000 });
-    const { after } = await release();
+    const { analyzeFor } = await release();
     if (how === 'deregisters') await registry.deregister(other);
-    expect(await after(120)).toMatchObject({ state });
+    expect(await analyzeFor(120)).toMatchObject({ state });
   });
 });
 
@@ -126,15 +129,15 @@ it('a release without a health signal is announced as unverified, and advances o
   const { release, quorate, endpoint } = await pollingFleet({ isChecked: false });
   const { output } = await quorate('config', 'release', name, 'new', '--dry-run');
   expect(output).toMatch(/unverified for 4 consumers.*"quorate service set prod\/web --check/s);
-  const { after } = await release();
-  await after(60);
+  const { analyzeFor } = await release();
+  await analyzeFor(60);
   const listed = async () => (await quorate('config', 'releases', name)).output;
   expect(await listed()).toContain('unverified: no health signal from 1 of 1 canaries');
   expect(await listed()).not.toContain('healthy');
   expect(await (await fetch(`http://${endpoint}/metrics`)).text()).toContain(
     'quorate_releases_open{quorate_namespace="prod",status="unverified"} 1',
   );
-  await after(10);
+  await analyzeFor(10);
   expect(await listed()).toContain('promoted, unverified');
 });
 
@@ -153,20 +156,20 @@ it('exports rejections and unhealthy instances', async () => {
 describe('bake time', () => {
   it.each([undefined, onlyService])('restores the previous version if the fleet gets worse', async (identityOf) => {
     const { release, having, programs } = await pollingFleet({ identityOf });
-    const { after } = await release({ bakeMs: 120_000 });
-    expect([(await after(130)).state, having().length]).toEqual(['RUNNING', 4]);
+    const { analyzeFor } = await release({ bakeMs: 120_000 });
+    expect([(await analyzeFor(130)).state, having().length]).toEqual(['RUNNING', 4]);
     programs[0]?.check('FAILING');
-    expect([(await after(20)).state, having().length]).toEqual(['TAKEN_BACK', 0]);
+    expect([(await analyzeFor(20)).state, having().length]).toEqual(['TAKEN_BACK', 0]);
   });
 
   it('outlasts a new instance that is not listening yet', async () => {
     const { release, start } = await pollingFleet({ size: 2 });
-    const { after } = await release({ bakeMs: 60_000 });
-    await after(80);
+    const { analyzeFor } = await release({ bakeMs: 60_000 });
+    await analyzeFor(80);
     const added = await start('added', 'FAILING');
-    expect(await after(60)).toMatchObject({ state: 'RUNNING' });
+    expect(await analyzeFor(60)).toMatchObject({ state: 'RUNNING' });
     added.check('PASSING');
-    expect(await after(70)).toMatchObject({ state: 'FOR_ALL' });
+    expect(await analyzeFor(70)).toMatchObject({ state: 'FOR_ALL' });
   });
 
   it('needs its feature level, and canary analysis', async () => {

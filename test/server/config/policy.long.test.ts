@@ -118,9 +118,9 @@ it('supplies the steps and the bake time', async () => {
 
 it('a required signal stops unverified and manual releases, also one that is running', async () => {
   const { config, release } = await pollingFleet({ isChecked: false });
-  const { after, begun } = await release();
+  const { analyzeFor, begun } = await release();
   await config.policies.put('prod/*', { requireSignal: true });
-  expect(await after(120)).toMatchObject({
+  expect(await analyzeFor(120)).toMatchObject({
     state: 'RUNNING',
     judgement: { why: expect.stringContaining('requires one') },
   });

@@ -66,11 +66,11 @@ export async function pollingFleet({ size = 4, isChecked = true, identityOf, ...
     const begun = await config.release(name, 'new', { steps: [{ count: 1, forMs: 60_000 }], ...more });
     await sync();
     /** Analyzes every 10 s, and returns the release afterward. */
-    const after = async (seconds: number) => {
+    const analyzeFor = async (seconds: number) => {
       for (let passed = 0; passed < seconds; passed += 10) await api.judge(10_000).then(sync);
       return config.releases.get(begun);
     };
-    return { begun, after, canary: present(having()[0], 'the release has a canary') };
+    return { begun, analyzeFor, canary: present(having()[0], 'the release has a canary') };
   };
   return { ...api, config, registry, programs, polling, start, having, release };
 }

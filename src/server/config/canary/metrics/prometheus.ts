@@ -4,6 +4,8 @@ import * as z from 'zod';
 import { parseObject } from '../../../../base/json-object.js';
 import { limits } from '../../../../base/limits.js';
 import { decodeTextFile } from '../../../../base/text-file.js';
+import { request as httpRequest, type IncomingMessage, type RequestOptions } from 'node:http';
+import { request as httpsRequest } from 'node:https';
 
 export interface PrometheusSettings {
   readonly url: string;
@@ -53,27 +55,35 @@ export class Prometheus implements MetricSource {
     const url = new URL(this.settings.url);
     url.pathname = url.pathname.replace(/\/?$/, '/api/v1/query');
     try {
-      // A redirect could send the query and the credentials to another server.
-      return await resultOf(await fetch(url, { method: 'POST', headers, body, signal, redirect: 'manual' }));
+      return await resultOf(await post(url, { headers, signal }, body.toString()));
     } catch (error) {
       if (signal.aborted) return failed(`Prometheus did not respond within ${limits.prometheusTimeoutMs / 1_000} s`);
-      const code = z.object({ cause: z.object({ code: z.string() }) }).safeParse(error).data?.cause.code;
+      const { code } = error as NodeJS.ErrnoException;
       return failed(`the request to Prometheus failed${code ? ` with ${code}` : ''}`);
     }
   }
 
   /** Reads the file each time, so that rotating a credential needs no restart. */
-  private async headers(): Promise<Headers> {
+  private async headers(): Promise<Record<string, string>> {
     const { user, credentialsFile, tenant } = this.settings;
-    const headers = new Headers(tenant ? { 'x-scope-orgid': tenant } : {});
+    const headers = { 'content-type': 'application/x-www-form-urlencoded', ...(tenant && { 'x-scope-orgid': tenant }) };
     if (!credentialsFile) return headers;
     const secret = await readSecret(credentialsFile);
-    headers.set(
-      'authorization',
-      user ? `Basic ${Buffer.from(`${user}:${secret}`).toString('base64')}` : `Bearer ${secret}`,
-    );
-    return headers;
+    const authorization = user ? `Basic ${Buffer.from(`${user}:${secret}`).toString('base64')}` : `Bearer ${secret}`;
+    return { ...headers, authorization };
   }
+}
+
+/** Follows no redirect, which could send the query and the credentials to another server. */
+function post(url: URL, options: RequestOptions, body: string): Promise<IncomingMessage> {
+  const request = url.protocol === 'https:' ? httpsRequest : httpRequest;
+  return new Promise((resolve, reject) => {
+    request(url, { ...options, method: 'POST', agent: false }, resolve)
+      .on('error', reject)
+      // After a protocol upgrade, Node closes the connection without an error.
+      .on('close', () => reject(new Error('no response')))
+      .end(body);
+  });
 }
 
 async function readSecret(file: string): Promise<string> {
@@ -82,10 +92,10 @@ async function readSecret(file: string): Promise<string> {
   return text.trim();
 }
 
-async function resultOf(response: Response): Promise<QueryResult> {
+async function resultOf(response: IncomingMessage): Promise<QueryResult> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
-  for await (const chunk of response.body ?? []) {
+  for await (const chunk of response as AsyncIterable<Buffer>) {
     bytes += chunk.length;
     if (bytes > limits.prometheusResponseBytes) return failed('the result is too large; aggregate it with max or sum');
     chunks.push(chunk);
@@ -97,7 +107,7 @@ async function resultOf(response: Response): Promise<QueryResult> {
       .replace(/[\s\p{Cc}]+/gu, ' ');
     return { kind: body.errorType === 'bad_data' ? 'invalid' : 'failed', why };
   }
-  if (!response.ok) return failed(`Prometheus returned HTTP ${response.status}`);
+  if (response.statusCode !== 200) return failed(`Prometheus returned HTTP ${response.statusCode}`);
   if (!body) return failed('the response is not a numeric query result');
   const { data } = body;
   if (data.resultType === 'scalar') return { kind: 'values', values: [data.result] };
