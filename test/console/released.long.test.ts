@@ -28,6 +28,27 @@ describeInBrowser('configuration management in the console', (visit) => {
   const open = async (url: string) => (await visit(cluster.endpoints, { timezoneId: 'Asia/Tokyo' })).open(url);
   const stored = async (name: string) => (await config.get(name))?.text();
 
+  it('follows a release policy, warns about a missing signal, and plots the canaries', async () => {
+    const name = 'ruled/limit.json';
+    await config.put(name, '1', { contentType: 'application/json' });
+    await config.policies.put('ruled/*', { requireRelease: true, steps: [{ count: 1, forMs: 600_000 }] });
+    const client = connect({ endpoints: cluster.endpoints, consumer: { name: markup } });
+    onTestFinished(() => client.close());
+    await client.config.bind('ruled', { key: 'limit.json' }, z.number()).ready();
+    const page = await open(`/config/${name}`);
+    await review(page, '2');
+    await sees(page, 'unverified for 1 consumer');
+    await page.getByLabel('Bake time').fill('20m');
+    await press(page, 'Start release');
+    await sees(page, 'Bake on all consumers');
+    await sees(page, 'no health signal from 1 of 1 canaries');
+    await sees(page, markup);
+    await page.getByRole('img', { name: 'Failing consumers over time' }).waitFor();
+    await expectAccessible(page);
+    await confirm(page, 'Abort');
+    await sees(page, 'was aborted');
+  });
+
   it('starts a release, edits the stable version meanwhile, and replaces a release only if confirmed', async () => {
     const name = 'prod/limit.json';
     await config.put(name, '1', { contentType: 'application/json' });

@@ -47,6 +47,7 @@ export function useDeliveryTerms(documents: Documents, chosen: Plan | undefined,
   const { boxes, attempt } = useForceOptions({ mayReplace: !isProposal });
   const fields = (
     <>
+      {needsRelease && <p class="field">A release policy requires a canary release for this change.</p>}
       {chosen || needsRelease ? (
         <PlanFields
           {...documents}

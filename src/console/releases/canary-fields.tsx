@@ -27,7 +27,7 @@ export function CanaryFields(props: Props) {
       )}
       {!plan.policySteps && <StepFields {...props} />}
       {plan.guarded && (
-        <div class="beside">
+        <>
           <TextField
             label="Metric condition"
             value={plan.condition}
@@ -39,9 +39,9 @@ export function CanaryFields(props: Props) {
             value={plan.bakeTime}
             onChange={(bakeTime) => onChange({ ...plan, bakeTime })}
             problem={planProblems(plan).bakeTime}
-            hint="Optional. Keeps analyzing all consumers before the promotion."
+            hint="Keeps analyzing all consumers before the promotion. A release policy may set a minimum."
           />
-        </div>
+        </>
       )}
     </>
   );

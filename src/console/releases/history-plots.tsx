@@ -40,11 +40,19 @@ export function HistoryPlots({ conditions, ...history }: History & { conditions:
           {...history}
           key={condition}
           title={`Metric condition ${at + 1}`}
-          lines={[{ group: 'canaries', label: 'Value', read: ({ values }) => values[at] ?? undefined }]}
+          lines={[
+            { group: 'canaries', label: 'Value', read: ({ values }) => values[at] ?? undefined },
+            thresholdOf(condition),
+          ]}
         />
       ))}
     </div>
   );
+}
+
+function thresholdOf(condition: string): Line {
+  const threshold = Number.parseFloat(condition.split(/[<>=]/).at(-1) ?? '');
+  return { group: 'control', label: 'Threshold', read: () => (Number.isFinite(threshold) ? threshold : undefined) };
 }
 
 function bothGroups(read: (group: AnalysisSample['canaries']) => number | undefined): Line[] {

@@ -5,6 +5,7 @@ import { useLive } from '../data/use-live.js';
 import { count, list, number, sentence } from '../text/words.js';
 import { Step } from '../ui/layout.js';
 import { Notice } from '../ui/notice.js';
+import { formatDuration } from '../../base/duration.js';
 
 type Request = Input<'POST /releases/{namespace}/preview'>;
 type Consumer = Preview['shared'][number];
@@ -36,6 +37,12 @@ export function ReleasePreview({ request }: { request: Request }) {
           {data.missingSignals.map((each) => sentence(each)).join(' ')} A metric condition is a health signal too.
         </Notice>
       )}
+      {data.unverified === 0 &&
+        data.missingSignals.map((each) => (
+          <Notice key={each} tone="warn">
+            {sentence(each)}
+          </Notice>
+        ))}
       {data.withheld > 0 && (
         <Notice tone="warn">
           The preview leaves out {count(data.withheld, 'consumer')} that the release may select. You see the labels of a
@@ -52,6 +59,7 @@ export function ReleasePreview({ request }: { request: Request }) {
                 {number(chosen)} of {count(of, 'process', 'processes')}. Adds{' '}
                 {list(more > 0 ? [...names, count(more, 'unlisted consumer')] : names, maxNames + 1) || 'no consumers'}.
               </span>
+              {step.forMs ? <span class="quiet">for {formatDuration(step.forMs)}</span> : null}
             </Step>
           );
         })}

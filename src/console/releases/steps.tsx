@@ -61,7 +61,7 @@ export function Conditions({ of = [] }: { of: readonly string[] | undefined }) {
   return (
     <>
       {of.map((condition, at) => (
-        <p key={condition} class="breaks">
+        <p key={condition} class="breaks field">
           Metric condition {at + 1}: <code>{condition}</code>
         </p>
       ))}

@@ -30,6 +30,10 @@ const rules: readonly (readonly [stored: RegExp, shown: string])[] = [
   [/ is for all already: a rollback undoes it$/, ' was already promoted: use "quorate config rollback" to undo it'],
   [/^(release \d+) was taken back$/, '$1 was already aborted or rolled back'],
   [/^a release is of one namespace, and (\S+) is not of /, 'a release covers one namespace, but $1 is not in '],
+  [
+    /^a release is of one namespace, and (\S+), which builds on it, is not of /,
+    'a release covers one namespace, but $1 uses this layer and is not in ',
+  ],
   [/, which is the most\b/, ', which is the limit'],
 
   // Canary analysis

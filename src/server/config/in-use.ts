@@ -48,6 +48,6 @@ async function checkUnused({ machine, replica }: Host, { namespace, key }: Docum
   const advice = isUsed
     ? `stop the programs that "quorate config consumers ${fullName(name)}" lists`
     : `${unreachable.join(', ')} did not report its consumers; try again`;
-  const message = `the release policy forbids deleting ${fullName(name)} while it is in use: ${advice}, or use --override in an emergency`;
+  const message = `the release policy forbids deleting ${fullName(name)} while it is in use: ${advice}; in an emergency, use "config delete --override"`;
   throw new QuorateError('DOCUMENT_IN_USE', message, name);
 }

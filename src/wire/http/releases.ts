@@ -174,7 +174,10 @@ export const ReleasePreview = z
       .describe('Names that several processes share, and clients with several instances of one service.'),
     silent: z.array(z.string()).readonly().describe('Members whose consumers are not counted.'),
     unverified: count.describe('Number of consumers that have no health signal.'),
-    missingSignals: z.array(z.string()).readonly().describe('What those consumers lack, and how to add it.'),
+    missingSignals: z
+      .array(z.string())
+      .readonly()
+      .describe('What those consumers lack and how to add it, and any metric condition that does not hold now.'),
     unmonitored: count.describe('Number of `unverified` consumers that use Nacos, Apollo or Consul.'),
     withheld: count.describe(
       'Number of consumers left out of the steps that use labels, because the caller cannot read their service.',

@@ -169,7 +169,7 @@ export interface ReleasePreview {
   readonly silent: readonly string[];
   /** The number of consumers that have no health signal. A release to them advances on time alone. */
   readonly unverified: number;
-  /** What those consumers lack, and how to add it. */
+  /** What those consumers lack and how to add it, and any metric condition that does not hold now. */
   readonly missingSignals: readonly string[];
   /** The number of `unverified` consumers that use Nacos, Apollo or Consul, and so cannot reject a release either. */
   readonly unmonitored: number;

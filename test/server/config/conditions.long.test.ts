@@ -87,11 +87,25 @@ describe.runIf(hasPrometheus)('with Prometheus', () => {
       }
   });
 
+  it('warns about a condition that cannot verify the release, and bakes without a control group', async () => {
+    const releases = { prometheus: { url: (await startPrometheus()).url } };
+    const { config, release } = await pollingFleet({ releases, isChecked: false });
+    const conditions = ['absent(missing{id=~$control_ids}) > 0'];
+    const preview = (options: object) => config.releases.preview([{ name, put: 'new' }], { conditions, ...options });
+    expect(await preview({})).toMatchObject({ unverified: 0, missingSignals: [] });
+    expect(await preview({ steps: [{ percent: 100 }] })).toMatchObject({ unverified: 4 });
+    expect((await preview({ conditions: ['1 > 2', 'typo < 1'] })).missingSignals.join()).toMatch(
+      /1 is violated.*no data/,
+    );
+    await config.policies.put('prod/*', { requireSignal: true, conditions, bakeMs: 60_000 });
+    expect(await (await release()).analyzeFor(160)).toMatchObject({ state: 'FOR_ALL' });
+  });
+
   it('only a number decides a release', async () => {
     const releases = { prometheus: { url: (await startPrometheus()).url } };
     const cases = [
       ['vector(1) < 2', 'FOR_ALL', /^0 of 1 canaries failing/],
-      ['3 <= 2', 'TAKEN_BACK', /condition 1 is violated \(its value is 3\)/],
+      ['3 <= 2', 'TAKEN_BACK', /condition 1 is violated \(its value is 3, not <= 2\)/],
       ['1 / 0 < 2', 'TAKEN_BACK', /Infinity/],
       ['0 / 0 != 2', 'RUNNING', /NaN/],
       ['missing{instance=~$canary_addresses} / missing{id=~$control_ids} < 2', 'RUNNING', /no data/],

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { MEMBER } from '../../../src/base/ids.js';
 import { actionsOf } from '../../../src/server/audit/actions.js';
 import { nacosHttp } from '../../protocols/nacos/client.js';
@@ -7,6 +7,9 @@ import { until } from '../../support/until.js';
 import { startMember } from '../secrets/fixture.js';
 import { outcomeText } from './config-member.js';
 import { name, pollingFleet } from './polling-fleet.js';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 
 const change = [{ name, put: 'new' }];
 
@@ -168,4 +171,14 @@ it('a document in use cannot be deleted on any path', async () => {
   view.close();
   await until('the watch has ended', async () => (await config.consumers(name)).total === 0);
   await config.delete(name);
+});
+
+it('a dry run of push fails as the push would', async () => {
+  const { quorate, config } = await pollingFleet({ size: 0 });
+  await config.policies.put('prod/*', { requireRelease: true });
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, 'other'), 'new');
+  for (const flag of ['--dry-run', '--yes'])
+    expect((await quorate('config', 'push', directory, 'prod', flag)).output).toContain('RELEASE_REQUIRED');
 });

@@ -22,7 +22,7 @@ Example:
       const content = await givenContent(name, value, options, terminal);
       await withClient(self, terminal, async ({ client, printResult }) => {
         const { merged } = await client.config.check([await changeOf(client.config, name, content, terminal)]);
-        printResult({ ...name, merged }, () => `${fullName(name)} would be accepted${mergedText(name, merged)}`);
+        printResult({ ...name, merged }, () => `${fullName(name)} is valid${mergedText(name, merged)}`);
         warnOfSpringDifferences(merged, terminal);
       });
     });

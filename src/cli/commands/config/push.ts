@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { contentTypeFor } from '../../../base/content-type.js';
-import { isDenial } from '../../../base/errors.js';
+import { isDenial, QuorateError } from '../../../base/errors.js';
 import { strangeEncoding } from '../../../base/text-file.js';
 import { reasonOf } from '../../../client/errors.js';
-import type { PublishChange } from '../../../client/index.js';
+import type { ConfigClient, PublishChange, ReleasePolicy } from '../../../client/index.js';
 import { confirmed } from '../../auth/prompts.js';
 import { inBatches } from '../../batches.js';
 import { callCommand } from '../../call.js';
@@ -14,7 +14,7 @@ import { type Base, markSynced, writeBase } from '../../folder/base.js';
 import { type Change, changeJson, changeLine, takesEffect, warn, withFolderArguments } from '../../folder/changes.js';
 import { type CompareOptions, compare, type Differing, sha256 } from '../../folder/comparison.js';
 import type { Folder } from '../../folder/folder.js';
-import type { DocumentName } from '../../parse.js';
+import { type DocumentName, documentName } from '../../parse.js';
 import { withoutEditorArtifacts } from '../../saved-text.js';
 import { type Session, withClient } from '../../session.js';
 import { counted } from '../../table.js';
@@ -24,6 +24,7 @@ import { addPublishOptions, type ChangeOptions, changeOptions } from './change-o
 import { warnOfSpringDifferences } from './layering.js';
 import { addProposingOptions, isProposal, type ProposalOptions, propose } from './proposals/proposal-options.js';
 import { checkValues, strictOption, type Value } from './syntax.js';
+import { closestMatch } from '../../../base/key-pattern.js';
 
 interface PushOptions extends ChangeOptions, CompareOptions, ProposalOptions {
   readonly delete?: boolean;
@@ -158,17 +159,38 @@ function show(changes: readonly Pushed[], { diff, dryRun }: PushOptions, termina
 /** Validates up front, so that a dry run reports schema violations and a multi-batch push does not fail halfway. */
 async function validateUpFront(
   pending: readonly Pushed[],
-  { dryRun }: PushOptions,
+  { dryRun, override }: PushOptions,
   { client }: Session,
 ): Promise<void> {
   const batches = inBatches(pending);
   if (!dryRun && batches.length < 2) return;
   try {
     for (const batch of batches) await client.config.check(batch.map(publishChange));
+    if (override === undefined) await checkPolicies(pending, client.config);
   } catch (error) {
     // Skip validation if the member is too old for schemas, or if the user is read-only and is just previewing changes.
     const reason = reasonOf(error);
     if (reason !== 'UNIMPLEMENTED' && !(reason && isDenial(reason))) throw error;
+  }
+}
+
+async function checkPolicies(pending: readonly Pushed[], config: ConfigClient): Promise<void> {
+  const byNamespace = new Map<string, readonly ReleasePolicy[]>();
+  for (const { name, action } of pending) {
+    const { namespace, key } = documentName(name);
+    const policies = byNamespace.get(namespace) ?? (await config.policies.list(namespace));
+    byNamespace.set(namespace, policies);
+    const policy = closestMatch(policies, key);
+    if (policy?.requireRelease)
+      throw new QuorateError('RELEASE_REQUIRED', `a release policy requires "quorate config release" for ${name}`, {
+        namespace,
+        key,
+      });
+    if (policy?.protectInUse && action === 'delete' && (await config.consumers(name)).total > 0)
+      throw new QuorateError('DOCUMENT_IN_USE', `a release policy forbids deleting ${name} while it is in use`, {
+        namespace,
+        key,
+      });
   }
 }
 

@@ -21,16 +21,20 @@ export function checkPolicy(
     const policy = parts.rules.policyOf(change);
     if (policy?.requireSignal && rollout && !rollout.guard) return analysisRequired(namespace);
     if (!policy?.requireRelease || rollout || isUnchanged(parts, change)) continue;
+    const remedy =
+      namespace === changes[0]?.namespace
+        ? `use "quorate config release${change.content === 'delete' ? ' --delete' : ''}", or --to with copy or propose`
+        : 'a release covers only one namespace, so keep the layer there';
     const message =
       `the release policy ${namespace}/${policy.pattern} requires a canary release for ${fullName(change)}` +
-      `${derived ? ', which uses this layer' : ''}: use "quorate config release", or --override in an emergency`;
+      `${derived ? ', which uses this layer' : ''}: ${remedy}; in an emergency, "config put" and "config delete" take --override`;
     return failure('RELEASE_REQUIRED', message, { namespace, key });
   }
   return undefined;
 }
 
 export function analysisRequired(namespace: string): ErrorResult {
-  const message = `a release policy of ${namespace} requires a health signal, so only canary analysis may advance a release; use --override in an emergency`;
+  const message = `a release policy of ${namespace} requires a health signal, so only canary analysis may advance a release; in an emergency, "config promote" and "config put" take --override`;
   return failure('HEALTH_SIGNAL_REQUIRED', message, { namespace });
 }
 

@@ -53,7 +53,10 @@ export async function collectEvidence(host: MachineHost, round: Round): Promise<
   const isObserved = !isAFifth(awaited, selected);
   const waiting = isObserved ? '' : `no result from ${awaited} of ${selected} canaries yet`;
   const blind = count('unverified') > 0 ? `no health signal from ${count('unverified')} of ${selected} canaries` : '';
-  const lacksSignal = blind !== '' && count('healthy') === 0 && machine.rules.policyOfRelease(release).requireSignal;
+  // A condition that compares the groups has verified the earlier steps, but cannot apply to one that covers everybody.
+  const hasReachedAll = currentStep(release) > 0 && control.length === 0;
+  const lacksSignal =
+    blind !== '' && !hasReachedAll && count('healthy') === 0 && machine.rules.policyOfRelease(release).requireSignal;
   const worse = trends.find((each) => each.worse + each.unsettled > 0);
   const broken = isBaking(release) ? trends.find((each) => isAFifth(each.worse, each.size)) : undefined;
   const signals = {
@@ -91,7 +94,7 @@ function judgeCanaries(
   const servicesMs = [...unlinked].reduce((longest, each) => Math.max(longest, serviceDetectionMs(machine, each)), 0);
   const healthOf = ({ name, refusal, health, detectionMs, hasSignal, calls }: ExaminedConsumer): Canary['health'] => {
     if (refusal !== undefined) return 'rejected';
-    if (health.kind === 'failing') return 'failing';
+    if (health.kind === 'failing' || metrics.fault !== '') return 'failing';
     if (!observations.hasRunFor(name, Math.max(detectionMs || servicesMs, metrics.delayMs))) return 'unknown';
     if (detectionMs > 0 || calls > 0 || metrics.isSignal) return 'healthy';
     return hasSignal || metrics.hold !== '' ? 'unknown' : 'unverified';

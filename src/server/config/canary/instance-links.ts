@@ -49,13 +49,20 @@ export class InstanceLinks {
       new Set([...unlinked].flatMap((row) => Object.values(termsOf(row)))),
       since,
     );
-    return rows.map((local) => {
+    const linkOne = (local: LocalRow): WatchRow => {
       const { origin: _, ...row } = local;
       if (!unlinked.has(local)) return row;
       const lookup: Lookup = (term) => scopeOf(local).flatMap((each) => byTerm.get(`${each} ${term}`) ?? []);
       const instances = instancesOf(local, lookup).slice(0, limits.consumerInstances);
       return { ...row, instances, services: instances.length > 0 ? [] : this.servicesOf(local, usual, lookup) };
-    });
+    };
+    const linked: WatchRow[] = [];
+    await inTurns(
+      rows,
+      (row) => linked.push(linkOne(row)),
+      (row) => Number(unlinked.has(row)),
+    );
+    return linked;
   }
 
   private isLinked(row: LocalRow): boolean {

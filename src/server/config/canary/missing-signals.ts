@@ -2,17 +2,49 @@
 import type { ExaminedConsumer } from './consumer-health.js';
 import { parseCondition } from './metrics/condition.js';
 import type { Planned } from './plan.js';
+import { checkMetrics } from './metrics/check.js';
+import type { MetricSource } from './metrics/prometheus.js';
 
 const listedServices = 3;
 
-export function unverifiedOf({ plan: { guard }, steps }: Planned): ExaminedConsumer[] {
+export function unverifiedOf(planned: Planned): ExaminedConsumer[] {
+  const {
+    plan: { guard },
+    steps,
+  } = planned;
   if (!guard) return [];
-  const variables = (guard.conditions ?? []).map((text) => parseCondition(text).variables);
+  const variables = (guard.conditions ?? [])
+    .map((text) => parseCondition(text).variables)
+    .filter((used) => mayHaveControl(planned) || used.every(({ group }) => group !== 'control'));
   const needsInstance = variables.flat().some(({ attribute }) => attribute === 'hosts' || attribute === 'addresses');
-  const all = new Map(steps.flatMap(({ unverified }) => unverified.map((each) => [each.name, each] as const)));
+  const all = new Map(steps.flatMap(({ examined }) => examined.map((each) => [each.name, each] as const)));
   return [...all.values()].filter(
-    ({ instances }) => variables.length === 0 || (needsInstance && instances.length === 0),
+    ({ hasSignal, instances }) => !hasSignal && (variables.length === 0 || (needsInstance && instances.length === 0)),
   );
+}
+
+/** Evaluates the conditions for the first step's consumers, which reveals a misspelled metric or a reversed threshold. */
+export async function conditionWarnings(source: MetricSource | undefined, planned: Planned): Promise<string[]> {
+  const { added = [], examined = [] } = planned.steps[0] ?? {};
+  const names = new Set(added.map(({ name }) => name));
+  const groups = {
+    canaries: examined.filter(({ name }) => names.has(name)),
+    control: examined.filter(({ name }) => !names.has(name)),
+  };
+  const { guard } = planned.plan;
+  const { fault, hold } = await checkMetrics(source, { guard, beganAtMs: 0 }, groups);
+  const warnings = [fault, hold].flatMap((text) => (text === '' ? [] : `before the release, ${text}`));
+  const comparesGroups = guard?.conditions?.some((text) =>
+    parseCondition(text).variables.some(({ group }) => group === 'control'),
+  );
+  if (comparesGroups && !mayHaveControl(planned))
+    warnings.push('the first step leaves no control group, so conditions that use it are skipped');
+  return warnings;
+}
+
+/** The consumers that a step's filters exclude are not counted, but belong to the control group. */
+function mayHaveControl({ plan, chosen, of }: Planned): boolean {
+  return of === 0 || chosen < of || Object.values(plan.steps[0]?.who ?? {}).some(({ length }) => length > 0);
 }
 
 /** @param mayName false if the caller may not learn which services consume the documents */

@@ -36,8 +36,8 @@ export interface Planned {
 
 export interface PlannedStep {
   readonly audience: readonly ReleaseConsumer[];
-  /** The part of the audience that has no health signal of its own. */
-  readonly unverified: readonly ExaminedConsumer[];
+  /** The audience with its health. */
+  readonly examined: readonly ExaminedConsumer[];
   /** The consumers that match the step's filters and receive the release in this step. */
   readonly added: readonly ReleaseConsumer[];
   /**
@@ -84,7 +84,7 @@ export async function planRelease(
     const all = processesOf(followers);
     planned.push({
       audience: followers,
-      unverified: examined.filter(({ hasSignal }) => !hasSignal),
+      examined,
       added,
       chosen: all.filter((each) => reached.has(each)).length,
       of: all.length,

@@ -7,8 +7,9 @@ import { formatStepSize } from '../../../release-text.js';
 import { type Session, withClient } from '../../../session.js';
 import { withSubcommands } from '../../../subcommands.js';
 import { type Cell, table } from '../../../table.js';
-import { hint, type Terminal } from '../../../terminal.js';
+import type { Terminal } from '../../../terminal.js';
 import { addStepOptions, hasSteps, rethrowWithFlagNames, rolloutOptions, type StepOptions } from './rollout-options.js';
+import { closestMatch } from '../../../../base/key-pattern.js';
 
 type PolicyOptions = StepOptions & Partial<Pick<ReleasePolicy, 'requireRelease' | 'requireSignal' | 'protectInUse'>>;
 
@@ -58,16 +59,27 @@ Examples:
           requireSignal,
           protectInUse,
         };
-        print(session, name, await session.client.config.policies.put(name, rules));
-        if (!/\*$|\.\w+$/.test(name))
-          hint(
-            terminal,
-            `this policy applies only to the document with exactly this name; use '${name}/*' for the documents under it`,
-          );
-        if (requireSignal && !requireRelease)
-          hint(terminal, 'direct writes are still allowed; --require-release rejects them');
+        const policies = await session.client.config.policies.put(name, rules);
+        print(session, name, policies);
+        for (const warning of warningsOf(name, options, policies)) terminal.writeError(`warning: ${warning}`);
       }).catch(rethrowWithFlagNames),
     );
+}
+
+/** Names the ways in which the policy protects less than its author may expect. */
+function* warningsOf(name: string, options: PolicyOptions, policies: readonly ReleasePolicy[]): Generator<string> {
+  const pattern = name.slice(name.indexOf('/') + 1);
+  const wider = closestMatch(
+    policies.filter((each) => each.pattern !== pattern),
+    pattern,
+  );
+  if (wider) yield `this policy replaces all rules of ${wider.pattern} for its documents`;
+  if (!/\*$|\.\w+$/.test(name))
+    yield `this policy applies only to the document with exactly this name; use '${name}/*' for the documents under it`;
+  if (options.requireSignal && !options.requireRelease)
+    yield 'direct writes are still allowed; --require-release rejects them';
+  if (options.to?.[0]?.percent === 100 && !options.where && !options.service)
+    yield 'the first step reaches all consumers';
 }
 
 function listCommand(terminal: Terminal): Command {

@@ -42,8 +42,8 @@ export function warningsOf(preview: ReleasePreview): string[] {
   if (blind > 0)
     warnings.push(
       `the release is unverified for ${counted(blind, 'consumer')} without a health signal: it advances on time, unless one rejects it, crashes or reports DOWN. Add a health check or a --condition`,
-      ...missingSignals,
     );
+  warnings.push(...missingSignals);
   return warnings.map((text) => `warning: ${escapeControls(text)}`);
 }
 

@@ -116,5 +116,6 @@ function planText({
     return `${byHand ? 'then' : `${formatSpan(forMs)} later`} ${next ? `to ${formatStepSize(next)}` : 'is promoted'}`;
   });
   const advanceHint = byHand ? `\nAdvance: quorate config advance ${name}` : '';
-  return `release ${id}: version ${first?.version} ${[now, ...later].join(', ')}${advanceHint}\nAbort:   quorate config abort ${name}`;
+  const promoteHint = of === 0 ? `\nPromote: quorate config promote ${name}` : '';
+  return `release ${id}: version ${first?.version} ${[now, ...later].join(', ')}${advanceHint}${promoteHint}\nAbort:   quorate config abort ${name}`;
 }

@@ -12,7 +12,7 @@ import { featureLevelError } from '../../../../server/call/level.js';
 import type { UnaryCall } from '../../../../server/call/unary-call.js';
 import type { ReleaseConsumer } from '../../../../server/config/canary/consumer-list.js';
 import { mayReadLabels, usesLabels } from '../../../../server/config/canary/label-access.js';
-import { adviceFor, unverifiedOf } from '../../../../server/config/canary/missing-signals.js';
+import { adviceFor, conditionWarnings, unverifiedOf } from '../../../../server/config/canary/missing-signals.js';
 import type { Planned } from '../../../../server/config/canary/plan.js';
 import { dryRun } from '../../../../server/config/dry-run.js';
 import { clusterConsumers } from '../../../../server/peer-query/cluster-consumers.js';
@@ -52,7 +52,7 @@ export function onPreviewRelease(
       rollout: rolloutMessage(planned.plan),
       ...previewOf(planned, mayRead),
       unverified: unverified.length,
-      missingSignals: adviceFor(unverified, mayRead),
+      missingSignals: [...adviceFor(unverified, mayRead), ...(await conditionWarnings(call.prometheus, planned))],
       unmonitored: unverified.filter(({ isPassive }) => isPassive).length,
       withheld,
     });

@@ -31,7 +31,7 @@ const notConfigured = 'an administrator must set releases.prometheus.url in clus
 
 export async function checkMetrics(
   source: MetricSource | undefined,
-  release: Release,
+  release: Pick<Release, 'guard' | 'beganAtMs'>,
   groups: Groups,
 ): Promise<MetricFindings> {
   const conditions = (release.guard?.conditions ?? []).map((text) => parseCondition(text));
@@ -70,7 +70,7 @@ export async function checkQueries(
 async function evaluate(
   source: MetricSource | undefined,
   condition: MetricCondition,
-  { beganAtMs }: Release,
+  { beganAtMs }: Pick<Release, 'beganAtMs'>,
   { canaries, control }: Groups,
 ): Promise<Outcome> {
   const usesControl = condition.variables.some(({ group }) => group === 'control');
@@ -106,11 +106,12 @@ const attributeOf: Readonly<Record<Variable['attribute'], (consumer: ExaminedCon
     ),
 };
 
-function outcomeOf({ holds }: MetricCondition, result: QueryResult): Outcome {
+function outcomeOf({ holds, comparison }: MetricCondition, result: QueryResult): Outcome {
   if (result.kind !== 'values') return { kind: 'inconclusive', why: result.why };
   const { values } = result;
   const violation = values.find((value) => !Number.isNaN(value) && !holds(value));
-  if (violation !== undefined) return { kind: 'violated', why: `its value is ${rounded(violation)}`, value: violation };
+  if (violation !== undefined)
+    return { kind: 'violated', why: `its value is ${rounded(violation)}, not ${comparison}`, value: violation };
   if (values.length === 0) return { kind: 'inconclusive', why: 'the query returned no data' };
   if (values.some(Number.isNaN)) return { kind: 'inconclusive', why: 'the query returned NaN' };
   const closest = holds(Number.NEGATIVE_INFINITY) ? Math.max : Math.min;

@@ -15,6 +15,8 @@ export interface Variable {
 
 export interface MetricCondition {
   readonly query: string;
+  /** The operator and the threshold, such as `< 5`. */
+  readonly comparison: string;
   readonly variables: readonly Variable[];
   /** The longest range in the query. Until it has passed, the result includes data from before the release. */
   readonly rangeMs: number;
@@ -52,6 +54,7 @@ export function parseCondition(text: string, field = 'conditions'): MetricCondit
     throw invalidField(field, 'has more than one comparison: give each as a condition of its own');
   return {
     query,
+    comparison: `${match[1]} ${Number(match[2])}`,
     variables: [...query.matchAll(variable)].map(([name]) => variableOf(name, field)),
     rangeMs: Math.max(0, ...[...syntax.matchAll(/\[\s*(\w+)/g)].map(([, range = '']) => durationOf(range))),
     holds: (value) => compare(value, Number(match[2])),

@@ -6,6 +6,7 @@ import { limits } from '../../../../base/limits.js';
 import { decodeTextFile } from '../../../../base/text-file.js';
 import { request as httpRequest, type IncomingMessage, type RequestOptions } from 'node:http';
 import { request as httpsRequest } from 'node:https';
+import { sharedLookup } from '../../../../base/host-lookup.js';
 
 export interface PrometheusSettings {
   readonly url: string;
@@ -78,7 +79,7 @@ export class Prometheus implements MetricSource {
 function post(url: URL, options: RequestOptions, body: string): Promise<IncomingMessage> {
   const request = url.protocol === 'https:' ? httpsRequest : httpRequest;
   return new Promise((resolve, reject) => {
-    request(url, { ...options, method: 'POST', agent: false }, resolve)
+    request(url, { ...options, method: 'POST', agent: false, lookup: sharedLookup }, resolve)
       .on('error', reject)
       // After a protocol upgrade, Node closes the connection without an error.
       .on('close', () => reject(new Error('no response')))
