@@ -137,6 +137,7 @@ export function deregisterNode(txn: RecordTxn, node: string): void {
     txn.delete(ttlKeyOf(key));
   }
   txn.delete(nodeKey(node));
+  txn.forgetNodeFault(node);
   // A live agent notices this and joins again.
   endAgentLease(txn, node);
   endSessionsOn(txn, node, 'all');

@@ -173,6 +173,11 @@ export class RecordTxn {
     }
   }
 
+  /** Call after deleting a node with its instances, so that its fault does not apply to a successor in this txn. */
+  forgetNodeFault(node: string): void {
+    this.nodeFaults.delete(node);
+  }
+
   /** Returns a new lease, which exists only if the txn takes effect and attaches a key to it. */
   grant(ttlMs: number): LeaseId {
     const id = this.newLeaseId();

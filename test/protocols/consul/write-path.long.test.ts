@@ -122,6 +122,17 @@ describe('more dependent records than one write may change', () => {
 describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
   beforeEach(() => start(level));
 
+  it('a node that one txn deletes and creates again does not inherit its critical check', async () => {
+    await add('old');
+    const Node = { Node: 'localhost', Address: '127.0.0.1' };
+    await ok('txn', [
+      ...txnCheck('set', { CheckID: 'disk', Name: 'disk', Status: 'critical' }),
+      ...['delete', 'set'].map((Verb) => ({ Node: { Verb, Node } })),
+      { Service: { Verb: 'set', Node: 'localhost', Service: { ID: 'web', Service: 'web' } } },
+    ]);
+    expect(healths()).toEqual(['PASSING']);
+  });
+
   it("does not end an operator's override that replaces maintenance during a deregistration", async () => {
     await add('web');
     await ok('agent/service/maintenance/web?enable=true');

@@ -202,8 +202,11 @@ export const discoveryBugs: readonly Mutant[] = [
         replace: 'if (healthOf(instance) === health) return undefined;',
       },
     ],
-    seeds: 500,
-    expect: ['healths', 'consul registry'],
+    seeds: 0,
+    unit: {
+      test: 'test/core/machine/registry/self-preservation.test.ts',
+      because: 'simulated checks too rarely name the internal lease of a held instance',
+    },
   },
   {
     name: 'failing-made-suspect',
