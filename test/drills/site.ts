@@ -52,7 +52,9 @@ export class Site {
     const { auth } = this.admin;
     await auth.addRole(user, grants);
     await auth.addUser(user, { password, roles: [user] });
-    return { user, password, token: (await auth.createToken('drill', { user, grants })).secret };
+    // A token's default grants leave out `node`.
+    const named = grants.some((grant) => grant.startsWith('node ')) ? grants : undefined;
+    return { user, password, token: (await auth.createToken('drill', { user, grants: named })).secret };
   }
 
   /** Runs a TypeScript program that uses program.ts. It inherits no environment, and so no proxy settings. */

@@ -1,3 +1,4 @@
+import { formatDuration } from '../../base/duration.js';
 import type { ReleasePreview as Preview } from '../../wire/http/releases.js';
 import type { Input } from '../../wire/http/routes.js';
 import { api } from '../data/api.js';
@@ -5,7 +6,6 @@ import { useLive } from '../data/use-live.js';
 import { count, list, number, sentence } from '../text/words.js';
 import { Step } from '../ui/layout.js';
 import { Notice } from '../ui/notice.js';
-import { formatDuration } from '../../base/duration.js';
 
 type Request = Input<'POST /releases/{namespace}/preview'>;
 type Consumer = Preview['shared'][number];

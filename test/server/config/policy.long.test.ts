@@ -1,3 +1,6 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { MEMBER } from '../../../src/base/ids.js';
 import { actionsOf } from '../../../src/server/audit/actions.js';
@@ -7,9 +10,6 @@ import { until } from '../../support/until.js';
 import { startMember } from '../secrets/fixture.js';
 import { outcomeText } from './config-member.js';
 import { name, pollingFleet } from './polling-fleet.js';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 
 const change = [{ name, put: 'new' }];
 

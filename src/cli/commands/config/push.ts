@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { contentTypeFor } from '../../../base/content-type.js';
 import { isDenial, QuorateError } from '../../../base/errors.js';
+import { closestMatch } from '../../../base/key-pattern.js';
 import { strangeEncoding } from '../../../base/text-file.js';
 import { reasonOf } from '../../../client/errors.js';
 import type { ConfigClient, PublishChange, ReleasePolicy } from '../../../client/index.js';
@@ -24,7 +25,6 @@ import { addPublishOptions, type ChangeOptions, changeOptions } from './change-o
 import { warnOfSpringDifferences } from './layering.js';
 import { addProposingOptions, isProposal, type ProposalOptions, propose } from './proposals/proposal-options.js';
 import { checkValues, strictOption, type Value } from './syntax.js';
-import { closestMatch } from '../../../base/key-pattern.js';
 
 interface PushOptions extends ChangeOptions, CompareOptions, ProposalOptions {
   readonly delete?: boolean;

@@ -64,7 +64,7 @@ export function minStepMs(machine: StateMachine, version: KeyVersion): number {
 function nativeDetectionMs(machine: StateMachine, version: KeyVersion): number {
   const { namespace, service, checks } = readInstance(version);
   const inherited = () => settingsFromVersion(namespace, service, current(machine, settingsKey(namespace, service)));
-  const all = checks.length > 0 ? checks : inherited().checks;
+  const all = checks.length > 0 || !machine.service(namespace, service)?.settings.checked ? checks : inherited().checks;
   return Math.max(0, ...all.map(({ fall, intervalMs, timeoutMs }) => fall * intervalMs + timeoutMs));
 }
 

@@ -1,5 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { formatDuration } from '../../../../base/duration.js';
+import { closestMatch } from '../../../../base/key-pattern.js';
 import type { ReleasePolicy, ReleaseStep } from '../../../../client/index.js';
 import { callCommand } from '../../../call.js';
 import { namespaceName } from '../../../parse.js';
@@ -9,7 +10,6 @@ import { withSubcommands } from '../../../subcommands.js';
 import { type Cell, table } from '../../../table.js';
 import type { Terminal } from '../../../terminal.js';
 import { addStepOptions, hasSteps, rethrowWithFlagNames, rolloutOptions, type StepOptions } from './rollout-options.js';
-import { closestMatch } from '../../../../base/key-pattern.js';
 
 type PolicyOptions = StepOptions & Partial<Pick<ReleasePolicy, 'requireRelease' | 'requireSignal' | 'protectInUse'>>;
 

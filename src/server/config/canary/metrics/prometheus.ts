@@ -1,12 +1,12 @@
 /** Runs instant queries against Prometheus' HTTP API. */
 import { readFile } from 'node:fs/promises';
+import { request as httpRequest, type IncomingMessage, type RequestOptions } from 'node:http';
+import { request as httpsRequest } from 'node:https';
 import * as z from 'zod';
+import { sharedLookup } from '../../../../base/host-lookup.js';
 import { parseObject } from '../../../../base/json-object.js';
 import { limits } from '../../../../base/limits.js';
 import { decodeTextFile } from '../../../../base/text-file.js';
-import { request as httpRequest, type IncomingMessage, type RequestOptions } from 'node:http';
-import { request as httpsRequest } from 'node:https';
-import { sharedLookup } from '../../../../base/host-lookup.js';
 
 export interface PrometheusSettings {
   readonly url: string;
