@@ -43,12 +43,16 @@ const duePerRound = 100;
  * entry.
  */
 const retryMs = 2_000;
+/** Delay between checks whether a document is still in use. Each one queries all members. */
+const postponeMs = 10_000;
 
 export class ProposalSchedule {
   private reading = { wallMs: 0, takenAt: Number.NEGATIVE_INFINITY };
   private dueAt = 0;
   /** The retry time of each proposal whose revert is blocked, by proposal ID. */
   private readonly blocked = new Map<number, number>();
+  /** The retry time of each proposal that would delete a document in use. */
+  private readonly postponed = new Map<number, number>();
   private alarmMessage = '';
   private readonly boundary: Boundary;
   private readonly now: () => number;
@@ -87,10 +91,10 @@ export class ProposalSchedule {
 
   private dueIds(wallMs: number): number[] {
     const ids = this.options.replica.machine.proposals.dueAt(wallMs).map(({ id }) => id);
-    const retryAt = (id: number) => this.blocked.get(id) ?? Number.NEGATIVE_INFINITY;
-    const due = ids.filter((id) => retryAt(id) <= this.now());
+    const retryAt = (id: number) => this.blocked.get(id) ?? this.postponed.get(id);
+    const due = ids.filter((id) => (retryAt(id) ?? Number.NEGATIVE_INFINITY) <= this.now());
     // Retries come last, so that they never delay another proposal.
-    return [...due.filter((id) => !this.blocked.has(id)), ...due.filter((id) => this.blocked.has(id))];
+    return [...due.filter((id) => retryAt(id) === undefined), ...due.filter((id) => retryAt(id) !== undefined)];
   }
 
   private async announceAll(): Promise<void> {
@@ -125,14 +129,25 @@ export class ProposalSchedule {
       command = { kind: 'proposalMove', ...move, id, names: proposal.changes.map(fullName), remerged };
     } catch (error) {
       // The content worker is busy or a document is in use, so leave the proposal for the next check of due proposals.
-      if (error instanceof QuorateError) return true;
-      throw error;
+      if (!(error instanceof QuorateError)) throw error;
+      if (error.reason === 'DOCUMENT_IN_USE') this.postpone(id, error.message);
+      return true;
     }
     const outcome = await new Promise<Outcome | undefined>((resolve) => {
       replica.submit(command, '', deadline, (_error, found) => resolve(found), undefined, MEMBER);
     });
     if (outcome) this.report(proposal, command, outcome);
     return outcome !== undefined;
+  }
+
+  private postpone(id: number, why: string): void {
+    const { replica, log } = this.options;
+    if (!this.postponed.has(id)) {
+      log.warn({ proposal: id }, `proposal ${id} is due, but ${why}`);
+      for (const each of this.postponed.keys())
+        if (!replica.machine.proposals.isOpen(each)) this.postponed.delete(each);
+    }
+    this.postponed.set(id, this.now() + postponeMs);
   }
 
   private report(before: Proposal, command: ProposalMoveCommand, { result, revision }: Outcome): void {

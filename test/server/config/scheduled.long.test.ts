@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { silentLog } from '../../../src/base/log.js';
 import type { ConfigClient, ProposeOptions } from '../../../src/client/index.js';
+import { checkProposedDeletions } from '../../../src/server/config/in-use.js';
 import { ProposalSchedule } from '../../../src/server/config/proposal-schedule.js';
 import { save } from '../../cli/workplace.js';
 import { configMember, outcomeText } from './config-member.js';
@@ -39,6 +40,24 @@ describe('a scheduled change', () => {
     expect(await json()).toBe(1);
     await Promise.all([runWithClockOffsets(0, 2, 2), runWithClockOffsets(0, 2, 2)]);
     expect(await config.get(name)).toMatchObject({ version: 2, comment: `proposal ${id}: sale` });
+  });
+
+  it('is not held up by deletions that wait for their document to be unused', async () => {
+    const { replica } = api();
+    for (let i = 0; i < 100; i++) await config.proposals.propose([{ name, delete: true }], { at: '+1h' });
+    await config.proposals.propose([{ name: 'prod/other', put: '9' }], { at: '+90m' });
+    await config.policies.put('prod/*', { protectInUse: true });
+    await config.view({ namespace: 'prod', keys: ['limit'] }).ready();
+    const schedule = new ProposalSchedule({
+      replica,
+      audit: { note: vi.fn() },
+      log: silentLog,
+      queryClocks: async () => new Map(replica.members.map((each) => [each.name, Date.now() + 2 * hourMs])),
+      checkDue: (proposal) => checkProposedDeletions({ machine: replica.machine, replica }, proposal),
+    });
+    await schedule.round();
+    await schedule.round();
+    expect([await json(), await json('prod/other')]).toEqual([1, 9]);
   });
 
   it('does not overwrite a newer version, and can be renewed', async () => {
