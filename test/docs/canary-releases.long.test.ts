@@ -21,7 +21,7 @@ it('promotes a manual release, then rolls back an invalid one automatically', as
       for (const part of step.split(/\n|…/).slice(1)) expect(output).toContain(part);
     }
   };
-  const [first, manual, last, ...others] = page.blocks('console');
+  const [first, manual, last, policy, ...others] = page.blocks('console');
   expect(others).toEqual([]);
   const pause = `while (!(await import('node:fs')).existsSync('go')) await new Promise((done) => setTimeout(done, 10));`;
   const code = page
@@ -43,4 +43,5 @@ it('promotes a manual release, then rolls back an invalid one automatically', as
   const promised = [...code.matchAll(/\); \/\/ (.+\n)/g)].map(([, line]) => line);
   expect((await running).stdout).toBe(promised.join(''));
   await runCommands(last);
+  await runCommands(policy);
 });

@@ -8,6 +8,7 @@ const programs = ['quorate', 'curl'];
 /** Returns the `quorate` and `curl` commands in shell code, split into words by bash. The commands are not executed. */
 export async function callsIn(code: string): Promise<string[][]> {
   const calls = code
+    .replaceAll('\\\n', '')
     .split('\n')
     .map((line) => line.replace(/^ *(?:\$ )?/, '').replace(/ [|>&]+ .*$/, ''))
     .filter((line) => programs.some((name) => line.startsWith(`${name} `)));
