@@ -2,8 +2,8 @@
 import type { ProgressEvent } from '../client/events.js';
 import type { Terminal } from './terminal.js';
 
-/** An idle cluster sends a progress event every 2 s, so a longer silence indicates an outage. */
-const silenceMs = 5_000;
+/** An idle cluster sends a progress event every 4 s, so a longer silence indicates an outage. */
+const silenceMs = 7_000;
 
 /**
  * Yields snapshots and changes, and reports the start and end of an outage on stderr.

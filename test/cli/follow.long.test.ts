@@ -43,8 +43,8 @@ describe('on an idle cluster', () => {
   const { quorate } = workplace();
 
   it('config watch and service watch report no outage, and print no progress events', async () => {
-    // Outlasts the 5 s after which an outage is reported.
-    const signal = AbortSignal.timeout(5_500);
+    // Outlasts the 7 s after which an outage is reported.
+    const signal = AbortSignal.timeout(7_500);
     const lines = ['config watch prod', 'config watch prod --json', 'service watch prod', 'service watch prod --json'];
     for (const result of await Promise.all(lines.map((line) => quorate(line, { interrupted: () => signal }))))
       expect(result).toEqual({ code: 0, errors: '', output: expect.not.stringContaining('progress') });

@@ -39,7 +39,7 @@ export interface SyncOptions {
 
 /** Publications within this time share one check and one reload. */
 const coalesceMs = 100;
-/** An idle cluster sends a progress event every 2 s, so a longer silence indicates an outage. */
+/** An idle cluster sends a progress event every 4 s, so a longer silence indicates an outage. */
 const silenceMs = 10_000;
 const firstRetryMs = 5_000;
 const maxRetryMs = 300_000;
