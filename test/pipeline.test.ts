@@ -15,11 +15,11 @@ test.each([...foldersOf(''), 'e2e'])('npm test covers %s', (folder) => {
 });
 
 // In a shared process, a mock misses modules that are already loaded, and a shared timer can be left on a fake clock.
-test('files that mock a module or fake timers are isolated', () => {
+test('files that mock a module, fake timers or load the simulator are isolated', () => {
   const shared = readdirSync('test', { recursive: true, encoding: 'utf8' }).filter(
     (file) => file.endsWith('.test.ts') && !/\.isolated\.|node_modules/.test(file),
   );
-  const fakes = /vi\.(mock|doMock|useFakeTimers)\(|\bfreezeClock\b/;
+  const fakes = /vi\.(mock|doMock|useFakeTimers)\(|\bfreezeClock\b|\/simulation\.js/;
   expect(shared.filter((file) => fakes.test(readFileSync(path.join('test', file), 'utf8')))).toEqual([]);
 });
 

@@ -17,7 +17,7 @@ import { streamingCall } from '../support/streaming-call.js';
 import type { SimMember } from './members.js';
 import type { World } from './world.js';
 
-// Disabled because it reads real time.
+// Disabled because it reads real time. This affects the whole process, so a test that simulates must be isolated.
 progressClock.touch = () => {};
 
 /**
