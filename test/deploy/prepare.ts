@@ -2,8 +2,10 @@
  * Builds and caches the images of the test hosts. This is the only step that needs the network, to download Debian
  * packages.
  */
+import { execFile } from 'node:child_process';
 import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { promisify } from 'node:util';
 import { canCreateHosts } from '../support/hosts.js';
 import { missingTool } from '../support/tool.js';
 import { cache, images, podman, podmanEnvironment, succeed } from './podman.js';
@@ -19,6 +21,15 @@ const becomeMachine = `
   echo 'Defaults !fqdn' >> /etc/sudoers.d/admin
   printf 'StrictHostKeyChecking accept-new\\nLogLevel ERROR\\n' > /etc/ssh/ssh_config.d/tests.conf
   su admin -c 'ssh-keygen -q -t ed25519 -N "" -f ~/.ssh/id_ed25519 && cp ~/.ssh/id_ed25519.pub ~/.ssh/authorized_keys'`;
+
+/** conda-forge's Node.js, unlike the official build, loads shared libraries from the `lib` beside its `bin`. */
+async function copyNode(prefix: string): Promise<void> {
+  await copyFile(process.execPath, path.join(prefix, 'bin/node'));
+  const own = path.resolve(process.execPath, '../../lib');
+  const { stdout } = await promisify(execFile)('ldd', [process.execPath]);
+  for (const [, name = '', file = ''] of stdout.matchAll(/(\S+) => (\/\S+)/g))
+    if (path.dirname(path.resolve(file)) === own) await copyFile(file, path.join(prefix, 'lib', name));
+}
 
 async function makeImages(): Promise<void> {
   console.log(`building Debian images in ${cache}; the first run takes a few minutes`);
@@ -40,7 +51,8 @@ async function makeImages(): Promise<void> {
     await succeed(['chmod', '755', root]);
     // Use a private mount namespace, so that no mount remains in the directory when it is removed.
     await succeed(['unshare', '--mount', 'debootstrap', '--variant=minbase', '--include=libatomic1', 'bookworm', root]);
-    await copyFile(process.execPath, path.join(root, 'usr/local/bin/node'));
+    await copyNode(path.join(root, 'usr/local'));
+    await succeed(['chroot', root, '/usr/local/bin/node', '--version']);
     await keepAs(images.base);
     await succeed(['chroot', root, 'sh', '-ec', becomeMachine]);
     await keepAs(images.machine);
