@@ -4,5 +4,6 @@ import { runDiscoveryDrill } from './run.js';
 
 it('planned changes fail no request, and failures end soon after a crash', { timeout: 600_000 }, async () => {
   // One member saves CPU time. The verify task uses three.
-  expect(await runDiscoveryDrill(nodeConsumers, 1)).toEqual([]);
+  const problems = await runDiscoveryDrill(nodeConsumers, 1);
+  expect(problems, problems.join('; ')).toEqual([]);
 });
