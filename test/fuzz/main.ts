@@ -38,11 +38,12 @@ for (; completed < rounds && performance.now() < minutes * 60_000; completed++) 
   const report = (text: string) =>
     console.log(`${((performance.now() - startedAt) / 1_000).toFixed(1).padStart(6)} s  ${text}`);
   console.log(`seed ${seed}, authentication ${usesAuthentication(seed) ? 'on' : 'off'}`);
-  const { counts, journal, failure } = await runRound({ seed, operations: chosen, signal, onPhase: report });
+  const { counts, journal, stall, failure } = await runRound({ seed, operations: chosen, signal, onPhase: report });
   report(
     `${counts.accepted} requests accepted, ` +
       `${counts.rejected} rejected, ${counts.withheld} withheld; ${counts.replies} mock replies; ${counts.reads} reads`,
   );
+  if (stall) report(`longest event loop stall: ${stall.ms} ms, on ${stall.member} in the phase "${stall.phase}"`);
   if (signal.aborted) process.exit(130);
   if (!failure) continue;
   const file = path.join(await mkdtemp(path.join(tmpdir(), 'quorate-fuzz-')), 'journal.txt');

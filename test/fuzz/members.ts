@@ -1,4 +1,6 @@
 /** The real members of a round: sandboxed by fence.mjs, and monitored for crashes and errors. */
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
 import { nacosGrpcOffset } from '../../src/base/nacos-ports.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
@@ -10,6 +12,13 @@ import { hangMs } from './wire/http.js';
 
 /** The only expected error: a temporary change cannot be undone because a later request edited its document. */
 const notUndone = /"msg":"proposal \d+ is due, but /;
+
+export interface Stall {
+  readonly member: string;
+  readonly ms: number;
+  /** When it ended, by the wall clock. */
+  readonly atMs: number;
+}
 
 export class Members {
   readonly links: readonly Link[];
@@ -56,7 +65,8 @@ export class Members {
     for (const { name, client, nacos, xds } of cluster.members) {
       // A busy member connects to its own ports, to measure their listen backlog.
       const own = [...[client, nacos, xds].map(portOf), portOf(nacos) + nacosGrpcOffset];
-      cluster.boot(name, { preload: new URL(`fence.mjs?${[...shared, ...own]}`, import.meta.url) });
+      const stalls = encodeURIComponent(this.stallFile(name));
+      cluster.boot(name, { preload: new URL(`preload.mjs?ports=${[...shared, ...own]}&stalls=${stalls}`, import.meta.url) });
     }
     this.shouldRun = true;
     const isReady = (link: Link) =>
@@ -93,6 +103,20 @@ export class Members {
       if (output !== '') return `${name} printed: ${output}`;
     }
     return this.dns.malformed[0];
+  }
+
+  /** The longest event loop stall of any member so far, across restarts. */
+  async longestStall(): Promise<Stall | undefined> {
+    const stalls: Stall[] = [];
+    for (const { name: member } of this.cluster.members) {
+      const text = await readFile(this.stallFile(member), 'utf8').catch(() => '');
+      for (const [, ms, atMs] of text.matchAll(/^(\d+) (\d+)$/gm)) stalls.push({ member, ms: Number(ms), atMs: Number(atMs) });
+    }
+    return stalls.sort((a, b) => b.ms - a.ms)[0];
+  }
+
+  private stallFile(member: string): string {
+    return path.join(this.cluster.directory, `${member}.stalls`);
   }
 
   async stop(): Promise<void> {

@@ -24,6 +24,8 @@ export interface RoundResult {
   readonly counts: Readonly<Record<'accepted' | 'rejected' | 'withheld' | 'replies' | 'reads', number>>;
   /** Every mutated request and reply, in the order in which they were sent. */
   readonly journal: readonly string[];
+  /** The longest event loop stall of any member. */
+  readonly stall?: { readonly member: string; readonly ms: number; readonly phase: string };
   readonly failure?: { readonly phase: string; readonly message: string };
 }
 
@@ -84,6 +86,7 @@ export async function runRound({ seed, operations, signal, onPhase }: RoundOptio
   const members = await Members.prepare(dns, mockPorts, peerUrls(peerPort));
   let feeds: EventFeed[] = [];
   let phase = 'start';
+  const phases = [{ phase, atMs: 0 }];
   let isOver = false;
 
   const play = async (): Promise<undefined> => {
@@ -99,6 +102,7 @@ export async function runRound({ seed, operations, signal, onPhase }: RoundOptio
     const enter = (next: string) => {
       if (isOver) throw new Error('the round is over');
       phase = next;
+      phases.push({ phase, atMs: Date.now() });
       onPhase(phase);
     };
     const read = async (turn: number) => {
@@ -147,9 +151,11 @@ export async function runRound({ seed, operations, signal, onPhase }: RoundOptio
   if (thrown || problem()) await delay(300);
   const message = [problem(), thrown].filter((part) => part !== undefined).join('\n');
   for (const feed of feeds) feed.close();
+  const longest = await members.longestStall();
+  const stall = longest && { ...longest, phase: phases.findLast(({ atMs }) => atMs <= longest.atMs)?.phase ?? phase };
   await members.stop();
   targets.close();
   stopPeers();
   dns.close();
-  return { counts, journal: sent, ...(message !== '' && { failure: { phase, message } }) };
+  return { counts, journal: sent, ...(stall && { stall }), ...(message !== '' && { failure: { phase, message } }) };
 }
