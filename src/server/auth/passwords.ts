@@ -26,12 +26,26 @@ export interface KnownUsers {
 
 /** A throttled caller gets its error only after this delay, which slows down clients that retry immediately. */
 const holdMs = 1_000;
+/** A wrong password that is repeated more often than this gets its error after the same delay. */
+const promptRepeats = 5;
+
+/** A wrong password for a user name. */
+interface WrongPassword {
+  /** The user's password at the time, or undefined if there was none. */
+  readonly comparedWith: Principal | undefined;
+  repeats: number;
+}
 
 /** Verifies passwords while computing as few scrypt hashes as possible. */
 export class Passwords {
   private readonly throttle = new LoginThrottle();
   /** HMACs of recently verified passwords. Some clients send their password with every request. */
   private readonly verified = new RecentMap<string, { readonly id: Principal; readonly untilMs: number }>(limits.users);
+  /**
+   * HMACs of recent wrong passwords. Repeating one is not a guess, so it is neither hashed nor counted again, and a
+   * program with an outdated password locks nobody out.
+   */
+  private readonly wrong = new RecentMap<string, WrongPassword>(limits.users);
   private readonly secret = randomBytes(32);
   private last: Promise<unknown> = Promise.resolve();
   /** User names of the queued attempts, in order. */
@@ -65,7 +79,11 @@ export class Passwords {
     );
     const leave = (): unknown => this.waiting.shift();
     this.last = checked.then(leave, leave);
-    return this.accept(attempt, await checked);
+    const result = await checked;
+    if (typeof result !== 'object') return this.accept(attempt, result);
+    // Wait outside the queue, so that other logins do not wait too.
+    if (result.repeats++ > promptRepeats) await pause(holdMs, undefined, { ref: false });
+    throw loginFailed;
   }
 
   /**
@@ -110,15 +128,21 @@ export class Passwords {
     return proof.id;
   }
 
-  private async checkByHashing(attempt: Attempt): Promise<Principal> {
+  private async checkByHashing(attempt: Attempt): Promise<Principal | WrongPassword> {
     const { name, address } = attempt;
+    const key = this.cacheKeyOf(attempt);
     const stored = this.users.user(name)?.password;
-    if (!(await this.hasher.verify(attempt.password, stored?.hash)) || !stored) {
+    let wrong = this.wrong.get(key);
+    if (!wrong || wrong.comparedWith !== stored?.id) {
+      if ((await this.hasher.verify(attempt.password, stored?.hash)) && stored) {
+        this.verified.set(key, { id: stored.id, untilMs: performance.now() + limits.sessionMs });
+        return stored.id;
+      }
       this.throttle.onFailure(address, name, performance.now());
-      throw loginFailed;
+      wrong = { comparedWith: stored?.id, repeats: 0 };
     }
-    this.verified.set(this.cacheKeyOf(attempt), { id: stored.id, untilMs: performance.now() + limits.sessionMs });
-    return stored.id;
+    this.wrong.set(key, wrong);
+    return wrong;
   }
 
   private cacheKeyOf({ name, password }: Attempt): string {

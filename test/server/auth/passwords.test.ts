@@ -15,9 +15,9 @@ async function setUp() {
     hasher,
   );
   hasher.hashes = 0;
-  const check = (password: string, name = 'ann') =>
-    passwords.check({ name, password, address: 'a' }).catch(({ reason }) => reason);
-  return { hasher, check };
+  const check = (password: string, name = 'ann', address = 'a') =>
+    passwords.check({ name, password, address }).catch(({ reason }) => reason);
+  return { ann, hasher, check };
 }
 const times = <T>(count: number, make: (n: number) => Promise<T>) =>
   Promise.all(Array.from({ length: count }, (_, n) => make(n)));
@@ -46,6 +46,27 @@ describe('passwords', () => {
     const answers = await times(100, (n) => check(n === 50 ? 'right' : `guess ${n}`));
     expect(answers).toEqual([...Array(5).fill('LOGIN_FAILED'), ...Array(95).fill('LOGIN_DELAYED')]);
     expect(hasher.hashes).toBe(6);
+  });
+
+  it('lock nobody out when programs keep repeating one wrong password', async () => {
+    const { hasher, check } = await setUp();
+    const repeated = times(60, (n) => check('old', 'ann', n < 30 ? 'a' : `host ${n}`));
+    expect([await check('right'), await check('right', 'ann', 'new host')]).toEqual([4, 4]);
+    expect(new Set(await repeated)).toEqual(new Set(['LOGIN_FAILED']));
+    expect(hasher.hashes).toBe(2);
+  });
+
+  it('stay throttled when guesses alternate with a repeated wrong password', async () => {
+    const { check } = await setUp();
+    const answers = await times(12, (n) => check(n % 2 === 0 ? 'old' : `guess ${n}`));
+    expect(answers).toEqual([...Array(8).fill('LOGIN_FAILED'), ...Array(4).fill('LOGIN_DELAYED')]);
+  });
+
+  it('accept a password that was wrong once it has been set', async () => {
+    const { ann, hasher, check } = await setUp();
+    expect(await check('next')).toBe('LOGIN_FAILED');
+    ann.password = { id: 5 as Principal, hash: await hasher.hash('next') };
+    expect(await check('next')).toBe(5);
   });
 
   it('stop being hashed when one client keeps trying new user names', async () => {
