@@ -66,7 +66,7 @@ export class Calls {
     this.logouts = new Logouts(replica, () => this.checkPermissions());
     this.budgets = new Budgets(limits);
     this.meters = new Meters(log);
-    this.pollers = new Pollers(replica, () => replica.subscribers.all.now());
+    this.pollers = new Pollers(replica, () => replica.subscribers.all.now(), log);
     this.balancer = new ClientBalancer(replica, log);
     this.requests = replica.faults.boundary('requests', log);
     this.authorization = replica.faults.boundary('authorization', log);

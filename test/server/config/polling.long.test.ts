@@ -3,8 +3,10 @@ import { expect, it, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
+import { silentLog } from '../../../src/base/log.js';
 import { type PollCall, Pollers } from '../../../src/server/config/polling/pollers.js';
 import { PeerQuerier } from '../../../src/server/peer-query/peer-querier.js';
+import { limit } from '../../protocols/eureka/member.js';
 import { HttpApi } from '../../support/http-api.js';
 import { until } from '../../support/until.js';
 import { startAnalysisApi } from './analysis-api.js';
@@ -227,21 +229,54 @@ it('does not let a link on another site act as a consumer', async () => {
   expect(await new HttpConsumer(endpoint, name, 'x', { referer: 'http://other.example/' }).poll()).toBe(403);
 });
 
-it('limits invented identities, keeps serving the known ones, and makes room as they expire', async () => {
+/** Returns true if the member lists the consumer. */
+function track(pollers: Pollers, name: string, userName?: string, address = ''): boolean {
+  const call: PollCall = { caller: { userName, origin: { address } }, onEnd: undefined };
+  const consumer = { name, service: '', instance: '', zone: '', version: '', labels: {}, holds: [] };
+  const scope = { namespace: 'prod', selection: 'all', selects: () => true };
+  const poller = pollers.track(call, { ...scope, consumer, cursor: undefined, ttlMs: 30_000 });
+  call.onEnd?.(false);
+  return poller !== undefined;
+}
+
+function trackMany(pollers: Pollers, prefix: string, count: number, userName?: string, address?: string): number {
+  return Array.from({ length: count }, (_, i) => track(pollers, `${prefix}${i}`, userName, address)).filter(Boolean)
+    .length;
+}
+
+it('limits invented identities, keeps listing the known ones, and makes room as they expire', async () => {
   const { replica } = await startAnalysisApi();
   let nowMs = 0;
-  const pollers = new Pollers(replica, () => nowMs);
-  const poll = (name: string) => {
-    const call: PollCall = { caller: { userName: undefined, origin: { address: '' } }, onEnd: undefined };
-    const consumer = { name, service: '', instance: '', zone: '', version: '', labels: {}, holds: [] };
-    const scope = { namespace: 'prod', selection: 'all', selects: () => true };
-    const poller = pollers.track(call, { ...scope, consumer, cursor: undefined, ttlMs: 30_000 });
-    call.onEnd?.(false);
-    return poller !== undefined;
-  };
-  const admitted = Array.from({ length: 20_000 }, (_, i) => poll(`w${i}`)).filter(Boolean).length;
-  expect(admitted).toSatisfy((count: number) => count >= 10_000 && count < 12_000);
-  expect([poll('w0'), poll('newcomer')]).toEqual([true, false]);
+  const pollers = new Pollers(replica, () => nowMs, silentLog);
+  expect(trackMany(pollers, 'w', 20_000)).toSatisfy((count: number) => count >= 10_000 && count < 12_000);
+  expect([track(pollers, 'w0'), track(pollers, 'newcomer')]).toEqual([true, false]);
   nowMs += 30_000;
-  expect([poll('newcomer'), [...pollers].length]).toEqual([true, 1]);
+  expect([track(pollers, 'newcomer'), [...pollers].length]).toEqual([true, 1]);
+});
+
+it.each([
+  ['user', ['ann', 'host'], ['bob', 'host']],
+  ['anonymous host', [undefined, 'host 1'], [undefined, 'host 2']],
+] as const)("keeps an equal share for another %s's consumers", async (_, flooder, neighbor) => {
+  const { replica } = await startAnalysisApi();
+  const warn = vi.fn();
+  const pollers = new Pollers(replica, () => 0, { ...silentLog, warn });
+  const listed = (prefix: string) => [...pollers].filter(({ request }) => request.consumer.name[0] === prefix).length;
+  const capacity = trackMany(pollers, 'f', 12_000, ...flooder);
+  expect(trackMany(pollers, 'n', 100, ...neighbor)).toBe(100);
+  trackMany(pollers, 'f', 12_000, ...flooder);
+  expect(listed('n')).toBe(100);
+  trackMany(pollers, 'n', 12_000, ...neighbor);
+  for (const prefix of ['f', 'n']) expect(Math.abs(listed(prefix) - capacity / 2)).toBeLessThan(20);
+  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.anything(), expect.stringContaining(flooder[0] ?? flooder[1]));
+});
+
+it('serves a consumer that it has no room to list', async () => {
+  const { endpoint, config } = await fleet();
+  limit('pollerBytes', 0);
+  const unlisted = new HttpConsumer(endpoint, name, 'unlisted');
+  expect(await unlisted.sync()).toBe('1');
+  const polling = unlisted.poll(wait);
+  await config.put(name, '2');
+  expect([await polling, unlisted.value]).toEqual([200, '2']);
 });

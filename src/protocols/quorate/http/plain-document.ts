@@ -59,11 +59,6 @@ function readAsConsumer(call: HttpCall, { namespace, key }: DocumentName, poll: 
   // A consumer may keep polling without an ETag while the document is missing.
   const isFirst = poll.isFirst && call.machine.documents.currentVersion(namespace, key) > 0;
   const poller = isTracked ? call.pollers.track(call, { ...poll, isFirst }) : undefined;
-  if (isTracked && !poller)
-    throw new QuorateError(
-      'OVERLOADED',
-      'this member has no room for another polling consumer; use another member, and give each consumer a stable name',
-    );
   read.run();
 }
 

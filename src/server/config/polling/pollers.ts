@@ -3,7 +3,10 @@
  * consumer's whole state, so it can go to any member, and a member keeps its latest poll only in memory.
  */
 import { hash } from 'node:crypto';
+import { FairTable } from '../../../base/fair-table.js';
 import { limits } from '../../../base/limits.js';
+import type { Log } from '../../../base/log.js';
+import { ThrottledLog } from '../../../base/throttled-log.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { type Consumer, type ConsumerInstance, consumerName } from '../../../core/model/consumer.js';
 import type { Release } from '../../../core/model/release.js';
@@ -57,7 +60,6 @@ export class Poller {
   startedAtMs = 0;
   endedAtMs = 0;
   address = '';
-  bytes = 0;
   private restarts: readonly { readonly revision: number; readonly atMs: number }[] = [];
 
   /** @param id identifies the poller, and is the same on every member */
@@ -104,8 +106,11 @@ export class Pollers implements Iterable<Poller> {
    * Pollers by ID. Pollers that have left or expired stay for a while, because their last poll supersedes older polls
    * on other members.
    */
-  private readonly byId = new Map<string, Poller>();
-  private bytes = 0;
+  private readonly byId = new FairTable<Poller>(
+    () => limits.pollerBytes,
+    (owner) => this.onFull(owner),
+  );
+  private readonly log: ThrottledLog;
   private sweptAtMs = Number.NEGATIVE_INFINITY;
   private isFull = false;
 
@@ -113,11 +118,14 @@ export class Pollers implements Iterable<Poller> {
   constructor(
     readonly host: { readonly machine: StateMachine },
     readonly now: () => number,
-  ) {}
+    log: Log,
+  ) {
+    this.log = new ThrottledLog(log);
+  }
 
   /**
    * Lists the consumer until `ttlMs` after the call ends. Check the caller's permissions first. Returns undefined if
-   * the member has no room for another consumer.
+   * the caller's share of the table is full. Serve the consumer regardless.
    */
   track(call: PollCall, request: PollRequest): Poller | undefined {
     const { namespace, selection, consumer, cursor } = request;
@@ -128,15 +136,10 @@ export class Pollers implements Iterable<Poller> {
     const bytes = pollerBytes + 2 * (name.length + Buffer.byteLength(JSON.stringify(consumer)));
     this.sweep();
     const poller = this.byId.get(id) ?? new Poller(id, request);
-    if (this.bytes + bytes - poller.bytes > limits.pollerBytes) {
-      this.isFull = true;
-      return undefined;
-    }
-    this.bytes += bytes - poller.bytes;
-    this.byId.set(id, poller);
+    const owner = userName === undefined ? `host ${origin.address}` : `user ${userName}`;
+    if (!this.byId.set(id, poller, owner, bytes)) return undefined;
     if (request.isFirst && poller.received && poller.openPolls === 0 && !poller.request.isLeaving)
       poller.onRestart(this.host.machine.revision, this.now());
-    poller.bytes = bytes;
     poller.request = request;
     poller.address = origin.address;
     poller.processed = cursor;
@@ -160,6 +163,15 @@ export class Pollers implements Iterable<Poller> {
     return this.byId.values();
   }
 
+  private onFull(owner: string): void {
+    this.isFull = true;
+    this.log.warn(
+      'full',
+      { owner },
+      `${owner} has more polling consumers than this member can list; the rest are served, but releases and adoption counts leave them out. Give each consumer a stable name`,
+    );
+  }
+
   /**
    * Removes pollers that have left or expired and are no longer needed. If the member has run out of room, it removes
    * all that have left or expired.
@@ -173,7 +185,6 @@ export class Pollers implements Iterable<Poller> {
       if (poller.openPolls > 0 || poller.isListed(nowMs)) continue;
       if (!this.isFull && stillMatters(poller, releases, nowMs)) continue;
       this.byId.delete(poller.id);
-      this.bytes -= poller.bytes;
     }
     this.isFull = false;
   }
