@@ -101,6 +101,26 @@ const rules: readonly (readonly [stored: RegExp, shown: string])[] = [
   [/ (tokens|roles) of a user$/, ' $1 per user'],
 ];
 
+/** The parts of stored text that users wrote. */
+const userText = new RegExp(
+  [
+    // The author of a withdrawal, and their reason.
+    /(?<=^|\()withdrawn\b.*/,
+    // The error of a consumer or a health check, which canary analysis quotes.
+    /(?<= that had it [^(]*\().*?(?=\)(?:\): (?:change them, or )?say --again)?$)/,
+    // A quoted name.
+    /"(?:[^"\\]|\\.)*"/,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+  'gs',
+);
+const placeholder = '\0';
+
 export function displayText(stored: string): string {
-  return rules.reduce((text, [pattern, shown]) => text.replace(pattern, shown), stored);
+  const kept = stored.match(userText) ?? [];
+  const masked = stored.replace(userText, placeholder);
+  const reworded = rules.reduce((text, [pattern, shown]) => text.replace(pattern, shown), masked);
+  let next = 0;
+  return reworded.replaceAll(placeholder, () => kept[next++] ?? placeholder);
 }

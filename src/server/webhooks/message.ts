@@ -38,5 +38,6 @@ function bodyOf({ format }: Webhook, event: WebhookEvent | TestEvent, { atMs, cl
 /** Rewords a reason that the state machine wrote, as the API does. */
 function forDisplay<Event extends WebhookEvent>(event: Event): Event {
   const { data } = event;
-  return 'reason' in data ? { ...event, data: { ...data, reason: displayText(data.reason) } } : event;
+  const isComment = 'automatic' in data && !data.automatic;
+  return 'reason' in data && !isComment ? { ...event, data: { ...data, reason: displayText(data.reason) } } : event;
 }

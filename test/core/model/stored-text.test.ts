@@ -33,6 +33,25 @@ it.each([
   expect(displayText(stored)).toBe(shown);
 });
 
+const userText = 'nobody has it, which is the most stable (or "so"): finish it or take it back';
+
+it.each([
+  [`withdrawn by ann: ${userText}`, `withdrawn by ann: ${userText}`],
+  [
+    `proposal 3 waits no longer: it is WITHDRAWN (withdrawn: ${userText})`,
+    `proposal 3 is closed: it is WITHDRAWN (withdrawn: ${userText})`,
+  ],
+  [`1 of 2 that had it refused it (${userText})`, `1 of 2 canaries rejected the release (${userText})`],
+  [`1 of 2 that had it FAILING, 0 of 9 others (${userText})`, `1 of 2 canaries failing, 0 of 9 others (${userText})`],
+  [
+    `prod/a: this deletion was taken back as version 3 (1 of 2 that had it refused it (${userText})): say --again`,
+    `prod/a: this deletion was rolled back as version 3 (1 of 2 canaries rejected the release (${userText})): publish it anyway with --again`,
+  ],
+  [`there is a user ${JSON.stringify(userText)} already`, `user ${JSON.stringify(userText)} already exists`],
+])('keeps the user text in "%s"', (stored, shown) => {
+  expect(displayText(stored)).toBe(shown);
+});
+
 it('is not used to produce replicated state', () => {
   const users = sourceFiles('src/core').filter(({ code }) => /\b(?:displayText|forDisplay)\(/.test(code));
   expect(users.map(({ path }) => path).sort()).toEqual([
