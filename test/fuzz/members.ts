@@ -66,7 +66,9 @@ export class Members {
       // A busy member connects to its own ports, to measure their listen backlog.
       const own = [...[client, nacos, xds].map(portOf), portOf(nacos) + nacosGrpcOffset];
       const stalls = encodeURIComponent(this.stallFile(name));
-      cluster.boot(name, { preload: new URL(`preload.mjs?ports=${[...shared, ...own]}&stalls=${stalls}`, import.meta.url) });
+      cluster.boot(name, {
+        preload: new URL(`preload.mjs?ports=${[...shared, ...own]}&stalls=${stalls}`, import.meta.url),
+      });
     }
     this.shouldRun = true;
     const isReady = (link: Link) =>
@@ -110,7 +112,8 @@ export class Members {
     const stalls: Stall[] = [];
     for (const { name: member } of this.cluster.members) {
       const text = await readFile(this.stallFile(member), 'utf8').catch(() => '');
-      for (const [, ms, atMs] of text.matchAll(/^(\d+) (\d+)$/gm)) stalls.push({ member, ms: Number(ms), atMs: Number(atMs) });
+      for (const [, ms, atMs] of text.matchAll(/^(\d+) (\d+)$/gm))
+        stalls.push({ member, ms: Number(ms), atMs: Number(atMs) });
     }
     return stalls.sort((a, b) => b.ms - a.ms)[0];
   }
