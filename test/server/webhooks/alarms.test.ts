@@ -13,7 +13,8 @@ describe("the leader's report of alarms", () => {
   let now = 0;
   let answers: Record<string, AlarmData[]>;
   beforeEach(() => {
-    now = performance.now();
+    // With a fraction, rounding errors would move the exact deadlines below.
+    now = Math.ceil(performance.now());
     replica = new FakeReplica();
     replica.level = KNOWN_LEVEL;
     replica.submit(createWebhook('hook'), '', now + 60_000, () => {});
