@@ -2,10 +2,8 @@
  * Builds and caches the images of the test hosts. This is the only step that needs the network, to download Debian
  * packages.
  */
-import { execFile } from 'node:child_process';
 import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { promisify } from 'node:util';
 import { canCreateHosts } from '../support/hosts.js';
 import { missingTool } from '../support/tool.js';
 import { cache, images, podman, podmanEnvironment, succeed } from './podman.js';
@@ -26,8 +24,8 @@ const becomeMachine = `
 async function copyNode(prefix: string): Promise<void> {
   await copyFile(process.execPath, path.join(prefix, 'bin/node'));
   const own = path.resolve(process.execPath, '../../lib');
-  const { stdout } = await promisify(execFile)('ldd', [process.execPath]);
-  for (const [, name = '', file = ''] of stdout.matchAll(/(\S+) => (\/\S+)/g))
+  const libraries = await succeed(['ldd', process.execPath]);
+  for (const [, name = '', file = ''] of libraries.matchAll(/(\S+) => (\/\S+)/g))
     if (path.dirname(path.resolve(file)) === own) await copyFile(file, path.join(prefix, 'lib', name));
 }
 
