@@ -88,7 +88,7 @@ export const reasons = {
    */
   REQUEST_TOO_LARGE: Code.INVALID_ARGUMENT,
   /**
-   * The `request_id` was used for a different kind of request in the last ten minutes.
+   * The `request_id` was used in the last ten minutes for another operation or target. Nothing was changed.
    * @action Use a new ID for each request.
    * @metadata `requestId`
    */

@@ -125,6 +125,8 @@ export const since = {
    * bake, and namespaces have release policies.
    */
   releaseEvidence: 16,
+  /** A request ID is stored with a fingerprint of the request's operation and targets, which a retry must match. */
+  requestFingerprints: 17,
 } as const;
 
 /** The highest feature level that this version supports. */

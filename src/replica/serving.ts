@@ -259,9 +259,11 @@ export abstract class ServingReplica implements Replica {
     done: OutcomeCallback,
     queue?: CommandQueue,
     principal = ANONYMOUS,
+    fingerprint = 0,
   ): Waiting {
-    const named = this.machine.level >= since.users ? principal : ANONYMOUS;
-    const bytes = encodeCommand(command, requestId, named);
+    const { level } = this.machine;
+    const named = level >= since.users ? principal : ANONYMOUS;
+    const bytes = encodeCommand(command, requestId, named, level >= since.requestFingerprints ? fingerprint : 0);
     return this.propose(bytes, deadlineMs, done, queue, maxGrowthOf(this.machine, command.kind, bytes));
   }
 

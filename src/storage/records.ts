@@ -242,6 +242,7 @@ export function encodeRequest(request: RequestState): Buffer {
     index: request.index,
     position: request.position,
     command: commandNumbers[request.command],
+    fingerprint: request.fingerprint,
   });
 }
 export function decodeRequest(value: Buffer): RequestState {
@@ -254,6 +255,7 @@ export function decodeRequest(value: Buffer): RequestState {
     position: record.position,
     appliedAt: clusterTime(record.appliedAtMs),
     command,
+    fingerprint: record.fingerprint || undefined,
     outcome: outcomeFromRecord(record.outcome),
   };
 }

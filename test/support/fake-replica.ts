@@ -233,9 +233,11 @@ export class FakeReplica implements Replica {
     done: OutcomeCallback,
     queue?: CommandQueue,
     principal?: Principal,
+    fingerprint = 0,
   ): Waiting {
     this.queues.push(queue);
-    const take = (): Waiting => this.take({ command, requestId, principal }, deadlineMs, done);
+    const take = (): Waiting =>
+      this.take({ command, requestId, principal, fingerprint: fingerprint || undefined }, deadlineMs, done);
     const refusal =
       command.kind === 'bulk'
         ? undefined

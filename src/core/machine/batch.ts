@@ -6,6 +6,8 @@ import type { Command } from './commands/all.js';
 export interface Request {
   readonly command: Command;
   readonly requestId: string;
+  /** A hash of the request's operation and targets. A retry must have the same one, if both requests have one. */
+  readonly fingerprint?: number | undefined;
   /** Undefined for an anonymous caller. */
   readonly principal?: Principal | undefined;
 }

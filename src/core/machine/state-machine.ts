@@ -340,11 +340,14 @@ export class StateMachine {
   }
 
   /** Runs a request that has an id, or returns the cached outcome if it has already been applied. */
-  private applyOnce({ requestId, command }: Request): Outcome {
+  private applyOnce(request: Request): Outcome {
+    const { requestId, command } = request;
+    const fingerprint = this.level >= since.requestFingerprints ? request.fingerprint : undefined;
     const name = scopeToUser(this.auth, this.parts.principal, requestId);
     const known = this.deduplication.find(name);
     if (known !== undefined) {
-      if (known.command === command.kind) return known.outcome;
+      const differs = fingerprint !== undefined && known.fingerprint !== undefined && fingerprint !== known.fingerprint;
+      if (known.command === command.kind && !differs) return known.outcome;
       const result = failure('REQUEST_ID_REUSED', `request id ${requestId} was already used for a different request`, {
         requestId,
       });
@@ -360,6 +363,7 @@ export class StateMachine {
       position: this.remembered++,
       appliedAt: this.parts.clock,
       command: command.kind,
+      fingerprint,
       outcome,
     });
     return outcome;

@@ -269,6 +269,8 @@ export interface RequestState {
   readonly appliedAt: ClusterTime;
   /** The kind of command. A retry must be of the same kind. */
   readonly command: NonNullable<CommandMessage['kind']>;
+  /** See Request.fingerprint. */
+  readonly fingerprint?: number | undefined;
   readonly outcome: Outcome;
 }
 export interface OriginState {

@@ -11,7 +11,7 @@ import { fieldSize, sectionSize } from '../../wire/proto/varint.js';
 import { BYTES, FIXED64, WireWriter } from '../../wire/proto/wire-writer.js';
 import { decodeCommand } from './command-codec.js';
 import { principalTag } from './principal-codec.js';
-import { putTag, REQUEST_ID, readPut } from './put-codec.js';
+import { FINGERPRINT, putTag, REQUEST_ID, readPut } from './put-codec.js';
 import { readTxn, txnTag } from './txn-codec.js';
 
 /** Consecutive encoded commands from one member, ready to be appended to the log. */
@@ -119,17 +119,20 @@ function readRequest(reader: Reader, bytes: Buffer): Request {
   }
   const command = kind === putTag ? readPut(reader) : readTxn(reader);
   let requestId = '';
+  let fingerprint: number | undefined;
   let principal: Principal | undefined;
   while (reader.isBefore(end)) {
     const tag = reader.uint32();
     if (tag === requestIdTag) requestId = reader.string();
+    else if (tag === fingerprintTag) fingerprint = reader.uint32() || undefined;
     else if (tag === principalTag) principal = reader.uint64() as Principal;
     else reader.skipType(tag & 7);
   }
-  return { command, requestId, principal };
+  return { command, requestId, fingerprint, principal };
 }
 
 const requestIdTag = (REQUEST_ID << 3) | BYTES;
+const fingerprintTag = FINGERPRINT << 3;
 const clockTag = (field.clock << 3) | FIXED64;
 const runTag = (field.run << 3) | BYTES;
 const wallTag = (field.wall << 3) | FIXED64;

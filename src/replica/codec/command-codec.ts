@@ -13,12 +13,13 @@ import { emptyTxn, encodeTxn } from './txn-codec.js';
 export const noopCommand: Uint8Array = Buffer.alloc(0);
 const noop: Request = { command: emptyTxn, requestId: '' };
 
-export function encodeCommand(command: Command, requestId: string, principal = ANONYMOUS): Uint8Array {
-  if (command.kind === 'put') return encodePut(command, requestId, principal);
-  if (command.kind === 'txn') return encodeTxn(command, requestId, principal);
+export function encodeCommand(command: Command, requestId: string, principal = ANONYMOUS, fingerprint = 0): Uint8Array {
+  if (command.kind === 'put') return encodePut(command, requestId, principal, fingerprint);
+  if (command.kind === 'txn') return encodeTxn(command, requestId, principal, fingerprint);
   if (command.kind === 'bulk') return withPrincipal(encodeBulk(command), principal);
   const message = commandToMessage(command);
   if (requestId !== '') message.requestId = requestId;
+  if (fingerprint !== 0) message.requestFingerprint = fingerprint;
   if (principal !== ANONYMOUS) message.principal = principal;
   return wire.Command.encode(message);
 }
@@ -29,5 +30,6 @@ export function decodeCommand(bytes: Uint8Array): Request {
   if (isBulk(bytes)) return decodeBulk(asBuffer(bytes));
   const message = wire.Command.decode(bytes);
   const principal = (message.principal as Principal) || undefined;
-  return { command: commandFromMessage(message) ?? noop.command, requestId: message.requestId, principal };
+  const fingerprint = message.requestFingerprint || undefined;
+  return { command: commandFromMessage(message) ?? noop.command, requestId: message.requestId, fingerprint, principal };
 }

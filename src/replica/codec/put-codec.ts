@@ -6,13 +6,14 @@ import { asBuffer } from '../../base/bytes.js';
 import { ANONYMOUS, type Key, type LeaseId } from '../../base/ids.js';
 import type { PutCommand } from '../../core/machine/types.js';
 import type { Reader } from '../../wire/proto/reader.js';
-import { sectionSize } from '../../wire/proto/varint.js';
+import { sectionSize, varintLength } from '../../wire/proto/varint.js';
 import { BYTES, WireWriter } from '../../wire/proto/wire-writer.js';
 import { principalBytes, writePrincipal } from './principal-codec.js';
 
 /** Protobuf field numbers of Command. */
 const PUT = 1;
 export const REQUEST_ID = 15;
+export const FINGERPRINT = 99;
 /** Protobuf field numbers of Put. */
 const field = { key: 1, value: 2, lease: 3, prevKv: 4, ignoreValue: 5, ignoreLease: 6 } as const;
 const flagBytes = 2;
@@ -26,11 +27,12 @@ const prevKvTag = field.prevKv << 3;
 const ignoreValueTag = field.ignoreValue << 3;
 const ignoreLeaseTag = field.ignoreLease << 3;
 
-export function encodePut(put: PutCommand, requestId: string, principal = ANONYMOUS): Buffer {
+export function encodePut(put: PutCommand, requestId: string, principal = ANONYMOUS, fingerprint = 0): Buffer {
   const inner = putLength(put);
   const idBytes = requestId === '' ? 0 : Buffer.byteLength(requestId);
+  const fingerprintBytes = fingerprint === 0 ? 0 : varintLength(FINGERPRINT << 3) + varintLength(fingerprint);
   const writer = new WireWriter(
-    sectionSize(inner) + (idBytes === 0 ? 0 : sectionSize(idBytes)) + principalBytes(principal),
+    sectionSize(inner) + (idBytes === 0 ? 0 : sectionSize(idBytes)) + fingerprintBytes + principalBytes(principal),
   );
   writer.section(PUT, inner);
   writePut(writer, put);
@@ -38,6 +40,7 @@ export function encodePut(put: PutCommand, requestId: string, principal = ANONYM
     writer.section(REQUEST_ID, idBytes);
     writer.utf8(requestId, idBytes);
   }
+  writer.numberField(FINGERPRINT, fingerprint);
   writePrincipal(writer, principal);
   return writer.written;
 }

@@ -23,7 +23,7 @@ import type { Reader } from '../../wire/proto/reader.js';
 import { sectionSize } from '../../wire/proto/varint.js';
 import { BYTES } from '../../wire/proto/wire-writer.js';
 import { writePrincipal } from './principal-codec.js';
-import { putLength, REQUEST_ID, readKey, readPut, writePut } from './put-codec.js';
+import { FINGERPRINT, putLength, REQUEST_ID, readKey, readPut, writePut } from './put-codec.js';
 
 const TXN = 3;
 /** First byte of a Command that is a txn. */
@@ -59,10 +59,11 @@ const rangeField = {
 
 const out = new NestingWriter();
 
-export function encodeTxn(txn: TxnCommand, requestId: string, principal: Principal): Buffer {
+export function encodeTxn(txn: TxnCommand, requestId: string, principal: Principal, fingerprint = 0): Buffer {
   out.begin();
   writeTxn(TXN, txn);
   if (requestId !== '') out.textField(REQUEST_ID, requestId);
+  out.numberField(FINGERPRINT, fingerprint);
   writePrincipal(out, principal);
   return out.finish();
 }

@@ -49,6 +49,8 @@ export interface Suspendable {
  */
 export class Caller {
   principal = ANONYMOUS;
+  /** Set if the request has an ID. See fingerprintOf. */
+  fingerprint = 0;
   readonly origin: Origin;
   readonly usage: CallerUsage;
   /**
@@ -342,7 +344,9 @@ export class Caller {
   ): Waiting {
     const write = this.auditOfWrite(enablesAuthentication(command))?.follow(command, done);
     const onOutcome = write?.onOutcome ?? done;
-    const waiting = this.calls.replica.submit(command, requestId, deadlineMs, onOutcome, queue, this.principal);
+    const { principal } = this;
+    const fingerprint = requestId === '' ? 0 : this.fingerprint;
+    const waiting = this.calls.replica.submit(command, requestId, deadlineMs, onOutcome, queue, principal, fingerprint);
     return write?.submitted(waiting) ?? waiting;
   }
 

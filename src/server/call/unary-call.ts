@@ -13,6 +13,7 @@ import type { CountedCall, MethodCounts } from './call-counts.js';
 import type { Calls } from './calls.js';
 import type { Dialect } from './dialect.js';
 import { headerOf } from './header.js';
+import { fingerprintOf } from './request-fingerprint.js';
 import { checkResponseSize } from './response-size.js';
 import type { Failure } from './status.js';
 
@@ -30,6 +31,15 @@ export class UnaryCall<Res extends object> extends Call<Res> {
   ) {
     super(calls, call, path, dialect.waitMs);
     this.counted = counts?.onStart();
+  }
+
+  /**
+   * Runs an RPC's handler, and ties the request's ID, if it has one, to this request.
+   * @param rpc the RPC's path, also if the request came through HTTP
+   */
+  handle<Req extends object>(rpc: string, request: Req, onCall: (request: Req, call: this) => void): void {
+    this.caller.fingerprint = fingerprintOf(rpc, request);
+    onCall(request, this);
   }
 
   /** Replicates a command and responds with the result of `toResponse`. */

@@ -55,7 +55,7 @@ export class HandlerTable implements Handlers {
       kind: 'unary',
       onCall(bytes, grpcCall) {
         const call = new UnaryCall<Res>(calls, dialect, grpcCall, path, response, counts);
-        call.serve(() => onCall(request.decode(bytes, calls.limits.requestElements), call));
+        call.serve(() => call.handle(path, request.decode(bytes, calls.limits.requestElements), onCall));
       },
     });
   }

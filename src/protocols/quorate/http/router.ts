@@ -46,13 +46,13 @@ export function json<In, Out extends object>(
  * protobuf codecs to fill in defaults.
  */
 export function native<In, Out, Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
-  { request, response }: Method<Req, ReqOut, Res, ResOut>,
+  { path, request, response }: Method<Req, ReqOut, Res, ResOut>,
   onCall: NoInfer<(request: ReqOut, call: UnaryCall<Res>) => void>,
   requestOf: (input: In, call: Access) => NoInfer<Req>,
   outputOf: (response: ResOut, transport: JsonTransport) => NoInfer<Out>,
 ): Handler<In, Out> {
   return (exchange, encode) =>
-    json<In, Res>((input, call) => onCall(request.decode(request.encode(requestOf(input, call))), call))(
+    json<In, Res>((input, call) => call.handle(path, request.decode(request.encode(requestOf(input, call))), onCall))(
       exchange,
       (message) => encode(outputOf(response.decode(response.encode(message)), exchange.transport)),
     );
