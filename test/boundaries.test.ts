@@ -45,7 +45,7 @@ const pure: Readonly<Record<string, readonly string[]>> = {
 
 /** Identifiers that read a clock, use randomness, wait or do I/O. */
 const impure =
-  /\b(?:Date|performance|setTimeout|setInterval|setImmediate|queueMicrotask|process|console|fetch|crypto|require|globalThis|Promise|async|await)\b|\bMath\s*\.\s*random\b/g;
+  /\b(?:Date|performance|setTimeout|setInterval|setImmediate|queueMicrotask|process|console|fetch|crypto|globalThis|Promise|async|await)\b|\brequire\s*[(.]|\bMath\s*\.\s*random\b/g;
 
 /** Ways to bypass the type checker, in code and in suppression comments. */
 const escapes = /\bas\s+any\b|[:<,|&]\s*any\b|\bany\s*\[|\bas\s+unknown\s+as\b/g;

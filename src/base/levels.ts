@@ -127,6 +127,8 @@ export const since = {
   releaseEvidence: 16,
   /** A request ID is stored with a fingerprint of the request's operation and targets, which a retry must match. */
   requestFingerprints: 17,
+  /** Errors and explanations are stored as a message ID and parameters, instead of English text. */
+  messageIds: 17,
 } as const;
 
 /** The highest feature level that this version supports. */

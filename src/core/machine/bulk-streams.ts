@@ -4,6 +4,7 @@
  * gap is rejected.
  */
 import { type ClusterTime, clusterTime, type Index, index as indexOf } from '../../base/ids.js';
+import { message, nested } from '../model/messages/message.js';
 import type { Bounds } from './bounds.js';
 import type { BulkCommand, BulkOperation } from './commands/bulk.js';
 import { checkFresh } from './config/staleness.js';
@@ -145,19 +146,11 @@ function bytesOf(stream: string, { packets }: BulkState): number {
 }
 
 function expired(stream: string, first: number): ErrorResult {
-  return failure(
-    'STREAM_EXPIRED',
-    `stream ${stream} has expired at operation ${first}; operations sent earlier may have been applied`,
-    { stream },
-  );
+  return failure('STREAM_EXPIRED', message('streamExpired', stream, first), { stream });
 }
 
 function gap(stream: string, first: number, last: number): ErrorResult {
-  return failure(
-    'STREAM_GAP',
-    `stream ${stream} has a gap: got operation ${first} after ${last}; resend all operations after ${last}`,
-    { stream, last: String(last) },
-  );
+  return failure('STREAM_GAP', message('streamGap', stream, first, last), { stream, last: String(last) });
 }
 
 /**
@@ -168,7 +161,8 @@ export function checkFreshPacket(parts: Parts, { stream, first, operations }: Bu
   if (parts.rules.isEmpty) return undefined;
   for (const operation of operations) {
     const found = operation.kind === 'configPublish' && checkFresh(parts, operation, false);
-    if (found) return failure('STREAM_GAP', `${found.message}: resend the packet`, { stream, last: String(first - 1) });
+    if (found)
+      return failure('STREAM_GAP', message('stalePacket', nested(found.message)), { stream, last: String(first - 1) });
   }
   return undefined;
 }

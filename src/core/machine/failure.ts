@@ -1,21 +1,27 @@
 /** Command errors. They are returned as values, because applying an entry must never throw on bad client input. */
 import { QuorateError, type Reason } from '../../base/errors.js';
-import { displayText } from '../model/stored-text.js';
-import type { ErrorResult } from './types.js';
+import { displayText } from '../model/messages/display.js';
+import { type Message, storedAt } from '../model/messages/message.js';
+import type { ErrorResult, Result } from './types.js';
 
 const NO_METADATA: Readonly<Record<string, string>> = {};
 
 /**
  * Error results are replicated state: request deduplication and bulk streams store them, they count toward the
- * eviction limits, and they go into the chain hash. The text of any error that applying an entry can return must
- * therefore stay byte for byte, or members of different versions diverge. To change what clients see, add a rule to
- * `displayText`.
- *
- * Denials and PUBLICATION_STALE are exempt from request deduplication (see StateMachine.applyOnce), but are still
- * stored if they come from a bulk operation or explain why a proposal is outdated.
+ * eviction limits, and they go into the chain hash. Their text is therefore in core/model/messages/catalog.ts.
  */
-export function failure(reason: Reason, message: string, metadata = NO_METADATA): ErrorResult {
+export function failure(reason: Reason, message: Message, metadata = NO_METADATA): ErrorResult {
   return { kind: 'error', reason, message, metadata };
+}
+
+/** Rejects a command from a feature level below 17. It only occurs where errors are still stored as English text. */
+export function levelTooLow(text: string): ErrorResult {
+  return { kind: 'error', reason: 'LEVEL_NOT_KNOWN', message: text, metadata: NO_METADATA };
+}
+
+/** Returns the result as it is stored at a feature level. */
+export function forStorage<Stored extends Result>(result: Stored, level: number): Stored {
+  return result.kind === 'error' ? { ...result, message: storedAt(level, result.message) } : result;
 }
 
 /** Returns the error result as clients see it. */

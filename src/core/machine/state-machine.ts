@@ -23,6 +23,7 @@ import { since } from '../../base/levels.js';
 import type { ConfigVersion } from '../model/config-keys.js';
 import type { RequiredPermission } from '../model/grant.js';
 import type { KeyVersion } from '../model/key-version.js';
+import { message } from '../model/messages/message.js';
 import type { Publication } from '../model/publication.js';
 import { Rights } from '../model/rights.js';
 import { isForeignLease } from './auth/lease-rights.js';
@@ -49,7 +50,7 @@ import { checkRelease } from './config/releasing.js';
 import { ConfigRules } from './config/rules.js';
 import { SecretView } from './config/secret-view.js';
 import { RequestDeduplication } from './deduplication.js';
-import { asError, failure } from './failure.js';
+import { asError, failure, forStorage } from './failure.js';
 import { type Contents, historyOf, memoryOf } from './footprint.js';
 import type { Growth } from './growth.js';
 import { Compaction } from './kv/compaction.js';
@@ -348,12 +349,12 @@ export class StateMachine {
     if (known !== undefined) {
       const differs = fingerprint !== undefined && known.fingerprint !== undefined && fingerprint !== known.fingerprint;
       if (known.command === command.kind && !differs) return known.outcome;
-      const result = failure('REQUEST_ID_REUSED', `request id ${requestId} was already used for a different request`, {
+      const result = failure('REQUEST_ID_REUSED', message('requestIdReused', requestId), {
         requestId,
       });
       return { result, revision: this.revision };
     }
-    const result = this.run(command, true);
+    const result = forStorage(this.run(command, true), this.level);
     const outcome = { result, revision: this.revision };
     // Do not cache errors that are retried under the same request id. A client retries a denial after logging in, and
     // the member itself retries a stale publication.
@@ -380,7 +381,7 @@ export class StateMachine {
   }
 
   /** Runs one operation of a bulk packet like any other command, but without a detailed result. */
-  private readonly runOperation: RunOperation = (operation) => this.run(operation, false);
+  private readonly runOperation: RunOperation = (operation) => forStorage(this.run(operation, false), this.level);
 
   private meta(): StateMachineMeta {
     return {

@@ -143,6 +143,7 @@ export interface RevisionChanges {
 export interface ErrorResult {
   readonly kind: 'error';
   readonly reason: Reason;
+  /** A stored message, not English: see forDisplay. */
   readonly message: string;
   readonly metadata: Readonly<Record<string, string>>;
 }
@@ -185,7 +186,7 @@ export interface BulkFailure {
 /** The result of a ZooKeeper write or multi. */
 export interface ZnodeOutcome {
   readonly code: ZnodeCode;
-  /** Names the exceeded quota. The protocol has no room for a message. */
+  /** A stored message that names the exceeded quota. The protocol has no room for a message. */
   readonly message?: string;
   /** The position of the operation that failed. */
   readonly position: number;

@@ -2,11 +2,12 @@
  * Canary analysis: compares the canaries of a release with the other consumers. The latest result is stored as JSON at
  * `/quorate/judgement/{namespace}/{id, 16 digits}`.
  *
- * This code runs in the state machine, so it uses integer arithmetic. The `why` strings are stored in replicated state
- * and must stay byte for byte. Changing a string or a threshold requires a feature level (src/base/levels.ts).
+ * This code runs in the state machine, so it uses integer arithmetic. Changing a threshold requires a feature level
+ * (src/base/levels.ts).
  */
 import type { Key } from '../../base/ids.js';
 import type { Sample } from './analysis-history.js';
+import { type Message, message, nested, quoting, verbatim } from './messages/message.js';
 import { type AnalysisSettings, type Release, releasePath } from './release.js';
 
 export const ANALYSIS_ROOT = '/quorate/judgement/';
@@ -82,6 +83,7 @@ export interface Canary {
 
 export interface Finding {
   readonly verdict: 'GOOD' | 'BAD' | 'UNSURE';
+  /** A stored message; see displayText. */
   readonly why: string;
   /** Qualifies GOOD: the step's timer runs, but no health signal confirms the release. */
   readonly unverified?: true | undefined;
@@ -124,29 +126,29 @@ export function evaluate(evidence: Evidence, guard: AnalysisSettings): Finding {
   const finding = evaluateCounts(evidence, guard);
   const { signals, doubt } = evidence;
   if (!signals || finding.verdict === 'BAD' || doubt !== '') return finding;
-  if (signals.fault !== '') return bad(signals.fault);
+  if (signals.fault !== '') return bad(verbatim(signals.fault));
   if (finding.verdict === 'UNSURE') return finding;
-  if (signals.hold !== '') return inconclusive(signals.hold);
+  if (signals.hold !== '') return inconclusive(verbatim(signals.hold));
   if (signals.unverified === '') return finding;
-  return { verdict: 'GOOD', why: `unverified: ${signals.unverified}; ${finding.why}`, unverified: true };
+  return { verdict: 'GOOD', why: message('unverified', signals.unverified, nested(finding.why)), unverified: true };
 }
 
 function evaluateCounts(evidence: Evidence, guard: AnalysisSettings): Finding {
   const { chosen, rest, doubt, baseline } = evidence;
   if (isRejected(evidence, guard))
-    return bad(`${chosen.refused} of ${chosen.consumers} that had it refused it (${evidence.refusal})`);
-  if (doubt !== '') return inconclusive(doubt);
-  if (chosen.consumers === 0) return inconclusive('nobody has it');
+    return bad(quoting(message('canariesRejected', chosen.refused, chosen.consumers), evidence.refusal));
+  if (doubt !== '') return inconclusive(verbatim(doubt));
+  if (chosen.consumers === 0) return inconclusive(message('noCanaries'));
   // Exclude failures that predate the release. They are not its fault and must not mask the failures that are.
   const [canaries, others] = [without(chosen, baseline?.chosenFailing), without(rest, baseline?.restFailing)];
-  const outage = inconclusive(`${rest.failing} of ${rest.consumers} fail without it`);
+  const outage = inconclusive(message('outage', rest.failing, rest.consumers));
   if (isOutage(others)) return outage;
   const health = healthText(evidence);
   if (canaries.failing > 0 && isAbove(20, canaries.failing, canaries.consumers, others.failing, others.consumers))
-    return bad(`${health} (${evidence.failure})`);
+    return bad(quoting(health, evidence.failure));
   if (isOutage(rest)) return outage;
-  if (canaries.consumers === 0) return inconclusive('all that have it were already failing before the step');
-  if (chosen.unchecked === canaries.consumers) return inconclusive('the health of those who have it is not known yet');
+  if (canaries.consumers === 0) return inconclusive(message('alreadyFailing'));
+  if (chosen.unchecked === canaries.consumers) return inconclusive(message('healthUnknown'));
   return evaluateErrorRates(chosen, rest, baseline) ?? { verdict: 'GOOD', why: health };
 }
 
@@ -160,12 +162,11 @@ function isOutage({ consumers, failing }: Health): boolean {
   return failing > 0 && 5 * failing >= consumers;
 }
 
-function healthText({ chosen, rest, baseline }: Evidence): string {
-  const canaries = `${chosen.failing} of ${chosen.consumers} that had it FAILING`;
+function healthText({ chosen, rest, baseline }: Evidence): Message {
   if (baseline && rest.consumers === 0)
-    return `${canaries}, ${baseline.chosenFailing} of ${chosen.consumers} before the step`;
+    return message('healthAgainstBaseline', chosen.failing, chosen.consumers, baseline.chosenFailing);
   const older = baseline ? baseline.chosenFailing + baseline.restFailing : 0;
-  return `${canaries}, ${rest.failing} of ${rest.consumers} others${older > 0 ? `; ${older} already failed before the step` : ''}`;
+  return message('health', chosen.failing, chosen.consumers, rest.failing, rest.consumers, older);
 }
 
 /**
@@ -180,29 +181,20 @@ export function keepBaseline(last: KeptBaseline | undefined, reported: Baseline,
 }
 
 /**
- * Strips the consumer's error text from an analysis result, because it may quote any document in the release. Webhook
- * events store the result, so changing it requires a feature level.
- */
-export function withoutQuote(why: string): string {
-  return why.replace(/ \(.*/s, '');
-}
-
-/**
  * Compares error rates. Returns undefined if they give no cause for concern, or if consumers do not report their calls.
  */
 function evaluateErrorRates(chosen: Counts, rest: Counts, baseline: Baseline | undefined): Finding | undefined {
   const usesBaseline = rest.consumers === 0 && baseline !== undefined && baseline.calls >= minCalls;
-  const [control, when] = usesBaseline ? [baseline, 'before the step'] : [rest, 'without'];
+  const control = usesBaseline ? baseline : rest;
   if (chosen.calls + control.calls === 0) return undefined;
-  const errors = `${chosen.errors} of ${chosen.calls} calls failed with it`;
   const isElevated =
     chosen.errors >= minErrors && isAbove(1, chosen.errors, chosen.calls, control.errors, control.calls);
   if (rest.consumers === 0 && !usesBaseline)
-    return isElevated ? inconclusive(`${errors}, and nobody is without it`) : undefined;
+    return isElevated ? inconclusive(message('errorsWithoutControl', chosen.errors, chosen.calls)) : undefined;
   if (chosen.calls < minCalls || control.calls < minCalls)
-    return inconclusive(`too few calls to compare: ${chosen.calls} with it, ${control.calls} ${when}`);
+    return inconclusive(message('tooFewRequests', chosen.calls, control.calls, usesBaseline));
   return isElevated && isSignificant(chosen, control)
-    ? bad(`${errors}, ${control.errors} of ${control.calls} ${when}`)
+    ? bad(message('errorRates', chosen.errors, chosen.calls, control.errors, control.calls, usesBaseline))
     : undefined;
 }
 
@@ -222,10 +214,10 @@ function isSignificant(a: Calls, b: Calls): boolean {
   return difference ** 2n * (n + m) >= 9n * errors * (n + m - errors) * n * m;
 }
 
-function bad(why: string): Finding {
+function bad(why: Message): Finding {
   return { verdict: 'BAD', why };
 }
 
-function inconclusive(why: string): Finding {
+function inconclusive(why: Message): Finding {
   return { verdict: 'UNSURE', why };
 }

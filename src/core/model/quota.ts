@@ -47,7 +47,7 @@ export function checkQuotaLimits({ scope }: QuotaTarget, limits: QuotaLimits): v
   }
 }
 
-/** Names a quota's owner in a message. The text is part of replicated error results and must stay byte for byte. */
+/** Names a quota's owner in a message. The text is a parameter of stored errors and must stay byte for byte. */
 export function quotaOwnerText({ scope, name }: QuotaTarget): string {
   switch (scope) {
     case 'namespace':

@@ -5,6 +5,7 @@ import { limits } from '../../base/limits.js';
 import { prefixEnd } from '../../base/ranges.js';
 import { restrictRange } from '../../core/machine/auth/key-rights.js';
 import type { Command } from '../../core/machine/commands/all.js';
+import { asError } from '../../core/machine/failure.js';
 import { isReserved } from '../../core/machine/kv/reserved.js';
 import type { Compare, Operation, PutCommand, RangeQuery, Result, TxnResult } from '../../core/machine/types.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
@@ -12,7 +13,6 @@ import type { KeyVersion } from '../../core/model/key-version.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 import type { KeyRange, Watcher } from '../../replica/watch/types.js';
 import type { Access } from '../../server/call/access.js';
-import type { Failure } from '../../server/call/status.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { ResponseHeaderIn } from '../../wire/proto/gen/etcd.js';
 import { etcdError, withCode } from './errors.js';
@@ -202,7 +202,7 @@ export class Steps implements Waiting {
         if (error) reject(error);
         else {
           const { result, revision } = present(outcome, 'either an error or an outcome');
-          if (result.kind === 'error') reject(errorOf(result));
+          if (result.kind === 'error') reject(asError(result));
           else resolve({ result: result as Extract<Result, { readonly kind: Kind }>, revision });
         }
       };
@@ -323,10 +323,6 @@ export class Steps implements Waiting {
 export function checkSize(key: Key, value: Uint8Array): void {
   if (key.length === 0) throw etcdError('EmptyKey');
   if (key.length + value.length > limits.commandBytes) throw etcdError('RequestTooLarge');
-}
-
-function errorOf({ reason, message, metadata }: Failure): QuorateError {
-  return new QuorateError(reason, message, metadata);
 }
 
 function cancelled(): QuorateError {

@@ -14,6 +14,7 @@ import type { Log } from '../../base/log.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import { DISCOVERY_KEY, readBasePaths } from '../../core/machine/znodes/discovery/paths.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
+import { displayText } from '../../core/model/messages/display.js';
 import { pathText } from '../../core/model/znode-path.js';
 import type { Replica } from '../../replica/types.js';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
@@ -128,7 +129,7 @@ export class DiscoveryKeeper {
     for (const [path, reason] of this.replica.machine.takeSkippedZnodes()) {
       const message =
         logged.size < maxSkippedPerMinute
-          ? `the znode ${pathText(path)} is not in the service registry: ${reason}`
+          ? `the znode ${pathText(path)} is not in the service registry: ${displayText(reason)}`
           : `more znodes may be missing from the service registry; only ${maxSkippedPerMinute} are logged per minute`;
       if (!logged.has(message)) this.log.warn({}, message);
       logged.add(message);

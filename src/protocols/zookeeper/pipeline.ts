@@ -6,6 +6,7 @@ import type { ZnodeWriteCommand } from '../../core/machine/commands/znode-write.
 import { asError } from '../../core/machine/failure.js';
 import type { Result, ZnodeOutcome } from '../../core/machine/types.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
+import { displayText } from '../../core/model/messages/display.js';
 import { permissionOf, ZnodeCode } from '../../core/model/znode.js';
 import { pathText } from '../../core/model/znode-path.js';
 import type { Waiting } from '../../replica/types.js';
@@ -283,7 +284,7 @@ export class Pipeline {
 
   private replyToWrite(write: Request<Write>, outcome: ZnodeOutcome): void {
     if (outcome.message !== undefined) {
-      const message = `rejected a ZooKeeper write: ${outcome.message}`;
+      const message = `rejected a ZooKeeper write: ${displayText(outcome.message)}`;
       this.shared.throttledLog.warn('quota', { caller: this.caller.origin.address }, message);
     }
     const out = this.beginReply(write, outcome.revision);

@@ -10,8 +10,9 @@ import { ANONYMOUS, MEMBER, type Principal } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import type { BulkCommand, BulkOperation } from '../../core/machine/commands/bulk.js';
-import { failure } from '../../core/machine/failure.js';
+import { failure, forStorage } from '../../core/machine/failure.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
+import { verbatim } from '../../core/model/messages/message.js';
 import { writesOf } from '../codec/bulk-codec.js';
 import { decodeCommand, encodeCommand } from '../codec/command-codec.js';
 import type { Quota } from '../monitor/quota.js';
@@ -104,7 +105,7 @@ export class QuotaGate {
         return operation;
       }
       isIntact = false;
-      return failure(reason, error.message, error.metadata);
+      return forStorage(failure(reason, verbatim(error.message), error.metadata), machine.level);
     });
     if (isIntact) return this.admit(bytes, added, inFlight);
     return this.admit(encodeCommand({ ...command, operations }, '', principal), added, inFlight);

@@ -190,7 +190,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
    * near its user's write rate is slowed down.
    */
   replicatePacked(packet: Uint8Array, deadlineMs: number, done: OutcomeCallback): Waiting {
-    const { packet: command, pauseMs } = this.caller.usage.chargePacket(packet);
+    const { packet: command, pauseMs } = this.caller.usage.chargePacket(packet, this.machine.level);
     if (pauseMs > 0) this.after(sleep(pauseMs, undefined, { ref: false }), () => {});
     const write = this.caller.auditOfWrite()?.follow(command, done);
     const packed = withPrincipal(command, this.caller.principal);

@@ -6,11 +6,12 @@ import { ANONYMOUS, type Principal } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import type { BulkOperation } from '../../core/machine/commands/bulk.js';
-import { failure } from '../../core/machine/failure.js';
+import { failure, forStorage } from '../../core/machine/failure.js';
 import { quotaExceeded } from '../../core/machine/quotas/errors.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ErrorResult } from '../../core/machine/types.js';
 import type { RequiredPermission } from '../../core/model/grant.js';
+import { message, verbatim } from '../../core/model/messages/message.js';
 import { quotaOwnerText, type TenantQuota } from '../../core/model/quota.js';
 import { writesOf } from '../../replica/codec/bulk-codec.js';
 import { decodeCommand, encodeCommand } from '../../replica/codec/command-codec.js';
@@ -147,9 +148,10 @@ export class CallerUsage {
   /**
    * Charges an encoded bulk packet. Operations over the quota are replaced by their errors, because each is numbered in
    * its stream.
+   * @param level the cluster's feature level, which determines how errors are stored
    * @returns the packet, and how long to pause the stream so that the next packet is likely to fit
    */
-  chargePacket(packet: Uint8Array): { readonly packet: Uint8Array; readonly pauseMs: number } {
+  chargePacket(packet: Uint8Array, level: number): { readonly packet: Uint8Array; readonly pauseMs: number } {
     const { quota, meter } = this;
     const perSecond = quota?.limits.writesPerSecond;
     const isLimited = quota !== undefined && (perSecond !== undefined || this.connectionUse.isOverQuota);
@@ -163,7 +165,7 @@ export class CallerUsage {
       if (operation.kind === 'error' || writeCostOf(operation) === 0) return operation;
       rejection ??= this.takeTokens(quota, 1, false);
       if (!rejection) meter.writes.total++;
-      return rejection ?? operation;
+      return rejection ? forStorage(rejection, level) : operation;
     });
     const refillMs = perSecond ? meter.bucket.msUntil(limits.bulkOperations, perSecond) : 0;
     const pauseMs = rejection ? maxBulkPauseMs : writeCostOf(command) > 0 ? Math.min(refillMs, maxBulkPauseMs) : 0;
@@ -200,7 +202,7 @@ export class CallerUsage {
   }
 }
 
-const here = ' on this member';
+const here = message('onThisMember');
 
 function tooManyWrites(quota: TenantQuota, retryAfterMs: number | undefined): ErrorResult {
   const { scope, name } = quota;
@@ -208,7 +210,9 @@ function tooManyWrites(quota: TenantQuota, retryAfterMs: number | undefined): Er
   const retry = retryAfterMs === undefined ? '' : `retry in ${retryAfterMs} ms and write less often, or `;
   return failure(
     'QUOTA_EXCEEDED',
-    `quota exceeded: the writesPerSecond quota of ${quotaOwnerText(quota)} is ${max} on each member: ${retry}ask an administrator to raise the quota`,
+    verbatim(
+      `quota exceeded: the writesPerSecond quota of ${quotaOwnerText(quota)} is ${max} on each member: ${retry}ask an administrator to raise the quota`,
+    ),
     {
       scope,
       name,

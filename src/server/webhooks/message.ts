@@ -1,6 +1,6 @@
 /** Builds the ID and body of a webhook's request. */
 import { createHash, randomBytes } from 'node:crypto';
-import { displayText } from '../../core/model/stored-text.js';
+import { displayText } from '../../core/model/messages/display.js';
 import type { Webhook } from '../../core/model/webhook.js';
 import type { QueuedEvent, WebhookEvent } from '../../core/model/webhook-event.js';
 import { chatBody } from './chat.js';
@@ -35,7 +35,7 @@ function bodyOf({ format }: Webhook, event: WebhookEvent | TestEvent, { atMs, cl
   return JSON.stringify(chatBody(format, [...(cluster ? [{ quoted: cluster }, ': '] : []), ...summaryOf(event)]));
 }
 
-/** Rewords a reason that the state machine wrote, as the API does. */
+/** Formats a reason that the state machine wrote, as the API does. */
 function forDisplay<Event extends WebhookEvent>(event: Event): Event {
   const { data } = event;
   const isComment = 'automatic' in data && !data.automatic;

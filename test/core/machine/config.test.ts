@@ -64,7 +64,7 @@ test('if_version must be the current version, or 0 if the document does not exis
   expect(driver.rejected(publish([document('prod/url', 'x', 0)]))).toEqual({
     kind: 'error',
     reason: 'VERSION_MISMATCH',
-    message: 'prod/url has version 1 and must not exist',
+    message: '["versionMismatch","prod/url",1,0]',
     metadata: { namespace: 'prod', key: 'url', expected: '0', actual: '1' },
   });
   expect(driver.rejected(publish([document('prod/new', 'x', 1)])).metadata).toMatchObject({

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import { document, grant, keepAlive, leaseId, publish, put, range, register, txn } from './builders.js';
 import { batchFor, Driver } from './driver.js';
@@ -37,6 +38,29 @@ test('a retry returns the original error even if the command would now succeed',
   expect(first.result).toMatchObject({ reason: 'LEASE_NOT_FOUND' });
   driver.run(grant('77', 5000));
   expect(driver.outcome(register('i1', {}, '77'), 'id-1')).toEqual(first);
+});
+
+test.each([
+  [since.requestFingerprints - 1, 'put'],
+  [since.requestFingerprints, 'error'],
+])('at level %i, a request with the same ID and another fingerprint gets a %s result', (level, kind) => {
+  const driver = new Driver();
+  driver.level = level;
+  const send = (fingerprint?: number) => driver.requests([{ command: put('a', '1'), requestId: 'id', fingerprint }])[0];
+  const first = send(1);
+  expect(send(2)?.result.kind).toBe(kind);
+  expect([send(1), send()]).toEqual([first, first]);
+});
+
+test.each([
+  [since.messageIds - 1, 'there is no lease 77'],
+  [since.messageIds, '["leaseNotFound","77"]'],
+])('at level %i, stores an error as %s', (level, message) => {
+  const driver = new Driver();
+  driver.level = level;
+  driver.outcome(register('i1', {}, '77'), 'id');
+  const stored = driver.last?.writes.find(({ kind }) => kind === 'request');
+  expect(stored).toMatchObject({ record: { outcome: { result: { message } } } });
 });
 
 test('does not deduplicate keep-alives', () => {

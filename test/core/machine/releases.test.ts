@@ -3,6 +3,7 @@ import { revision } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { StateMachine } from '../../../src/core/machine/state-machine.js';
+import { displayText } from '../../../src/core/model/messages/display.js';
 import { repairChange } from '../../../src/member/repair/documents.js';
 import { publish, rollback } from './builders.js';
 import { begin, changes, evidence, move, ReleaseDriver } from './release-builders.js';
@@ -28,7 +29,7 @@ it('updates, creates and deletes documents only on promotion, in one revision', 
   expect(all(id + 1)).toEqual(['1: old', undefined, '1: old']);
   expect(all(0)).toEqual(['2: new', '1: new', undefined]);
   expect(driver.machine.releases.openAt('prod', revision(id))).toMatchObject([{ id, state: 'RUNNING' }]);
-  expect(driver.rejected(move(id, 'BACK')).message).toBe(`release ${id} is for all already: a rollback undoes it`);
+  expect(displayText(driver.rejected(move(id, 'BACK')).message)).toContain(`release ${id} was already promoted`);
 });
 
 it('publishes nothing when aborted and does not reuse the version number', () => {
@@ -45,8 +46,8 @@ it.each([put({ a: 'x' }), put({ a: null }), rollback('prod/a', 1), begin({ a: 'x
   'rejects $kind on a document in a release unless replace is set',
   (command) => {
     const id = driver.begin({ a: 'new', born: 'new' });
-    expect(driver.rejected(command).message).toBe(
-      `release ${id} has prod/a: finish it, take it back, or publish with --replace`,
+    expect(displayText(driver.rejected(command).message)).toBe(
+      `prod/a is in release ${id}: promote or abort the release, or publish with --replace`,
     );
     const replacing = { ...command, replace: true };
     expect(driver.outcome(replacing)).toMatchObject({ revision: id + 1, result: { versions: [3] } });
@@ -59,8 +60,8 @@ it('rejects automatically rolled-back content under any version unless again is 
   driver.analyze(driver.begin({ a: 'bad', gone: 'old' }), evidence({ refused: 1 }));
   driver.ok(put({ a: 'other', gone: 'old' }), 'configPublish');
   for (const command of [put({ a: 'bad' }), begin({ a: 'bad' }), rollback('prod/a', 2)])
-    expect(driver.rejected(command).message).toBe(
-      'prod/a: these bytes were taken back as version 2 (1 of 1 that had it refused it): change them, or say --again',
+    expect(displayText(driver.rejected(command).message)).toBe(
+      'prod/a: this content was rolled back as version 2 (1 of 1 canaries rejected the release): change it, or publish it anyway with --again',
     );
   for (const command of [{ ...put({ a: 'bad' }), again: true }, put({ a: 'other' }), put({ a: 'bad' })])
     driver.ok(command, 'configPublish');

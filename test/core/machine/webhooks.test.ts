@@ -86,7 +86,7 @@ describe('events', () => {
     expect(events).toMatchObject([
       { data: { documents: [{ key: 'password', secret: true }] } },
       { type: 'release.started' },
-      { type: 'release.rolled_back', data: { automatic: true, reason: '1 of 1 that had it refused it' } },
+      { type: 'release.rolled_back', data: { automatic: true, reason: '["canariesRejected",1,1]' } },
     ]);
     expect(JSON.stringify(events)).not.toMatch(/hunter2|abcdef/);
   });
@@ -126,7 +126,7 @@ describe('events', () => {
     expect(take()).toMatchObject([
       { type: 'proposal.outdated', data: { id: outdated, reason: '' } },
       { type: 'proposal.kept', data: { id: kept } },
-      { type: 'proposal.withdrawn', data: { reason: 'withdrawn by bob: late' } },
+      { type: 'proposal.withdrawn', data: { reason: '["withdrawn","bob","late"]' } },
     ]);
   });
 

@@ -107,6 +107,23 @@ test('decodes a txn the same whether the handwritten codec or protobufjs (older 
   }
 });
 
+test('a request fingerprint survives each codec', () => {
+  const put = {
+    kind: 'put',
+    key: key(),
+    value: bytes(),
+    lease: lease(),
+    prevKv: true,
+    ignoreValue: false,
+    ignoreLease: false,
+  } as const;
+  for (const command of [put, txn(1), { kind: 'compact', revision: 5 as Revision } as const]) {
+    const request = { command, requestId: 'id', principal: 300 as Principal, fingerprint: 2 ** 32 - 1 };
+    const encoded = encodeCommand(command, 'id', request.principal, request.fingerprint);
+    expect([decodeCommand(encoded), ...(throughEntry([encoded]) ?? [])]).toEqual([request, request]);
+  }
+});
+
 test('a txn round-trips its instance and lease changes', () => {
   const [key, id] = ['/quorate/registry/a/b/\xe4' as Key, 'a1' as LeaseId];
   const registry: RegistryChanges = {

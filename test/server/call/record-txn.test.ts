@@ -3,6 +3,7 @@ import { keyOfText } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import { validateTxn } from '../../../src/core/machine/commands/txn-validation.js';
+import { displayText } from '../../../src/core/model/messages/display.js';
 import { RecordTxn } from '../../../src/server/call/record-txn.js';
 import { startApi } from '../api-client.js';
 
@@ -53,5 +54,5 @@ it('names the limit of record txns when a write exceeds it', async () => {
   onTestFinished(stop);
   const txn = new RecordTxn(replica.machine);
   for (let at = 0; at <= limits.recordsPerRegistryTxn; at++) txn.delete(keyOfText(`k${at}`));
-  expect(validateTxn(txn.command(true), KNOWN_LEVEL)?.message).toContain('at most 16384 records');
+  expect(displayText(validateTxn(txn.command(true), KNOWN_LEVEL)?.message ?? '')).toContain('at most 16384 records');
 });

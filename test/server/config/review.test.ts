@@ -30,6 +30,19 @@ it('no write path bypasses review, even for an administrator', async () => {
   });
 });
 
+it.each(['which is the most stable', 'nobody has it', '["outage",1,2]'])(
+  'returns the withdrawal reason %s unchanged',
+  async (comment) => {
+    const { ann, bob } = await reviewed();
+    const { id } = await ann.config.proposals.propose(change);
+    const { why } = await ann.config.proposals.withdraw(id, { comment });
+    expect(why.replace(/^withdrawn by \S+: /, '')).toBe(comment);
+    expect(await outcomeText(bob.config.proposals.approve(id))).toBe(
+      `PROPOSAL_ENDED: proposal ${id} is closed: it is WITHDRAWN (${why})`,
+    );
+  },
+);
+
 it('the last approval publishes, and approvals by authors, tokens and second accounts do not count', async () => {
   const { root, ann, bob, cy } = await reviewed(2);
   const { id } = await ann.config.proposals.propose(change);

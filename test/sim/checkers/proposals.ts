@@ -6,6 +6,7 @@
 import { decodeJson } from '../../../src/base/bytes.js';
 import type { Applied, Change } from '../../../src/core/machine/types.js';
 import { parseConfigKey } from '../../../src/core/model/config-keys.js';
+import { displayText } from '../../../src/core/model/messages/display.js';
 import { type Proposal, type ProposalState, proposalIdOf } from '../../../src/core/model/proposal.js';
 import type { World } from '../world.js';
 
@@ -77,7 +78,8 @@ export class Proposals {
 
   /** The simulated proposals name one document, and have its new text as their comment. */
   private onProposal(proposal: Proposal, before: ReadonlyMap<string, string>): void {
-    const { id, state, terms, why, comment: proposed } = proposal;
+    const { id, state, terms, comment: proposed } = proposal;
+    const why = displayText(proposal.why);
     const key = proposal.changes[0]?.key ?? '';
     const [was, is] = [ownText(before.get(key)), ownText(this.values.get(key))];
     const { state: former, original } = this.tracked.get(id) ?? { state: 'WAITING', original: was };

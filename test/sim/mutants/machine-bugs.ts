@@ -262,9 +262,9 @@ export const machineBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/serving.ts',
-        find: '    const bytes = encodeCommand(command, requestId, named);',
+        find: '    const bytes = encodeCommand(command, requestId, named,',
         replace:
-          "    if (command.kind === 'leaseKeepAlive' && this.raftStatus.role === 'leader' && !this.stopped) {\n      const ttlsMs = command.ids.map((id) => this.machine.lease(id)?.ttlMs ?? 0);\n      const renewal = this.pendingWrites.add(encodeCommand(command, requestId), deadlineMs, () => {}, queue);\n      this.schedule();\n      this.options.scheduler.defer(() => done(undefined, { result: { kind: 'leaseKeepAlive', ttlsMs }, revision: this.machine.revision }));\n      return renewal;\n    }\n    const bytes = encodeCommand(command, requestId, named);",
+          "    if (command.kind === 'leaseKeepAlive' && this.raftStatus.role === 'leader' && !this.stopped) {\n      const ttlsMs = command.ids.map((id) => this.machine.lease(id)?.ttlMs ?? 0);\n      const renewal = this.pendingWrites.add(encodeCommand(command, requestId), deadlineMs, () => {}, queue);\n      this.schedule();\n      this.options.scheduler.defer(() => done(undefined, { result: { kind: 'leaseKeepAlive', ttlsMs }, revision: this.machine.revision }));\n      return renewal;\n    }\n    const bytes = encodeCommand(command, requestId, named,",
       },
     ],
     seeds: 300,

@@ -36,8 +36,8 @@ const bugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/codec/batch-codec.ts',
-        find: 'return { command, requestId, principal };',
-        replace: 'return { command, requestId };',
+        find: 'return { command, requestId, fingerprint, principal };',
+        replace: 'return { command, requestId, fingerprint };',
       },
     ],
     seeds: 60,

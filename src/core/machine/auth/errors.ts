@@ -3,6 +3,7 @@ import { ANONYMOUS, type Principal } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { type Grant, type RequiredPermission, truncateNames } from '../../model/grant.js';
 import { grantText } from '../../model/grant-text.js';
+import { message, nested } from '../../model/messages/message.js';
 import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
 import type { ErrorResult } from '../types.js';
@@ -15,36 +16,36 @@ export function denied(auth: AuthTable, principal: Principal, missing: RequiredP
   const short = 'verb' in missing ? { ...missing, ...truncateNames(missing, maxPermissionChars) } : missing;
   const need = grantText(short).slice(0, maxPermissionChars);
   if (principal === ANONYMOUS)
-    return failure('LOGIN_REQUIRED', 'this cluster has users: log in with a password, a token or a certificate', {
+    return failure('LOGIN_REQUIRED', message('loginRequired'), {
       need,
     });
   const holder = auth.holderOf(principal);
   if (!holder) return invalidToken;
   const { user, token } = holder;
-  const who = `${token ? `token ${shown(token.name)} of ` : ''}user ${shown(user.name)}`;
-  const why = missing.kind === 'leasedKeys' ? 'may not write all that hangs on the lease' : `lacks the grant "${need}"`;
-  return failure('PERMISSION_DENIED', `${who} ${why}`, { user: user.name, need });
+  const who = nested(token ? message('token', shown(token.name), shown(user.name)) : message('user', shown(user.name)));
+  const why = missing.kind === 'leasedKeys' ? message('leasedKeysDenied', who) : message('missingGrant', who, need);
+  return failure('PERMISSION_DENIED', why, { user: user.name, need });
 }
 
-export const invalidToken = failure('INVALID_TOKEN', 'the token or session is unknown, expired or revoked');
+export const invalidToken = failure('INVALID_TOKEN', message('invalidToken'));
 
 export function userNotFound(user: string): ErrorResult {
-  return failure('USER_NOT_FOUND', `there is no user ${shown(user)}`, { user });
+  return failure('USER_NOT_FOUND', message('userNotFound', shown(user)), { user });
 }
 
 export function roleNotFound(role: string): ErrorResult {
-  return failure('ROLE_NOT_FOUND', `there is no role ${shown(role)}`, { role });
+  return failure('ROLE_NOT_FOUND', message('roleNotFound', shown(role)), { role });
 }
 
 export function adminNeeded(): ErrorResult {
-  return failure(
-    'ADMIN_NEEDED',
-    'while users are on, the role root stays with the user root, and with the last user who has it',
-  );
+  return failure('ADMIN_NEEDED', message('rootRoleRequired'));
 }
 
-export function tooMany(what: string, max: number): ErrorResult {
-  return failure('AUTH_LIMIT', `there can be at most ${max} ${what}`);
+export function tooMany(
+  what: 'Users' | 'Roles' | 'Tokens' | 'UserRoles' | 'UserTokens' | 'GrantCharacters',
+  max: number,
+): ErrorResult {
+  return failure('AUTH_LIMIT', message(`tooMany${what}`, max));
 }
 
 export function tooManyGrants(
@@ -52,5 +53,5 @@ export function tooManyGrants(
   maxBytes: number = limits.roleGrantBytes,
 ): ErrorResult | undefined {
   const bytes = grants.reduce((sum, grant) => sum + grantText(grant).length, 0);
-  return bytes > maxBytes ? tooMany('characters in these grants together', maxBytes) : undefined;
+  return bytes > maxBytes ? tooMany('GrantCharacters', maxBytes) : undefined;
 }

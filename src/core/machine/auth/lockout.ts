@@ -1,5 +1,6 @@
 /** Keeps an administrator who can log in with a password, which is the only way into the console. */
 import type { Grant } from '../../model/grant.js';
+import { message } from '../../model/messages/message.js';
 import { ROOT_ROLE, type User } from '../../model/users.js';
 import type { AuthChange } from '../commands/change-auth.js';
 import { failure } from '../failure.js';
@@ -16,10 +17,7 @@ export function checkLockout(auth: AuthTable, change: AuthChange): ErrorResult |
   const remains = (user: User): boolean =>
     user.roles.some((role) => adminRoles.has(role) && !removesAccess(change, user.name, role));
   if (admins.length === 0 || admins.some(remains)) return undefined;
-  return failure(
-    'ADMIN_NEEDED',
-    'no administrator with a password would remain; first give the role root to another user who has a password',
-  );
+  return failure('ADMIN_NEEDED', message('lockout'));
 }
 
 /** Returns true if the user could no longer log in as an administrator through this role. */

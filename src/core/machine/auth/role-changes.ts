@@ -2,6 +2,7 @@
 import { limits } from '../../../base/limits.js';
 import type { Grant } from '../../model/grant.js';
 import { grantText } from '../../model/grant-text.js';
+import { message } from '../../model/messages/message.js';
 import { ANONYMOUS_ROLE, DNS_ROLE, ROOT_ROLE } from '../../model/users.js';
 import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
@@ -18,8 +19,8 @@ export interface RoleGrants {
 }
 
 export function addRole(auth: AuthTable, { role, grants }: RoleGrants): ErrorResult | undefined {
-  if (auth.roles.get(role)) return failure('ROLE_EXISTS', `there is a role ${shown(role)} already`, { role });
-  if (auth.roles.size >= limits.roles) return tooMany('roles', limits.roles);
+  if (auth.roles.get(role)) return failure('ROLE_EXISTS', message('roleExists', shown(role)), { role });
+  if (auth.roles.size >= limits.roles) return tooMany('Roles', limits.roles);
   return store(auth, role, grants);
 }
 
@@ -45,7 +46,7 @@ export function revokeGrants(auth: AuthTable, change: RoleGrants): ErrorResult |
   const held = byIdentity({ ...change, grants: role.grants });
   for (const [identity, grant] of byIdentity(change))
     if (!held.has(identity))
-      return failure('GRANT_NOT_FOUND', `role ${shown(role.name)} has no grant ${shown(grantText(grant))}`, {
+      return failure('GRANT_NOT_FOUND', message('grantNotFound', shown(role.name), shown(grantText(grant))), {
         role: role.name,
       });
   return store(auth, role.name, without(role.grants, change));
@@ -59,7 +60,7 @@ function without(grants: readonly Grant[], change: RoleGrants): readonly Grant[]
 function store(auth: AuthTable, name: string, all: readonly Grant[]): ErrorResult | undefined {
   const grants = [...byIdentity({ grants: all }).values()];
   if (isUnauthenticatedRole(name) && grants.some(({ kind }) => kind === 'admin'))
-    return failure('INVALID_FIELD', `role ${name} is that of callers without a name, and cannot have "admin"`, {
+    return failure('INVALID_FIELD', message('anonymousAdmin', name), {
       field: 'grant',
     });
   const error = tooManyGrants(grants);

@@ -2,6 +2,7 @@
 import { limits } from '../../../base/limits.js';
 import { allNames, type Grant, need } from '../../model/grant.js';
 import { grantText } from '../../model/grant-text.js';
+import { message } from '../../model/messages/message.js';
 import type { Token } from '../../model/users.js';
 import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
@@ -31,18 +32,18 @@ export function addToken(auth: AuthTable, token: NewToken, wallMs: number): Erro
   const rights = auth.rightsOf(owner.id, wallMs);
   const excessGrant = token.grants.find((grant) => !rights?.allows(grant));
   if (excessGrant) {
-    const message = `a token cannot have more permissions than its user, and ${shown(user)} lacks ${shown(grantText(excessGrant))}`;
-    return failure('PERMISSION_DENIED', message, { user });
+    const why = message('tokenExceedsUser', shown(user), shown(grantText(excessGrant)));
+    return failure('PERMISSION_DENIED', why, { user });
   }
   const expired = auth.tokens.all((each) => each.expiresAtMs <= wallMs);
   const own = auth.tokens.all((each) => each.user === user && each.expiresAtMs > wallMs);
   if (auth.tokens.get(sha256) || own.some((each) => each.name === name))
-    return failure('TOKEN_EXISTS', `user ${shown(user)} has a token ${shown(name)} already, or its secret is in use`, {
+    return failure('TOKEN_EXISTS', message('tokenExists', shown(user), shown(name)), {
       user,
       name,
     });
-  if (own.length >= limits.tokensPerUser) return tooMany('tokens of a user', limits.tokensPerUser);
-  if (auth.tokens.size - expired.length >= limits.tokens) return tooMany('tokens', limits.tokens);
+  if (own.length >= limits.tokensPerUser) return tooMany('UserTokens', limits.tokensPerUser);
+  if (auth.tokens.size - expired.length >= limits.tokens) return tooMany('Tokens', limits.tokens);
   const grants = token.grants.length > 0 ? token.grants : defaultTokenGrants;
   const error = tooManyGrants(grants, limits.tokenGrantBytes);
   if (error) return error;
@@ -53,7 +54,7 @@ export function addToken(auth: AuthTable, token: NewToken, wallMs: number): Erro
 
 export function revokeToken(auth: AuthTable, { user, name }: TokenName): ErrorResult | undefined {
   const [token] = auth.tokens.all((each) => each.user === user && each.name === name);
-  if (!token) return failure('TOKEN_NOT_FOUND', `user ${shown(user)} has no token ${shown(name)}`, { user, name });
+  if (!token) return failure('TOKEN_NOT_FOUND', message('tokenNotFound', shown(user), shown(name)), { user, name });
   auth.tokens.delete(token.sha256);
   return undefined;
 }

@@ -1,5 +1,6 @@
 /** Changes to users, and enabling authentication. A rejected change has no effect. */
 import { limits } from '../../../base/limits.js';
+import { message } from '../../model/messages/message.js';
 import { ROOT_ROLE, ROOT_USER, type User } from '../../model/users.js';
 import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
@@ -20,9 +21,9 @@ export interface UserRole {
 
 export function addUser(auth: AuthTable, change: NewUser, roles: readonly string[] = []): ErrorResult | undefined {
   const { user: name, passwordHash } = change;
-  if (auth.users.get(name)) return failure('USER_EXISTS', `there is a user ${shown(name)} already`, { user: name });
-  if (auth.users.size >= limits.users) return tooMany('users', limits.users);
-  if (roles.length > limits.rolesPerUser) return tooMany('roles of a user', limits.rolesPerUser);
+  if (auth.users.get(name)) return failure('USER_EXISTS', message('userExists', shown(name)), { user: name });
+  if (auth.users.size >= limits.users) return tooMany('Users', limits.users);
+  if (roles.length > limits.rolesPerUser) return tooMany('UserRoles', limits.rolesPerUser);
   const missing = roles.find((role) => !isRole(auth, role));
   if (missing !== undefined) return roleNotFound(missing);
   const id = auth.newPrincipal();
@@ -67,7 +68,7 @@ export function grantRole(auth: AuthTable, { user: name, role }: UserRole): Erro
   if (!user) return userNotFound(name);
   if (!isRole(auth, role)) return roleNotFound(role);
   if (user.roles.includes(role)) return undefined;
-  if (user.roles.length >= limits.rolesPerUser) return tooMany('roles of a user', limits.rolesPerUser);
+  if (user.roles.length >= limits.rolesPerUser) return tooMany('UserRoles', limits.rolesPerUser);
   auth.users.set(name, { ...user, roles: [...user.roles, role].sort() });
   return undefined;
 }
@@ -76,7 +77,7 @@ export function revokeRole(auth: AuthTable, { user: name, role }: UserRole): Err
   const user = auth.users.get(name);
   if (!user) return userNotFound(name);
   if (!user.roles.includes(role))
-    return failure('ROLE_NOT_GRANTED', `user ${shown(name)} has no role ${shown(role)}`, { user: name, role });
+    return failure('ROLE_NOT_GRANTED', message('roleNotGranted', shown(name), shown(role)), { user: name, role });
   if (role === ROOT_ROLE && mustStayAdmin(auth, user)) return adminNeeded();
   auth.users.set(name, { ...user, roles: user.roles.filter((each) => each !== role) });
   return undefined;
@@ -92,7 +93,7 @@ export function ensureAdmin(auth: AuthTable, admin: NewUser | undefined): ErrorR
   if (admin) return grantRole(auth, { user: admin.user, role: ROOT_ROLE }) ?? setPassword(auth, admin);
   const root = auth.users.get(ROOT_USER);
   if (auth.enabled || root?.roles.includes(ROOT_ROLE)) return undefined;
-  return failure('ADMIN_NEEDED', 'users cannot be turned on without an administrator', {
+  return failure('ADMIN_NEEDED', message('administratorRequired'), {
     missing: root ? 'role' : 'user',
   });
 }

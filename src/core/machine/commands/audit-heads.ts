@@ -5,7 +5,8 @@ import { MEMBER, type MemberId } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import type { AuditHead } from '../../model/audit-head.js';
 import { need } from '../../model/grant.js';
-import { failure } from '../failure.js';
+import { message } from '../../model/messages/message.js';
+import { failure, levelTooLow } from '../failure.js';
 import { asJson, type CommandType } from './command-type.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
@@ -27,8 +28,8 @@ export const auditHeads: CommandType<'auditHeads', AuditHeadsCommand> = {
   ...asJson,
   missingPermission: () => need.admin,
   apply({ auth: { auditHeads: kept }, level, principal }, { member, heads, oldest, gone }) {
-    if (level < since.users) return failure('LEVEL_NOT_KNOWN', 'the audit needs all members to know it');
-    if (principal !== MEMBER) return failure('PERMISSION_DENIED', 'only cluster members can record audit log heads');
+    if (level < since.users) return levelTooLow('the audit needs all members to know it');
+    if (principal !== MEMBER) return failure('PERMISSION_DENIED', message('auditHeadsDenied'));
     for (const head of heads) {
       const before = kept.get(nameOf(member, head))?.head;
       if (!before || isAfter(head, before)) kept.set(nameOf(member, head), { member, head });

@@ -19,7 +19,7 @@ import {
   setSaslPassword,
   type UserRole,
 } from '../auth/user-changes.js';
-import { failure } from '../failure.js';
+import { levelTooLow } from '../failure.js';
 import type { Parts } from '../parts.js';
 import { surchargeOfAuth } from '../surcharge.js';
 import type { ErrorResult } from '../types.js';
@@ -67,7 +67,7 @@ export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
     return isOwn ? undefined : rights.missing(need.admin);
   },
   apply(parts, { change }) {
-    if (parts.level < since.users) return failure('LEVEL_NOT_KNOWN', 'users need all members to know them');
+    if (parts.level < since.users) return levelTooLow('users need all members to know them');
     const checksLockout = change.preventsLockout && parts.level >= since.lockoutCheck;
     const error = (checksLockout ? checkLockout(parts.auth, change) : undefined) ?? applyChange(parts, change);
     if (error) return error;

@@ -1,9 +1,10 @@
 /** The command with which an administrator creates, changes or deletes a webhook. */
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
+import { message } from '../../model/messages/message.js';
 import type { Webhook, WebhookSettings } from '../../model/webhook.js';
 import { PREVIOUS_WEBHOOK_SECRET_MS } from '../bounds.js';
-import { failure } from '../failure.js';
+import { failure, levelTooLow } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType } from './command-type.js';
@@ -30,12 +31,12 @@ export const changeWebhook: CommandType<'changeWebhook', ChangeWebhookCommand> =
 };
 
 export function webhookNotFound(name: string): ErrorResult {
-  return failure('WEBHOOK_NOT_FOUND', `there is no webhook ${name}; "quorate webhook list" shows them`, { name });
+  return failure('WEBHOOK_NOT_FOUND', message('webhookNotFound', name), { name });
 }
 
 function applyChange(parts: Parts, command: ChangeWebhookCommand): ErrorResult | undefined {
   const { webhooks, level, wallMs } = parts;
-  if (level < since.webhooks) return failure('LEVEL_NOT_KNOWN', 'webhooks need feature level 14');
+  if (level < since.webhooks) return levelTooLow('webhooks need feature level 14');
   if (command.action === 'create') return create(parts, command.name, command.settings);
   const webhook = webhooks.get(command.name);
   if (!webhook) return webhookNotFound(command.name);
@@ -58,10 +59,9 @@ function applyChange(parts: Parts, command: ChangeWebhookCommand): ErrorResult |
 }
 
 function create({ webhooks, bounds, wallMs }: Parts, name: string, settings: WebhookSettings): ErrorResult | undefined {
-  if (webhooks.get(name))
-    return failure('WEBHOOK_EXISTS', `webhook ${name} already exists; "quorate webhook set" changes it`, { name });
+  if (webhooks.get(name)) return failure('WEBHOOK_EXISTS', message('webhookExists', name), { name });
   if (webhooks.all.length >= bounds.webhooks)
-    return failure('TOO_MANY_WEBHOOKS', `a cluster has at most ${bounds.webhooks} webhooks: remove or combine some`);
+    return failure('TOO_MANY_WEBHOOKS', message('tooManyWebhooks', bounds.webhooks));
   webhooks.create({ ...settings, name, version: 1, createdAtMs: wallMs });
   return undefined;
 }

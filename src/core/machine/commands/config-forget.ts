@@ -3,8 +3,9 @@ import { NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { historyKey, historyRecord } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
+import { message } from '../../model/messages/message.js';
 import { configVersion } from '../config/config-view.js';
-import { failure } from '../failure.js';
+import { failure, levelTooLow } from '../failure.js';
 import { EMPTY_VALUE } from '../kv/values.js';
 import type { Parts } from '../parts.js';
 import type { CommandType } from './command-type.js';
@@ -22,19 +23,18 @@ export const configForget: CommandType<'configForget', ConfigForgetCommand> = {
   /** Admin only: writers must not be able to hide what they wrote. */
   missingPermission: () => need.admin,
   apply(parts, command) {
-    if (parts.level < since.secrets) return failure('LEVEL_NOT_KNOWN', 'forgetting needs all members to know it');
+    if (parts.level < since.secrets) return levelTooLow('forgetting needs all members to know it');
     const { namespace, key, version } = command;
     const found = configVersion(parts.keys, namespace, key, version);
-    const name = `version ${version} of ${namespace}/${key}`;
+    const name = `${namespace}/${key}`;
     const metadata = { namespace, key, version: String(version) };
     if (!found || found.deleted)
-      return failure('VERSION_NOT_FOUND', `${name} ${found ? 'records a deletion' : 'is not kept'}`, metadata);
-    if (isServed(parts, command))
       return failure(
-        'VERSION_IN_FORCE',
-        `${name} is in force: publish another one, or delete the document, first`,
+        'VERSION_NOT_FOUND',
+        message(found ? 'versionIsDeletion' : 'versionNotKept', name, version),
         metadata,
       );
+    if (isServed(parts, command)) return failure('VERSION_IN_FORCE', message('versionInUse', name, version), metadata);
     if (!found.forgotten) {
       // Erase the hash too, because it would allow a brute-force search for a leaked password.
       const head = { ...found, sha256: '', source: undefined, forgotten: { revision: found.revision } };

@@ -3,7 +3,7 @@ import { since } from '../../../base/levels.js';
 import type { DocumentName } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
 import { prune } from '../config/publishing.js';
-import { failure } from '../failure.js';
+import { levelTooLow } from '../failure.js';
 import type { Parts } from '../parts.js';
 import { asJson, type CommandType } from './command-type.js';
 
@@ -21,7 +21,7 @@ export const configPurge: CommandType<'configPurge', ConfigPurgeCommand> = {
   missingPermission: () => need.admin,
   /** The result has the number of versions removed from each document. */
   apply(parts, command) {
-    if (parts.level < since.stableHistory) return failure('LEVEL_NOT_KNOWN', 'purging needs feature level 10');
+    if (parts.level < since.stableHistory) return levelTooLow('purging needs feature level 10');
     const { namespace } = command;
     const pending = parts.proposals.pendingKeys(namespace);
     const purged: string[] = [];

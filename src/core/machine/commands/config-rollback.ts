@@ -1,5 +1,6 @@
 import { configKey, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
+import { message } from '../../model/messages/message.js';
 import { type ForceFlags, forceFlagsOf, type Publication, type VersionLabel } from '../../model/publication.js';
 import { checkPublication, writePublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
@@ -46,14 +47,14 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
     const entry = parts.keys.index.get(historyKey(namespace, key, toVersion));
     const target = entry?.live ? parseHistoryRecord(parts.keys.newest(entry)) : undefined;
     if (target === undefined || target.deleted || target.forgotten) {
-      const problem = target?.deleted ? 'records a deletion' : 'is not kept';
-      return failure('VERSION_NOT_FOUND', `version ${toVersion} of ${namespace}/${key} ${problem}`, {
+      const problem = target?.deleted ? 'versionIsDeletion' : 'versionNotKept';
+      return failure('VERSION_NOT_FOUND', message(problem, `${namespace}/${key}`, toVersion), {
         namespace,
         key,
         version: String(toVersion),
       });
     }
-    if (target.source && !command.prepared) return stale(`version ${toVersion} of ${namespace}/${key} has layers`);
+    if (target.source && !command.prepared) return stale(message('versionHasLayers', `${namespace}/${key}`, toVersion));
     const publication = command.prepared ?? {
       changes: [{ namespace, key, content: target, ifVersion }],
       preconditions: [],

@@ -1,10 +1,9 @@
 /**
  * State transitions of a proposal: approval, withdrawal, and reaching a scheduled time.
- *
- * The reasons and messages in this file are stored in replicated state and must stay byte for byte.
  */
 
 import { need } from '../../model/grant.js';
+import { type Message, message, nested, storedAt } from '../../model/messages/message.js';
 import { authorOf, isUnpublished, nextTimeOf, type Proposal, permissionsFor } from '../../model/proposal.js';
 import { isAmong, isReady, signatureOf } from '../config/approvals.js';
 import {
@@ -84,7 +83,7 @@ function applyMove(parts: Parts, proposal: Proposal, command: ProposalMoveComman
   if (command.move === 'approve') return approve(parts, proposal, remerged);
   if (command.move === 'due') return applyDue(parts, proposal, command.nowMs, remerged);
   const who = signatureOf(parts)?.user ?? command.author;
-  const why = `withdrawn${who && ` by ${who}`}${command.reason && `: ${command.reason}`}`;
+  const why = message('withdrawn', who, command.reason);
   if (proposal.state === 'TEMPORARY') {
     const undone = undoProposal(parts, proposal, why, remerged);
     return typeof undone === 'string' ? undoBlocked(proposal.id, undone) : undone;
@@ -106,18 +105,16 @@ function approve(parts: Parts, proposal: Proposal, remerged?: Remerged): Moved {
   if (!auth.enabled) return reviewNeedsUsers();
   if (!isUnpublished(proposal)) return proposalEnded(proposal);
   const approver = signatureOf(parts);
-  if (!approver || auth.holderOf(parts.principal)?.token)
-    return cannotApprove('only people approve: log in with a password or a certificate, not with a token');
-  if (authors.length === 0) return outdated(id, 'it was made without a login, so anybody may be its author');
-  if (isAmong(auth, approver, authors))
-    return cannotApprove(`${approver.person} is an author of proposal ${id}: somebody else must approve it`);
+  if (!approver || auth.holderOf(parts.principal)?.token) return cannotApprove(message('tokenCannotApprove'));
+  if (authors.length === 0) return outdated(id, message('anonymousProposal'));
+  if (isAmong(auth, approver, authors)) return cannotApprove(message('authorCannotApprove', approver.person, id));
   const publication = proposal.state === 'OUTDATED' ? proposal.why : pendingPublication(parts, proposal, remerged);
   if (typeof publication === 'string') return outdated(id, publication);
   const approved = isAmong(auth, approver, approvers) ? proposal : { ...proposal, approvers: [...approvers, approver] };
   if (isReady(parts, approved))
     return checkPublicationQuota(parts, publication) ?? publishProposal(parts, approved, publication);
   if (approved !== proposal) return saveProposal(parts, approved);
-  return cannotApprove(`${approver.person} has approved proposal ${id} already`);
+  return cannotApprove(message('alreadyApproved', approver.person, id));
 }
 
 /**
@@ -129,9 +126,7 @@ function applyDue(parts: Parts, proposal: Proposal, nowMs: number, remerged?: Re
   if (proposal.state === 'TEMPORARY') return expire(parts, proposal, remerged);
   const { untilMs } = proposal.terms;
   const hasExpired = untilMs > 0 && untilMs <= nowMs;
-  const publication = hasExpired
-    ? 'its end came before it was published'
-    : pendingPublication(parts, proposal, remerged);
+  const publication = hasExpired ? message('expiredUnpublished') : pendingPublication(parts, proposal, remerged);
   if (typeof publication === 'string') return saveProposal(parts, { ...proposal, state: 'OUTDATED', why: publication });
   const due = { ...proposal, isDue: true };
   if (!isReady(parts, due)) return saveProposal(parts, due);
@@ -143,14 +138,14 @@ function applyDue(parts: Parts, proposal: Proposal, nowMs: number, remerged?: Re
 
 /** Undoes a temporary proposal. If the undo is blocked, it stays due and the leader retries. */
 function expire(parts: Parts, proposal: Proposal, remerged?: Remerged): Moved {
-  const undone = undoProposal(parts, proposal, 'its time is up', remerged);
+  const undone = undoProposal(parts, proposal, message('temporaryExpired'), remerged);
   if (typeof undone !== 'string') return undone;
-  const why = `its undo is overdue: ${undone}`;
-  return why === proposal.why ? [] : saveProposal(parts, { ...proposal, why });
+  const why = message('revertOverdue', nested(undone));
+  return storedAt(parts.level, why) === proposal.why ? [] : saveProposal(parts, { ...proposal, why });
 }
 
 function undoBlocked(id: number, obstacle: string): ErrorResult {
-  return failure('UNDO_BLOCKED', `proposal ${id} cannot be undone yet: ${obstacle}`, { id: String(id) });
+  return failure('UNDO_BLOCKED', message('revertBlocked', id, nested(obstacle)), { id: String(id) });
 }
 
 function saveProposal({ proposals }: Parts, proposal: Proposal): Moved {
@@ -158,11 +153,10 @@ function saveProposal({ proposals }: Parts, proposal: Proposal): Moved {
   return [];
 }
 
-function cannotApprove(message: string): ErrorResult {
-  return failure('CANNOT_APPROVE', message);
+function cannotApprove(why: Message): ErrorResult {
+  return failure('CANNOT_APPROVE', why);
 }
 
 function outdated(id: number, why: string): ErrorResult {
-  const message = `${why}: "quorate config propose --renew ${id}" shows what differs`;
-  return failure('PROPOSAL_OUTDATED', message, { id: String(id) });
+  return failure('PROPOSAL_OUTDATED', message('proposalOutdated', nested(why), id), { id: String(id) });
 }

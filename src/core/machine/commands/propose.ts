@@ -3,6 +3,7 @@ import { ANONYMOUS, revision } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { fullName } from '../../model/config-keys.js';
+import { message } from '../../model/messages/message.js';
 import {
   authorOf,
   contentKey,
@@ -20,7 +21,7 @@ import { publicationFromMessage, publicationToMessage } from '../config/publicat
 import { permissionsToBypass } from '../config/release-policy.js';
 import { checkRelease } from '../config/releasing.js';
 import { reviewNeedsUsers } from '../config/review.js';
-import { failure } from '../failure.js';
+import { failure, levelTooLow } from '../failure.js';
 import type { Parts } from '../parts.js';
 import { checkUserQuota, demandOf, OVERDRAFT_FACTOR } from '../quotas/demand.js';
 import { bytesOfContent, checkPublicationQuota } from '../quotas/publication-quota.js';
@@ -59,16 +60,15 @@ export const propose: CommandType<'propose', ProposeCommand> = {
     return invalid ?? checkProposal(parts, proposalOf(parts, command, superseded), command, superseded);
   },
   apply(parts, command) {
-    if (parts.level < since.proposals) return failure('LEVEL_NOT_KNOWN', 'proposals need all members to know them');
+    if (parts.level < since.proposals) return levelTooLow('proposals need all members to know them');
     const superseded = parts.proposals.get(command.replaces);
     const invalid = checkChanges(parts, command) ?? checkSuperseded(command.replaces, superseded);
     if (invalid) return invalid;
     const proposal = proposalOf(parts, command, superseded);
     const error = checkProposal(parts, proposal, command, superseded);
     if (error) return error;
-    // The reason is stored in replicated state and must stay byte for byte.
     if (superseded)
-      parts.proposals.write({ ...superseded, state: 'WITHDRAWN', why: `proposal ${proposal.id} replaces it` });
+      parts.proposals.write({ ...superseded, state: 'WITHDRAWN', why: message('superseded', proposal.id) });
     const versions = isReady(parts, proposal)
       ? publishProposal(parts, proposal, command)
       : storePending(parts, proposal, command);
@@ -114,7 +114,7 @@ function checkUndoable({ documents, secrets }: Parts, { changes }: Publication):
       !secrets.has(namespace, key),
   );
   if (!sealed) return undefined;
-  return failure('INVALID_FIELD', `${fullName(sealed)} cannot be a secret for a while: a secret stays one`, {
+  return failure('INVALID_FIELD', message('temporarySecret', fullName(sealed)), {
     field: 'until',
   });
 }
@@ -125,8 +125,8 @@ function checkNotTemporary({ proposals }: Parts, { changes }: Publication): Erro
     if (change.derived && proposals.remergesLayers) continue;
     const id = proposals.activeTemporary(change)?.id;
     if (id === undefined) continue;
-    const message = `${fullName(change)} has a temporary value already: end it first with "quorate config withdraw ${id}"`;
-    return failure('INVALID_FIELD', message, { field: 'until' });
+    const why = message('alreadyTemporary', fullName(change), id);
+    return failure('INVALID_FIELD', why, { field: 'until' });
   }
   return undefined;
 }
@@ -139,7 +139,7 @@ function checkSuperseded(id: number, superseded: Proposal | undefined): ErrorRes
 function checkAuthors({ auth }: Parts, { authors, terms }: Proposal): ErrorResult | undefined {
   if (authors.length > 0 || terms.approvals === 0) return undefined;
   if (!auth.enabled) return reviewNeedsUsers();
-  return failure('LOGIN_REQUIRED', 'log in to propose a change: a review requires a known author');
+  return failure('LOGIN_REQUIRED', message('anonymousProposer'));
 }
 
 function checkOpenLimit(parts: Parts, proposal: Proposal, superseded: Proposal | undefined): ErrorResult | undefined {
@@ -147,8 +147,8 @@ function checkOpenLimit(parts: Parts, proposal: Proposal, superseded: Proposal |
   if (isReady(parts, proposal) && !terms.untilMs) return undefined;
   const open = parts.proposals.heads(namespace).filter(({ id, isOpen }) => isOpen && id !== superseded?.id);
   if (open.length < limits.openProposals) return undefined;
-  const message = `${namespace} has ${open.length} open proposals, which is the most: approve or withdraw some`;
-  return failure('TOO_MANY_PROPOSALS', message, { namespace });
+  const why = message('tooManyProposals', namespace, open.length);
+  return failure('TOO_MANY_PROPOSALS', why, { namespace });
 }
 
 function checkProposalQuota(

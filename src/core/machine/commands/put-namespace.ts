@@ -1,10 +1,11 @@
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { need } from '../../model/grant.js';
+import { message } from '../../model/messages/message.js';
 import { type NamespaceSettings, namespaceKey } from '../../model/namespace-settings.js';
 import type { ReleasePolicy, ReleaseRules } from '../../model/release-policy.js';
 import { checkApprovals } from '../config/review.js';
-import { failure } from '../failure.js';
+import { failure, levelTooLow } from '../failure.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType, isLive } from './command-type.js';
 
@@ -24,7 +25,7 @@ export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
   apply(parts, { namespace, change, policy }) {
     const { keys, rules, level } = parts;
     if (level < (policy ? since.releaseEvidence : levelFor(change)))
-      return failure('LEVEL_NOT_KNOWN', 'settings of namespaces need all members to know them');
+      return levelTooLow('settings of namespaces need all members to know them');
     const error = change.approvals !== undefined && checkApprovals(parts, namespace, change.approvals);
     if (error) return error;
     const settings = { ...rules.settingsOf(namespace), ...change };
@@ -51,9 +52,9 @@ function withPolicy(
   if (!rules)
     return others.length < policies.length
       ? others
-      : failure('POLICY_NOT_FOUND', `there is no release policy ${namespace}/${pattern}`, { namespace });
+      : failure('POLICY_NOT_FOUND', message('policyNotFound', namespace, pattern), { namespace });
   if (others.length >= limits.releasePolicies)
-    return failure('INVALID_FIELD', `${namespace} already has the maximum of ${others.length} release policies`, {
+    return failure('INVALID_FIELD', message('tooManyPolicies', namespace, others.length), {
       field: 'pattern',
     });
   return [...others, { ...rules, pattern }].sort((a, b) => (a.pattern < b.pattern ? -1 : 1));

@@ -3,9 +3,10 @@ import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { amountsOf, type QuotaLimits, type QuotaResource, type QuotaTarget } from '../../../base/quotas.js';
 import { need } from '../../model/grant.js';
+import { message } from '../../model/messages/message.js';
 import { quotaOwnerText } from '../../model/quota.js';
 import { userNotFound } from '../auth/errors.js';
-import { failure } from '../failure.js';
+import { failure, levelTooLow } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType } from './command-type.js';
@@ -28,17 +29,16 @@ export const putQuota: CommandType<'putQuota', PutQuotaCommand> = {
 };
 
 function applyChange({ quotas, auth, level }: Parts, command: PutQuotaCommand): ErrorResult | undefined {
-  if (level < since.quotas) return failure('LEVEL_NOT_KNOWN', 'quotas need feature level 13');
+  if (level < since.quotas) return levelTooLow('quotas need feature level 13');
   const { scope, name } = command;
   const known = quotas.get(command);
   if (!known && !command.limits)
-    return failure('QUOTA_NOT_FOUND', `no quota is set for ${quotaOwnerText(command)}`, { scope, name });
+    return failure('QUOTA_NOT_FOUND', message('quotaNotFound', quotaOwnerText(command)), { scope, name });
   const unset = Object.fromEntries(command.unset.map((resource) => [resource, undefined]));
   const merged = amountsOf(command.limits && { ...known?.limits, ...command.limits, ...unset });
   if (Object.keys(merged).length === 0) quotas.delete(command);
   else if (scope === 'user' && !auth.users.get(name)) return userNotFound(name);
   else if (known || quotas.size < limits.quotas) quotas.set(command, merged);
-  else
-    return failure('TOO_MANY_QUOTAS', `a cluster has at most ${limits.quotas} quotas: remove some, or use a default`);
+  else return failure('TOO_MANY_QUOTAS', message('tooManyQuotas', limits.quotas));
   return undefined;
 }

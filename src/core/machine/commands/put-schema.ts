@@ -3,10 +3,11 @@ import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { coveredBy, coveredKeys, type SchemaName, schemaKey } from '../../model/config-schema.js';
+import { message } from '../../model/messages/message.js';
 import { PROPOSAL_ROOT } from '../../model/proposal.js';
 import { releasePrefix } from '../../model/release.js';
 import { stale } from '../config/staleness.js';
-import { failure } from '../failure.js';
+import { failure, levelTooLow } from '../failure.js';
 import { lastChangeIn } from '../kv/range.js';
 import type { Parts } from '../parts.js';
 import { checkPutQuota } from '../quotas/demand.js';
@@ -42,20 +43,18 @@ export const putSchema: CommandType<'putSchema', PutSchemaCommand> = {
 };
 
 export function schemaNotFound({ namespace, pattern }: SchemaName): ErrorResult {
-  return failure('SCHEMA_NOT_FOUND', `there is no schema ${namespace}/${pattern}`, { namespace, pattern });
+  return failure('SCHEMA_NOT_FOUND', message('schemaNotFound', namespace, pattern), { namespace, pattern });
 }
 
 function check({ keys, rules, level }: Parts, command: PutSchemaCommand): ErrorResult | undefined {
   const { namespace, pattern, text, checkedAt } = command;
-  if (level < since.schemas) return failure('LEVEL_NOT_KNOWN', 'schemas need all members to know them');
+  if (level < since.schemas) return levelTooLow('schemas need all members to know them');
   const exists = isLive(keys, schemaKey(namespace, pattern));
   if (text === undefined) return exists ? undefined : schemaNotFound(command);
   if (!exists && rules.schemasIn(namespace).length >= limits.schemasPerNamespace)
-    return failure('SCHEMA_INVALID', `${namespace} has ${limits.schemasPerNamespace} schemas, which is the most`);
+    return failure('SCHEMA_INVALID', message('tooManySchemas', namespace, limits.schemasPerNamespace));
   if (checkedAt !== undefined && rangesOf(command).some((range) => lastChangeIn(keys, range) > checkedAt))
-    return stale(
-      `documents matching ${namespace}/${pattern} keep changing: use --skip-existing, then check them with --dry-run`,
-    );
+    return stale(message('documentsKeepChanging', namespace, pattern));
   return undefined;
 }
 

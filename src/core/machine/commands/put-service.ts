@@ -4,6 +4,7 @@ import { asBuffer } from '../../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import { need } from '../../model/grant.js';
+import { message } from '../../model/messages/message.js';
 import { SELF_PRESERVATION_ROOT, settingsKey } from '../../model/registry-keys.js';
 import { failure } from '../failure.js';
 import { growthOfPut } from '../growth.js';
@@ -50,16 +51,12 @@ function putSettings(parts: Parts, command: PutServiceCommand): Result {
   const entry = keys.index.get(key);
   const actual = entry?.version ?? 0;
   if (ifVersion !== undefined && ifVersion !== actual) {
-    return failure(
-      'VERSION_MISMATCH',
-      `the settings of ${namespace}/${service} have version ${actual}, not ${ifVersion}`,
-      {
-        namespace,
-        name: service,
-        expected: String(ifVersion),
-        actual: String(actual),
-      },
-    );
+    return failure('VERSION_MISMATCH', message('settingsVersionMismatch', namespace, service, actual, ifVersion), {
+      namespace,
+      name: service,
+      expected: String(ifVersion),
+      actual: String(actual),
+    });
   }
   const error = checkPutQuota(parts, key, command.json.length);
   if (error) return error;

@@ -3,6 +3,7 @@
 import { asBuffer } from '../../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import type { Put, PutIn } from '../../../wire/proto/gen/internal.js';
+import { message } from '../../model/messages/message.js';
 import { missingForPut } from '../auth/key-rights.js';
 import { failure } from '../failure.js';
 import { growthOfPut } from '../growth.js';
@@ -66,7 +67,7 @@ export function checkPutIgnoreFlags(
   { key, ignoreValue, ignoreLease }: PutCommand,
 ): ErrorResult | undefined {
   if ((!ignoreValue && !ignoreLease) || parts.keys.index.get(key)?.live) return undefined;
-  return failure('KEY_NOT_FOUND', 'a put that keeps the value or the lease needs a key that exists');
+  return failure('KEY_NOT_FOUND', message('keyRequired'));
 }
 
 /**

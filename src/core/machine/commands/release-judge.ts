@@ -1,7 +1,5 @@
 /**
  * Canary analysis. The leader submits measurements and the state machine decides, so progress survives a leader change.
- *
- * The reasons and messages in this file are stored in replicated state and must stay byte for byte.
  */
 import { MEMBER, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
@@ -15,10 +13,11 @@ import {
   keepBaseline,
 } from '../../model/canary-analysis.js';
 import { need } from '../../model/grant.js';
+import { message, nested, storedAt } from '../../model/messages/message.js';
 import { type AnalysisSettings, currentStep, type Pins, type Release } from '../../model/release.js';
 import { MAX_ANALYSIS_GAP_MS, MAX_BAD_RESULTS, MAX_INCONCLUSIVE_MS } from '../bounds.js';
 import { abort, advance, isRefill, pause, refill, type TransitionCause } from '../config/release-moves.js';
-import { failure } from '../failure.js';
+import { failure, levelTooLow } from '../failure.js';
 import type { Parts } from '../parts.js';
 import { asJson, type CommandType } from './command-type.js';
 
@@ -48,16 +47,20 @@ export interface ReleaseJudgeCommand {
 export const releaseJudge: CommandType<'releaseJudge', ReleaseJudgeCommand> = {
   ...asJson,
   apply(parts, command) {
-    if (parts.level < since.canaryAnalysis) return failure('LEVEL_NOT_KNOWN', 'the guard needs all members to know it');
-    if (parts.principal !== MEMBER)
-      return failure('PERMISSION_DENIED', 'only cluster members can submit canary analysis results');
+    if (parts.level < since.canaryAnalysis) return levelTooLow('the guard needs all members to know it');
+    if (parts.principal !== MEMBER) return failure('PERMISSION_DENIED', message('analysisDenied'));
     const release = parts.releases.get(command.namespace, command.id);
     if (!release || !isCurrent(parts, release, command))
-      return failure('RELEASE_MOVED', `release ${command.id} has moved since its consumers were counted`);
+      return failure('RELEASE_MOVED', message('releaseMoved', command.id));
     const hasMoved = analyze(parts, release, command);
     const { limit, pins, hasCanaries } = command;
     if (!hasMoved && limit !== undefined)
-      refill(parts, release, { limit, pins }, byGuard(hasCanaries ? 'the step had too few canaries' : 'nobody had it'));
+      refill(
+        parts,
+        release,
+        { limit, pins },
+        byGuard(parts, hasCanaries ? message('tooFewCanaries') : message('newCanaries')),
+      );
     parts.keys.commit();
     return { kind: 'configPublish', versions: [] };
   },
@@ -81,11 +84,12 @@ function analyze(parts: Parts, release: Release, command: ReleaseJudgeCommand): 
   const isStepComplete =
     verdict === 'GOOD' && goodMs >= Math.max(steps[currentStep(release)]?.forMs ?? 0, evidence.leastMs);
   let move: (() => void) | undefined;
-  if (badInRow >= MAX_BAD_RESULTS || isRejected(evidence, guard)) move = () => abort(parts, release, byGuard(why));
+  if (badInRow >= MAX_BAD_RESULTS || isRejected(evidence, guard))
+    move = () => abort(parts, release, byGuard(parts, why));
   else if (unsureMs >= MAX_INCONCLUSIVE_MS)
-    move = () => pause(parts, release, byGuard(`the guard cannot tell: ${why}`));
+    move = () => pause(parts, release, byGuard(parts, message('inconclusive', nested(why))));
   else if (isStepComplete && nextLimit !== undefined)
-    move = () => advance(parts, release, { limit: nextLimit, pins: nextPins }, byGuard(why));
+    move = () => advance(parts, release, { limit: nextLimit, pins: nextPins }, byGuard(parts, why));
   const keepsTime = !move && release.pinned && hasCanaries && limit !== undefined && isRefill(release, { limit, pins });
   const record = keepsTime ? { ...judgement, movedAt: parts.keys.revision + 1 } : judgement;
   parts.keys.put(analysisResultKey(release), Buffer.from(JSON.stringify(record)), NO_LEASE);
@@ -110,7 +114,7 @@ function nextAnalysisResult(
     round: (last?.round ?? 0) + 1,
     movedAt: release.movedAt,
     verdict,
-    why,
+    why: storedAt(level, why),
     chosen: evidence.chosen,
     rest: evidence.rest,
     badInRow: verdict === 'GOOD' ? 0 : (last?.badInRow ?? 0) + (verdict === 'BAD' ? 1 : 0),
@@ -132,6 +136,6 @@ function nextAnalysisResult(
   };
 }
 
-function byGuard(why: string): TransitionCause {
-  return { movedBy: '', byGuard: true, why };
+function byGuard({ level }: Parts, why: string): TransitionCause {
+  return { movedBy: '', byGuard: true, why: storedAt(level, why) };
 }

@@ -1,4 +1,5 @@
 import { need, type RequiredPermission } from '../../model/grant.js';
+import { type Message, message } from '../../model/messages/message.js';
 import { currentStep, isOpen, type Pins, type Release } from '../../model/release.js';
 import type { Rights } from '../../model/rights.js';
 import { abort, advance, pause, promote } from '../config/release-moves.js';
@@ -72,13 +73,11 @@ function missingForMove(
 function checkMove(release: Release, ifStep: number): ErrorResult | undefined {
   const { id, state } = release;
   const step = currentStep(release) + 1;
-  const moved = (text: string) =>
-    failure('RELEASE_MOVED', `release ${id} ${text}`, { release: String(id), state, step: String(step) });
-  if (!isOpen(release))
-    return moved(state === 'FOR_ALL' ? 'is for all already: a rollback undoes it' : 'was taken back');
-  return ifStep === 0 || ifStep === step ? undefined : moved(`is at step ${step}, not at ${ifStep}`);
+  const moved = (text: Message) => failure('RELEASE_MOVED', text, { release: String(id), state, step: String(step) });
+  if (!isOpen(release)) return moved(message(state === 'FOR_ALL' ? 'alreadyPromoted' : 'alreadyAborted', id));
+  return ifStep === 0 || ifStep === step ? undefined : moved(message('stepMismatch', id, step, ifStep));
 }
 
 export function releaseNotFound(namespace: string, id: number): ErrorResult {
-  return failure('RELEASE_NOT_FOUND', `${namespace} has no release ${id}`, { namespace, release: String(id) });
+  return failure('RELEASE_NOT_FOUND', message('releaseNotFound', namespace, id), { namespace, release: String(id) });
 }

@@ -2,6 +2,7 @@
 import { type Key, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
+import { message } from '../../model/messages/message.js';
 import {
   dataKeyRecord,
   isSameMaster,
@@ -9,7 +10,7 @@ import {
   type MasterKeyId,
   type WrappedKey,
 } from '../../model/secret.js';
-import { failure } from '../failure.js';
+import { failure, levelTooLow } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { Result } from '../types.js';
 import { asJson, type CommandType } from './command-type.js';
@@ -29,12 +30,12 @@ export const secretKeys: CommandType<'secretKeys', SecretKeysCommand> = {
       ? rights.missing(need.some(need.documents('write', command.key.namespace, '')))
       : need.admin,
   apply(parts, command) {
-    if (parts.level < since.secrets) return failure('LEVEL_NOT_KNOWN', 'secrets need all members to know them');
+    if (parts.level < since.secrets) return levelTooLow('secrets need all members to know them');
     if (command.action === 'use') return write(parts, [[MASTER_KEY_RECORD, command.master]]);
     const keys = command.action === 'add' ? [command.key] : command.keys;
     const { master } = parts.secrets;
     if (!keys.every((key) => isSameMaster(key.master, master)))
-      return failure('CHANGE_IN_PROGRESS', 'another master key has come into use meanwhile: try again');
+      return failure('CHANGE_IN_PROGRESS', message('masterKeyChanged'));
     // If two members add the same key number, the first one wins and both use that key.
     const isTaken = command.action === 'add' && parts.secrets.dataKey(command.key);
     return write(parts, isTaken ? [] : keys.map((key) => [dataKeyRecord(key), key]));

@@ -1,6 +1,7 @@
 import { type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
+import { message } from '../../model/messages/message.js';
 import { instanceKey, selfPreservationKey } from '../../model/registry-keys.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
@@ -59,7 +60,7 @@ export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
     const json = supportsOverrides
       ? withReportedStatus(value, lease === NO_LEASE ? 'anybody' : 'owner', status, reason, atMs)
       : withStatus(value, status, reason, atMs);
-    if (json === undefined) return failure('INVALID_FIELD', 'the registered instance is not a JSON object');
+    if (json === undefined) return failure('INVALID_FIELD', message('invalidInstance'));
     keys.put(key, json, entry.lease);
     keys.commit();
     return { kind: 'setStatus' };

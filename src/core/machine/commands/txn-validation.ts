@@ -4,6 +4,7 @@ import type { Key } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { upperBound } from '../../../base/ranges.js';
+import { message } from '../../model/messages/message.js';
 import { failure } from '../failure.js';
 import type { ErrorResult, Operation, TxnCommand } from '../types.js';
 
@@ -20,14 +21,12 @@ export function validateTxn(txn: TxnCommand, level: number = since.first): Error
   if (!fits(txn, txn.ownsRecords ? maxRecords : limits.changesPerPublish)) {
     return failure(
       'TOO_MANY_CHANGES',
-      txn.ownsRecords
-        ? `one write may read or change at most ${maxRecords} records; remove some of the services that it affects first`
-        : `a txn has at most ${limits.changesPerPublish} compares and operations in each list`,
+      txn.ownsRecords ? message('tooManyRecords', maxRecords) : message('tooManyOperations', limits.changesPerPublish),
     );
   }
   if (isTriviallyValid(txn.success) && isTriviallyValid(txn.failure)) return undefined;
   const footprint = footprintOf(txn);
-  return footprint === undefined ? failure('DUPLICATE_KEY', 'a txn changes a key twice') : undefined;
+  return footprint === undefined ? failure('DUPLICATE_KEY', message('duplicateKey')) : undefined;
 }
 
 /** The size limit for a txn with `ownsRecords`, in which a protocol adapter changes its own records. */

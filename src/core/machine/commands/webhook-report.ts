@@ -2,9 +2,10 @@
 import { MEMBER } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
+import { message } from '../../model/messages/message.js';
 import type { Webhook } from '../../model/webhook.js';
 import type { AlarmData } from '../../model/webhook-event.js';
-import { failure } from '../failure.js';
+import { failure, levelTooLow } from '../failure.js';
 import type { Parts } from '../parts.js';
 import { asJson, type CommandType } from './command-type.js';
 
@@ -23,8 +24,8 @@ export const webhookReport: CommandType<'webhookReport', WebhookReportCommand> =
   ...asJson,
   missingPermission: () => need.admin,
   apply(parts, command) {
-    if (parts.level < since.webhooks) return failure('LEVEL_NOT_KNOWN', 'webhooks need feature level 14');
-    if (parts.principal !== MEMBER) return failure('PERMISSION_DENIED', 'only cluster members can report on webhooks');
+    if (parts.level < since.webhooks) return levelTooLow('webhooks need feature level 14');
+    if (parts.principal !== MEMBER) return failure('PERMISSION_DENIED', message('webhookReportDenied'));
     if (command.report === 'alarms') parts.webhooks.reportAlarms(command.raised, command.cleared);
     else recordAttempt(parts, command);
     return { kind: 'changeAuth' };

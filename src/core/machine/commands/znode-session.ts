@@ -6,7 +6,7 @@
 import { ANONYMOUS, type LeaseId, type Principal } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
-import { failure } from '../failure.js';
+import { levelTooLow } from '../failure.js';
 import { LEASE_BYTES } from '../footprint.js';
 import { leaseNotFound } from '../leases/grant.js';
 import { checkUserQuota } from '../quotas/demand.js';
@@ -37,7 +37,7 @@ export const znodeSession: CommandType<'znodeSession', ZnodeSessionCommand> = {
   }),
   apply(parts, { id, epoch, ttlMs, passwordHash, owner }) {
     const { leases, clock } = parts;
-    if (parts.level < since.znodes) return failure('LEVEL_NOT_KNOWN', 'znodes need all members to know them');
+    if (parts.level < since.znodes) return levelTooLow('znodes need all members to know them');
     const known = leases.get(id);
     if (epoch !== (known ? known.session?.epoch : 0)) return leaseNotFound(id);
     if (ttlMs === 0) return leaseRevoke.apply(parts, { kind: 'leaseRevoke', id }, false);

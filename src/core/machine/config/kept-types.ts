@@ -5,6 +5,7 @@
 import { revision } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { fullName } from '../../model/config-keys.js';
+import { message } from '../../model/messages/message.js';
 import { type Publication, withKeptType, withKeptTypes } from '../../model/publication.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
@@ -23,7 +24,7 @@ export function withCurrentTypes<Command extends Publication>(parts: Parts, comm
 export function checkKeptTypes(parts: Parts, { changes }: Publication): ErrorResult | undefined {
   if (parts.level < since.stickyContentType) return undefined;
   const outdated = changes.find((change) => withKeptType(change, documentsOf(parts)) !== change);
-  return outdated && stale(`the content type of ${fullName(outdated)} has changed meanwhile`);
+  return outdated && stale(message('contentTypeChanged', fullName(outdated)));
 }
 
 function documentsOf(parts: Parts) {

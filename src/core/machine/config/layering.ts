@@ -1,5 +1,6 @@
 import { fullName } from '../../model/config-keys.js';
 import { type Layer, layersKey, type Source } from '../../model/layers.js';
+import { message } from '../../model/messages/message.js';
 import type { ConfigChange, Publication } from '../../model/publication.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
@@ -17,8 +18,8 @@ export function checkNewLayers(parts: Parts, { changes }: Publication): ErrorRes
   for (const { namespace, key } of changes.flatMap((change) => newLayersOf(parts, change))) {
     const release = parts.releases.openReleaseOf(namespace, key);
     if (!release) continue;
-    const message = `release ${release.id} has the layer ${namespace}/${key}: finish it, or take it back`;
-    return failure('RELEASE_RUNNING', message, { namespace, key, release: String(release.id) });
+    const why = message('layerInRelease', release.id, namespace, key);
+    return failure('RELEASE_RUNNING', why, { namespace, key, release: String(release.id) });
   }
   return undefined;
 }
@@ -31,7 +32,7 @@ export function checkSameLayers(parts: Parts, { changes }: Publication): ErrorRe
   const change = changes.find((each) => newLayersOf(parts, each).length > 0);
   if (!change) return undefined;
   const document = fullName(change);
-  return failure('LAYERS_INVALID', `a release cannot give ${document} new layers: set them first`, { document });
+  return failure('LAYERS_INVALID', message('newLayersInRelease', document), { document });
 }
 
 function newLayersOf({ rules }: Parts, change: ConfigChange): readonly Layer[] {

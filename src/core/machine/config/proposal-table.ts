@@ -8,6 +8,7 @@ import { limits } from '../../../base/limits.js';
 import { type ConfigVersion, type DocumentName, fullName, historyKey } from '../../model/config-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { Source } from '../../model/layers.js';
+import { type Message, message, storedAt } from '../../model/messages/message.js';
 import {
   authorOf,
   contentKey,
@@ -152,14 +153,13 @@ export class ProposalTable {
   /**
    * Returns a message if one of the proposal's documents has been changed by someone else, or undefined if none has.
    */
-  findConflict({ changes }: Proposal): string | undefined {
+  findConflict({ changes }: Proposal): Message | undefined {
     for (const change of changes) {
       if (change.derived && this.remergesLayers) continue;
       const expected = change.version || change.base;
       const actual = this.documents.stableVersion(change.namespace, change.key);
-      // The message is stored in replicated state and must stay byte for byte.
       if (!this.isUnedited(change, expected, actual))
-        return `${fullName(change)} has version ${actual} now, the proposal was made for ${expected || 'a new document'}`;
+        return message('proposalConflict', fullName(change), actual, expected);
     }
     return undefined;
   }
@@ -167,7 +167,8 @@ export class ProposalTable {
   /** Writes the proposal in the open revision. */
   write(proposal: Proposal): void {
     const { keys } = this;
-    keys.put(proposalKey(proposal), Buffer.from(JSON.stringify(proposal)), NO_LEASE);
+    const record = { ...proposal, why: storedAt(this.level(), proposal.why) };
+    keys.put(proposalKey(proposal), Buffer.from(JSON.stringify(record)), NO_LEASE);
     this.track(proposal, keys.revision + 1);
     if (isUnpublished(proposal)) return;
     // Try every possible content key, because the proposal may have had more changes before its layers were merged

@@ -1,10 +1,9 @@
 /**
  * Publishes proposals and undoes temporary ones. The caller commits the revision.
- *
- * The reasons and messages in this file are stored in replicated state and must stay byte for byte.
  */
 import { revision } from '../../../base/ids.js';
 import { fullName } from '../../model/config-keys.js';
+import { legacyText, type Message, message, nested, verbatim } from '../../model/messages/message.js';
 import { type Proposal, type ProposedChange, permissionsFor } from '../../model/proposal.js';
 import type { ConfigChange, Publication, VersionLabel } from '../../model/publication.js';
 import { failure } from '../failure.js';
@@ -21,7 +20,7 @@ export function pendingPublication(parts: Parts, proposal: Proposal, remerged?: 
   const obstacle =
     parts.proposals.findConflict(proposal) ??
     (isUndoing ? undefined : checkAuthorPermission(parts, proposal)) ??
-    remerged?.obstacle;
+    (remerged?.obstacle && verbatim(remerged.obstacle));
   if (obstacle) return obstacle;
   const merged = remerged?.changes ?? [];
   const changes: ConfigChange[] = [];
@@ -30,7 +29,7 @@ export function pendingPublication(parts: Parts, proposal: Proposal, remerged?: 
     const content =
       merged.find((each) => each.namespace === namespace && each.key === key)?.content ??
       parts.proposals.pending(proposal, position);
-    if (!content) return `the content for ${namespace}/${key} is not kept`;
+    if (!content) return message('contentNotKept', namespace, key);
     changes.push({ namespace, key, content, ifVersion: undefined, derived: derived || undefined });
   }
   const publication = {
@@ -48,17 +47,17 @@ export function pendingPublication(parts: Parts, proposal: Proposal, remerged?: 
     }) ??
     (proposal.terms.plan && checkRelease(parts, publication));
   if (error?.reason !== 'RELEASE_RUNNING') return error?.message ?? publication;
-  const { namespace, key, release } = error.metadata;
-  return `${namespace}/${key} is in release ${release}`;
+  const { namespace = '', key = '', release = '' } = error.metadata;
+  return message('blockedByRelease', namespace, key, release);
 }
 
 /** A scheduled change must not be published after its author has lost the permission for it. */
-function checkAuthorPermission({ auth, wallMs }: Parts, proposal: Proposal): string | undefined {
+function checkAuthorPermission({ auth, wallMs }: Parts, proposal: Proposal): Message | undefined {
   const author = proposal.authors.at(-1);
   if (!auth.enabled || !author) return undefined;
   const rights = auth.rightsOf(author.id, wallMs);
   const needs = permissionsFor(proposal.terms.override ? 'override' : 'write', proposal);
-  return needs.every((each) => rights?.allows(each)) ? undefined : `${author.user} may no longer publish it`;
+  return needs.every((each) => rights?.allows(each)) ? undefined : message('authorDenied', author.user);
 }
 
 /**
@@ -111,14 +110,16 @@ export function publishProposal(parts: Parts, proposal: Proposal, publication: P
  * Restores the stable versions from before a temporary proposal, unless that would overwrite someone else's change.
  * @returns the new versions, or a message describing a transient obstacle, in which case nothing was written
  */
-export function undoProposal(parts: Parts, proposal: Proposal, why: string, remerged?: Remerged): number[] | string {
+export function undoProposal(parts: Parts, proposal: Proposal, why: Message, remerged?: Remerged): number[] | string {
   const publication = pendingPublication(parts, proposal, remerged);
   if (typeof publication === 'string') {
     if (parts.proposals.remergesLayers && !parts.proposals.findConflict(proposal)) return publication;
-    parts.proposals.write({ ...proposal, state: 'PUBLISHED', why: `it was not undone: ${publication}` });
+    parts.proposals.write({ ...proposal, state: 'PUBLISHED', why: message('notReverted', nested(publication)) });
     return [];
   }
-  const versions = writePublication(parts, publication, labelOf(parts, { ...proposal, comment: why }, ' has ended'));
+  // A version's comment is plain text, so it needs the wording that all members agree on.
+  const label = labelOf(parts, { ...proposal, comment: legacyText(why) }, ' has ended');
+  const versions = writePublication(parts, publication, label);
   parts.proposals.write({ ...proposal, state: 'EXPIRED', why });
   return versions;
 }
@@ -129,10 +130,9 @@ function labelOf({ wallMs }: Parts, { id, author, comment }: Proposal, how: stri
 }
 
 export function proposalNotFound(id: number): ErrorResult {
-  return failure('PROPOSAL_NOT_FOUND', `there is no proposal ${id}, or none any more`, { id: String(id) });
+  return failure('PROPOSAL_NOT_FOUND', message('proposalNotFound', id), { id: String(id) });
 }
 
 export function proposalEnded({ id, state, why }: Proposal): ErrorResult {
-  const message = `proposal ${id} waits no longer: it is ${state}${why && ` (${why})`}`;
-  return failure('PROPOSAL_ENDED', message, { id: String(id), state });
+  return failure('PROPOSAL_ENDED', message('proposalClosed', id, state, nested(why)), { id: String(id), state });
 }

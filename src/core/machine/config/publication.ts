@@ -4,6 +4,7 @@ import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { configKey, fullName, historyKey } from '../../model/config-keys.js';
 import { layersKey } from '../../model/layers.js';
+import { message } from '../../model/messages/message.js';
 import type { Publication, VersionLabel } from '../../model/publication.js';
 import type { Rollout } from '../../model/rollout.js';
 import { isSecret } from '../../model/secret.js';
@@ -84,12 +85,13 @@ export function growthOfPublication(parts: Parts, { changes }: Publication): Gro
 
 function checkNames({ changes }: Publication): ErrorResult | undefined {
   if (changes.length > limits.changesPerPublish) {
-    return failure('TOO_MANY_CHANGES', `a publication has at most ${limits.changesPerPublish} changes`);
+    return failure('TOO_MANY_CHANGES', message('tooManyChanges', limits.changesPerPublish));
   }
   const seen = new Set<Key>();
   for (const { namespace, key } of changes) {
     const name = configKey(namespace, key);
-    if (seen.has(name)) return failure('DUPLICATE_KEY', `${namespace}/${key} is changed twice`, { namespace, key });
+    if (seen.has(name))
+      return failure('DUPLICATE_KEY', message('duplicateDocument', namespace, key), { namespace, key });
     seen.add(name);
   }
   return undefined;
@@ -110,7 +112,7 @@ function checkVersions(parts: Parts, { changes, preconditions }: Publication): E
 function checkDeletions(parts: Parts, { changes }: Publication): ErrorResult | undefined {
   for (const { namespace, key, content } of changes) {
     if (content === 'delete' && parts.documents.currentVersion(namespace, key) === 0) {
-      return failure('CONFIG_NOT_FOUND', `there is no document ${namespace}/${key}`, { namespace, key });
+      return failure('CONFIG_NOT_FOUND', message('documentNotFound', namespace, key), { namespace, key });
     }
   }
   return undefined;
@@ -121,5 +123,5 @@ function checkStaysEncrypted({ secrets }: Parts, { changes }: Publication): Erro
   const plaintext = changes.find(
     ({ namespace, key, content }) => content !== 'delete' && !isSecret(content) && secrets.has(namespace, key),
   );
-  return plaintext && stale(`${fullName(plaintext)} has become a secret meanwhile`);
+  return plaintext && stale(message('becameSecret', fullName(plaintext)));
 }

@@ -9,6 +9,7 @@ import {
   historyKey,
   historyRecord,
 } from '../../model/config-keys.js';
+import { message } from '../../model/messages/message.js';
 import type { ConfigChange, ConfigContent, VersionLabel } from '../../model/publication.js';
 import { failure } from '../failure.js';
 import { EMPTY_VALUE } from '../kv/values.js';
@@ -21,9 +22,7 @@ import { writeLayers } from './layering.js';
 export function checkVersion(parts: Parts, namespace: string, key: string, expected: number): ErrorResult | undefined {
   const actual = parts.documents.currentVersion(namespace, key);
   if (actual === expected) return undefined;
-  const found = actual === 0 ? 'does not exist' : `has version ${actual}`;
-  const wanted = expected === 0 ? 'must not exist' : `must have version ${expected}`;
-  return failure('VERSION_MISMATCH', `${namespace}/${key} ${found} and ${wanted}`, {
+  return failure('VERSION_MISMATCH', message('versionMismatch', `${namespace}/${key}`, actual, expected), {
     namespace,
     key,
     expected: String(expected),

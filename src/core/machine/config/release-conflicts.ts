@@ -1,7 +1,7 @@
 /** Detects conflicts between a publication and the releases of its documents. */
 
-import { withoutQuote } from '../../model/canary-analysis.js';
 import type { ConfigVersion } from '../../model/config-keys.js';
+import { message, nested, withoutQuote } from '../../model/messages/message.js';
 import type { ConfigChange, Publication, VersionLabel } from '../../model/publication.js';
 import type { Release } from '../../model/release.js';
 import { failure } from '../failure.js';
@@ -39,14 +39,15 @@ export function abortReplaced(parts: Parts, publication: Publication, { author }
 }
 
 function releaseRunning({ id }: Release, { namespace, key, derived }: ConfigChange): ErrorResult {
-  const ways = derived
-    ? ', which builds on this: finish it or take it back'
-    : ': finish it, take it back, or publish with --replace';
-  return failure('RELEASE_RUNNING', `release ${id} has ${namespace}/${key}${ways}`, {
-    namespace,
-    key,
-    release: String(id),
-  });
+  return failure(
+    'RELEASE_RUNNING',
+    message(derived ? 'dependentInRelease' : 'documentInRelease', `${namespace}/${key}`, id),
+    {
+      namespace,
+      key,
+      release: String(id),
+    },
+  );
 }
 
 /** Rejects content that canary analysis has rolled back, so that a periodic sync job does not publish it again. */
@@ -60,10 +61,14 @@ function checkNotRolledBack({ keys, documents, releases }: Parts, change: Config
   const release = releases.ofVersion(namespace, key, version);
   // Strip quoted error text: it may come from a document that the caller did not name and is not allowed to read.
   const why = release?.versions.length === 1 && !change.derived ? release.why : withoutQuote(release?.why ?? '');
-  const [what, advice] = content === 'delete' ? ['this deletion was', ''] : ['these bytes were', 'change them, or '];
   return failure(
     'TAKEN_BACK',
-    `${namespace}/${key}: ${what} taken back as version ${version} (${why}): ${advice}say --again`,
+    message(
+      content === 'delete' ? 'deletionRolledBack' : 'contentRolledBack',
+      `${namespace}/${key}`,
+      version,
+      nested(why),
+    ),
     {
       namespace,
       key,

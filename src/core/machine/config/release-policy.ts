@@ -1,6 +1,7 @@
 /** Enforces release policies. None exists below feature level `releaseEvidence`. */
 import { fullName } from '../../model/config-keys.js';
 import { need, type RequiredPermission } from '../../model/grant.js';
+import { message } from '../../model/messages/message.js';
 import type { ConfigChange, Publication } from '../../model/publication.js';
 import type { Rollout } from '../../model/rollout.js';
 import { isSecret } from '../../model/secret.js';
@@ -21,21 +22,23 @@ export function checkPolicy(
     const policy = parts.rules.policyOf(change);
     if (policy?.requireSignal && rollout && !rollout.guard) return analysisRequired(namespace);
     if (!policy?.requireRelease || rollout || isUnchanged(parts, change)) continue;
-    const remedy =
-      namespace === changes[0]?.namespace
-        ? `use "quorate config release${change.content === 'delete' ? ' --delete' : ''}", or --to with copy or propose`
-        : 'a release covers only one namespace, so keep the layer there';
-    const message =
-      `the release policy ${namespace}/${policy.pattern} requires a canary release for ${fullName(change)}` +
-      `${derived ? ', which uses this layer' : ''}: ${remedy}; in an emergency, "config put" and "config delete" take --override`;
-    return failure('RELEASE_REQUIRED', message, { namespace, key });
+    const action = change.content === 'delete' ? 'delete' : 'put';
+    const remedy = namespace === changes[0]?.namespace ? action : 'move';
+    const why = message(
+      'releaseRequired',
+      `${namespace}/${policy.pattern}`,
+      fullName(change),
+      Boolean(derived),
+      remedy,
+    );
+    return failure('RELEASE_REQUIRED', why, { namespace, key });
   }
   return undefined;
 }
 
 export function analysisRequired(namespace: string): ErrorResult {
-  const message = `a release policy of ${namespace} requires a health signal, so only canary analysis may advance a release; in an emergency, "config promote" and "config put" take --override`;
-  return failure('HEALTH_SIGNAL_REQUIRED', message, { namespace });
+  const why = message('healthSignalRequired', namespace);
+  return failure('HEALTH_SIGNAL_REQUIRED', why, { namespace });
 }
 
 /** Overriding a change to a layer also bypasses the policies of its dependents. */

@@ -3,10 +3,11 @@
 import { present } from '../../../base/assert.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
+import { message } from '../../model/messages/message.js';
 import type { ConfigChange, Publication, VersionLabel } from '../../model/publication.js';
 import type { ReleasedVersion } from '../../model/release.js';
 import type { ReleasePlan } from '../../model/rollout.js';
-import { failure } from '../failure.js';
+import { failure, levelTooLow } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { checkSameLayers } from './layering.js';
@@ -16,30 +17,32 @@ import { abortReplaced, replacedBy } from './release-conflicts.js';
 /** The checks that a release needs in addition to checkPublication. */
 export function checkRelease(parts: Parts, publication: Publication): ErrorResult | undefined {
   const { releases, level } = parts;
-  if (level < since.releases) return failure('LEVEL_NOT_KNOWN', 'releases need all members to know them');
+  if (level < since.releases) return levelTooLow('releases need all members to know them');
   const [first, ...others] = publication.changes;
-  if (!first) return failure('INVALID_FIELD', 'changes is empty: there is nothing to release', { field: 'changes' });
+  if (!first) return failure('INVALID_FIELD', message('emptyRelease'), { field: 'changes' });
   const { namespace } = first;
   const outside = others.find((change) => change.namespace !== namespace);
   if (outside) {
-    const name = `${outside.namespace}/${outside.key}${outside.derived ? ', which builds on it,' : ''}`;
-    return failure('INVALID_FIELD', `a release is of one namespace, and ${name} is not of ${namespace}`, {
-      field: 'changes',
-    });
+    const name = `${outside.namespace}/${outside.key}`;
+    return failure(
+      'INVALID_FIELD',
+      message(outside.derived ? 'dependentOutsideNamespace' : 'outsideNamespace', name, namespace),
+      {
+        field: 'changes',
+      },
+    );
   }
   const relayered = checkSameLayers(parts, publication);
   if (relayered) return relayered;
   if (replacedBy(parts, publication).length > 0) return undefined;
-  if (releases.openCount >= limits.openReleases) return tooMany('the cluster', limits.openReleases);
+  if (releases.openCount >= limits.openReleases) return tooMany('', limits.openReleases);
   const isFull = releases.open(namespace).length >= limits.openReleasesPerNamespace;
   return isFull ? tooMany(namespace, limits.openReleasesPerNamespace) : undefined;
 }
 
-function tooMany(where: string, max: number): ErrorResult {
-  return failure(
-    'TOO_MANY_RELEASES',
-    `${where} has ${max} open releases, which is the most: finish some, or take them back`,
-  );
+/** @param namespace empty for the cluster's limit */
+function tooMany(namespace: string, max: number): ErrorResult {
+  return failure('TOO_MANY_RELEASES', message('tooManyReleases', namespace, max));
 }
 
 /**

@@ -2,6 +2,8 @@
  * A proposal's layers and dependents may change while it is pending or active. The state machine cannot merge
  * documents, so the member that submits a transition merges them again and includes the result in the command.
  */
+
+import { message } from '../../model/messages/message.js';
 import type { Proposal } from '../../model/proposal.js';
 import type { ConfigChange, Publication } from '../../model/publication.js';
 import { isSecret } from '../../model/secret.js';
@@ -43,6 +45,6 @@ export function checkRemerged(parts: Parts, proposal: Proposal, remerged?: Remer
   const isNeeded = changesToMerge(parts, proposal).length > 0;
   if (!isNeeded && !remerged) return undefined;
   if (!isNeeded || !remerged || parts.proposals.changedAt(proposal.id) > (remerged.preparedAt ?? 0))
-    return stale(`proposal ${proposal.id} or its layers were changed concurrently`);
+    return stale(message('proposalChanged', proposal.id));
   return remerged.obstacle ? undefined : checkFresh(parts, remerged, false);
 }

@@ -1,6 +1,7 @@
 /** Enforces review in namespaces that require approvals. */
 import { limits } from '../../../base/limits.js';
 import { type ConfigVersion, type DocumentName, fullName } from '../../model/config-keys.js';
+import { message } from '../../model/messages/message.js';
 import type { Publication } from '../../model/publication.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
@@ -20,8 +21,7 @@ export function checkReview({ rules }: Parts, { changes }: Publication, exempt: 
     const { namespace, content } = change;
     const approvals = approvalsOf(namespace);
     if (approvals === 0) continue;
-    if (!exempt)
-      return failure('REVIEW_NEEDED', `${asks(namespace, approvals)}: use "quorate config propose"`, { namespace });
+    if (!exempt) return failure('REVIEW_NEEDED', message('reviewRequired', namespace, approvals), { namespace });
     const error = content !== 'delete' && checkLayers(change, content.source?.layers ?? [], approvalsOf);
     if (error) return error;
   }
@@ -40,7 +40,7 @@ export function checkApprovals({ auth, rules }: Parts, namespace: string, approv
 }
 
 export function reviewNeedsUsers(): ErrorResult {
-  return failure('USERS_OFF', 'a review needs users, to tell people apart: turn them on with "quorate auth enable"');
+  return failure('USERS_OFF', message('reviewNeedsAuthentication'));
 }
 
 /** A layer must require at least as many approvals as its dependents, because changing the layer changes them too. */
@@ -52,12 +52,15 @@ function checkLayers(
   const approvals = approvalsOf(document.namespace);
   const lessStrict = layers.find(({ namespace }) => approvalsOf(namespace) < approvals);
   if (!lessStrict) return undefined;
-  const message = `${fullName(document)} builds on ${fullName(lessStrict)}: if ${asks(document.namespace, approvals)}, ${lessStrict.namespace} must ask for as many`;
-  return failure('REVIEW_NEEDED', message, { namespace: lessStrict.namespace });
-}
-
-function asks(namespace: string, approvals: number): string {
-  return `${namespace} asks for ${approvals} approval${approvals === 1 ? '' : 's'}`;
+  const why = message(
+    'layerNeedsReview',
+    fullName(document),
+    fullName(lessStrict),
+    document.namespace,
+    approvals,
+    lessStrict.namespace,
+  );
+  return failure('REVIEW_NEEDED', why, { namespace: lessStrict.namespace });
 }
 
 /**
@@ -92,9 +95,6 @@ export function checkTimeLimit({ proposals, rules }: Parts, target: ConfigVersio
     proposals.heads(namespace).find(({ temporaryAt }) => temporaryAt === target.revision) ??
     proposals.temporaryOrigin(target, target.version);
   if (!limited) return undefined;
-  const advice = limited.isOpen
-    ? `end it with "quorate config withdraw ${limited.id}"`
-    : 'use "quorate config propose"';
-  const message = `proposal ${limited.id} changed ${fullName(target)} for a limited time: ${advice}`;
-  return failure('REVIEW_NEEDED', message, { namespace });
+  const why = message('temporaryVersion', limited.id, fullName(target), limited.isOpen);
+  return failure('REVIEW_NEEDED', why, { namespace });
 }

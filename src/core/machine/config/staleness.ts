@@ -6,13 +6,14 @@
 
 import { configKey, type DocumentName, fullName } from '../../model/config-keys.js';
 import type { Layer } from '../../model/layers.js';
+import { type Message, message } from '../../model/messages/message.js';
 import type { ConfigChange, Publication } from '../../model/publication.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 
 /** Returns the error that makes the member that received the request prepare its command again. */
-export function stale(why: string): ErrorResult {
+export function stale(why: Message): ErrorResult {
   return failure('PUBLICATION_STALE', why);
 }
 
@@ -23,14 +24,14 @@ export function stale(why: string): ErrorResult {
 export function checkFresh(parts: Parts, publication: Publication, stored: boolean): ErrorResult | undefined {
   const { changes, preparedAt = 0 } = publication;
   if (preparedAt === 0 && parts.rules.isEmpty) return undefined;
-  if (changes.length === 0) return stale('the request that this one repeats is forgotten');
+  if (changes.length === 0) return stale(message('retryForgotten'));
   if (preparedAt === parts.keys.revision) return undefined;
   for (const change of changes) {
     const ruledSince =
       change.content === 'delete' ? parts.rules.protectedSince(change) : parts.rules.checkedSince(change);
-    if (!stored && ruledSince > preparedAt) return stale(`the rules for ${fullName(change)} have changed meanwhile`);
+    if (!stored && ruledSince > preparedAt) return stale(message('rulesChanged', fullName(change)));
     if (parts.rules.mergedAt(change) > preparedAt || hasSourceChanged(parts, change, changes, preparedAt))
-      return stale(`the layers of ${fullName(change)}, or what builds on it, have changed meanwhile`);
+      return stale(message('layersChanged', fullName(change)));
   }
   return undefined;
 }

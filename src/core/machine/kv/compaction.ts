@@ -4,6 +4,7 @@
  */
 import { type Key, type Revision, revision as revisionOf } from '../../../base/ids.js';
 import { ABOVE_ALL_KEYS } from '../../../base/ranges.js';
+import { message } from '../../model/messages/message.js';
 import type { Bounds } from '../bounds.js';
 import { failure } from '../failure.js';
 import type { Result } from '../types.js';
@@ -30,13 +31,13 @@ export class Compaction {
     const { keys } = this;
     const wanted = revision === 0 ? keys.revision : revision;
     if (wanted > keys.revision) {
-      return failure('REVISION_IN_FUTURE', `revision ${wanted} is in the future, the current one is ${keys.revision}`, {
+      return failure('REVISION_IN_FUTURE', message('futureRevision', wanted, keys.revision), {
         revision: String(wanted),
         current: String(keys.revision),
       });
     }
     if (wanted <= keys.compactedRevision) {
-      return failure('REVISION_COMPACTED', `revision ${wanted} is compacted already`, {
+      return failure('REVISION_COMPACTED', message('alreadyCompacted', wanted), {
         revision: String(wanted),
         compacted: String(keys.compactedRevision),
       });

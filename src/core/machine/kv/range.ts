@@ -3,6 +3,7 @@ import { present, unreachable } from '../../../base/assert.js';
 import type { Key, Revision } from '../../../base/ids.js';
 import { outsideReserved, upperBound } from '../../../base/ranges.js';
 import type { KeyVersion } from '../../model/key-version.js';
+import { message } from '../../model/messages/message.js';
 import { failure } from '../failure.js';
 import type { ErrorResult, KeysQuery, KeysResult, RangeQuery, RangeResult } from '../types.js';
 import type { KeyEntry } from './key-index.js';
@@ -13,7 +14,7 @@ import { EMPTY_VALUE } from './values.js';
 export function checkRevision(keys: KeySpace, revision: Revision): ErrorResult | undefined {
   if (revision <= 0) return undefined;
   if (revision > keys.revision) {
-    return failure('REVISION_IN_FUTURE', `revision ${revision} is in the future, the current one is ${keys.revision}`, {
+    return failure('REVISION_IN_FUTURE', message('futureRevision', revision, keys.revision), {
       revision: String(revision),
       current: String(keys.revision),
     });
@@ -27,11 +28,10 @@ export function checkRevisionInTxn(keys: KeySpace, revision: Revision): ErrorRes
 }
 
 function compacted(keys: KeySpace, revision: Revision): ErrorResult {
-  return failure(
-    'REVISION_COMPACTED',
-    `revision ${revision} is compacted, the oldest that can be read is ${keys.compactedRevision}`,
-    { revision: String(revision), compacted: String(keys.compactedRevision) },
-  );
+  return failure('REVISION_COMPACTED', message('revisionCompacted', revision, keys.compactedRevision), {
+    revision: String(revision),
+    compacted: String(keys.compactedRevision),
+  });
 }
 
 /**

@@ -3,6 +3,7 @@
  */
 import type { Key } from '../../../base/ids.js';
 import { RESERVED_BOUND, RESERVED_ROOT, upperBound } from '../../../base/ranges.js';
+import { message } from '../../model/messages/message.js';
 import { failure } from '../failure.js';
 import type { ErrorResult, Operation } from '../types.js';
 
@@ -34,7 +35,7 @@ export function touchesReserved(keys: Keys, command: Operation): boolean {
 }
 
 export function reservedKey(): ErrorResult {
-  return failure('RESERVED_KEY', `keys under ${RESERVED_ROOT} are written through the config and registry services`);
+  return failure('RESERVED_KEY', message('reservedKey', RESERVED_ROOT));
 }
 
 export function isReserved(key: Key): boolean {

@@ -2,6 +2,7 @@
 import { mix } from '../../../base/hash.js';
 import { ANONYMOUS, type Index, type LeaseId, NO_LEASE, type Principal } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
+import { message } from '../../model/messages/message.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
@@ -15,10 +16,10 @@ export function grant(
   origin: LeaseOrigin,
 ): { readonly kind: 'granted'; readonly lease: Lease } | ErrorResult {
   if (!Number.isSafeInteger(ttlMs) || ttlMs <= 0) {
-    return failure('INVALID_TTL', `a TTL is a positive number of milliseconds, not ${ttlMs}`);
+    return failure('INVALID_TTL', message('invalidTtl', ttlMs));
   }
   if (id !== NO_LEASE && parts.leases.has(id)) {
-    return failure('LEASE_EXISTS', `lease ${id} exists already`, { lease: id });
+    return failure('LEASE_EXISTS', message('leaseExists', id), { lease: id });
   }
   const chosen = id === NO_LEASE ? freeId(parts) : id;
   const lease = parts.leases.grant(
@@ -60,5 +61,5 @@ function leaseIdAt(index: Index, counter: number): LeaseId {
 }
 
 export function leaseNotFound(id: string): ErrorResult {
-  return failure('LEASE_NOT_FOUND', `there is no lease ${id}`, { lease: id });
+  return failure('LEASE_NOT_FOUND', message('leaseNotFound', id), { lease: id });
 }

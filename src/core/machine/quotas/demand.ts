@@ -3,9 +3,10 @@
  * rejected one has no effect. Deletes earn no credit, because the deleted data stays in the history until a compaction.
  */
 import type { Key, Principal } from '../../../base/ids.js';
+import { type Message, message } from '../../model/messages/message.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult, InstanceWrite } from '../types.js';
-import { quotaExceeded, sizeText } from './errors.js';
+import { quotaExceeded } from './errors.js';
 import { placeOf } from './places.js';
 import { bytesOfVersion, type StorageUsage } from './storage-usage.js';
 import type { StorageAccount, UserUsage } from './table.js';
@@ -92,8 +93,8 @@ function exceeds(used: number, added: number, max: number | undefined): boolean 
   return max !== undefined && added > 0 && used + added > max;
 }
 
-function bytesDetail({ historyBytes }: Readonly<StorageUsage>, added: number): string {
-  return ` (${sizeText(historyBytes)} of it history), and the request needs ${sizeText(added)}`;
+function bytesDetail({ historyBytes }: Readonly<StorageUsage>, added: number): Message {
+  return message('bytesNeeded', historyBytes, added);
 }
 
 /** Checks a command that writes one key. */

@@ -1,5 +1,6 @@
 /** Instance ownership. An instance belongs to the holder of the lease that it is attached to. */
 import { type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import { message } from '../../model/messages/message.js';
 import { failure } from '../failure.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import type { Parts } from '../parts.js';
@@ -16,7 +17,7 @@ export function checkOwner({ keys, leases }: Parts, entry: KeyEntry, lease: Leas
 }
 
 export function leaseMismatch(expected: LeaseId, actual: LeaseId): ErrorResult {
-  return failure('LEASE_MISMATCH', `the instance hangs on lease ${actual}, not on ${expected}`, { expected, actual });
+  return failure('LEASE_MISMATCH', message('leaseMismatch', actual, expected), { expected, actual });
 }
 
 /** Removes a lease that has no keys. With `onlyOfRegistration`, keeps a lease that a client created explicitly. */
@@ -28,7 +29,7 @@ export function removeIfIdle({ leases }: Parts, id: LeaseId, onlyOfRegistration:
 
 export function instanceNotFound(command: { namespace: string; service: string; instance: string }): ErrorResult {
   const { namespace, service, instance } = command;
-  return failure('INSTANCE_NOT_FOUND', `there is no instance ${namespace}/${service}/${instance}`, {
+  return failure('INSTANCE_NOT_FOUND', message('instanceNotFound', namespace, service, instance), {
     namespace,
     service,
     id: instance,

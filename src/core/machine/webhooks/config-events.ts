@@ -1,6 +1,6 @@
 /** Derives the events of documents, releases and proposals from the records that one revision has written. */
-import { withoutQuote } from '../../model/canary-analysis.js';
 import { type ConfigVersion, HISTORY_ROOT, parseHistoryRecord } from '../../model/config-keys.js';
+import { withoutQuote } from '../../model/messages/message.js';
 import { type Proposal, parseProposal, proposalIdOf } from '../../model/proposal.js';
 import { currentStep, parseRelease, RELEASE_ROOT, type Release } from '../../model/release.js';
 import { isSecret } from '../../model/secret.js';

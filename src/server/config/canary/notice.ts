@@ -2,9 +2,9 @@
 
 import { revision } from '../../../base/ids.js';
 import type { Log } from '../../../base/log.js';
-import { withoutQuote } from '../../../core/model/canary-analysis.js';
+import { displayText } from '../../../core/model/messages/display.js';
+import { withoutQuote } from '../../../core/model/messages/message.js';
 import type { Release } from '../../../core/model/release.js';
-import { displayText } from '../../../core/model/stored-text.js';
 import { onRelease } from '../../audit/actions.js';
 import type { Audit } from '../../audit/audit.js';
 

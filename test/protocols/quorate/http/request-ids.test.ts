@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import type { RouteName } from '../../../../src/wire/http/routes.js';
 import { configService } from '../../../../src/wire/proto/gen/quorate.js';
 import { api, compute, http, replica, withMember } from './member.js';
 
@@ -14,14 +15,20 @@ const endpoint = { address: '127.0.0.1', port: 1 };
 const schemaPath = '/schemas/{namespace}/{pattern...}';
 const schema = { namespace: 'prod', pattern: 'b*' };
 const quota = { scope: 'namespace', name: 'prod' };
-const webhook = { name: 'chat', url: 'http://127.0.0.1:1/', events: ['release.started'] };
-const putDocument = [`PUT ${documentPath}`, { ...document, value }];
-const setStatus = (status) => [`PUT ${instancePath}/status`, { ...instance, status }];
-const grant = (text) => ['POST /roles/{role}/grants', { role: 'old', grants: [text] }];
-const publish = (change) => ['POST /documents/{namespace}', { namespace: 'prod', changes: [{ key: 'a', ...change }] }];
-const pause = (paused) => ['PUT /webhooks/{name}', { name: 'chat', paused }];
+const webhook = { name: 'chat', url: 'http://127.0.0.1:1/', events: ['release.started' as const] };
 
-const pairs = {
+type Write = readonly [route: RouteName, input: object];
+
+const putDocument: Write = [`PUT ${documentPath}`, { ...document, value }];
+const setStatus = (status: string): Write => [`PUT ${instancePath}/status`, { ...instance, status }];
+const grant = (text: string): Write => ['POST /roles/{role}/grants', { role: 'old', grants: [text] }];
+const publish = (change: object): Write => [
+  'POST /documents/{namespace}',
+  { namespace: 'prod', changes: [{ key: 'a', ...change }] },
+];
+const pause = (paused: boolean): Write => ['PUT /webhooks/{name}', { name: 'chat', paused }];
+
+const pairs: Record<string, [Write, Write]> = {
   'deletes the document': [putDocument, [`DELETE ${documentPath}`, document]],
   'puts another document': [putDocument, [`PUT ${documentPath}`, { ...document, key: 'b', value }]],
   'creates a schema': [putDocument, [`PUT ${schemaPath}`, { ...schema, text: '{}' }]],
@@ -60,14 +67,14 @@ const pairs = {
     [`PUT ${instancePath}`, { ...instance, ...endpoint, id: 'c2' }],
     [`PUT ${instancePath}`, { ...instance, ...endpoint, id: 'c3' }],
   ],
-  'sets another status': [setStatus('OUT_OF_SERVICE'), setStatus('UP')],
+  'sets another status': [setStatus('DOWN'), setStatus('UP')],
 };
 
 it.each(Object.entries(pairs))('rejects a request that reuses an ID and %s', async (_, [first, second]) => {
   await http.call(`PUT ${instancePath}`, { ...instance, ...endpoint });
   await http.call('POST /roles', { role: 'old', grants: [] });
   await http.call('POST /webhooks', webhook);
-  const send = ([route, input], id = requestId) => http.call(route, { ...input, requestId: id });
+  const send = ([route, input]: Write, id = requestId) => http.call(route, { ...input, requestId: id } as never);
   await send(first);
   const { revision } = replica.machine;
   await expect(send(second)).rejects.toMatchObject({ status: 400, reason: 'REQUEST_ID_REUSED' });

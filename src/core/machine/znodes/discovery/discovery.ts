@@ -11,6 +11,7 @@ import { ANONYMOUS, type Key, MEMBER, type Principal } from '../../../../base/id
 import { type JsonObject, parseObject } from '../../../../base/json-object.js';
 import { instancePermission } from '../../../model/instance-permission.js';
 import type { KeyVersion } from '../../../model/key-version.js';
+import { verbatim } from '../../../model/messages/message.js';
 import { parseInstanceKey, REGISTRY_ROOT, selfPreservationKey } from '../../../model/registry-keys.js';
 import type { DerivedLink, InstanceLink } from '../../../model/znode.js';
 import { storeRegistration } from '../../commands/register.js';
@@ -165,8 +166,8 @@ export class Discovery implements DiscoveryView {
     this.skipped.delete(path);
     if (!entry?.live || entry.valueBytes === 0) return false;
     const json = readRegistration(place, keys.newest(entry).value, parts.wallMs);
-    if (typeof json === 'string') return this.skip(path, json);
-    const problem = obstacle ?? this.denialOf(place, json, principal);
+    if (typeof json === 'string') return this.skip(path, verbatim(json));
+    const problem = obstacle ? verbatim(obstacle) : this.denialOf(place, json, principal);
     if (problem) return this.skip(path, problem);
     // A revision must fit in one watch message.
     if (this.instancesInRevision === bounds.instancesPerRevision) this.commit();
@@ -186,7 +187,7 @@ export class Discovery implements DiscoveryView {
   ): string | undefined {
     const { parts } = this;
     if (!this.allows('register', instance, principal))
-      return `its writer needs the permission \`service register ${namespace}/${service}\``;
+      return verbatim(`its writer needs the permission \`service register ${namespace}/${service}\``);
     const error = parts.keys.index.get(instance)?.live
       ? checkReplacementQuota(parts, [{ key: instance, json }])
       : demandOf(parts, principal)?.put(instance, json.length).check();

@@ -1,5 +1,6 @@
 import type { Key } from '../../../../base/ids.js';
 import { since } from '../../../../base/levels.js';
+import { message } from '../../../model/messages/message.js';
 import { failure } from '../../failure.js';
 import type { Parts } from '../../parts.js';
 import type { ErrorResult } from '../../types.js';
@@ -15,11 +16,9 @@ export function checkRawPut(
   if (!place) return undefined;
   const service = `${place.namespace}/${place.service}`;
   const link = znodes.records.get(place.path)?.link;
-  // These messages are stored in replicated state and must stay byte for byte.
-  if (link?.kind === 'derived')
-    return failure('PERMISSION_DENIED', `this key is a read-only znode that shows an instance of ${service}`);
+  if (link?.kind === 'derived') return failure('PERMISSION_DENIED', message('derivedZnode', service));
   // Clients would also use a new znode beside the service's real ones.
   if (!services.get(service)?.listed || discovery.allows('register', place.instance, principal)) return undefined;
   const need = `service register ${service}`;
-  return failure('PERMISSION_DENIED', `this key is the znode of a service instance, and needs "${need}"`, { need });
+  return failure('PERMISSION_DENIED', message('instanceZnode', need), { need });
 }

@@ -1,7 +1,7 @@
 import { approvalsNeeded, approversOf } from '../../../../core/machine/config/approvals.js';
 import { need } from '../../../../core/model/grant.js';
+import { displayText } from '../../../../core/model/messages/display.js';
 import { isUnpublished, type Proposal } from '../../../../core/model/proposal.js';
-import { displayText } from '../../../../core/model/stored-text.js';
 import type { Access } from '../../../../server/call/access.js';
 import { ProposalState } from '../../../../wire/proto/gen/quorate/v1/ProposalState.js';
 import type { ProposalIn, ProposedChangeIn } from '../../../../wire/proto/gen/quorate.js';
@@ -22,7 +22,7 @@ export function proposalMessage(call: Access, proposal: Proposal, detail: Detail
     id,
     namespace,
     state: ProposalState[`PROPOSAL_${overtaken && isPending ? 'OUTDATED' : state}`],
-    why: displayText(overtaken && !isPending ? `it will not be reverted: ${overtaken}` : (overtaken ?? proposal.why)),
+    why: `${overtaken && !isPending ? 'it will not be reverted: ' : ''}${displayText(overtaken ?? proposal.why)}`,
     changes: changeMessages(call, proposal, detail),
     author,
     comment,

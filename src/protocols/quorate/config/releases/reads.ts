@@ -5,10 +5,11 @@ import { releaseNotFound } from '../../../../core/machine/commands/release-move.
 import { asError } from '../../../../core/machine/failure.js';
 import type { StateMachine } from '../../../../core/machine/state-machine.js';
 import type { GroupSample, Sample } from '../../../../core/model/analysis-history.js';
-import { type AnalysisResult, type Counts, withoutQuote } from '../../../../core/model/canary-analysis.js';
+import type { AnalysisResult, Counts } from '../../../../core/model/canary-analysis.js';
 import { need } from '../../../../core/model/grant.js';
+import { displayText } from '../../../../core/model/messages/display.js';
+import { withoutQuote } from '../../../../core/model/messages/message.js';
 import { currentStep, isOpen, type Release, type ReleasedVersion } from '../../../../core/model/release.js';
-import { displayText } from '../../../../core/model/stored-text.js';
 import { checkConfigKey, checkLimit, checkNamespace, checkNotNegative } from '../../../../core/model/validate.js';
 import type { Access } from '../../../../server/call/access.js';
 import { headerOf } from '../../../../server/call/header.js';
@@ -132,7 +133,7 @@ function baselineCounts({ chosen, rest, baseline }: AnalysisResult): Counts | un
 export function visibleExplanation(call: Access, release: Release, stored: string): string {
   const { namespace, versions } = release;
   const why = displayText(stored);
-  const redacted = withoutQuote(why);
+  const redacted = displayText(withoutQuote(stored));
   if (redacted === why || readable(call, release).length < versions.length) return redacted;
   const isRedacted = versions.some(
     ({ key, version }) => call.machine.configVersion(namespace, key, version)?.forgotten,

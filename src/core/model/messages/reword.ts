@@ -1,7 +1,6 @@
 /**
- * Rewords stored text for display. Error messages and explanations that the state machine produces are replicated
- * state, so their stored form cannot change without a feature level, and records from older versions keep it for good.
- * Members apply these rules when they send such text to a client. The state machine must never call this.
+ * Brings English text that was stored below feature level 17 up to today's wording. Newer records hold a message ID
+ * and parameters, so this list does not grow.
  */
 
 /** Applied in order. Stored text is composed from fragments, so a pattern may match anywhere. */
@@ -117,7 +116,7 @@ const userText = new RegExp(
 );
 const placeholder = '\0';
 
-export function displayText(stored: string): string {
+export function reword(stored: string): string {
   const kept = stored.match(userText) ?? [];
   const masked = stored.replace(userText, placeholder);
   const reworded = rules.reduce((text, [pattern, shown]) => text.replace(pattern, shown), masked);

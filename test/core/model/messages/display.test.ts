@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { displayText } from '../../../src/core/model/stored-text.js';
-import { sourceFiles } from '../../support/source-files.js';
+import { displayText } from '../../../../src/core/model/messages/display.js';
+import { sourceFiles } from '../../../support/source-files.js';
 
 it.each([
   [
@@ -29,7 +29,7 @@ it.each([
   ['prod/a has version 2 and must have version 1', 'prod/a is at version 2, but the request expects version 1'],
   ['the instance hangs on lease a1, not on b2', 'the instance is attached to lease a1, not to b2'],
   ['there is no lease a1', 'there is no lease a1'],
-])('rewords "%s"', (stored, shown) => {
+])('rewords the older record "%s"', (stored, shown) => {
   expect(displayText(stored)).toBe(shown);
 });
 
@@ -48,7 +48,7 @@ it.each([
     `prod/a: this deletion was rolled back as version 3 (1 of 2 canaries rejected the release (${userText})): publish it anyway with --again`,
   ],
   [`there is a user ${JSON.stringify(userText)} already`, `user ${JSON.stringify(userText)} already exists`],
-])('keeps the user text in "%s"', (stored, shown) => {
+])('keeps the user text in the older record "%s"', (stored, shown) => {
   expect(displayText(stored)).toBe(shown);
 });
 
@@ -56,6 +56,6 @@ it('is not used to produce replicated state', () => {
   const users = sourceFiles('src/core').filter(({ code }) => /\b(?:displayText|forDisplay)\(/.test(code));
   expect(users.map(({ path }) => path).sort()).toEqual([
     'src/core/machine/failure.ts',
-    'src/core/model/stored-text.ts',
+    'src/core/model/messages/display.ts',
   ]);
 });
