@@ -1,5 +1,5 @@
 import { present } from '../../../base/assert.js';
-import type { WebhookDetails } from '../../../wire/http/webhooks.js';
+import { Webhook, type WebhookDetails } from '../../../wire/http/webhooks.js';
 import { type WebhookResponse, webhookService } from '../../../wire/proto/gen/quorate.js';
 import {
   onCreateWebhook,
@@ -20,7 +20,7 @@ export function webhookRoutes(tester: WebhookTester) {
       webhookService.list,
       onListWebhooks,
       (input) => ({ read: readOf(input) }),
-      ({ webhooks }) => ({ webhooks: webhooks.map((webhook) => ({ ...webhook })) }),
+      ({ webhooks }) => ({ webhooks: webhooks.map(webhookJson) }),
     ),
     'POST /webhooks': native(webhookService.create, onCreateWebhook, (input) => input, detailsOf),
     'GET /webhooks/{name}': native(
@@ -46,6 +46,15 @@ export function webhookRoutes(tester: WebhookTester) {
   } satisfies Partial<RouteHandlers>;
 }
 
+/** Spreading the message would lose the fields that have their default value, which it inherits. */
+function webhookJson(webhook: Webhook): Webhook {
+  return Webhook.parse(webhook);
+}
+
 function detailsOf({ webhook, url, secret }: WebhookResponse): WebhookDetails {
-  return { ...present(webhook, 'the response has a webhook'), url: url || undefined, secret: secret || undefined };
+  return {
+    ...webhookJson(present(webhook, 'the response has a webhook')),
+    url: url || undefined,
+    secret: secret || undefined,
+  };
 }
