@@ -1,4 +1,4 @@
-/** Checks the alert rules with promtool. test/deploy/alerts.test.ts checks their metrics and links. */
+/** Checks the alert rules with promtool. test/deploy/alerts.long.test.ts checks their metrics and links. */
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { root } from '../../docs/page.js';

@@ -1,0 +1,37 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { TestCluster } from '../support/cluster.js';
+import { expectEqualStates } from '../support/equal-states.js';
+import { until } from '../support/until.js';
+import { Workload } from '../support/workload.js';
+import { writeWhile } from './write-while.js';
+
+describe('with fifty concurrent writers, when the leader', () => {
+  let cluster: TestCluster;
+  beforeEach(async () => {
+    cluster = await TestCluster.start();
+  });
+  afterEach(() => cluster.stop());
+
+  it('is stopped gracefully, no request fails and every acknowledged write is applied once', async () => {
+    const load = await writeWhile(cluster, async (leader) => {
+      expect(await cluster.signal(leader, 'SIGTERM')).toBe(0);
+    });
+    expect(load.failures).toEqual([]);
+  });
+
+  it('and all other members are killed, every acknowledged write survives and the members agree', async () => {
+    const load = new Workload(
+      cluster.members.map(({ name }) => cluster.client(name)),
+      50,
+    );
+    await until('writes flow', () => load.acknowledged > 1_000);
+    const names = cluster.members.map(({ name }) => name);
+    await Promise.all(names.map((name) => cluster.kill(name)));
+    for (const name of names) cluster.boot(name);
+    const before = load.acknowledged;
+    await until('writes flow again', () => load.acknowledged > before + 500);
+    await load.stop();
+    expect(await load.violations(cluster.client())).toEqual([]);
+    await expectEqualStates(cluster);
+  });
+});
