@@ -2,7 +2,7 @@
  * Builds and caches the images of the test hosts. This is the only step that needs the network, to download Debian
  * packages.
  */
-import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { canCreateHosts } from '../support/hosts.js';
 import { missingTool } from '../support/tool.js';
@@ -22,6 +22,7 @@ const becomeMachine = `
 
 /** conda-forge's Node.js, unlike the official build, loads shared libraries from the `lib` beside its `bin`. */
 async function copyNode(prefix: string): Promise<void> {
+  for (const directory of ['bin', 'lib']) await mkdir(path.join(prefix, directory), { recursive: true });
   await copyFile(process.execPath, path.join(prefix, 'bin/node'));
   const own = path.resolve(process.execPath, '../../lib');
   const libraries = await succeed(['ldd', process.execPath]);
@@ -49,8 +50,11 @@ async function makeImages(): Promise<void> {
     await succeed(['chmod', '755', root]);
     // Use a private mount namespace, so that no mount remains in the directory when it is removed.
     await succeed(['unshare', '--mount', 'debootstrap', '--variant=minbase', '--include=libatomic1', 'bookworm', root]);
-    await copyNode(path.join(root, 'usr/local'));
-    await succeed(['chroot', root, '/usr/local/bin/node', '--version']);
+    // In /usr/local/lib, Node's OpenSSL would replace the system's for sshd too.
+    await copyNode(path.join(root, 'opt/node'));
+    await symlink('/opt/node/bin/node', path.join(root, 'usr/local/bin/node'));
+    // Without /proc, the loader cannot find the directory that the libraries' path is relative to.
+    await succeed(['chroot', root, 'env', 'LD_ORIGIN_PATH=/opt/node/bin', '/usr/local/bin/node', '--version']);
     await keepAs(images.base);
     await succeed(['chroot', root, 'sh', '-ec', becomeMachine]);
     await keepAs(images.machine);
