@@ -129,6 +129,12 @@ export const since = {
   requestFingerprints: 17,
   /** Errors and explanations are stored as a message ID and parameters, instead of English text. */
   messageIds: 17,
+  /** A byte quota compacts only its owner's history, and the old revisions of services do not count against writes. */
+  tenantHistory: 17,
+  /** The writes that may exceed a quota have ceilings, including those that a changed layer causes. */
+  quotaCeilings: 17,
+  /** A compaction records the deletions that it removes, for Consul's index. */
+  graveyard: 17,
 } as const;
 
 /** The highest feature level that this version supports. */

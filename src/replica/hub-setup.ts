@@ -26,6 +26,7 @@ export function createHub(
     }),
     revision,
     compactedRevision,
+    compactedIn: ({ key, end }) => machine().compactedIn(key, end),
     recentBytes: bounds.recentChangesBytes,
     persistedRevision,
     log,

@@ -2,8 +2,9 @@
  * A member's main loop: it takes Raft's output, persists, sends and applies it, and responds to waiting requests. Each
  * iteration (a turn) handles everything that arrived since the previous one, so batches grow with load.
  */
-import type { Index, MemberId, Revision } from '../base/ids.js';
+import type { Index, MemberId } from '../base/ids.js';
 import { MEMBER } from '../base/ids.js';
+import type { Command } from '../core/machine/commands/all.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import type { EntriesWanted, RaftMessage, Ready, SnapshotMeta } from '../core/raft/types.js';
 import { replicaBounds } from './bounds.js';
@@ -134,13 +135,16 @@ export class MemberReplica extends ServingReplica {
     // Followers track revision ages too, so that a leader change does not restart the retention period.
     const old = this.retention?.sample(clock, revision, compactedRevision);
     const early = this.quotaCompaction.sample(this.machine, now);
+    this.quotaCompaction.report(this.machine, now, this.options.log);
     const { role, leader } = this.raftStatus;
     if (!this.retention || leader === undefined) return;
     const isDiskLow = this.diskCleanup.needsCompaction(this.machine, now);
     if (role !== 'leader' && !isDiskLow) return;
-    const upTo = isDiskLow || this.quota.needsCompaction(this.machine, now) ? revision : newest(old, early);
-    if (upTo === undefined) return;
-    this.submit({ kind: 'compact', revision: upTo }, '', now + this.electionMs, () => {}, this.ownQueue, MEMBER);
+    const upTo = isDiskLow || this.quota.needsCompaction(this.machine, now) ? revision : old;
+    const commands: Command[] = upTo === undefined ? [] : [{ kind: 'compact', revision: upTo }];
+    if (early !== undefined && early > (upTo ?? 0))
+      commands.push(...this.quotaCompaction.commands(this.machine, early, this.options.log));
+    for (const command of commands) this.submit(command, '', now + this.electionMs, () => {}, this.ownQueue, MEMBER);
   }
 
   private onMessage(message: PeerMessage): void {
@@ -333,8 +337,4 @@ export class MemberReplica extends ServingReplica {
     const isDiskLow = (this.disk?.state ?? 'ok') !== 'ok';
     this.trimmer.run(this.raft, this.machine.appliedIndex, isDiskLow)?.catch(this.options.onFatal);
   }
-}
-
-function newest(a: Revision | undefined, b: Revision | undefined): Revision | undefined {
-  return a === undefined || (b !== undefined && b > a) ? b : a;
 }

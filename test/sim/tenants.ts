@@ -1,12 +1,15 @@
 /**
  * A tenant that keeps running into its quotas, while an administrator sets, changes and removes them over its existing
  * data. Quotas that are never reached also cover the other workloads, so that their writes are counted by prefix too.
+ * Any of these owners is also compacted alone, under the other workloads' reads and watches.
  */
 
+import type { Revision } from '../../src/base/ids.js';
 import { since } from '../../src/base/levels.js';
 import type { QuotaTarget } from '../../src/base/quotas.js';
 import type { Random } from '../../src/base/random.js';
 import type { Command } from '../../src/core/machine/commands/all.js';
+import type { StateMachine } from '../../src/core/machine/state-machine.js';
 import { del, document, publish, put, txn } from '../core/machine/builders.js';
 import type { SimMember } from './members.js';
 import type { WorkloadContext } from './traffic.js';
@@ -25,6 +28,14 @@ const roomy: readonly QuotaTarget[] = [
   { scope: 'prefix', name: '' },
   { scope: 'prefix', name: '/quorate/consul/' },
   { scope: 'default-namespace', name: '' },
+];
+const compacted: readonly QuotaTarget[] = [
+  ...tight,
+  { scope: 'prefix', name: '' },
+  { scope: 'prefix', name: 'k' },
+  { scope: 'prefix', name: 'k1' },
+  { scope: 'namespace', name: 'app' },
+  { scope: 'namespace', name: 'app/d1' },
 ];
 
 export class Tenants {
@@ -47,12 +58,20 @@ export class Tenants {
 
   private act({ replica, clock }: SimMember): void {
     if (!replica || this.random() > 0.5) return;
+    if (replica.machine.level >= since.tenantHistory && this.random() < 0.1)
+      replica.submit(this.compact(replica.machine), '', clock.now() + 2_000, () => {});
     const isAdmin = replica.machine.level >= since.quotas && this.random() < 0.15;
     replica.submit(isAdmin ? this.changeQuota() : this.write(), '', clock.now() + 2_000, () => {});
   }
 
   private below(count: number): number {
     return Math.floor(this.random() * count);
+  }
+
+  private compact({ revision }: StateMachine): Command {
+    const owner = compacted[this.below(compacted.length)] ?? { scope: 'prefix', name: '' };
+    const tenant = { ...owner, part: this.random() < 0.6 ? 'data' : 'services' } as const;
+    return { kind: 'compact', revision: Math.max(1, revision - this.below(60)) as Revision, tenant };
   }
 
   private changeQuota(): Command {

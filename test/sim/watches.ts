@@ -104,7 +104,8 @@ export class WatchClient {
     if (!replica || member.scope.paused) return;
     this.member = member;
     this.run = member.runs;
-    if (!this.calm) this.leap(replica.machine.compactedRevision);
+    const floors = this.checker.ranges.map(({ key, end }) => replica.machine.compactedIn(key, end));
+    if (!this.calm) this.leap(Math.max(...floors) as Revision);
     let current = true;
     const after = this.checker.position;
     this.around.world.trace.note('opens a watch', member.id, `${this.checker.name} after ${after}`);

@@ -184,6 +184,7 @@ export class FakeReplica implements Replica {
       }),
       revision: this.machine.revision,
       compactedRevision: this.machine.compactedRevision,
+      compactedIn: ({ key, end }) => this.machine.compactedIn(key, end),
       recentBytes,
       persistedRevision: () => this.machine.revision,
       log: silentLog,

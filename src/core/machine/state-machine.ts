@@ -20,7 +20,7 @@ import {
   term as termOf,
 } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
-import type { ConfigVersion } from '../model/config-keys.js';
+import { type ConfigVersion, configKey } from '../model/config-keys.js';
 import type { RequiredPermission } from '../model/grant.js';
 import type { KeyVersion } from '../model/key-version.js';
 import { message } from '../model/messages/message.js';
@@ -54,6 +54,7 @@ import { asError, failure, forStorage } from './failure.js';
 import { type Contents, historyOf, memoryOf } from './footprint.js';
 import type { Growth } from './growth.js';
 import { Compaction } from './kv/compaction.js';
+import type { Graveyard } from './kv/graveyard.js';
 import { Journal } from './kv/journal.js';
 import { KeySpace } from './kv/key-space.js';
 import { checkRevision, keysChangedIn, keysOf, lastChangeIn, rangeOf } from './kv/range.js';
@@ -61,6 +62,8 @@ import { expire } from './leases/expiry.js';
 import { LeaseTable } from './leases/leases.js';
 import { OriginTable } from './origins.js';
 import type { Parts } from './parts.js';
+import { limitHistory, nextFloor } from './quotas/ceilings.js';
+import type { HistoryFloors, TenantHistory } from './quotas/history-floors.js';
 import { QuotaTable } from './quotas/table.js';
 import type { UsageTable } from './quotas/usage-table.js';
 import { continueHealthResets } from './registry/passing.js';
@@ -124,7 +127,7 @@ export class StateMachine {
     const services = new ServiceTable(leases);
     this.keys = new KeySpace(options.reader, options.cacheBytes, leases, services, this.journal);
     this.bulk = new BulkStreams(this.keys, this.journal, bounds);
-    this.compaction = new Compaction(this.keys, this.journal, bounds);
+    this.compaction = new Compaction(this.keys, this.journal, bounds, () => this.parts.level);
     const documents = new DocumentVersions(this.keys);
     const proposals = new ProposalTable(this.keys, documents, () => this.parts.level);
     this.parts = {
@@ -156,9 +159,17 @@ export class StateMachine {
   get revision(): Revision {
     return this.keys.revision;
   }
-  /** The oldest revision that can be read, or 0 if nothing has been compacted. */
+  /** The revision that the whole cluster is compacted to, or 0. A tenant may be compacted further: see compactedIn(). */
   get compactedRevision(): Revision {
     return this.keys.compactedRevision;
+  }
+  /** The tenants that are compacted further than the cluster. */
+  get floors(): Pick<HistoryFloors, 'get' | 'all'> {
+    return this.keys.floors;
+  }
+  /** The deletions that compactions have removed. */
+  get graveyard(): Pick<Graveyard, 'horizon' | 'lastDeletionIn' | 'lastRelease'> {
+    return this.compaction.graveyard;
   }
   /** The cluster's feature level (base/levels.ts). */
   get level(): number {
@@ -258,6 +269,8 @@ export class StateMachine {
         if (record.json === undefined) return;
         this.auth.load(record.name, record.json);
         this.parts.quotas.load(record.name, record.json);
+        this.keys.floors.load(record.name, record.json);
+        this.compaction.graveyard.load(record.name, record.json);
         this.parts.webhooks.load(record.name, record.json);
         return;
       case 'bulk':
@@ -313,11 +326,14 @@ export class StateMachine {
     continueHealthResets(parts);
     this.discovery.continueSweep();
     const znodeEvents = parts.znodes.endBatch(parts.bounds.expiriesPerEntry);
-    this.compaction.scrub();
+    if (parts.level >= since.quotaCeilings) limitHistory(parts, this.journal.changes);
+    this.compaction.scrub(batch.index, this.nextFloor);
     this.keys.pending.endBatch(batch.index);
     const { writes, changes } = this.journal.take();
     return { meta: this.meta(), outcomes, changes, znodeEvents, writes };
   }
+
+  private readonly nextFloor = (tenant: TenantHistory) => nextFloor(this.parts, tenant);
 
   private raiseLevel(level: number): void {
     this.parts.level = level;
@@ -408,7 +424,7 @@ export class StateMachine {
    * @throws QuorateError REVISION_COMPACTED, REVISION_IN_FUTURE
    */
   range(query: RangeQuery, maxBytes: number = Number.POSITIVE_INFINITY, counting = true): RangeResult {
-    this.assertReadable(query.revision);
+    this.assertReadable(query);
     return rangeOf(this.keys, query, maxBytes, counting);
   }
 
@@ -417,8 +433,13 @@ export class StateMachine {
    * @throws QuorateError REVISION_COMPACTED, REVISION_IN_FUTURE
    */
   keysAt(query: KeysQuery): KeysResult {
-    this.assertReadable(query.revision);
+    this.assertReadable(query);
     return keysOf(this.keys, query);
+  }
+
+  /** Returns the oldest revision at which a key or range can be read, or 0 if nothing in it has been compacted. */
+  compactedIn(key: Key, end?: Key): Revision {
+    return this.keys.compactedIn(key, end);
   }
 
   /**
@@ -457,7 +478,7 @@ export class StateMachine {
    */
   versionBefore(key: Key, revision: Revision): VersionRef | undefined {
     const before = revisionOf(revision - 1);
-    if (before < this.keys.compactedRevision) return undefined;
+    if (before < this.keys.compactedIn(key)) return undefined;
     return this.keys.index.get(key)?.liveAt(before);
   }
 
@@ -574,7 +595,7 @@ export class StateMachine {
     return this.parts.leases.idsByDeadline();
   }
 
-  /** True while a compaction is still removing old versions. */
+  /** True while a compaction of the whole cluster is still removing old versions. */
   get compacting(): boolean {
     return this.compaction.cursor !== undefined;
   }
@@ -592,7 +613,11 @@ export class StateMachine {
       leases: leases.size,
       nextDeadline: next,
       backlog:
-        this.compacting || services.hasWork || this.discovery.isSweeping || (next !== undefined && next <= this.clock),
+        this.compacting ||
+        this.keys.floors.isScrubbing ||
+        services.hasWork ||
+        this.discovery.isSweeping ||
+        (next !== undefined && next <= this.clock),
     };
   }
 
@@ -601,7 +626,7 @@ export class StateMachine {
    * @throws QuorateError REVISION_COMPACTED, REVISION_IN_FUTURE
    */
   config(namespace: string, key: string, revision: Revision = revisionOf(0)): ConfigVersion | undefined {
-    this.assertReadable(revision);
+    if (revision > 0) this.assertReadable({ key: configKey(namespace, key), end: undefined, revision });
     return configAt(this.parts, namespace, key, revision);
   }
 
@@ -620,8 +645,8 @@ export class StateMachine {
     return configHistory(this.keys, this.parts.documents, namespace, key, beforeVersion, limit);
   }
 
-  private assertReadable(revision: Revision): void {
-    const error = checkRevision(this.keys, revision);
+  private assertReadable(query: Omit<KeysQuery, 'limit'>): void {
+    const error = checkRevision(this.keys, query);
     if (error !== undefined) throw asError(error);
   }
 }

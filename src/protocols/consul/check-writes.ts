@@ -3,7 +3,9 @@
  * consistent: the index, TTL leases, the previous owner of a check ID, and sessions.
  */
 import type { Key } from '../../base/ids.js';
-import type { CheckRecord, CheckStatus } from '../../core/model/agent-record.js';
+import { isUnderPressure } from '../../core/machine/quotas/ceilings.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
+import { type CheckRecord, type CheckStatus, nodeKey } from '../../core/model/agent-record.js';
 import type { RecordTxn } from '../../server/call/record-txn.js';
 import { shouldStore } from '../../server/registry/checks/stored-check.js';
 import { deleteIndex, deleteTtl, pointsTo, pointTo, recordsIn } from './index-records.js';
@@ -66,13 +68,22 @@ export function removeCheck(txn: RecordTxn, place: OwnedCheck, now: number): voi
   setChecks(txn, place, othersAt(place), now);
 }
 
-/** Returns the check record updated with a new result. */
-export function withResult(place: OwnedCheck, { status, output }: Report, now: number): CheckRecord {
+/**
+ * Returns the check record updated with a new result.
+ * @param machine the state whose quotas may limit the output
+ */
+export function withResult(
+  place: OwnedCheck,
+  { status, output }: Report,
+  now: number,
+  machine?: StateMachine,
+): CheckRecord {
   const { check } = place;
+  const isQuotaTight = machine && isUnderPressure(machine.quotas, keyOfOwner(place) || nodeKey(place.node));
   return {
     ...check,
     status,
-    output: truncateOutput(output, checksOfOwner(place).length),
+    output: truncateOutput(output, checksOfOwner(place).length, isQuotaTight),
     reportedAtMs: now,
     changedAtMs: check.status === status ? check.changedAtMs : now,
   };
@@ -83,7 +94,9 @@ export function storeResults(txn: RecordTxn, owner: Owner, results: ReadonlyMap<
   const before = checksOfOwner(owner);
   const after = before.map((check) => {
     const result = results.get(check.id);
-    return result && shouldStore(check, result, now) ? withResult({ ...owner, check }, result, now) : check;
+    return result && shouldStore(check, result, now)
+      ? withResult({ ...owner, check }, result, now, txn.machine)
+      : check;
   });
   if (after.some((check, at) => check !== before[at])) setChecks(txn, owner, after, now);
 }

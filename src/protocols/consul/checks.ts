@@ -80,7 +80,7 @@ export class ReportedChecks {
         const place = ownCheckToChange(request, txn, id);
         const ttlMs = place.check.definition?.ttlMs;
         if (ttlMs === undefined) throw consulError(500, `CheckID "${id}" does not have associated TTL`);
-        replaceCheck(txn, place, withResult(place, report, now), now);
+        replaceCheck(txn, place, withResult(place, report, now, txn.machine), now);
         // Keep a lease for a critical check too, so that repeating the same failure only renews the lease.
         if (report.status === 'critical') restartTtl(txn, place.node, id, ttlMs);
       },

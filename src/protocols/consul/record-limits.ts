@@ -11,6 +11,8 @@ import { consulError } from './errors.js';
 export const maxChecks = 256;
 /** Consul's default `check_output_max_size`. */
 const maxOutputBytes = 4 * 1024;
+/** The limit while a byte quota is nearly full. A check result is never rejected, so it must not take much. */
+const maxTightOutputBytes = 256;
 /** The maximum combined output of all checks of one service or node. */
 const maxTotalOutputBytes = 32 * 1024;
 
@@ -60,8 +62,11 @@ function jsonBytes(value: unknown): number {
 }
 
 /** Truncates the output of a check, as Consul does. A result is never rejected for its size. */
-export function truncateOutput(output: string, checksInRecord: number): string {
-  const maxBytes = Math.min(maxOutputBytes, Math.floor(maxTotalOutputBytes / Math.max(1, checksInRecord)));
+export function truncateOutput(output: string, checksInRecord: number, isQuotaTight = false): string {
+  const maxBytes = Math.min(
+    isQuotaTight ? maxTightOutputBytes : maxOutputBytes,
+    Math.floor(maxTotalOutputBytes / Math.max(1, checksInRecord)),
+  );
   const bytes = Buffer.byteLength(output);
   if (bytes <= maxBytes) return output;
   return `${Buffer.from(output).toString('utf8', 0, maxBytes)} ... (captured ${maxBytes} of ${bytes} bytes)`;

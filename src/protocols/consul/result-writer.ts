@@ -78,7 +78,7 @@ export class ResultWriter {
 
   private write(txn: RecordTxn, place: OwnedCheck, status: CheckRecord['status'], output: string): void {
     const now = this.clock.wallMs();
-    replaceCheck(txn, place, withResult(place, { status, output }, now), now);
+    replaceCheck(txn, place, withResult(place, { status, output }, now, txn.machine), now);
   }
 
   private change(node: string, id: string, done: () => void, act: (txn: RecordTxn, place: OwnedCheck) => void): void {

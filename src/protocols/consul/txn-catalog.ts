@@ -156,7 +156,7 @@ export class CatalogOperations {
     if (place && serviceId === ownerId) {
       const now = Date.now();
       const status = Status ? statusOf(Status, 'check status') : 'critical';
-      const result = withResult(place, { status, output }, now);
+      const result = withResult(place, { status, output }, now, this.txn.machine);
       const check = { ...result, name: name || result.name, notes: notes || (result.definition && result.notes) };
       const isResult = check.name === place.check.name && (!notes || notes === place.check.notes);
       replaceCheck(this.txn, place, check, now, isResult ? undefined : this.request.call.limits.consulRecordBytes);

@@ -68,7 +68,7 @@ export class EventEncoder {
     const event: EventIn = { kv: keyValueOf(current) };
     if (current.deleted) event.type = EventType.DELETE;
     // As in etcd, omit `prev_kv` if the previous version may have been compacted.
-    if (this.form.previous && previous && this.revision > machine.compactedRevision)
+    if (this.form.previous && previous && this.revision > machine.compactedIn(current.key))
       event.prev_kv = keyValueOf(machine.read(previous));
     return event;
   }

@@ -4,6 +4,7 @@
  * change.
  */
 
+import { QuorateError } from '../../base/errors.js';
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { need } from '../../core/model/grant.js';
@@ -72,12 +73,17 @@ export class Watcher {
 
   /**
    * Sets a watch again after a reconnect, even over the quota: the client would not notice a rejection, and would wait
-   * for the event forever.
+   * for the event forever. At the quota's ceiling, the error closes the connection, which the client does notice.
    * @throws QuorateError OVERLOADED
    */
   restore(path: Key, kind: number): void {
     // Ignore the watch, because no znode can have a path this long.
     if (path.length > limits.znodePathBytes) return;
+    if (!this.kinds.has(path) && this.credentials.caller.usage.isAtWatchCeiling)
+      throw new QuorateError(
+        'OVERLOADED',
+        "the restored watches far exceed the user's watches quota: set fewer, or raise the quota",
+      );
     this.change(path, kind, 0);
   }
 

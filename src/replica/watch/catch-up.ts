@@ -28,8 +28,8 @@ export interface CatchUpHost {
   defer(callback: () => void): void;
   /** Runs the callback after a delay, and returns a function that cancels it. */
   after(milliseconds: number, callback: () => void): () => void;
-  /** Whether the changes after this revision have been compacted. */
-  isCompactedAfter(after: Revision): boolean;
+  /** Whether changes that the watcher has yet to receive may have been compacted. */
+  isCompacted(watcher: HubWatcher): boolean;
   inTime(started: number): boolean;
   /**
    * Delivers one revision to the lagging watchers that are being caught up together, identified by `round`. Returns
@@ -179,7 +179,7 @@ export class CatchUp {
 
   private firstFar(): HubWatcher | undefined {
     for (const watcher of this.far) {
-      if (this.host.isCompactedAfter(watcher.position)) {
+      if (this.host.isCompacted(watcher)) {
         this.far.delete(watcher);
         this.host.compactedAway(watcher);
       } else if (watcher.position >= this.recent.after) {
@@ -196,7 +196,11 @@ export class CatchUp {
    */
   private begin(set: ReadonlySet<HubWatcher>, from: Revision, upTo: Revision): number {
     const round = ++this.round;
-    for (const watcher of set) if (watcher.position >= from && watcher.position < upTo) watcher.round = round;
+    for (const watcher of set) {
+      if (watcher.position < from || watcher.position >= upTo) continue;
+      // Stored history that is complete for one watcher has gaps for another if that one's tenant was compacted early.
+      if (set === this.near || !this.host.isCompacted(watcher)) watcher.round = round;
+    }
     return round;
   }
 

@@ -17,6 +17,8 @@ export interface HubOptions {
   /** The state machine's current revision. */
   readonly revision: Revision;
   readonly compactedRevision: Revision;
+  /** Returns a range's compacted revision, which is higher than the cluster's if a tenant was compacted early. */
+  readonly compactedIn?: (range: KeyRange) => Revision;
   /** Bytes of recent changes to keep in memory while a watcher is lagging. */
   readonly recentBytes: number;
   /**
@@ -60,6 +62,7 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
   readonly defer: (callback: () => void) => void;
   readonly after: (milliseconds: number, callback: () => void) => () => void;
   private compactedRevision: Revision;
+  private readonly compactedIn: HubOptions['compactedIn'];
   private readonly index = new GroupIndex();
   private readonly recent: RecentChanges;
   private readonly catchUp: CatchUp;
@@ -76,6 +79,7 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
     this.revision = options.revision;
     this.delivered = options.revision;
     this.compactedRevision = options.compactedRevision;
+    this.compactedIn = options.compactedIn;
     this.history = options.history;
     this.log = options.log;
     this.onSinkError = options.onSinkError;
@@ -100,7 +104,7 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
     if (sink.isOwn) this.own++;
     if (after < this.revision) {
       watcher.state = 'lagging';
-      watcher.startedCompacted = this.isCompactedAfter(after);
+      watcher.startedCompacted = this.isCompacted(watcher);
       this.catchUp.add(watcher);
     }
     return watcher;
@@ -161,8 +165,15 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
     this.catchUp.close();
   }
 
-  isCompactedAfter(after: Revision): boolean {
-    return isCompacted(after, this.compactedRevision);
+  isCompacted(watcher: HubWatcher): boolean {
+    return isCompacted(watcher.position, this.compactedFor(watcher));
+  }
+
+  private compactedFor({ group }: HubWatcher): Revision {
+    let compacted = this.compactedRevision;
+    for (const range of group?.ranges ?? [])
+      compacted = Math.max(compacted, this.compactedIn?.(range) ?? 0) as Revision;
+    return compacted;
   }
 
   paused(watcher: HubWatcher): void {
@@ -197,9 +208,10 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
   }
 
   compactedAway(watcher: HubWatcher): void {
+    const compacted = this.compactedFor(watcher);
     watcher.cancel();
     try {
-      watcher.sink.onCompacted(this.compactedRevision);
+      watcher.sink.onCompacted(compacted);
     } catch (error) {
       this.onSinkError(error);
     }

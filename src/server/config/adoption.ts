@@ -2,7 +2,7 @@
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import { type ConfigVersion, type DocumentName, fullName } from '../../core/model/config-keys.js';
+import { type ConfigVersion, configKey, type DocumentName, fullName } from '../../core/model/config-keys.js';
 import { type Consumer, consumerName } from '../../core/model/consumer.js';
 import type { Replica } from '../../replica/types.js';
 import { hasAcknowledgedRevision } from '../../replica/watch/subscribers.js';
@@ -78,8 +78,8 @@ export function shownReason(machine: StateMachine, { namespace, key }: DocumentN
  * Returns the revision at which to look up the versions that watches should have. It is at least the compacted
  * revision, because the document's last change may have been compacted long ago.
  */
-function currentAt(machine: StateMachine, { revision }: UptakeQuery): number {
-  return Math.max(revision, machine.compactedRevision);
+function currentAt(machine: StateMachine, { documents, revision }: UptakeQuery): number {
+  return Math.max(revision, ...documents.map(({ namespace, key }) => machine.compactedIn(configKey(namespace, key))));
 }
 
 type HeldVersion = Pick<ConfigVersion, 'version' | 'release'>;
@@ -97,7 +97,8 @@ export function versionFinder(machine: StateMachine, { namespace, key }: Documen
     return (consumer) => (consumer ? choose(canaryState, consumer) : canaryState.base);
   };
   return (revision: number, consumer: Consumer | undefined): HeldVersion | undefined => {
-    if (revision === 0 || revision < machine.compactedRevision || revision > machine.revision) return undefined;
+    const compacted = machine.compactedIn(configKey(namespace, key));
+    if (revision === 0 || revision < compacted || revision > machine.revision) return undefined;
     const find = known.get(revision) ?? read(revision as Revision);
     known.set(revision, find);
     return find(consumer);

@@ -22,7 +22,7 @@ export interface InstanceEnd {
 
 /** Returns the instance as of a revision, or as of the oldest one that has not been compacted. */
 export function instanceAt(machine: StateMachine, key: Key, revision: number): InstanceRow | undefined {
-  const version = previous(machine, key, Math.max(revision, machine.compactedRevision) + 1);
+  const version = previous(machine, key, Math.max(revision, machine.compactedIn(key)) + 1);
   return version && readRow(version);
 }
 

@@ -7,6 +7,7 @@ import { limits } from '../../base/limits.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import type { BulkOperation } from '../../core/machine/commands/bulk.js';
 import { failure, forStorage } from '../../core/machine/failure.js';
+import { countCeiling } from '../../core/machine/quotas/ceilings.js';
 import { quotaExceeded } from '../../core/machine/quotas/errors.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ErrorResult } from '../../core/machine/types.js';
@@ -118,6 +119,12 @@ export class CallerUsage {
     const isFull = meter.watches >= (quota.limits.watches ?? Number.POSITIVE_INFINITY);
     const rejection = this.connectionRejection() ?? (isFull && quotaExceeded(quota, 'watches', meter.watches, here));
     if (rejection) throw rejectionError(rejection);
+  }
+
+  /** True if the user has as many watches as it may have even when they are accepted beyond its quota. */
+  get isAtWatchCeiling(): boolean {
+    const limit = this.quota?.limits.watches;
+    return limit !== undefined && this.meter.watches >= countCeiling(limit);
   }
 
   /** True if a quota has recently rejected one of the user's requests, so that the next one may be a retry. */

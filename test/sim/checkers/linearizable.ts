@@ -47,6 +47,7 @@ export class Linearizable {
 
   /** Compares a range read with the history. If `at` is 0, reads at the current revision. */
   checkRange(member: MemberId, machine: StateMachine, range: KeyRange, at: Revision): void {
+    const compacted = machine.compactedIn(range.key, range.end);
     let found: ReturnType<StateMachine['range']>;
     try {
       found = machine.range({ ...everything, ...range, revision: at });
@@ -54,16 +55,16 @@ export class Linearizable {
       if (!(error instanceof QuorateError)) throw error;
       const right =
         error.reason === 'REVISION_COMPACTED'
-          ? at !== 0 && at < machine.compactedRevision
+          ? at !== 0 && at < compacted
           : error.reason === 'REVISION_IN_FUTURE' && at > machine.revision;
       if (!right)
         this.world.violated('linearizable', `member ${member} rejected a read at revision ${at}: ${error.message}`);
       return;
     }
-    if (at !== 0 && at < machine.compactedRevision)
+    if (at !== 0 && at < compacted)
       this.world.violated(
         'linearizable',
-        `member ${member} served a read at revision ${at}, but has compacted up to ${machine.compactedRevision}`,
+        `member ${member} served a read at revision ${at}, but has compacted up to ${compacted}`,
       );
     const expected = this.history.range(range, at === 0 ? machine.revision : at);
     const same =

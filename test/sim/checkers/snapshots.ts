@@ -79,6 +79,8 @@ async function isAsOnDisk(member: SimMember): Promise<boolean> {
 function contents(machine: StateMachine, member: SimMember): unknown {
   return [
     machine.range({ ...everything, key: '' as Key, end: '\0' as Key, revision: 0 as Revision }).items,
+    machine.floors.all(),
+    machine.graveyard.lastDeletionIn('k' as Key, 'l' as Key),
     machine.leaseIds().map((id) => [id, machine.lease(id)]),
     (member.replica?.members ?? []).map(({ id }) => machine.originState(id)),
   ];

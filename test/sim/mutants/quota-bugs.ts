@@ -30,6 +30,20 @@ export const quotaBugs: readonly Mutant[] = [
     expect: ['usage'],
   },
   {
+    name: 'watch-ignores-tenant-compaction',
+    plants: "A watch that resumes below its tenant's floor is sent what is left of the history.",
+    why: 'docs/operations/quotas.md: a watch of compacted history gets an error, never a gap.',
+    edits: [
+      {
+        file: 'src/replica/hub-setup.ts',
+        find: '    compactedIn: ({ key, end }) => machine().compactedIn(key, end),\n',
+        replace: '',
+      },
+    ],
+    seeds: 100,
+    expect: ['watches'],
+  },
+  {
     name: 'txn-skips-quota',
     plants: 'The puts of a txn are not checked against byte quotas.',
     why: 'docs/operations/quotas.md: every write path is checked.',

@@ -1,17 +1,27 @@
 import type { Revision } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
+import type { TenantHistory } from '../quotas/history-floors.js';
 import type { CommandType } from './command-type.js';
 
 export interface CompactCommand {
   readonly kind: 'compact';
-  /** The revision to compact to, or 0 for the current revision at apply time. */
+  /** The revision to compact to. For the whole cluster, 0 means the current revision at apply time. */
   readonly revision: Revision;
+  /** Limits the compaction to one tenant. Stored in the log as JSON. */
+  readonly tenant?: TenantHistory;
 }
 
 export const compact: CommandType<'compact', CompactCommand> = {
-  toMessage: ({ revision }) => ({ revision }),
-  fromMessage: ({ revision }) => ({ kind: 'compact', revision: revision as Revision }),
-  apply: ({ compaction }, { revision }) => compaction.begin(revision),
+  toMessage: ({ revision, tenant }) => ({ revision, ...(tenant && { tenant: JSON.stringify(tenant) }) }),
+  fromMessage: ({ revision, tenant }) => ({
+    kind: 'compact',
+    revision: revision as Revision,
+    ...(tenant !== '' && { tenant: JSON.parse(tenant) as TenantHistory }),
+  }),
+  // Earlier versions ignore the tenant.
+  apply: ({ compaction, level }, { revision, tenant }) =>
+    tenant && level >= since.tenantHistory ? compaction.beginFor(tenant, revision) : compaction.begin(revision),
   missingPermission: (rights) => rights.missing(need.admin),
   growth: () => 'none',
 };

@@ -8,7 +8,7 @@ import { checkVersion } from '../config/publishing.js';
 import { canRollBackUnreviewed, checkTimeLimit } from '../config/review.js';
 import { stale } from '../config/staleness.js';
 import { failure } from '../failure.js';
-import { OVERDRAFT_FACTOR } from '../quotas/demand.js';
+import { OVERDRAFT_FACTOR } from '../quotas/ceilings.js';
 import { demandOfPublication } from '../quotas/publication-quota.js';
 import { type CommandType, isLive } from './command-type.js';
 

@@ -112,7 +112,9 @@ function approve(parts: Parts, proposal: Proposal, remerged?: Remerged): Moved {
   if (typeof publication === 'string') return outdated(id, publication);
   const approved = isAmong(auth, approver, approvers) ? proposal : { ...proposal, approvers: [...approvers, approver] };
   if (isReady(parts, approved))
-    return checkPublicationQuota(parts, publication) ?? publishProposal(parts, approved, publication);
+    return (
+      checkPublicationQuota(parts, publication, proposal.terms.plan) ?? publishProposal(parts, approved, publication)
+    );
   if (approved !== proposal) return saveProposal(parts, approved);
   return cannotApprove(message('alreadyApproved', approver.person, id));
 }
@@ -130,7 +132,7 @@ function applyDue(parts: Parts, proposal: Proposal, nowMs: number, remerged?: Re
   if (typeof publication === 'string') return saveProposal(parts, { ...proposal, state: 'OUTDATED', why: publication });
   const due = { ...proposal, isDue: true };
   if (!isReady(parts, due)) return saveProposal(parts, due);
-  const error = demandOfPublication(parts, publication, authorOf(proposal))?.check();
+  const error = demandOfPublication(parts, publication, authorOf(proposal), proposal.terms.plan)?.check();
   return error
     ? saveProposal(parts, { ...proposal, state: 'OUTDATED', why: error.message })
     : publishProposal(parts, due, publication);

@@ -23,7 +23,8 @@ import { checkRelease } from '../config/releasing.js';
 import { reviewNeedsUsers } from '../config/review.js';
 import { failure, levelTooLow } from '../failure.js';
 import type { Parts } from '../parts.js';
-import { checkUserQuota, demandOf, OVERDRAFT_FACTOR } from '../quotas/demand.js';
+import { OVERDRAFT_FACTOR } from '../quotas/ceilings.js';
+import { checkUserQuota, demandOf } from '../quotas/demand.js';
 import { bytesOfContent, checkPublicationQuota } from '../quotas/publication-quota.js';
 import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
@@ -162,7 +163,9 @@ function checkProposalQuota(
   const replacesOwn = superseded !== undefined && authorOf(superseded) === author;
   const caller = author === ANONYMOUS ? ANONYMOUS : parts.principal;
   const error = staysOpen && !replacesOwn ? checkUserQuota(parts, 'proposals', 1, caller) : undefined;
-  return error ?? checkPublicationQuota(parts, command) ?? checkStoredContent(parts, proposal, command);
+  return (
+    error ?? checkPublicationQuota(parts, command, proposal.terms.plan) ?? checkStoredContent(parts, proposal, command)
+  );
 }
 
 /** A publication that prunes history is accepted at a full quota. Its proposals prune nothing, so they need a limit. */

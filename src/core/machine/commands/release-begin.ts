@@ -28,7 +28,7 @@ export const releaseBegin: CommandType<'releaseBegin', ReleaseBeginCommand> = {
     const error =
       checkPublication(parts, command, { rollout: command.plan }) ??
       checkRelease(parts, command) ??
-      checkPublicationQuota(parts, command);
+      checkPublicationQuota(parts, command, command.plan);
     if (error !== undefined) return error;
     const versions = beginRelease(parts, command, command, command.plan);
     parts.keys.commit();

@@ -158,7 +158,7 @@ function checkWrite(parts: Parts, operation: Operation): ErrorResult | undefined
 }
 
 function checkRead({ keys }: Parts, operation: Operation): ErrorResult | undefined {
-  return operation.kind === 'range' ? checkRevisionInTxn(keys, operation.revision) : undefined;
+  return operation.kind === 'range' ? checkRevisionInTxn(keys, operation) : undefined;
 }
 
 function run(parts: Parts, txn: TxnCommand, path: Path, detail: boolean): TxnResult {

@@ -255,7 +255,7 @@ export class ProposalTable {
 }
 
 /** Versions with identical layers do not count: someone deliberately republished the same overrides. */
-function differsOnlyByLayers({ source: before }: ConfigVersion, { source: after }: ConfigVersion): boolean {
+export function differsOnlyByLayers({ source: before }: ConfigVersion, { source: after }: ConfigVersion): boolean {
   if (!before || !after) return false;
   const withoutVersions = (source: Source) => JSON.stringify({ ...source, layers: source.layers.map(fullName) });
   if (withoutVersions(before) !== withoutVersions(after)) return false;

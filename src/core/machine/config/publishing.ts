@@ -14,9 +14,11 @@ import type { ConfigChange, ConfigContent, VersionLabel } from '../../model/publ
 import { failure } from '../failure.js';
 import { EMPTY_VALUE } from '../kv/values.js';
 import type { Parts } from '../parts.js';
+import { replaceableVersion } from '../quotas/derived-versions.js';
 import { versionsToKeep } from '../quotas/publication-quota.js';
 import type { ErrorResult } from '../types.js';
 import { writeLayers } from './layering.js';
+import { differsOnlyByLayers } from './proposal-table.js';
 
 /** Returns an error unless the document is at the expected version. Version 0 means that it must not exist. */
 export function checkVersion(parts: Parts, namespace: string, key: string, expected: number): ErrorResult | undefined {
@@ -34,8 +36,10 @@ export function checkVersion(parts: Parts, namespace: string, key: string, expec
 export function publish(parts: Parts, change: ConfigChange, label: VersionLabel): number {
   const { namespace, key } = change;
   const former = parts.documents.stableVersion(namespace, key);
+  const replaced = change.derived ? replaceableVersion(parts, change) : undefined;
   writeDocument(parts, change);
   const version = addVersion(parts, change, label);
+  if (replaced) prune(parts, change, replaced.version);
   if (parts.level < since.stableHistory) pruneIfOverdue(parts, change, former, version);
   return version;
 }
@@ -47,6 +51,7 @@ export function publish(parts: Parts, change: ConfigChange, label: VersionLabel)
 export function promoteVersion(parts: Parts, released: ConfigVersion): void {
   const { namespace, key, version, value } = released;
   const former = parts.documents.stableVersion(namespace, key);
+  const replaced = replaceableVersion(parts, released);
   writeDocument(parts, { namespace, key, content: released.deleted ? 'delete' : released });
   parts.keys.put(
     historyKey(namespace, key, version),
@@ -55,6 +60,7 @@ export function promoteVersion(parts: Parts, released: ConfigVersion): void {
   );
   if (parts.level >= since.stableHistory) pruneHistory(parts, released, version);
   else pruneIfOverdue(parts, released, former, version);
+  if (replaced && differsOnlyByLayers(replaced, released)) prune(parts, released, replaced.version);
 }
 
 const deletion: ConfigContent = { value: EMPTY_VALUE, contentType: '', sha256: '' };

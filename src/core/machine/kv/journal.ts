@@ -14,6 +14,11 @@ export class Journal {
     this.revisions.push({ revision, changes });
   }
 
+  /** The revisions committed since the last take(). */
+  get changes(): readonly RevisionChanges[] {
+    return this.revisions;
+  }
+
   /** Returns and clears everything collected since the last call. */
   take(): { writes: readonly Write[]; changes: readonly RevisionChanges[] } {
     const taken = { writes: this.writes, changes: this.revisions };

@@ -5,6 +5,7 @@ import { type Key, type LeaseId, NO_LEASE, type Revision, revision as revisionOf
 import type { KeyVersion } from '../../model/key-version.js';
 import { SKIPPED_REVISIONS_RECORD } from '../../model/skipped-revisions.js';
 import type { LeaseTable } from '../leases/leases.js';
+import { HistoryFloors } from '../quotas/history-floors.js';
 import { UsageTable } from '../quotas/usage-table.js';
 import type { ServiceTable } from '../registry/services.js';
 import { Surcharges } from '../surcharge.js';
@@ -22,6 +23,7 @@ export class KeySpace {
   readonly usage = new UsageTable(this.index);
   readonly pending = new PendingVersions();
   readonly surcharges = new Surcharges();
+  readonly floors: HistoryFloors;
   revision = FIRST_REVISION;
   compactedRevision = revisionOf(0);
   /** Called for each change, after the index is updated. */
@@ -42,6 +44,12 @@ export class KeySpace {
     private readonly journal: Journal,
   ) {
     this.values = new ValueCache(cacheBytes);
+    this.floors = new HistoryFloors(journal);
+  }
+
+  /** Returns the oldest revision at which a range can be read, or 0 if nothing in it has been compacted. */
+  compactedIn(key: Key, end?: Key): Revision {
+    return Math.max(this.compactedRevision, this.floors.highestIn(key, end)) as Revision;
   }
 
   /** True if the open revision has changes. */

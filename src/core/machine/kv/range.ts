@@ -10,27 +10,33 @@ import type { KeyEntry } from './key-index.js';
 import type { KeySpace } from './key-space.js';
 import { EMPTY_VALUE } from './values.js';
 
-/** Returns an error if `revision` (0 for the latest) is compacted or in the future. */
-export function checkRevision(keys: KeySpace, revision: Revision): ErrorResult | undefined {
-  if (revision <= 0) return undefined;
+type RevisionQuery = Pick<RangeQuery, 'key' | 'end' | 'revision' | 'hidesReserved'>;
+
+/** Returns an error if the query's revision (0 for the latest) is in the future, or is compacted for any of its keys. */
+export function checkRevision(keys: KeySpace, query: RevisionQuery): ErrorResult | undefined {
+  const { revision } = query;
+  if (revision <= 0 || revision === keys.revision) return undefined;
   if (revision > keys.revision) {
     return failure('REVISION_IN_FUTURE', message('futureRevision', revision, keys.revision), {
       revision: String(revision),
       current: String(keys.revision),
     });
   }
-  return revision < keys.compactedRevision ? compacted(keys, revision) : undefined;
+  return checkCompacted(keys, query);
 }
 
 /** Like checkRevision, but for a range inside a txn, where etcd treats a negative revision as compacted. */
-export function checkRevisionInTxn(keys: KeySpace, revision: Revision): ErrorResult | undefined {
-  return revision < 0 ? compacted(keys, revision) : checkRevision(keys, revision);
+export function checkRevisionInTxn(keys: KeySpace, query: RevisionQuery): ErrorResult | undefined {
+  return query.revision < 0 ? checkCompacted(keys, query) : checkRevision(keys, query);
 }
 
-function compacted(keys: KeySpace, revision: Revision): ErrorResult {
-  return failure('REVISION_COMPACTED', message('revisionCompacted', revision, keys.compactedRevision), {
+function checkCompacted(keys: KeySpace, { key, end, revision, hidesReserved }: RevisionQuery): ErrorResult | undefined {
+  const ranges = hidesReserved ? outsideReserved(key, end) : [{ key, end }];
+  const oldest = Math.max(keys.compactedRevision, ...ranges.map((each) => keys.compactedIn(each.key, each.end)));
+  if (revision >= oldest) return undefined;
+  return failure('REVISION_COMPACTED', message('revisionCompacted', revision, oldest), {
     revision: String(revision),
-    compacted: String(keys.compactedRevision),
+    compacted: String(oldest),
   });
 }
 

@@ -3,19 +3,21 @@
  * rejected one has no effect. Deletes earn no credit, because the deleted data stays in the history until a compaction.
  */
 import type { Key, Principal } from '../../../base/ids.js';
-import { type Message, message } from '../../model/messages/message.js';
+import { parseObject } from '../../../base/json-object.js';
+import { since } from '../../../base/levels.js';
+import { message } from '../../model/messages/message.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult, InstanceWrite } from '../types.js';
+import { bytesCeiling, countCeiling, isUnderPressure, OVERDRAFT_FACTOR } from './ceilings.js';
 import { quotaExceeded } from './errors.js';
 import { placeOf } from './places.js';
-import { bytesOfVersion, type StorageUsage } from './storage-usage.js';
+import { bytesOfVersion } from './storage-usage.js';
 import type { StorageAccount, UserUsage } from './table.js';
-
-/** A write that may exceed a byte quota still stops at this multiple of it, or a loop of them would never stop. */
-export const OVERDRAFT_FACTOR = 2;
 
 /** Above this size, rewriting an instance counts as growth, because a loop would quickly fill the disk with history. */
 const LARGE_INSTANCE_BYTES = 4_096;
+/** Up to this size, an instance may grow by small steps even at a quota's ceiling. */
+const SMALL_INSTANCE_BYTES = 1_024;
 /** An instance may grow by this much without counting as growth, such as by a longer address or status. */
 const INSTANCE_SLACK_BYTES = 64;
 
@@ -24,6 +26,11 @@ interface Added {
   bytes: number;
   documents: number;
   instances: number;
+}
+
+interface Overdraft {
+  readonly account: StorageAccount;
+  bytes: number;
 }
 
 /** Returns an empty demand, or undefined if no storage quota can apply to the caller. */
@@ -36,8 +43,13 @@ export function demandOf(parts: Parts, principal = parts.principal): Demand | un
 export class Demand {
   /** In the order in which the command first charged each account, so that all members report the same one. */
   private readonly added = new Map<string, Added>();
+  private readonly overdrafts = new Map<string, Overdraft>();
 
-  constructor(private readonly parts: Parts) {}
+  /** @param countsServices if true, the old revisions of services count against the byte quotas too */
+  constructor(
+    private readonly parts: Parts,
+    private readonly countsServices = parts.level < since.tenantHistory,
+  ) {}
 
   /** @param isIndirect if true, the put is charged only to accounts that the command has charged already */
   put(key: Key, valueBytes: number, isIndirect = false): this {
@@ -54,6 +66,17 @@ export class Demand {
   /** Charges bytes that belong to a key but are stored elsewhere. */
   attach(key: Key, bytes: number): void {
     for (const added of this.addedTo(key, false)) added.bytes += bytes;
+  }
+
+  /** Charges growth that is accepted at a full quota, until the lasting data reaches the quota's ceiling. */
+  overdraw(key: Key, bytes: number): this {
+    if (this.parts.level < since.quotaCeilings) return this;
+    const { namespace, name } = placeOf(key);
+    for (const account of this.parts.quotas.accountsOf(namespace, name)) {
+      const id = `${account.scope}/${account.name}`;
+      this.overdrafts.set(id, { account, bytes: bytes + (this.overdrafts.get(id)?.bytes ?? 0) });
+    }
+    return this;
   }
 
   /** Offsets a new document or instance against a live one that the same command deletes. */
@@ -73,8 +96,14 @@ export class Demand {
       for (const resource of ['documents', 'instances'] as const)
         if (exceeds(usage[resource], added[resource], limits[resource]))
           return quotaExceeded(account, resource, usage[resource]);
-      if (exceeds(usage.bytes, added.bytes, limits.bytes && limits.bytes * bytesFactor))
-        return quotaExceeded(account, 'bytes', usage.bytes, bytesDetail(usage, added.bytes));
+      const used = this.countsServices ? usage.bytes : usage.chargedBytes;
+      if (exceeds(used, added.bytes, limits.bytes && limits.bytes * bytesFactor))
+        return bytesExceeded(account, used, added.bytes);
+    }
+    for (const { account, bytes } of this.overdrafts.values()) {
+      const { limits, usage } = account;
+      if (limits.bytes !== undefined && exceeds(usage.lastingBytes, bytes, bytesCeiling(limits.bytes)))
+        return bytesExceeded(account, usage.lastingBytes, bytes);
     }
     return undefined;
   }
@@ -93,8 +122,9 @@ function exceeds(used: number, added: number, max: number | undefined): boolean 
   return max !== undefined && added > 0 && used + added > max;
 }
 
-function bytesDetail({ historyBytes }: Readonly<StorageUsage>, added: number): Message {
-  return message('bytesNeeded', historyBytes, added);
+function bytesExceeded(account: StorageAccount, used: number, added: number): ErrorResult {
+  const historyBytes = used - account.usage.liveBytes;
+  return quotaExceeded(account, 'bytes', used, message('bytesNeeded', historyBytes, added));
 }
 
 /** Checks a command that writes one key. */
@@ -110,14 +140,24 @@ export function checkReplacementQuota(
   parts: Parts,
   instances: readonly Pick<InstanceWrite, 'key' | 'json'>[],
 ): ErrorResult | undefined {
-  const demand = demandOf(parts);
-  if (!demand) return undefined;
+  if (!demandOf(parts)) return undefined;
+  const demand = new Demand(parts, true);
   for (const { key, json } of instances) {
     const entry = parts.keys.index.get(key);
-    if (entry?.live && json.length > Math.min(LARGE_INSTANCE_BYTES, entry.valueBytes + INSTANCE_SLACK_BYTES))
+    if (!entry?.live) continue;
+    if (json.length > Math.min(LARGE_INSTANCE_BYTES, entry.valueBytes + INSTANCE_SLACK_BYTES))
       demand.put(key, json.length);
+    else if (json.length > SMALL_INSTANCE_BYTES && isUnderPressure(parts.quotas, key))
+      demand.overdraw(key, growthOfFields(parts.keys.newest(entry).value, json));
   }
   return demand.check(OVERDRAFT_FACTOR);
+}
+
+/** Compares only the fields of the new registration, because the stored record also has those of the state machine. */
+function growthOfFields(stored: Uint8Array, registration: Uint8Array): number {
+  const [before, after] = [parseObject(stored) ?? {}, parseObject(registration) ?? {}];
+  const sizeOf = (value: unknown): number => JSON.stringify(value ?? null).length;
+  return Object.keys(after).reduce((sum, field) => sum + sizeOf(after[field]) - sizeOf(before[field]), 0);
 }
 
 /** Checks that the caller's user may have `added` more leases, sessions or open proposals. */
@@ -131,4 +171,12 @@ export function checkUserQuota(
   if (quota?.limits[resource] === undefined) return undefined;
   const used = quotas.usageOfUser(quotas.userOf(principal))[resource];
   return exceeds(used, added, quota.limits[resource]) ? quotaExceeded(quota, resource, used) : undefined;
+}
+
+/** Checks leases that are granted at a full quota. */
+export function checkLeaseCeiling({ quotas, principal, wallMs, level }: Parts, added: number): ErrorResult | undefined {
+  const quota = level < since.quotaCeilings ? undefined : quotas.ofCaller(principal, wallMs);
+  if (quota?.limits.leases === undefined) return undefined;
+  const used = quotas.usageOfUser(quotas.userOf(principal)).leases;
+  return exceeds(used, added, countCeiling(quota.limits.leases)) ? quotaExceeded(quota, 'leases', used) : undefined;
 }

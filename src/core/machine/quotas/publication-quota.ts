@@ -1,56 +1,68 @@
 /** Checks a publication against the tenant quotas, and shortens document histories before they fill a quota. */
 
+import { since } from '../../../base/levels.js';
 import { configKey, type DocumentName, historyKey } from '../../model/config-keys.js';
 import type { ConfigContent, Publication } from '../../model/publication.js';
 import type { Release } from '../../model/release.js';
+import type { Rollout } from '../../model/rollout.js';
 import { configVersion } from '../config/config-view.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
-import { type Demand, demandOf, OVERDRAFT_FACTOR } from './demand.js';
-import type { StorageAccount } from './table.js';
+import { isUnderPressure, OVERDRAFT_FACTOR } from './ceilings.js';
+import { type Demand, demandOf } from './demand.js';
+import { replaceableVersion } from './derived-versions.js';
 
-/** A byte quota is under pressure from this fraction of its limit on. */
-const PRESSURE_SHARE = 0.8;
 /** The versions that a document keeps while one of its byte quotas is under pressure. */
 const KEPT_UNDER_PRESSURE = 10;
 /** An estimate for the metadata line of a history record. */
 const VERSION_HEAD_BYTES = 256;
 
 /** Returns how many stable versions, and how many aborted ones, a document keeps when it gets a new version. */
-export function versionsToKeep({ quotas, proposals, bounds }: Parts, name: DocumentName): number {
-  const isTight = quotas.limitsStorage && quotas.accountsOf(name.namespace, name.key).some(isUnderPressure);
+export function versionsToKeep({ quotas, proposals, bounds, level }: Parts, name: DocumentName): number {
+  const measure = level < since.tenantHistory ? 'bytes' : 'lastingBytes';
+  const isTight = isUnderPressure(quotas, configKey(name.namespace, name.key), measure);
   // A temporary change needs the version before it, for its undo.
   return isTight && !proposals.activeTemporary(name)
     ? Math.min(KEPT_UNDER_PRESSURE, bounds.keptVersions)
     : bounds.keptVersions;
 }
 
-function isUnderPressure({ limits, usage }: StorageAccount): boolean {
-  return limits.bytes !== undefined && usage.bytes >= PRESSURE_SHARE * limits.bytes;
-}
-
-export function checkPublicationQuota(parts: Parts, publication: Publication): ErrorResult | undefined {
-  return demandOfPublication(parts, publication)?.check();
+/** @param rollout set if the publication starts a release */
+export function checkPublicationQuota(
+  parts: Parts,
+  publication: Publication,
+  rollout?: Rollout,
+): ErrorResult | undefined {
+  return demandOfPublication(parts, publication, parts.principal, rollout)?.check();
 }
 
 /**
- * Also used for a release. A document that changes only because of its layers is charged only to accounts that the
- * layers share, so that a full namespace cannot block another one.
+ * A document that changes only because of its layers must fit the accounts that the layers share. It may overdraw its
+ * other accounts, so that a namespace that is merely full cannot block another one.
  */
 export function demandOfPublication(
   parts: Parts,
   { changes }: Publication,
   principal = parts.principal,
+  rollout?: Rollout,
 ): Demand | undefined {
   const demand = demandOf(parts, principal);
   if (!demand) return undefined;
   for (const change of changes) {
     const { namespace, key, content, derived } = change;
+    // A release of a deletion can be aborted and repeated, and leaves a record each time.
+    if (content === 'delete' && rollout) demand.overdraw(configKey(namespace, key), VERSION_HEAD_BYTES);
     if (content === 'delete') continue;
     const versionBytes = bytesOfContent(content);
     if (surplusBytes(parts, change) >= content.value.length + versionBytes) continue;
     demand.put(configKey(namespace, key), content.value.length, derived);
     demand.put(historyKey(namespace, key, 1), versionBytes, derived);
+    if (!derived) continue;
+    // A release replaces a version only when it is promoted.
+    const replaced = !rollout && replaceableVersion(parts, change);
+    const freed =
+      (parts.keys.index.get(configKey(namespace, key))?.valueBytes ?? 0) + (replaced ? bytesOfContent(replaced) : 0);
+    demand.overdraw(configKey(namespace, key), content.value.length + versionBytes - freed);
   }
   for (const { namespace, key, content } of changes) if (content === 'delete') demand.delete(configKey(namespace, key));
   return demand;

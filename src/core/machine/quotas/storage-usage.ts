@@ -5,7 +5,7 @@ import { prefixEnd, upperBound } from '../../../base/ranges.js';
 import type { Acl } from '../../model/znode-acl.js';
 import { memoryOfKey } from '../footprint.js';
 import type { KeyIndex } from '../kv/key-index.js';
-import { type KeyKind, placeOf, rangesOf } from './places.js';
+import { type HistoryPart, type KeyKind, partOf, placeOf, rangesOf } from './places.js';
 
 /** Charged for each stored version in addition to its key and value, so that empty keys are not free. */
 const VERSION_OVERHEAD = 128;
@@ -32,10 +32,26 @@ export class StorageUsage {
   instances = 0;
   /** The memory of the live keys (footprint.ts), for reports. */
   memoryBytes = 0;
+  /** The share of `compactableBytes` that belongs to services. */
+  #ofServices = 0;
 
-  /** The amount that a byte quota limits. */
+  /** Everything that is stored. */
   get bytes(): number {
     return this.liveBytes + this.historyBytes;
+  }
+
+  /** The amount that a write must fit a byte quota with. The old revisions of services have their own allowance. */
+  get chargedBytes(): number {
+    return this.bytes - this.#ofServices;
+  }
+
+  /** The amount that would remain after a compaction. */
+  get lastingBytes(): number {
+    return this.bytes - this.compactableBytes;
+  }
+
+  compactableIn(part: HistoryPart): number {
+    return part === 'services' ? this.#ofServices : this.compactableBytes - this.#ofServices;
   }
 
   /** Adds a change in the number of live keys, in the size of their newest versions, in the size of all others, and in memory. */
@@ -48,12 +64,14 @@ export class StorageUsage {
     else this.liveBytes += newestBytes;
     this.historyBytes += olderBytes;
     this.compactableBytes += olderBytes;
+    if (partOf(kind) === 'services') this.#ofServices += olderBytes;
   }
 
   add(other: StorageUsage, sign: 1 | -1): void {
     this.liveBytes += sign * other.liveBytes;
     this.historyBytes += sign * other.historyBytes;
     this.compactableBytes += sign * other.compactableBytes;
+    this.#ofServices += sign * other.#ofServices;
     this.keys += sign * other.keys;
     this.documents += sign * other.documents;
     this.instances += sign * other.instances;

@@ -1,13 +1,13 @@
 /** The tenant quotas, and the limits and usage that apply to each owner. Stored outside the key space, like users. */
-import { ANONYMOUS, keyOfText, MEMBER, type Principal } from '../../../base/ids.js';
+import { ANONYMOUS, MEMBER, type Principal } from '../../../base/ids.js';
 import { amountsOf, isStorageScope, type QuotaLimits, type QuotaTarget } from '../../../base/quotas.js';
-import { splitQuotaName, type TenantQuota } from '../../model/quota.js';
+import type { TenantQuota } from '../../model/quota.js';
 import { RecordMap } from '../auth/record-map.js';
 import type { AuthTable } from '../auth/table.js';
 import type { ProposalTable } from '../config/proposal-table.js';
 import type { Journal } from '../kv/journal.js';
 import type { LeaseTable } from '../leases/leases.js';
-import { RAW_KEYS } from './places.js';
+import { placeOfTarget, RAW_KEYS } from './places.js';
 import type { StorageUsage } from './storage-usage.js';
 import type { UsageTable } from './usage-table.js';
 
@@ -150,8 +150,4 @@ export class QuotaTable {
 
 function nameOf({ scope, name }: QuotaTarget): string {
   return `${scope}/${name}`;
-}
-
-function placeOfTarget({ scope, name }: QuotaTarget): { readonly namespace: string; readonly prefix: string } {
-  return scope === 'prefix' ? { namespace: RAW_KEYS, prefix: keyOfText(name) } : splitQuotaName(name);
 }

@@ -113,7 +113,8 @@ function separator(before: string, key: Key): string {
 }
 
 function replyWithDetails(call: Call<KeyDetails>, machine: StateMachine, key: Key, writers: KeyWriters): void {
-  const { revision, compactedRevision } = machine;
+  const { revision } = machine;
+  const compactedRevision = machine.compactedIn(key);
   const stored = current(machine, key);
   if (!stored) throw keyNotFound(machine, key);
   const newest = keyValueOf(machine, stored, publicValue(stored).length);

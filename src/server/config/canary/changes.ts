@@ -5,10 +5,10 @@
 import type { Revision } from '../../../base/ids.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { Change } from '../../../core/machine/types.js';
-import { historyKey, parseHistoryKey } from '../../../core/model/config-keys.js';
+import { configKey, historyKey, parseHistoryKey } from '../../../core/model/config-keys.js';
 import type { Consumer } from '../../../core/model/consumer.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
-import { isOpen, parseRelease, RELEASE_ROOT, type Release } from '../../../core/model/release.js';
+import { isOpen, parseRelease, RELEASE_ROOT, type Release, releasePrefix } from '../../../core/model/release.js';
 import { enteredAt, membership } from './rank.js';
 import { choose, concerns, type DocumentReadScope, type ServedVersion } from './served-version.js';
 
@@ -58,7 +58,9 @@ export function withReleaseChanges(
     ({ release }) => concerns(release, reading) && affectsConsumer(release, consumer, revision),
   );
   if (relevant.length === 0) return changes;
-  if (revision < machine.compactedRevision) return undefined;
+  const isCompacted = ({ namespace, versions }: Release): boolean =>
+    versions.some(({ key }) => revision < machine.compactedIn(configKey(namespace, key)));
+  if (relevant.some(({ release }) => isCompacted(release))) return undefined;
   // The cache key includes whether the consumer is a canary, because one revision can add one consumer to a release and
   // remove another.
   const name = relevant.map(({ release }) => `${release.id} ${enteredAt(release, consumer) !== undefined}`).join();
@@ -74,7 +76,7 @@ export function withReleaseChanges(
 export function canResume(machine: StateMachine, reading: DocumentReadScope, after: Revision): boolean {
   const { consumer } = reading;
   if (!consumer || after === 0) return true;
-  if (after < machine.compactedRevision) return false;
+  if (after < machine.compactedIn(releasePrefix(reading.namespace))) return false;
   return machine.releases
     .openAt(reading.namespace, after)
     .filter((release) => concerns(release, reading))

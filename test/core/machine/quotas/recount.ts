@@ -2,6 +2,7 @@
 
 import { ANONYMOUS, type Principal } from '../../../../src/base/ids.js';
 import { memoryOfKey } from '../../../../src/core/machine/footprint.js';
+import type { StorageUsage } from '../../../../src/core/machine/quotas/storage-usage.js';
 import type { StateMachine } from '../../../../src/core/machine/state-machine.js';
 import type { KeyVersion } from '../../../../src/core/model/key-version.js';
 import type { MemoryReader } from '../memory-reader.js';
@@ -14,6 +15,7 @@ const none = {
   documents: 0,
   instances: 0,
   memoryBytes: 0,
+  ofServices: 0,
 };
 type Counts = typeof none;
 
@@ -31,7 +33,8 @@ function counted({ key, value }: KeyVersion, isLive: boolean): Counted {
   const raw = key.replace(/^\/quorate\/consul\/(?:item|lock|delay)\//, '');
   const name = type === undefined ? raw : type === 'history' ? path.slice(0, -11) : path;
   const bytes = 128 + key.length + value.length;
-  if (!isLive) return { namespace, name, counts: { historyBytes: bytes, compactableBytes: bytes } };
+  const ofServices = /^\/quorate\/(registry|service|guard|mark|passing|consul)\//.test(raw) ? bytes : 0;
+  if (!isLive) return { namespace, name, counts: { historyBytes: bytes, compactableBytes: bytes, ofServices } };
   if (type === 'history') return { namespace, name, counts: { historyBytes: bytes, memoryBytes: memoryOfKey(key) } };
   const kinds = {
     keys: +!key.startsWith('/quorate/'),
@@ -67,17 +70,25 @@ export function miscounts(machine: StateMachine, stored: MemoryReader): string[]
     if (a !== b) found.push(`${what} is counted as ${a}, but the records add up to ${b}`);
   };
 
+  const compareUsage = (what: string, usage: Readonly<StorageUsage> | undefined, expected: Counts): void =>
+    compare(what, usage && { ...usage, ofServices: usage.compactableIn('services') }, expected);
+
   const { namespaces, segments } = machine.usage;
   for (const namespace of new Set([...namespaces.keys(), ...all.map((each) => each.namespace)]))
-    if (namespace !== '') compare(`namespace ${namespace}`, namespaces.get(namespace), under(namespace, ''));
-  for (const [segment, usage] of segments.listed) compare(`segment ${segment}`, usage, under('', segment));
+    if (namespace !== '') compareUsage(`namespace ${namespace}`, namespaces.get(namespace), under(namespace, ''));
+  for (const [segment, usage] of segments.listed) compareUsage(`segment ${segment}`, usage, under('', segment));
   const isListed = (name: string) => [...segments.listed.keys()].some((segment) => name.startsWith(segment));
-  compare('the rest', segments.other, sum(all.filter(({ namespace, name }) => namespace === '' && !isListed(name))));
+  compareUsage(
+    'the rest',
+    segments.other,
+    sum(all.filter(({ namespace, name }) => namespace === '' && !isListed(name))),
+  );
   for (const quota of machine.quotas.all()) {
     const [namespace = '', ...path] = quota.name.split('/');
     const usage = machine.quotas.usageOfStorage(quota);
-    if (quota.scope === 'namespace') compare(quota.name, usage, under(namespace, path.join('/')));
-    if (quota.scope === 'prefix') compare(quota.name, usage, under('', Buffer.from(quota.name).toString('latin1')));
+    if (quota.scope === 'namespace') compareUsage(quota.name, usage, under(namespace, path.join('/')));
+    if (quota.scope === 'prefix')
+      compareUsage(quota.name, usage, under('', Buffer.from(quota.name).toString('latin1')));
   }
   for (const user of [ANONYMOUS, ...machine.auth.users.all().map(({ id }) => id)])
     compare(`user ${user}`, machine.quotas.usageOfUser(user), recountUser(user, stored, [...live]));
