@@ -51,7 +51,11 @@ function assembled(machine: StateMachine, version: KeyVersion, get: Get): Item {
     session: lock && textOf(lock),
     createIndex: createRevision,
     // Ending a session releases the lock without writing the key, so the lock record's last change counts too.
-    modifyIndex: Math.max(modRevision, machine.lastChange({ key: companionKey(lockRoot, key), end: undefined })),
+    modifyIndex: Math.max(
+      modRevision,
+      machine.lastChange({ key: companionKey(lockRoot, key), end: undefined }),
+      machine.graveyard.lastRelease(key),
+    ),
     lease,
   };
 }

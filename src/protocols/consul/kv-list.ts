@@ -1,12 +1,12 @@
 /** `GET /v1/kv/PREFIX` with `?recurse` or `?keys`: lists the raw keys and the mounted documents under a prefix. */
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import type { StateMachine } from '../../core/machine/state-machine.js';
 import { namesBelow, need, type RequiredPermission } from '../../core/model/grant.js';
 import type { ReadFilter } from '../../core/model/read-filter.js';
 import type { KeyRange } from '../../replica/watch/types.js';
 import { KeyPages, type Span } from '../../server/paging/key-pages.js';
 import { type QueryResult, serveBlockingQuery, serveConsumerQuery } from './blocking.js';
+import { indexOf } from './blocking-index.js';
 import { filteredQuery } from './filtered.js';
 import { type Item, itemOf, rangesUnder } from './items.js';
 import { MountedDocuments } from './mounted-documents.js';
@@ -35,9 +35,7 @@ export function serveList(request: ConsulRequest, format: ListFormat): void {
   function* list(readable: ReadFilter): Generator<void, QueryResult> {
     const { revision } = call;
     const entries: { readonly key: Key; readonly text: string }[] = [];
-    let index = isInMount ? 0 : indexOf(call.machine, rawRanges);
-    const indexIfEmpty =
-      mounts.length === 0 && format.empty.status === 404 ? emptyIndex(call.machine, rawRanges) : undefined;
+    let index = indexOf(call.machine, ...rawRanges);
     const pages = isInMount ? undefined : new KeyPages(keysBelow(name).map(spanOf), revision, page);
     while (pages && !pages.done) {
       for (const version of pages.next(call.machine)) {
@@ -54,7 +52,7 @@ export function serveList(request: ConsulRequest, format: ListFormat): void {
       for (const item of mounted.items) entries.push({ key: item.key, text: format.entryOf(item) });
       index = Math.max(index, mounted.index);
     }
-    if (entries.length === 0) return { index: indexIfEmpty ?? index, ...format.empty };
+    if (entries.length === 0) return { index, ...format.empty };
     if (trees.length > 0) entries.sort((a, b) => (a.key < b.key ? -1 : 1));
     return { index, body: format.bodyOf(entries.map(({ text }) => text)) };
   }
@@ -89,17 +87,4 @@ export function toListBelow(request: ConsulRequest, prefix: string): RequiredPer
 
 function spanOf({ key, end }: KeyRange): Span {
   return { key, end: end ?? (`${key}\0` as Key) };
-}
-
-/**
- * Returns the blocking index of raw keys. Compaction discards tombstones, so the index is at least the compacted
- * revision. Otherwise a client with an older index could miss a deletion and keep blocking.
- */
-function indexOf(machine: StateMachine, ranges: readonly KeyRange[]): number {
-  return Math.max(machine.compactedRevision, ...ranges.map((range) => machine.lastChange(range)));
-}
-
-/** Returns the blocking index of raw keys that do not exist. */
-export function emptyIndex(machine: StateMachine, ranges: readonly KeyRange[]): number {
-  return Math.max(...ranges.map((range) => machine.lastChange(range))) || machine.revision;
 }

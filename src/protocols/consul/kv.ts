@@ -5,9 +5,10 @@ import { isUint64 } from '../../core/model/consul-item.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import { type Query, type QueryResult, serveBlockingQuery, serveConsumerQuery } from './blocking.js';
+import { indexOf } from './blocking-index.js';
 import { consulError } from './errors.js';
 import { type Item, Items, itemJson, itemOf, rangesOf } from './items.js';
-import { emptyIndex, serveList } from './kv-list.js';
+import { serveList } from './kv-list.js';
 import { MountedDocuments } from './mounted-documents.js';
 import { mountAt, readOnlyMessage } from './mounts.js';
 import { keyNamed, keysBelow } from './names.js';
@@ -44,7 +45,7 @@ function onOne(request: ConsulRequest): void {
   request.call.require(need.keys('read', key));
   serveBlockingQuery(request, rangesOf(key), (machine, found) => {
     const version = current(machine, key);
-    found(version ? resultOf(itemOf(machine, version)) : { index: emptyIndex(machine, rangesOf(key)), ...notFound });
+    found(version ? resultOf(itemOf(machine, version)) : { index: indexOf(machine, ...rangesOf(key)), ...notFound });
   });
 }
 
@@ -161,14 +162,14 @@ function onDelete(request: ConsulRequest): void {
 
 /**
  * Whether a key matches a check-and-set index, where 0 means that the key must not exist. Releasing a lock raises the
- * key's modify index, but compaction forgets that release. An index between the key's modify index and the compacted
- * revision is therefore accepted too.
+ * key's modify index, but a compaction may have forgotten that release. An index between the key's modify index and the
+ * graveyard's horizon is therefore accepted too.
  */
-export function matchesCas({ compactedRevision }: StateMachine, item: Item | undefined, index: number): boolean {
+export function matchesCas({ graveyard }: StateMachine, item: Item | undefined, index: number): boolean {
   if (!item) return index === 0;
   // A key written earlier in this txn has no index yet.
   if (index === 0 || item.modifyIndex === 0) return false;
-  return item.modifyIndex === index || (index > item.modifyIndex && index < compactedRevision);
+  return item.modifyIndex === index || (index > item.modifyIndex && index < graveyard.horizon);
 }
 
 function casIn(request: ConsulRequest): number {

@@ -15,6 +15,7 @@ import type { KeyRange } from '../../replica/watch/types.js';
 import { versionFor } from '../../server/config/canary/served-version.js';
 import type { Poller, Pollers } from '../../server/config/polling/pollers.js';
 import { KeyPages, type Span } from '../../server/paging/key-pages.js';
+import { indexOf } from './blocking-index.js';
 import type { Item } from './items.js';
 import { mountedAt, mountRecords } from './mounts.js';
 import type { ConsulRequest, Mount } from './request.js';
@@ -80,9 +81,8 @@ export class MountedDocuments {
     const { namespace } = this.mount;
     const consumer = consumerOf(this.request);
     const since = mountedAt(call.machine, this.mount);
-    // Compaction discards the tombstones of purged documents. The state may have moved on if this is a later turn.
-    const changed = Math.max(call.machine.compactedRevision, call.machine.lastChange(this.history));
-    let index = Math.max(since, Math.min(changed, revision));
+    // The state may have moved on if this is a later turn.
+    let index = Math.max(since, Math.min(indexOf(call.machine, this.history), revision));
     const items: Item[] = [];
     const keys = this.isTree ? yield* this.documentKeys(revision) : [this.key];
     for (const [at, key] of keys.entries()) {

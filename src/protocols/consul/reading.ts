@@ -14,6 +14,7 @@ import { isSanitized, sanitizeName } from '../../core/model/sanitize-name.js';
 import { scan } from '../../server/paging/scan.js';
 import { noteReader } from '../../server/registry/note-reader.js';
 import { serveBlockingQuery } from './blocking.js';
+import { indexOf } from './blocking-index.js';
 import { filteredQuery } from './filtered.js';
 import { allNodes } from './names.js';
 import type { ConsulRequest } from './request.js';
@@ -103,7 +104,7 @@ export function serveNodes(
         () => {
           if (!nodes.has(name)) nodes.set(name, nodeOfRecord({ name, address }, 1, 1));
           const sorted = [...nodes.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
-          found({ index: Math.max(index, machine.lastChange(allNodes)), body: render(sorted, services) });
+          found({ index: Math.max(index, indexOf(machine, allNodes)), body: render(sorted, services) });
         },
       );
     }),
@@ -136,9 +137,8 @@ function readServices(
 ): void {
   const nodes = new Map<string, NodeView>();
   const located: Located[] = [];
-  const changed = machine.lastChange(prefixRange(prefix));
+  const changed = indexOf(machine, prefixRange(prefix));
   const showsAll = readable.rights.allows(need.services('read', request.namespace));
-  const floor = machine.compactedRevision;
   let bytes = 0;
   scan(
     request.call,
@@ -156,9 +156,10 @@ function readServices(
     },
     (revision) => {
       const ofNodes = [...nodes.values()].reduce((last, { modifyIndex }) => Math.max(last, modifyIndex), 0);
-      // An unknown service gets the current revision as its index, so that any future registration has a higher one.
-      const index = changed === 0 && located.length === 0 ? revision : Math.max(changed, ofNodes, floor);
-      const ofMembers = prefix === rangeOfAll(request) || prefix === rangeOfService(request, membersService);
+      const isMembers = prefix === rangeOfService(request, membersService);
+      // A membership change has no revision, so the members' service can only follow the current one.
+      const index = isMembers ? revision : Math.max(changed, ofNodes);
+      const ofMembers = isMembers || prefix === rangeOfAll(request);
       const showsMembers = ofMembers && readable.shows(serviceNamed(request, 'read', membersService));
       done(showsMembers ? [...located, ...membersOf(request)] : located, index);
     },

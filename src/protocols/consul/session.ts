@@ -11,6 +11,7 @@ import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import { KeyPages } from '../../server/paging/key-pages.js';
 import { lostSince } from './agent-leases.js';
 import { serveBlockingQuery } from './blocking.js';
+import { indexOf } from './blocking-index.js';
 import { parseGoDuration } from './duration.js';
 import { consulError } from './errors.js';
 import { filteredQuery } from './filtered.js';
@@ -190,6 +191,7 @@ function ofId(request: ConsulRequest): (session: SessionRecord) => boolean {
 function serveSessions(request: ConsulRequest, matches: (session: SessionRecord) => boolean): void {
   const query = filteredQuery(request, need.session, { body: '[]' }, (machine, found) => {
     const sessions: string[] = [];
+    const index = indexOf(machine, allSessions);
     const page = { keysOnly: false, pageKeys: 100, pageBytes: 1 << 20 };
     const pages = new KeyPages([allSessions], machine.revision, page);
     request.call.inTurns((now) => {
@@ -198,7 +200,6 @@ function serveSessions(request: ConsulRequest, matches: (session: SessionRecord)
         if (matches(session)) sessions.push(sessionJson(session, version.createRevision));
       }
       if (pages.done) {
-        const index = Math.max(machine.lastChange(allSessions), machine.compactedRevision);
         found({ index, body: `[${sessions.join(',')}]` });
       }
       return pages.done;
