@@ -1,6 +1,6 @@
 /**
  * Runs one team's mistakes beside a well-behaved team, with authentication enabled and quotas set. Exits with 1 if the
- * well-behaved team has a failed request, a lost lease, or a dead instance that is not detected.
+ * well-behaved team has a failed request, a lost lease, a dead instance that is not detected, or lost history.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -11,6 +11,7 @@ import { authService } from '../../src/wire/proto/gen/quorate.js';
 import { TestCluster } from '../../test/support/cluster.js';
 import { isNamed, parseInteger } from '../arguments.js';
 import { ask } from '../driver/ask.js';
+import { storeBelongings } from './belongings.js';
 import { namespace, type Row, rows, slowSchema, type Tally } from './rows.js';
 import { Team, teamSchema } from './team.js';
 
@@ -62,7 +63,8 @@ async function setQuotas({ quotas }: QuorateClient): Promise<void> {
 }
 
 async function measure(row: Row) {
-  const cluster = await TestCluster.start({ timers: 'default', settings: row.settings ?? '' });
+  const settings = `consul: { namespace: ${namespace} }\n${row.settings ?? ''}`;
+  const cluster = await TestCluster.start({ timers: 'default', settings, limits: row.limits });
   const { endpoints } = cluster;
   const admin = connect({ endpoints, user: 'root', password });
   const clients = endpoints.map((address) => connect({ endpoints: address, user: 'team', password }));
@@ -71,8 +73,10 @@ async function measure(row: Row) {
     await enableAuthentication(endpoints[0] ?? '');
     for (const { name, schema } of [teamSchema, slowSchema]) await admin.config.schemas.put(name, schema);
     if (!values['no-quotas']) await setQuotas(admin);
+    await row.prepare?.(admin, !values['no-quotas']);
     const team = new Team(clients);
     await team.register();
+    const findHarm = await storeBelongings(team.client(0), endpoints[0] ?? '', password, !row.compacts);
     await team.warmUp();
     const quiet = await team.measure(seconds / 2);
     const loaded = await team.measure(seconds, async () => {
@@ -80,7 +84,8 @@ async function measure(row: Row) {
       await tallyOf(noisy);
     });
     const tally = await tallyOf(noisy, 'report');
-    return { row, quiet, loaded, tally, failures: team.failures, lostLeases: team.lostLeases };
+    const failures = [...(await findHarm()), (await row.verify?.(admin)) ?? [], ...team.failures].flat();
+    return { row, quiet, loaded, tally, failures, lostLeases: team.lostLeases };
   } finally {
     noisy?.kill('SIGKILL');
     await Promise.all([admin, ...clients].map((client) => client.close()));

@@ -1,12 +1,15 @@
 /** The mistakes that the noisy team makes, one per row. */
 import { createServer } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
+import type { QuorateClient } from '../../src/client/index.js';
 import { kvService, leaseService, watchService } from '../../src/wire/proto/gen/etcd.js';
-import { configService, proposalService, registryService } from '../../src/wire/proto/gen/quorate.js';
+import { authService, configService, proposalService, registryService } from '../../src/wire/proto/gen/quorate.js';
+import type { TestClusterOptions } from '../../test/support/cluster.js';
 import { CallFailed, call } from '../driver/ask.js';
-import { Connection } from '../driver/connection.js';
+import { Connection, sessions } from '../driver/connection.js';
 import { prefixed } from '../driver/frames.js';
 import { inParallel } from '../in-parallel.js';
+import { type HttpResponse, http } from './http.js';
 import { listen } from './listen.js';
 
 /** Both teams publish and register in this namespace, as all users of Consul or Eureka do. */
@@ -21,9 +24,16 @@ export interface Tally {
 export interface Row {
   readonly name: string;
   readonly about: string;
-  readonly user: 'noisy' | 'reader';
+  readonly user: 'noisy' | 'reader' | 'root';
   /** Extra lines for the settings file. */
   readonly settings?: string;
+  readonly limits?: TestClusterOptions['limits'];
+  /** True if the row compacts the whole cluster. */
+  readonly compacts?: true;
+  /** Runs as the administrator, after the usual quotas are set. */
+  prepare?(admin: QuorateClient, hasQuotas: boolean): Promise<unknown>;
+  /** Runs as the administrator at the end, and returns a problem if there is one. */
+  verify?(admin: QuorateClient): Promise<string | undefined>;
   /** Starts the load, which goes on until the process exits. */
   run(endpoints: readonly string[], tally: Tally): Promise<unknown>;
 }
@@ -63,6 +73,39 @@ function loop(connections: number, callers: number, request: Request): Row['run'
     );
 }
 
+/** Like loop(), over HTTP/1.1 and on the first member. A connection that the member closes counts as a rejection. */
+function httpLoop(callers: number, request: (address: string, n: number) => Promise<HttpResponse>): Row['run'] {
+  let next = 0;
+  return ([address = ''], tally) =>
+    Promise.all(
+      Array.from({ length: callers }, async () => {
+        for (;;) {
+          const isAccepted = await request(address, next++).then(
+            ({ status }) => status === 200,
+            () => false,
+          );
+          tally[isAccepted ? 'accepted' : 'rejected']++;
+        }
+      }),
+    );
+}
+
+const send = (address: string, path: string, options?: Parameters<typeof http>[3]) =>
+  http(address, path, sessions.get(address), options);
+
+async function flap(endpoints: readonly string[], tally: Tally): Promise<unknown> {
+  const service = { Name: 'noisy-web', Check: { CheckID: 'flapping', TTL: '10m' } };
+  const { status } = await send(endpoints[0] ?? '', '/v1/agent/service/register', { method: 'PUT', body: service });
+  if (status !== 200) throw new Error(`registering the service failed with status ${status}`);
+  return httpLoop(1, (address, n) => {
+    const body = { Status: n % 2 === 0 ? 'passing' : 'critical', Output: 'x'.repeat(4_000) };
+    return send(address, '/v1/agent/check/update/flapping', { method: 'PUT', body });
+  })(endpoints, tally);
+}
+
+const layerName = { namespace, key: 'noisy/layer' };
+const layerOf = (n: number) => JSON.stringify({ n, text: 'x'.repeat(10_000) });
+
 /** Each instance belongs to a service of its own, and its target accepts connections but never responds. */
 function hangingChecks(count: number): Row['run'] {
   return async ([address = ''], tally) => {
@@ -100,6 +143,7 @@ async function leakWatches(endpoints: readonly string[], tally: Tally): Promise<
 
 /** Longer than a row runs. */
 const patienceMs = 600_000;
+const MiB = 2 ** 20;
 const large = Buffer.alloc(500_000, 'x');
 const small = Buffer.alloc(100, 'x');
 /** Takes exponential time to fail the pattern of the noisy team's schema. */
@@ -151,4 +195,85 @@ export const rows: readonly Row[] = [
     ),
   },
   { name: 'watches', about: 'Leaks 11,000 watches a second on a changing key', user: 'noisy', run: leakWatches },
+  {
+    name: 'history',
+    about: 'Rewrites 1 kB inside a quota of 100 KiB, with time running 60 times as fast',
+    user: 'noisy',
+    limits: { tenantHistoryMs: 1_000 },
+    prepare: async ({ quotas }, hasQuotas) =>
+      hasQuotas && quotas.set({ scope: 'prefix', name: '/noisy/' }, { bytes: 100 * 1_024 }),
+    run: loop(1, 1, async (connection) => {
+      await pause(1_000 / 60);
+      return call(connection, kvService.put, { key: Buffer.from('/noisy/k'), value: Buffer.alloc(1_000) }, patienceMs);
+    }),
+  },
+  {
+    name: 'compaction',
+    about: 'An administrator compacts the cluster ten times a second',
+    user: 'root',
+    compacts: true,
+    run: loop(1, 1, async (connection) => {
+      await pause(100);
+      const { header } = await call(connection, kvService.put, { key: Buffer.from('/noisy/k') }, patienceMs);
+      return call(connection, kvService.compact, { revision: header?.revision }, patienceMs);
+    }),
+  },
+  {
+    name: 'flapping',
+    about: 'Flaps a check with 4 kB of output, in a shared namespace with a quota of 4 MiB',
+    user: 'noisy',
+    // The other team's own publications and proposals need more than 1 MiB.
+    prepare: async ({ quotas }, hasQuotas) =>
+      hasQuotas && quotas.set({ scope: 'namespace', name: namespace }, { bytes: 4 * MiB }),
+    run: flap,
+  },
+  {
+    name: 'layers',
+    about: 'Edits a layer of 40 documents in another namespace, which has a quota of 1 MiB',
+    user: 'noisy',
+    async prepare({ config, quotas }, hasQuotas) {
+      await config.put(layerName, layerOf(0), { contentType: 'application/json' });
+      for (let i = 0; i < 40; i++) await config.putJson(`dependents/d${i}`, { i }, { layers: [layerName] });
+      if (hasQuotas) await quotas.set({ scope: 'namespace', name: 'dependents' }, { bytes: MiB });
+    },
+    run: loop(1, 1, async (connection, n) => {
+      await pause(250);
+      const put = { ...layerName, value: Buffer.from(layerOf(n + 1)), contentType: 'application/json' };
+      return call(connection, configService.put, put, patienceMs);
+    }),
+    async verify({ quotas }) {
+      const bytes = (await quotas.list()).find(({ name }) => name === 'dependents')?.used.bytes ?? 0;
+      return bytes > 2.5 * MiB ? `a quota of 1 MiB holds ${bytes} bytes` : undefined;
+    },
+  },
+  {
+    name: 'consumers',
+    about: 'Polls a document under a new consumer name each time',
+    user: 'reader',
+    run: httpLoop(16, (address, n) => send(address, `/api/v1/config/${namespace}/team/kept?consumer=c${n}`)),
+  },
+  {
+    name: 'connections',
+    about: '300 clients open a connection for each request, and all get 403',
+    user: 'reader',
+    run: httpLoop(300, (address) => send(address, '/v1/kv/forbidden', { agent: false })),
+  },
+  {
+    name: 'large-reads',
+    about: '40 Apollo clients read 20 properties documents of 1 MB',
+    user: 'reader',
+    async prepare({ config }) {
+      const text = Array.from({ length: 50_000 }, (_, i) => `key.${i}=some-text`).join('\n');
+      for (let i = 0; i < 20; i++) await config.put(`${namespace}/app${i}/application.properties`, text);
+    },
+    run: httpLoop(40, (address, n) => send(address, `/apollo/${namespace}/configs/app${n % 20}/default/application`)),
+  },
+  {
+    name: 'password',
+    about: "Keeps logging in as the other team's user with an old password",
+    user: 'noisy',
+    run: loop(3, 1, (connection) =>
+      call(connection, authService.login, { user: 'team', password: 'an old password' }, patienceMs),
+    ),
+  },
 ];

@@ -78,7 +78,7 @@ export class Team {
     }
   }
 
-  private client(n: number): QuorateClient {
+  client(n: number): QuorateClient {
     const client = this.clients[n % this.clients.length];
     if (!client) throw new Error('the team has no client');
     return client;
