@@ -135,6 +135,8 @@ export const since = {
   quotaCeilings: 17,
   /** A compaction records the deletions that it removes, for Consul's index. */
   graveyard: 17,
+  /** Each history of a cluster has a random ID, which salts its lease IDs. A restore skips revisions and versions. */
+  timelines: 17,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -92,16 +92,18 @@ export async function announceCluster(
 }
 
 /**
- * Returns the cluster's ID and name. Both are empty if reading them requires a login, as anonymous writes may still
+ * Returns the cluster's ID, name and timeline. All are empty if reading them requires a login, as anonymous writes may still
  * work.
  */
-export async function clusterIdentity(client: QuorateClient): Promise<{ readonly id: string; readonly name: string }> {
+export async function clusterIdentity(
+  client: QuorateClient,
+): Promise<Readonly<Record<'id' | 'name' | 'timeline', string>>> {
   try {
-    const { id, name } = await client.cluster.identity();
-    return { id: id.toString(16), name };
+    const { id, name, timelineId } = await client.cluster.identity();
+    return { id: id.toString(16), name, timeline: timelineId ? timelineId.toString(16) : '' };
   } catch (error) {
     if (reasonOf(error) !== 'LOGIN_REQUIRED') throw error;
-    return { id: '', name: '' };
+    return { id: '', name: '', timeline: '' };
   }
 }
 

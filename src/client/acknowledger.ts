@@ -33,7 +33,9 @@ export class Acknowledger implements Feedback {
   ) {}
 
   /** Called when a member starts serving the watch. That member has received no acknowledgments yet. */
-  onOpened(endpoint: Endpoint): void {
+  onOpened(endpoint: Endpoint, after: number | undefined): void {
+    // A watch that starts with a snapshot may be on a re-created cluster, whose revisions are lower.
+    if (after === undefined) this.appliedRevision = 0;
     this.endpoint = endpoint;
     this.acknowledgedRevision = 0;
     this.call = 0;

@@ -93,8 +93,13 @@ export class ClusterClient {
     return this.connection.unary(procedures.members, {}, options);
   }
 
-  /** Returns the cluster's ID and name. The name is empty if the responding member does not know it. */
-  identity(options?: CallOptions): Promise<{ readonly id: number; readonly name: string }> {
+  /**
+   * Returns the cluster's ID and name. The name is empty if the responding member does not know it. `timelineId` changes
+   * when the cluster is restored or re-created, and is 0 below feature level 17.
+   */
+  identity(
+    options?: CallOptions,
+  ): Promise<{ readonly id: number; readonly name: string; readonly timelineId?: number }> {
     return this.connection.unary(procedures.identity, {}, options);
   }
 
@@ -257,6 +262,7 @@ const legacyStatusDefaults: Partial<StatusResponse> = {
   diskFreeBytes: 0,
   diskReserveBytes: 0,
   exposedZnodes: 0,
+  drill: false,
 };
 
 const procedures = {
@@ -289,7 +295,11 @@ const procedures = {
   },
   identity: {
     method: clusterService.listMembers,
-    convert: ({ header, clusterName }: ListMembersResponse) => ({ id: header?.clusterId ?? 0, name: clusterName }),
+    convert: ({ header, clusterName }: ListMembersResponse) => ({
+      id: header?.clusterId ?? 0,
+      name: clusterName,
+      timelineId: header?.timelineId ?? 0,
+    }),
   },
   transferLeadership: {
     method: clusterService.transferLeadership,

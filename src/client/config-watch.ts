@@ -166,7 +166,10 @@ function keysOf(given: ConfigSelection['keys']): string[] | undefined {
 /** Indexes a view of documents by key. */
 export const configViewModel: ViewModel<ConfigDocument, ConfigChangesEvent> = {
   keyOf: (document) => document.key,
-  differ: (held, document) => held.withheld !== document.withheld,
+  differ: (held, document) =>
+    held.withheld !== document.withheld ||
+    held.sha256 !== document.sha256 ||
+    held.publishedAtMs !== document.publishedAtMs,
   updated: (changes) => changes.items.filter((document) => !document.deleted),
   removed: (changes) => changes.items.filter((document) => document.deleted).map((document) => document.key),
 };

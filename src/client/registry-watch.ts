@@ -1,5 +1,6 @@
 /** Watches of service instances. */
 
+import { isDeepStrictEqual } from 'node:util';
 import {
   type RegistryChanges,
   type RegistrySnapshot,
@@ -78,6 +79,7 @@ export function registryFollower(
 /** Indexes a view of one service's instances by ID. */
 export const registryViewModel: ViewModel<Instance, RegistryChangesEvent> = {
   keyOf: (instance) => instance.id,
+  differ: (held, instance) => !isDeepStrictEqual(held, instance),
   updated: (changes) => changes.updated,
   removed: (changes) => changes.removed.map((ref) => ref.id),
 };

@@ -109,8 +109,9 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   /** The items of a snapshot whose last chunk has not arrived yet. */
   private parts: Item[] | undefined;
   private partsRevision = 0;
-  /** The cluster that `revision` belongs to. */
-  private clusterId: number | undefined;
+  /** The cluster and timeline that `revision` belongs to, and whether the current stream has confirmed them. */
+  private origin: Pick<ResponseHeader, 'clusterId' | 'timelineId'> | undefined;
+  private isOriginConfirmed = false;
   private paused = false;
   private lastMessageAt = 0;
   private openedAt = 0;
@@ -217,6 +218,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     const request = { ...protocol.request(this.revision), progressMs: this.connection.ring.tuning.progressMs };
     const stream = this.endpoint.transport.serverStream(protocol.method, request, metadata);
     this.stream = stream;
+    this.isOriginConfirmed = false;
     this.openedAt = performance.now();
     this.lastMessageAt = this.openedAt;
     // Keep the listeners after the stream is dropped, because a canceled stream still emits an error.
@@ -259,7 +261,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     this.login.reset();
     this.connection.ring.hear(response);
     this.protocol.onResponse?.(response);
-    if (this.isOtherCluster(response.header?.clusterId)) {
+    if (response.header && this.isOtherTimeline(response.header)) {
       this.askForSnapshot();
       return;
     }
@@ -270,11 +272,15 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     else if (progress) this.onProgress(revision, progress.leaderContactAgeMs, checksum);
   }
 
-  /** Detects a cluster that was restored from a backup. It reuses later revision numbers for different changes. */
-  private isOtherCluster(clusterId: number | undefined): boolean {
-    const known = this.clusterId ?? clusterId;
-    this.clusterId = clusterId ?? known;
-    return this.clusterId !== known;
+  /**
+   * Detects that the stream has resumed on a cluster that was restored or re-created, where the revision may mean
+   * something else. Within one stream, the timeline changes only when the cluster first gets one.
+   */
+  private isOtherTimeline({ clusterId, timelineId }: ResponseHeader): boolean {
+    const known = this.isOriginConfirmed || this.revision === undefined ? undefined : this.origin;
+    this.origin = { clusterId, timelineId };
+    this.isOriginConfirmed = true;
+    return known !== undefined && (known.clusterId !== clusterId || known.timelineId !== timelineId);
   }
 
   private onSnapshot(revision: number, snapshot: NonNullable<Res['snapshot']>, checksum: number | undefined): void {

@@ -8,7 +8,7 @@ import type { ChangesEvent, WatchEvent, WatchSource } from './resumable-watch.js
 /** Defines how snapshots and changes update a view's map. */
 export interface ViewModel<Item, Changes extends ChangesEvent> {
   keyOf(item: Item): string;
-  /** Returns true if two items with the same revision still differ. */
+  /** Returns true if two items with the same revision still differ, as they may if the cluster was re-created. */
   differ?(held: Item, item: Item): boolean;
   updated(changes: Changes): readonly Item[];
   /** Returns the keys of the removed items. */

@@ -165,7 +165,7 @@ export function assembleApi(options: ApiOptions): Api {
     new Keyring(replica, options.keyFile),
     new CallCounts(options.etcd?.timesCalls),
     callerLimits(options.limits),
-    options.releases && new Prometheus(options.releases.prometheus),
+    options.releases && new Prometheus(options.releases.prometheus, () => replica.machine.timeline.isDrill === true),
   );
   const security = new PortSecurity({ port: 'client', tls, log });
   const port: ClientPort = new ClientPort({

@@ -234,6 +234,10 @@ export abstract class ServingReplica implements Replica {
     return this.peers.list;
   }
 
+  get timelineId(): number {
+    return this.machine.timeline.id;
+  }
+
   get membersHash(): number {
     return this.peers.hash;
   }

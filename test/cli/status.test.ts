@@ -41,6 +41,7 @@ function member(name: string, leader: string, term = 3): MemberView {
     diskFreeBytes: 0,
     diskReserveBytes: 0,
     exposedZnodes: 0,
+    drill: false,
     memoryLimitBytes: 0,
     certificateEndMs: 0,
     caEndMs: 0,

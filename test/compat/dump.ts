@@ -55,7 +55,7 @@ export async function dump(raw: Raw): Promise<Dump> {
   const compacted = Number(status.compacted_revision);
   const keys = all.kvs.map(keyOf);
   const old: Record<string, Key[]> = {};
-  for (const at of [compacted + 1, Math.floor((compacted + revision) / 2)]) {
+  for (const at of [Math.min(compacted + 1, revision), Math.floor((compacted + revision) / 2)]) {
     const { kvs } = await raw.callWithRetry<RangeResponse>('etcdserverpb.KV/Range', { ...everything, revision: at });
     old[at] = kvs.map(keyOf);
   }

@@ -121,15 +121,16 @@ describe('backups', { timeout: 120_000 }, () => {
     const [was, is] = await Promise.all([old.client().cluster.status(), client.cluster.status()]);
     expect(is.clusterId).not.toBe(was.clusterId);
     expect(is.leases).toBe(1);
-    // Revisions continue from the backup.
+    // Revisions and versions skip those that the old cluster may have used.
     const published = await client.config.put('prod/db/url', 'after');
-    expect(published).toMatchObject({ version: 3 });
-    expect(published.revision).toBe(revision + 1);
+    expect(published.version).toBeGreaterThan(1_000_000);
+    expect(published.revision).toBeGreaterThan(revision + 1_000_000);
+    expect(await quorate(fresh, 'status', '--hash')).toMatchObject({ code: 0 });
     // The restored cluster survives a leader failure.
     const first = await fresh.leader();
     await fresh.kill(first);
     await fresh.leader();
-    expect((await client.config.put('prod/x', 'y')).version).toBe(1);
+    expect((await client.config.put('prod/x', 'y')).version).toBe(published.version);
     // A member that is restored again cannot join the cluster, which has moved on.
     await fresh.removeData(first);
     await quorate(fresh, ...restore, '--name', first);

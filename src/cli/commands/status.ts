@@ -94,7 +94,9 @@ function statusLines(all: readonly MemberView[], hash: boolean, { colours }: Ter
   return [
     ...paintRows(statusTable(members, hash).replace(/.+/g, cut), members.map(colorOf), colours),
     ...alarmLines(alarmsOf(members)).map((line) => paint(cut(line), 'red', colours)),
-    ...[...quotaNote(members), ...levelNote(members)].map((line) => paint(cut(line), 'yellow', colours)),
+    ...[...quotaNote(members), ...levelNote(members), ...drillNote(members)].map((line) =>
+      paint(cut(line), 'yellow', colours),
+    ),
   ];
 }
 
@@ -208,6 +210,13 @@ export function levelNote(members: readonly MemberView[]): readonly string[] {
   ];
 }
 
+function drillNote(members: readonly MemberView[]): readonly string[] {
+  if (!members.some(({ status }) => status?.drill)) return [];
+  return [
+    'This cluster is a drill copy: it delivers no webhooks, runs no health checks and connects to nothing outside.',
+  ];
+}
+
 /** Converts a member's status for JSON or YAML output. */
 export function memberJson({ address, name, status, readReplica }: MemberView): object {
   if (!status) return { name: name ?? null, clientAddress: address, reachable: false };
@@ -240,6 +249,7 @@ export function memberJson({ address, name, status, readReplica }: MemberView): 
     version: status.serverVersion,
     level: status.level,
     knownLevel: status.knownLevel,
+    ...(status.drill && { drill: true }),
     ...(status.stateHash === '' ? {} : { stateHash: status.stateHash, stateHashIndex: status.stateHashIndex }),
   };
 }

@@ -47,10 +47,16 @@ export async function compare(
 ): Promise<Comparison> {
   if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() === false)
     throw new CommandError(`${directory} is not a directory`, CommandExit.USAGE);
-  const { base, isForeign } = baseOf(directory, await clusterIdentity(client), given, options);
+  const { timeline, ...cluster } = await clusterIdentity(client);
+  const { base, isForeign } = baseOf(directory, cluster, given, options);
   const folder = new Folder(directory, base.prefix);
   const { documents, revision } = await documentsUnder(client.config, base.prefix);
-  if ((revision ?? base.revision) < base.revision || (await hasLostHistory(client.config, base, documents))) {
+  const isOtherTimeline = timeline !== '' && timeline !== (base.timeline ?? timeline);
+  if (
+    isOtherTimeline ||
+    (revision ?? base.revision) < base.revision ||
+    (await hasLostHistory(client.config, base, documents))
+  ) {
     if (!options.force)
       throw new CommandError(
         `this cluster does not have the history that ${directory} was pulled from: it is new, restored, or another cluster with the same name; pull into another directory, or push with --force`,
@@ -59,6 +65,7 @@ export async function compare(
     base.documents.clear();
   }
   base.revision = revision ?? 0;
+  base.timeline = timeline || base.timeline;
   const names = new Set([...documents.keys(), ...folder.files.keys(), ...base.documents.keys()]);
   const differing: Differing[] = [];
   const warnings = [...folder.skipped];

@@ -1,5 +1,7 @@
 /** The input of the state machine: a committed log entry, decoded. */
+
 import type { ClusterTime, Index, MemberId, Principal, Term } from '../../base/ids.js';
+import type { TimelineStart } from '../model/timeline.js';
 import type { Command } from './commands/all.js';
 
 /** A decoded command with its client-chosen request id ('' = none). */
@@ -36,4 +38,5 @@ export interface Batch {
   readonly runs: readonly Run[];
   /** Raises the cluster's feature level from this entry on. A lower level is ignored. */
   readonly level?: number;
+  readonly timeline?: TimelineStart | undefined;
 }

@@ -13,6 +13,7 @@ import type { KeySpace } from './kv/key-space.js';
 import type { LeaseTable } from './leases/leases.js';
 import type { QuotaTable } from './quotas/table.js';
 import type { ServiceTable } from './registry/services.js';
+import type { TimelineTable } from './timeline.js';
 import type { WebhookTable } from './webhooks/table.js';
 import type { DiscoveryView } from './znodes/discovery/types.js';
 import type { ZnodeTree } from './znodes/tree.js';
@@ -32,6 +33,7 @@ export interface Parts {
   readonly auth: AuthTable;
   readonly quotas: QuotaTable;
   readonly webhooks: WebhookTable;
+  readonly timeline: TimelineTable;
   /** The cluster's feature level as of the current batch (base/levels.ts), and the limits for that level. */
   level: number;
   readonly bounds: Bounds;

@@ -26,6 +26,7 @@ import type { KeyVersion } from '../model/key-version.js';
 import { message } from '../model/messages/message.js';
 import type { Publication } from '../model/publication.js';
 import { Rights } from '../model/rights.js';
+import type { Timeline } from '../model/timeline.js';
 import { isForeignLease } from './auth/lease-rights.js';
 import { authorize, scopeToUser } from './auth/permission.js';
 import { AuthTable } from './auth/table.js';
@@ -68,6 +69,7 @@ import { QuotaTable } from './quotas/table.js';
 import type { UsageTable } from './quotas/usage-table.js';
 import { continueHealthResets } from './registry/passing.js';
 import { type ServiceState, ServiceTable } from './registry/services.js';
+import { TimelineTable } from './timeline.js';
 import type {
   Applied,
   ErrorResult,
@@ -128,7 +130,8 @@ export class StateMachine {
     this.keys = new KeySpace(options.reader, options.cacheBytes, leases, services, this.journal);
     this.bulk = new BulkStreams(this.keys, this.journal, bounds);
     this.compaction = new Compaction(this.keys, this.journal, bounds, () => this.parts.level);
-    const documents = new DocumentVersions(this.keys);
+    const timeline = new TimelineTable(this.journal);
+    const documents = new DocumentVersions(this.keys, () => timeline.current.versionFloor);
     const proposals = new ProposalTable(this.keys, documents, () => this.parts.level);
     this.parts = {
       keys: this.keys,
@@ -144,6 +147,7 @@ export class StateMachine {
       auth: this.auth,
       quotas: new QuotaTable(this.journal, this.auth, this.keys.usage, leases, proposals),
       webhooks: new WebhookTable(this.journal, bounds, () => this.parts),
+      timeline,
       rules: new ConfigRules(this.keys),
       principal: ANONYMOUS,
       level: since.first,
@@ -174,6 +178,9 @@ export class StateMachine {
   /** The cluster's feature level (base/levels.ts). */
   get level(): number {
     return this.parts.level;
+  }
+  get timeline(): Timeline {
+    return this.parts.timeline.current;
   }
   /** The accounted memory of the state in bytes. It is the same on all members (footprint.ts). */
   get memoryBytes(): number {
@@ -272,6 +279,7 @@ export class StateMachine {
         this.keys.floors.load(record.name, record.json);
         this.compaction.graveyard.load(record.name, record.json);
         this.parts.webhooks.load(record.name, record.json);
+        this.parts.timeline.load(record.name, record.json);
         return;
       case 'bulk':
         if (record.state !== undefined) this.bulk.load(record.stream, record.state);
@@ -316,6 +324,7 @@ export class StateMachine {
     this.appliedTerm = batch.term;
     this.remembered = 0;
     if (batch.level !== undefined && batch.level > parts.level) this.raiseLevel(batch.level);
+    if (batch.timeline && parts.level >= since.timelines) parts.timeline.start(parts, batch.timeline, batch.term);
     if (batch.clock > parts.clock) parts.clock = batch.clock;
     parts.wallMs = batch.wallMs;
     this.deduplication.expire(parts.clock);

@@ -9,6 +9,8 @@ import {
 } from '../../base/webhooks.js';
 import { checkAtMost, checkNamespace, invalidField, shown } from './validate.js';
 
+/** The name prefix of the records that hold the webhooks' settings. */
+export const WEBHOOK_RECORDS = 'webhook/settings/';
 export const SECRET_PREFIX = 'whsec_';
 /** The key sizes that Standard Webhooks allows. */
 const keyBytes = { min: 24, max: 64 };

@@ -29,9 +29,14 @@ export function termAfterLoss(known: Term): Term {
   return (known + SKIPPED_TERMS) as Term;
 }
 
+/** Returns true if data loss was accepted between two terms. */
+export function wasLossAccepted(earlier: number, later: Term): boolean {
+  return later - earlier >= SKIPPED_TERMS;
+}
+
 /** Returns true if data loss was accepted and this member's log has no entry from a leader elected since. */
 export function followsLoss({ term, log }: RaftState): boolean {
-  return term - log.lastTerm >= SKIPPED_TERMS;
+  return wasLossAccepted(log.lastTerm, term);
 }
 
 /** Returns true if a pre-candidate must keep waiting after accepted data loss, even though it has a majority. */

@@ -2,11 +2,11 @@
 
 import type { Key } from '../../base/ids.js';
 import { CHILD_BYTES, memoryOf, memoryOfZnode } from '../../core/machine/footprint.js';
-import type { KeyVersion } from '../../core/model/key-version.js';
 import { REGISTRY_ROOT } from '../../core/model/registry-keys.js';
 import { decodeSnapshotRecord, decodeStoredMeta, type StoredMeta } from '../../storage/records.js';
 import { GENERATION_BYTES, Kind } from '../../storage/schema.js';
 import type { SnapshotFileMetadata } from '../../storage/snapshot-file-layout.js';
+import type { SnapshotRecord } from '../../storage/store.js';
 import { DecodeError } from '../../wire/proto/decode-error.js';
 import { invalidSnapshot } from './snapshot-error.js';
 import { SnapshotFile } from './snapshot-file.js';
@@ -29,14 +29,19 @@ export interface SnapshotSummary {
 }
 
 type Verified = Omit<SnapshotSummary, 'keys' | 'memoryBytes'> & { readonly znodeBytes: number };
-type OnVersion = (version: Pick<KeyVersion, 'key' | 'deleted'>) => void;
+type OnRecord = (record: SnapshotRecord) => void;
 
 /** Verifies a snapshot file and counts its keys. Memory use grows with the number of keys. @throws FatalError */
-export async function inspectSnapshot(path: string): Promise<SnapshotSummary> {
+export async function inspectSnapshot(path: string, visit?: OnRecord): Promise<SnapshotSummary> {
   const live = new Set<Key>();
-  // Key versions arrive in revision order, so the last one decides whether a key is live.
-  const onVersion: OnVersion = ({ key, deleted }) => (deleted ? live.delete(key) : live.add(key));
-  const { znodeBytes, ...verified } = await verifySnapshot(path, { onVersion });
+  const onRecord: OnRecord = (record) => {
+    visit?.(record);
+    if (record.kind !== 'version') return;
+    // Key versions arrive in revision order, so the last one decides whether a key is live.
+    if (record.version.deleted) live.delete(record.version.key);
+    else live.add(record.version.key);
+  };
+  const { znodeBytes, ...verified } = await verifySnapshot(path, { onRecord });
   return { ...verified, keys: live.size, memoryBytes: memoryFor(live, verified) + znodeBytes };
 }
 
@@ -46,10 +51,10 @@ export async function inspectSnapshot(path: string): Promise<SnapshotSummary> {
  */
 export async function verifySnapshot(
   path: string,
-  { onVersion, signal }: { readonly onVersion?: OnVersion; readonly signal?: AbortSignal },
+  { onRecord, signal }: { readonly onRecord?: OnRecord; readonly signal?: AbortSignal },
 ): Promise<Verified> {
   const file = await SnapshotFile.verified(path, signal);
-  const count = new RecordCounter(onVersion);
+  const count = new RecordCounter(onRecord);
   try {
     for await (const records of snapshotRecords(file.chunks())) {
       signal?.throwIfAborted();
@@ -75,7 +80,7 @@ class RecordCounter {
   private leases = 0;
   private znodeBytes = 0;
 
-  constructor(private readonly onVersion: OnVersion | undefined) {}
+  constructor(private readonly onRecord: OnRecord | undefined) {}
 
   add({ key, value }: RawRecord): void {
     if (key.length === 1 && key[0] === Kind.state) {
@@ -86,9 +91,8 @@ class RecordCounter {
     if (record.kind === 'lease') this.leases++;
     if (record.kind === 'znode' && record.record)
       this.znodeBytes += CHILD_BYTES + memoryOfZnode(record.path, record.record.acl);
-    if (record.kind !== 'version') return;
-    this.versions++;
-    this.onVersion?.(record.version);
+    if (record.kind === 'version') this.versions++;
+    this.onRecord?.(record);
   }
 
   get result(): Pick<Verified, 'state' | 'versions' | 'leases' | 'znodeBytes'> {

@@ -2,23 +2,29 @@
  * Creates the data directories of a new cluster from a snapshot file. Each directory gets the same state, with the
  * membership from the new settings. The old membership is dropped, because a member ID must never exist in two
  * clusters.
+ *
+ * Hosts restore separately, so nothing here may depend on a clock or on randomness. The first leader chooses the new
+ * timeline's ID and skips the revisions (core/machine/timeline.ts).
  */
 
 import { createHash } from 'node:crypto';
 import { mkdir, readdir, rm, rmdir } from 'node:fs/promises';
 import path from 'node:path';
 import { ExitCode, FatalError } from '../../base/errors.js';
+import { since } from '../../base/levels.js';
 import { renamePath } from '../../base/platform.js';
 import { syncDirectory } from '../../base/sync-directory.js';
+import { noTimeline, restoredTimeline, TIMELINE_RECORD, type Timeline } from '../../core/model/timeline.js';
 import type { HardState, Membership, SnapshotMeta } from '../../core/raft/types.js';
 import { encodeStoredMeta, type StoredMeta } from '../../storage/records.js';
 import { Kind } from '../../storage/schema.js';
 import { memberIdOf } from '../settings/identity.js';
 import type { MemberSettings, Settings } from '../settings/settings.js';
 import { inspectSnapshot, type SnapshotSummary } from './inspect.js';
+import { type Outbound, OutboundSurvey } from './outbound.js';
 import { fileFailure } from './snapshot-error.js';
 import { SnapshotFile } from './snapshot-file.js';
-import { frameRecord, type RawRecord, snapshotRecords } from './snapshot-records.js';
+import { frameRecord, type RawRecord, snapshotRecords, withRecord } from './snapshot-records.js';
 import { withStore } from './with-store.js';
 
 export interface RestoreOptions {
@@ -32,11 +38,21 @@ export interface RestoreOptions {
   readonly data: string | undefined;
   /** How much data the members have memory for. Undefined if unknown, because they will run on other hosts. */
   readonly maxBytes?: number | undefined;
+  /** Creates a copy that connects to nothing outside the cluster. */
+  readonly isDrill?: boolean | undefined;
 }
 
 export interface Restored {
   readonly summary: SnapshotSummary;
+  /** What the members connect to, unless this is a drill. */
+  readonly outbound: Outbound;
   readonly directories: readonly { readonly name: string; readonly directory: string }[];
+}
+
+/** The parts of the state that the new cluster does not take from the backup. */
+interface Start {
+  readonly state: StoredMeta;
+  readonly timeline: Timeline;
 }
 
 /** @throws FatalError if the restore fails; no directory is created in that case */
@@ -46,27 +62,41 @@ export async function restoreSnapshot({
   name,
   data,
   maxBytes = Number.POSITIVE_INFINITY,
+  isDrill = false,
 }: RestoreOptions): Promise<Restored> {
   const selected = settings.members.filter((member) => name === undefined || member.name === name);
   if (selected.length === 0) throw unknownMember(name, settings);
   const targets = selected.map((member) => ({ member, directory: directoryOf(member, data) }));
   for (const { directory } of targets) await assertEmpty(directory);
-  const summary = await inspectSnapshot(file);
+  const survey = new OutboundSurvey();
+  let timeline = noTimeline;
+  const summary = await inspectSnapshot(file, (record) => {
+    survey.add(record);
+    if (record.kind === 'auth' && record.name === TIMELINE_RECORD && record.json) timeline = JSON.parse(record.json);
+  });
   assertNewClusterName(file, summary, settings);
   if (summary.memoryBytes > maxBytes) throw tooLargeError(file, summary.memoryBytes, maxBytes);
-  const state = { ...summary.state, membership: initialMembership(settings) };
+  const level = Math.max(summary.state.level, since.timelines);
+  const start = {
+    state: { ...summary.state, level, membership: initialMembership(settings) },
+    timeline: restoredTimeline(timeline, isDrill),
+  };
   const created: string[] = [];
   try {
     for (const { member, directory } of targets) {
       created.push(stagingPath(directory));
-      await writeDataDirectory(stagingPath(directory), await SnapshotFile.verified(file), state, settings, member);
+      await writeDataDirectory(stagingPath(directory), await SnapshotFile.verified(file), start, settings, member);
     }
   } catch (error) {
     for (const directory of created) await rm(directory, { recursive: true, force: true });
     throw error;
   }
   for (const { directory } of targets) await moveIntoPlace(directory);
-  return { summary, directories: targets.map(({ member, directory }) => ({ name: member.name, directory })) };
+  return {
+    summary,
+    outbound: survey.result(settings),
+    directories: targets.map(({ member, directory }) => ({ name: member.name, directory })),
+  };
 }
 
 function directoryOf({ name, dataDirectory }: MemberSettings, data: string | undefined): string {
@@ -134,7 +164,7 @@ function initialMembership({ members }: Settings): Membership {
 async function writeDataDirectory(
   directory: string,
   snapshot: SnapshotFile,
-  state: StoredMeta,
+  { state, timeline }: Start,
   { clusterId }: Settings,
   { id: memberId, name: memberName }: MemberSettings,
 ): Promise<void> {
@@ -144,7 +174,7 @@ async function writeDataDirectory(
   await withStore(directory, { clusterId, memberId, memberName }, async (store) => {
     const staged = await store.stageSnapshot();
     const hash = createHash('sha256');
-    for await (const records of snapshotRecords(snapshot.chunks())) {
+    for await (const records of withRecord(snapshotRecords(snapshot.chunks()), timelineRecord(timeline))) {
       const bytes = Buffer.concat(records.flatMap((record) => rewriteRecord(record, state)));
       hash.update(bytes);
       await staged.write(bytes);
@@ -157,10 +187,18 @@ async function writeDataDirectory(
   });
 }
 
-/** Substitutes the new membership into the state record, and drops the deduplication state of the old members. */
+function timelineRecord(timeline: Timeline): RawRecord {
+  const key = Buffer.concat([Buffer.of(Kind.auth), Buffer.from(TIMELINE_RECORD)]);
+  return { key, value: Buffer.from(JSON.stringify(timeline)) };
+}
+
+/**
+ * Substitutes the new membership into the state record. Drops the deduplication state of the old members, and that of
+ * bulk streams, which would wait forever for the packets that the backup lacks.
+ */
 function rewriteRecord(record: RawRecord, state: StoredMeta): Buffer[] {
   if (record.key[0] === Kind.state) return [frameRecord({ key: record.key, value: encodeStoredMeta(state) })];
-  return record.key[0] === Kind.origin ? [] : [frameRecord(record)];
+  return record.key[0] === Kind.origin || record.key[0] === Kind.bulk ? [] : [frameRecord(record)];
 }
 
 async function moveIntoPlace(directory: string): Promise<void> {

@@ -39,3 +39,17 @@ export function frameRecord({ key, value }: RawRecord): Buffer {
   frame.writeUInt32BE(value.length, 4);
   return Buffer.concat([frame, key, value]);
 }
+
+/** Inserts a record in key order, in place of any with the same key. */
+export async function* withRecord(
+  batches: AsyncIterable<readonly RawRecord[]>,
+  added: RawRecord,
+): AsyncGenerator<readonly RawRecord[]> {
+  let isAdded = false;
+  for await (const records of batches) {
+    const at: number = isAdded ? -1 : records.findIndex(({ key }) => Buffer.compare(key, added.key) >= 0);
+    isAdded ||= at >= 0;
+    yield at < 0 ? records : records.toSpliced(at, records[at]?.key.equals(added.key) ? 1 : 0, added);
+  }
+  if (!isAdded) yield [added];
+}

@@ -1,4 +1,5 @@
 /** The record that a host's agent keeps alive with its heartbeats. It also proves which host a request came from. */
+
 import { createHash } from 'node:crypto';
 import type { LeaseId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -7,6 +8,7 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import { lostHostCheck, type NodeRecord } from '../../core/model/agent-record.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { StoredFields } from '../../core/model/stored-fields.js';
+import { forkRevision } from '../../core/model/timeline.js';
 import type { RecordTxn } from '../../server/call/record-txn.js';
 import type { HttpCall } from '../../server/http/http-call.js';
 import { agentHeaders, unknownAgentReason } from '../../wire/agent.js';
@@ -39,6 +41,11 @@ export function agentLeaseIn(txn: RecordTxn, node: string): AgentLease | undefin
 export function leaseHeldWith(machine: StateMachine, node: string, key: string): AgentLease | undefined {
   const found = parseAgentLease(node, current(machine, agentKey(node)));
   return found?.sha256 === hashOfKey(key) ? found : undefined;
+}
+
+/** Returns true if the node's agent last joined before a restore. Its definitions may have changed since the backup. */
+export function joinedBeforeRestore(machine: StateMachine, node: string): boolean {
+  return (current(machine, agentKey(node))?.modRevision ?? 0) < forkRevision(machine.timeline);
 }
 
 /** Returns the agent that forwarded a request, `unknown` if its key is not valid, or undefined for a direct request. */

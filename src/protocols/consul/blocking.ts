@@ -7,13 +7,14 @@
 import type { Revision } from '../../base/ids.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { Rights } from '../../core/model/rights.js';
+import { forkRevision, isAbandonedRevision } from '../../core/model/timeline.js';
 import type { Waiting } from '../../replica/types.js';
 import type { KeyRange } from '../../replica/watch/types.js';
 import { staleRead } from '../../server/call/call.js';
 import type { Poller } from '../../server/config/polling/pollers.js';
 import type { HttpCall, HttpResponse } from '../../server/http/http-call.js';
 import { parseGoDuration } from './duration.js';
-import type { EncodedResponse, Fingerprint, ResponseFormat } from './encoded-response.js';
+import { EncodedResponse, type Fingerprint, type ResponseFormat } from './encoded-response.js';
 import { consulError } from './errors.js';
 import type { ConsulRequest } from './request.js';
 import type { Requester } from './shared-responses.js';
@@ -131,7 +132,7 @@ class BlockingQuery implements Requester, Waiter, Waiting {
     if (this.seen && this.rights !== this.call.rights) this.request.responses.watches.onChange(this.queryKey);
   }
 
-  onResponse(response: EncodedResponse, revision: Revision): void {
+  onResponse(shared: EncodedResponse, revision: Revision): void {
     const { call } = this;
     // Run the query again if the caller's permissions changed while it ran, or if the caller's token had already
     // expired when it started.
@@ -139,7 +140,10 @@ class BlockingQuery implements Requester, Waiter, Waiting {
       this.wake();
       return;
     }
-    const hasChanged = this.seen ? response.differsFrom(this.seen) : isNewer(response.found, this.known);
+    const correction = this.correctionOf(shared.found);
+    const response = correction ? new EncodedResponse(correction) : shared;
+    const hasChanged =
+      correction !== undefined || (this.seen ? response.differsFrom(this.seen) : isNewer(response.found, this.known));
     // The client's next query confirms a change. Spring Cloud Consul never takes over the index of a 404.
     const { index, status } = response.found;
     for (const poller of this.pollers ?? []) poller.deliver({ revision: index }, !hasChanged || status === 404);
@@ -152,6 +156,19 @@ class BlockingQuery implements Requester, Waiter, Waiting {
     this.request.responses.watches.add(this, revision);
     this.timer = setTimeout(this.wake, Math.max(0, this.end - performance.now()));
     call.wait(this);
+  }
+
+  /**
+   * Returns the result for a client whose index comes from before a restore, or from a cluster that was re-created. It
+   * must not wait, because what it holds is unknown. After a restore its index still grows.
+   */
+  private correctionOf(found: QueryResult): QueryResult | undefined {
+    const { known } = this;
+    if (typeof known !== 'number' || found.isHash) return undefined;
+    const { timeline, revision } = this.call.machine;
+    if (isAbandonedRevision(timeline, known)) return { ...found, index: Math.max(found.index, forkRevision(timeline)) };
+    // A stale read may just be on a member that lags.
+    return known > Math.max(revision, found.index) && !this.request.has('stale') ? found : undefined;
   }
 
   private readonly read = (machine: StateMachine): void => {

@@ -19,6 +19,7 @@ import {
   agentLeaseIn,
   endAgentLease,
   hashOfKey,
+  joinedBeforeRestore,
   leaseHeldWith,
   lostSince,
   startAgentLease,
@@ -169,6 +170,7 @@ function onHeartbeat(request: ConsulRequest, renewals: KeepAliveBatcher, dns: Ag
   const version = current(call.machine, nodeKey(node));
   // If a catalog write has failed `serfHealth`, joining again restores it.
   if (!held || !version || lostSince(nodeRecordOf(version)) !== undefined) throw unknownAgent();
+  if (joinedBeforeRestore(call.machine, node)) throw unknownAgent();
   dns.start();
   call.caller.usage.isKeepAlive = true;
   const reply = () => replyWithChecks(request, node, hash);

@@ -3,6 +3,7 @@ import { current } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { isUint64 } from '../../core/model/consul-item.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
+import { isAbandonedRevision } from '../../core/model/timeline.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import { type Query, type QueryResult, serveBlockingQuery, serveConsumerQuery } from './blocking.js';
 import { indexOf } from './blocking-index.js';
@@ -163,12 +164,12 @@ function onDelete(request: ConsulRequest): void {
 /**
  * Whether a key matches a check-and-set index, where 0 means that the key must not exist. Releasing a lock raises the
  * key's modify index, but a compaction may have forgotten that release. An index between the key's modify index and the
- * graveyard's horizon is therefore accepted too.
+ * graveyard's horizon is therefore accepted too, unless it belongs to a write that a restore has discarded.
  */
-export function matchesCas({ graveyard }: StateMachine, item: Item | undefined, index: number): boolean {
+export function matchesCas({ graveyard, timeline }: StateMachine, item: Item | undefined, index: number): boolean {
   if (!item) return index === 0;
   // A key written earlier in this txn has no index yet.
-  if (index === 0 || item.modifyIndex === 0) return false;
+  if (index === 0 || item.modifyIndex === 0 || isAbandonedRevision(timeline, index)) return false;
   return item.modifyIndex === index || (index > item.modifyIndex && index < graveyard.horizon);
 }
 

@@ -89,6 +89,7 @@ async function statusOf(call: Access, hashed: SharedWork<StateHash> | undefined)
     keys,
     leases,
     exposedZnodes: machine.auth.enabled ? 0 : machine.znodes.records.restricted,
+    drill: machine.timeline.isDrill === true,
     watchers: replica.hub.size,
     memoryBytes: process.memoryUsage.rss(),
     diskBytes,

@@ -2,10 +2,12 @@
  * The xDS port. A gRPC client whose stream fails retries on the same connection forever, and moves to another member
  * only if it cannot connect. So xDS has its own port, which is closed while this member is cut off from the cluster.
  */
+
 import { sharedLookup } from '../../base/host-lookup.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import { ThrottledLog } from '../../base/throttled-log.js';
+import { DRILL_MESSAGE } from '../../core/model/timeline.js';
 import type { Connections } from '../../net/connections/connections.js';
 import type { GrpcServer } from '../../net/grpc/server.js';
 import { PortSecurity, type PortTls } from '../../net/tls/port-security.js';
@@ -60,7 +62,11 @@ export class XdsPort {
       replica,
       instances,
       boundary,
-      lookup: (host, wanted, done) => sharedLookup(host, wanted, boundary.wrap('a lookup', done)),
+      lookup: (host, wanted, done) => {
+        const guarded = boundary.wrap('a lookup', done);
+        if (replica.machine.timeline.isDrill) setImmediate(() => guarded(new Error(DRILL_MESSAGE), []));
+        else sharedLookup(host, wanted, guarded);
+      },
       requestRound: () => this.scheduler.requestRound(),
     });
     this.security = new PortSecurity({ port: 'xds', tls, log: options.log, plainSetting: 'tls.xds.plain' });

@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
+import { isAbandonedRevision } from '../../core/model/timeline.js';
 import type { Caller } from '../../server/call/caller.js';
 import { featureLevelError } from '../../server/call/level.js';
 import type { Shared } from './context.js';
@@ -72,9 +73,10 @@ export async function openSession(
     if (!hasNoPermissions(caller)) await session.establish(caller.userId);
     return session;
   }
-  // The client has seen a newer revision than the cluster has, so a restore from backup discarded writes. Expire its
-  // session; ZooKeeper would instead reject the client forever.
-  if (seenZxid > replica.machine.revision) return undefined;
+  // The client has seen writes that the cluster has lost, as in a restore from backup. Expire its session; ZooKeeper
+  // would instead reject the client forever.
+  const { revision, timeline } = replica.machine;
+  if (seenZxid > revision || isAbandonedRevision(timeline, seenZxid)) return undefined;
   const session = new Session(replica, renewals, timeoutMs, id, password);
   return (await session.takeOver()) ? session : undefined;
 }

@@ -63,7 +63,10 @@ const noCommands = { clock: 0 as ClusterTime, wallMs: 0, runs: [] };
 /** Decodes a committed entry. Entries without commands (no-op, membership, feature level) do not advance the clock. */
 export function decodeBatch(entry: Entry): Batch {
   const { index, term, data } = entry;
-  if (entry.kind === 'level') return { ...noCommands, index, term, level: Level.decode(data).level };
+  if (entry.kind === 'level') {
+    const { level, timelineId: id, wallMs: atMs, followsLoss } = Level.decode(data);
+    return { ...noCommands, index, term, level, ...(id !== 0 && { timeline: { id, atMs, followsLoss } }) };
+  }
   if (entry.kind !== 'commands') return { ...noCommands, index, term };
   return reading('batch', () => {
     const bytes = asBuffer(data);

@@ -1,7 +1,12 @@
-/** Raises the cluster's feature level (base/levels.ts) once all members, including learners, support a higher one. */
+/**
+ * Raises the cluster's feature level (base/levels.ts) once all members, including learners, support a higher one. The
+ * same log entry starts the cluster's timeline, so a new or restored cluster has one before its first write.
+ */
+
 import type { MemberId } from '../../base/ids.js';
-import { KNOWN_LEVEL } from '../../base/levels.js';
+import { KNOWN_LEVEL, since } from '../../base/levels.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
+import { wasLossAccepted } from '../../core/raft/accepted-loss.js';
 import { allMembers } from '../../core/raft/membership.js';
 import type { Raft } from '../../core/raft/raft.js';
 import { Level } from '../../wire/proto/gen/internal.js';
@@ -17,6 +22,9 @@ interface Seen {
   readonly since: number;
 }
 
+/** Timeline IDs have 48 bits, like cluster IDs. */
+const maxTimelineId = 2 ** 48 - 1;
+
 export class Upgrade {
   private readonly ownLevel: number;
   private readonly waitMs: number;
@@ -24,6 +32,9 @@ export class Upgrade {
   private readonly seen = new Map<MemberId, Seen>();
   /** On the leader, the highest feature level in its log, whether committed or not. */
   private inLog = 0;
+  /** On the leader, true if its log has started a timeline, and no data has been lost since. */
+  private isTimelineInLog = false;
+  private followsLoss = false;
   /** The feature level that the transport announces to peers. */
   private announced = 0;
 
@@ -39,8 +50,15 @@ export class Upgrade {
   /** Called on becoming leader. A previous leader may have raised the level in an entry that is not applied yet. */
   begin(raft: Raft, machine: StateMachine): void {
     this.inLog = machine.level;
-    for (const { kind, data } of raft.tailAfter(machine.appliedIndex))
-      if (kind === 'level') this.inLog = Math.max(this.inLog, Level.decode(data).level);
+    let startedIn = machine.timeline.id === 0 ? undefined : machine.timeline.term;
+    for (const { kind, data, term } of raft.tailAfter(machine.appliedIndex)) {
+      if (kind !== 'level') continue;
+      const { level, timelineId } = Level.decode(data);
+      this.inLog = Math.max(this.inLog, level);
+      if (timelineId !== 0) startedIn = term;
+    }
+    this.followsLoss = wasLossAccepted(startedIn ?? 0, raft.status().term);
+    this.isTimelineInLog = startedIn !== undefined && !this.followsLoss;
     this.announce(machine);
   }
 
@@ -65,6 +83,7 @@ export class Upgrade {
 
   /** Checks whether the level can be raised. Called on ticks and when a peer connects. */
   run(raft: Raft, machine: StateMachine, now: number): void {
+    if (this.needsTimeline(this.inLog)) this.append(raft, this.inLog);
     if (machine.level >= this.ownLevel) return;
     const members = allMembers(raft.status().membership);
     for (const id of members) this.observe(id, now);
@@ -93,7 +112,7 @@ export class Upgrade {
   }
 
   private raise(raft: Raft, machine: StateMachine, level: number): number | undefined {
-    const index = raft.propose([Level.encode({ level })], 'level');
+    const index = this.append(raft, level);
     if (index === undefined) return undefined;
     this.options.log.info(
       { from: machine.level, to: level },
@@ -101,6 +120,22 @@ export class Upgrade {
     );
     this.inLog = level;
     this.announce(machine);
+    return index;
+  }
+
+  private needsTimeline(level: number): boolean {
+    return level >= since.timelines && !this.isTimelineInLog;
+  }
+
+  private append(raft: Raft, level: number): number | undefined {
+    const { random, scheduler } = this.options;
+    const timeline = this.needsTimeline(level) && {
+      timelineId: 1 + Math.floor(random() * maxTimelineId),
+      wallMs: Math.floor(scheduler.wall()),
+      followsLoss: this.followsLoss,
+    };
+    const index = raft.propose([Level.encode({ level, ...timeline })], 'level');
+    if (timeline && index !== undefined) this.isTimelineInLog = true;
     return index;
   }
 

@@ -11,5 +11,6 @@ export function headerOf(replica: Member, revision: Revision): ResponseHeaderIn 
     revision,
     membersHash: replica.membersHash,
     rebalance: replica.hasExcessClients,
+    timelineId: replica.timelineId,
   };
 }

@@ -1,9 +1,13 @@
 /** Tells the holder of a lease whether its instance is still registered. */
+
 import type { Key, LeaseId } from '../../base/ids.js';
 import { parseObject } from '../../base/json-object.js';
 import { current } from '../../core/machine/kv/range-query.js';
+import { formerLeases } from '../../core/machine/registry/instance-json.js';
+import { isRestoredInstance } from '../../core/machine/registry/restored.js';
 import { otherSharers } from '../../core/machine/registry/sharing.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
+import { forkRevision } from '../../core/model/timeline.js';
 
 export interface LeaseClaim {
   /** `own` includes a lease that shares the instance, and an expired one whose instance self-preservation retains. */
@@ -13,6 +17,7 @@ export interface LeaseClaim {
 }
 
 export function claimOf(machine: StateMachine, key: Key, lease: LeaseId): LeaseClaim {
+  if (mustRegisterAgain(machine, key, lease)) return { state: 'gone' };
   if (machine.leaseOf(key) === lease) return { state: 'own' };
   const version = current(machine, key);
   const instance = version && parseObject(version.value);
@@ -22,4 +27,12 @@ export function claimOf(machine: StateMachine, key: Key, lease: LeaseId): LeaseC
     return { state: 'own' };
   if (instance.shared !== true) return { state: 'replaced' };
   return { state: 'replaced', sharedEndpoint: `${instance.address}:${instance.port ?? 0}` };
+}
+
+/** After a restore, only the owner knows an instance's latest data. A superseded registration stays superseded. */
+function mustRegisterAgain(machine: StateMachine, key: Key, lease: LeaseId): boolean {
+  const { timeline } = machine;
+  const version = forkRevision(timeline) > 0 ? current(machine, key) : undefined;
+  if (!version || !isRestoredInstance(timeline, version, Date.now())) return false;
+  return !formerLeases(parseObject(version.value)).includes(lease);
 }

@@ -1,13 +1,13 @@
 /** The release writes every kind of record. This version must serve them from its data directory and from its snapshot, to the release's CLI. */
 import { cpSync } from 'node:fs';
 import path from 'node:path';
-import { dump } from '../dump.js';
+import { type Dump, dump } from '../dump.js';
 import type { Play } from '../group.js';
 import { MixedCluster, membersOnFreePorts } from '../mixed-cluster.js';
 import { readRecords } from '../scenario/read.js';
 import { enableAuth, expectAuthEnforced, resumeSteps, runAsRoot } from '../scenario/resume.js';
 import { Session } from '../scenario/session.js';
-import { expectSameValues } from '../scenario/transcripts.js';
+import { expectRestoredValues, expectSameValues } from '../scenario/transcripts.js';
 import { createMasterKey, writeRecords } from '../scenario/write.js';
 import type { Version } from '../versions.js';
 import { expectDump } from './expect-dump.js';
@@ -37,25 +37,27 @@ export async function state({ versions, checks }: Play): Promise<void> {
   await runAsRoot(sessionAt(original), 'snapshot save ../restored/old.snapshot');
   await original.down();
 
-  const expectIntact = async (what: string, cluster: MixedCluster) => {
+  const expectIntact = async (what: string, cluster: MixedCluster, expected: Partial<Dump>) => {
     await cluster.up('new');
     await checks.check(`${what}: authentication is enforced`, () => expectAuthEnforced(sessionAt(cluster)));
     const after = await checks.check(`${what}: every protocol reads the records`, () => read(cluster));
-    if (after) await expectSameValues(checks, what, before, after);
-    await expectDump(checks, what, contents, cluster.raw('n1'));
+    if (after) await (cluster === restored ? expectRestoredValues : expectSameValues)(checks, what, before, after);
+    await expectDump(checks, what, expected, cluster.raw('n1'));
   };
   const expectUsable = async (what: string, cluster: MixedCluster) => {
     for (const [name, step] of Object.entries(resumeSteps(versions.release)))
       await checks.check(`${what}: ${name}`, () => step(sessionAt(cluster)));
   };
 
-  await expectIntact('data directory', original);
+  await expectIntact('data directory', original, contents);
   await expectUsable('data directory', original);
   await original.down();
 
   cpSync(path.join(original.directory, 'secrets.keys'), path.join(restored.directory, 'secrets.keys'));
   await sessionAt(restored, 'new').cli('snapshot restore old.snapshot');
-  await expectIntact('snapshot', restored);
+  // A restore skips ahead and compacts, so only the current state is the same.
+  const { keys, leases, documents, services } = contents;
+  await expectIntact('snapshot', restored, { keys, leases, documents, services });
   await expectUsable('snapshot', restored);
   await restored.down();
 }

@@ -6,12 +6,19 @@ import type { Session } from './session.js';
 
 /** Fields that change while the stored data does not. */
 const volatile = new Set(['remainingMs', 'lastRenewalTimestamp']);
+/** The cluster's revision, and an instance's history, which is read from old revisions. */
+const changedByRestore = new Set(['.body.revision', '.body.compactedRevision', '.body.history']);
 /** Fields whose values programs branch on. */
 const stable = new Set(['type', 'reason', 'code', 'state', 'status', 'Status', 'kind', 'health']);
 
 /** For two sessions that read the same data: values must be equal. */
 export function expectSameValues(checks: Checks, what: string, before: Session, after: Session): Promise<void> {
   return compare(checks, what, before, after, (field) => !volatile.has(field));
+}
+
+/** For a session that reads the same data after a restore, which skips ahead and compacts the cluster's revision. */
+export function expectRestoredValues(checks: Checks, what: string, before: Session, after: Session): Promise<void> {
+  return compare(checks, what, before, after, (field) => !volatile.has(field), changedByRestore);
 }
 
 /** For two runs of the scenario, whose ids and times differ: fields must keep their types. */
@@ -25,11 +32,15 @@ async function compare(
   before: Session,
   after: Session,
   keepsValue: (field: string) => boolean,
+  changedPaths?: ReadonlySet<string>,
 ): Promise<void> {
-  const pattern = (value: unknown, field: string): unknown => {
-    if (Array.isArray(value)) return value.map((item) => pattern(item, field));
+  const pattern = (value: unknown, field: string, path = ''): unknown => {
+    if (changedPaths?.has(path)) return { $type: typeOf(value) };
+    if (Array.isArray(value)) return value.map((item) => pattern(item, field, path));
     if (isRecord(value))
-      return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, pattern(item, key)]));
+      return Object.fromEntries(
+        Object.entries(value).map(([key, item]) => [key, pattern(item, key, `${path}.${key}`)]),
+      );
     return keepsValue(field) ? value : { $type: typeOf(value) };
   };
   for (const [request, result] of before.transcript) {

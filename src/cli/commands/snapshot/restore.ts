@@ -8,11 +8,13 @@ import { CommandError, CommandExit } from '../../exit-codes.js';
 import { filePath } from '../../parse.js';
 import { counted } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
+import { outboundLines } from './outbound-text.js';
 
 interface RestoreCommandOptions {
   readonly joinFile?: string;
   readonly name?: string;
   readonly data?: string;
+  readonly drill?: boolean;
 }
 
 export function restoreCommand(terminal: Terminal): Command {
@@ -28,38 +30,52 @@ export function restoreCommand(terminal: Terminal): Command {
     )
     .option('--name <name>', "restore only this member's data directory (default: all members)")
     .option('--data <directory>', 'parent of the data directories (default: from the settings file)', filePath)
+    .option('--drill', 'create a copy for testing, which connects to nothing outside the cluster')
     .addHelpText(
       'after',
       `
 The new cluster needs a different name ("cluster:" in its settings), so that no member or client mistakes it for
-the old one. Its members are those in its settings. Keys, history, revisions and documents are preserved, and
-leases keep their remaining time. Existing directories must be empty.
-Restore all members from the same file before starting any of them, either on one host or with --name on each
-host. With --join-file, only the first member is restored, and the others join it.
+the old one. Its members are those in its settings. Keys and documents with their versions are preserved, and
+leases keep their remaining time. At its start, the cluster skips ahead to revisions and versions that were never
+used, and compacts older revisions, so that running clients resync. Existing directories must be empty.
+Restore all members from the same file and with the same --drill flag before starting any of them, either on one
+host or with --name on each host. With --join-file, only the first member is restored, and the others join it.
+The restored cluster delivers webhooks, runs health checks, queries Prometheus and replicates to Eureka peers. The
+output lists them. A copy restored with --drill never does any of that.
 
 Examples:
   quorate snapshot restore backup.snapshot --settings new.yml
   quorate snapshot restore backup.snapshot --settings new.yml --name n1
+  quorate snapshot restore backup.snapshot --settings new.yml --drill
   quorate up --settings new.yml`,
     )
-    .action(async (file: string, { joinFile, name, data }: RestoreCommandOptions, command: Command) => {
+    .action(async (file: string, { joinFile, name, data, drill = false }: RestoreCommandOptions, command: Command) => {
       const { restoreSnapshot } = await import('../../../member/backup/restore.js');
       const loaded = joinFile === undefined ? loadSettings(settingsFileOf(command)) : settingsFromJoinFile(joinFile);
-      const { summary, directories } = await restoreSnapshot({
+      const { summary, outbound, directories } = await restoreSnapshot({
         file,
         settings: loaded,
         name,
         data,
+        isDrill: drill,
         ...(data === undefined && {
           maxBytes: maxStartupDataOf(heapLimitFor(heapPerMember(name === undefined ? loaded.members.length : 1))),
         }),
       });
       const { revision } = summary.state;
-      const document = { cluster: loaded.clusterName, clusterId: loaded.clusterId, revision, directories };
+      const document = {
+        cluster: loaded.clusterName,
+        clusterId: loaded.clusterId,
+        revision,
+        directories,
+        drill,
+        outbound,
+      };
       printResult(terminal, formatOf(command), document, () =>
         [
           ...directories.map((made) => `${made.name}: ${made.directory}`),
-          `cluster "${loaded.clusterName}" starts at revision ${revision} with ${counted(summary.keys, 'key')}`,
+          `cluster "${loaded.clusterName}" starts at revision ${revision} with ${counted(summary.keys, 'key')}, and then skips ahead to unused revisions`,
+          ...outboundLines(outbound, drill),
         ].join('\n'),
       );
     });

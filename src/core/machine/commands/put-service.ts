@@ -63,13 +63,14 @@ function putSettings(parts: Parts, command: PutServiceCommand): Result {
   const name = `${namespace}/${service}`;
   const wasChecked = services.get(name)?.settings.checked ?? false;
   const json = entry?.live ? withKeptSettings(command.json, keys.newest(entry).value, parts.level) : command.json;
-  keys.put(key, json, NO_LEASE);
+  const { versionFloor } = parts.timeline.current;
+  keys.put(key, json, NO_LEASE, versionFloor);
   const state = services.of(name);
   if (state.settings.checked) cancelHealthReset(parts, name);
   else if (wasChecked) startHealthReset(parts, name);
   keys.commit();
   if (state.settings.guard.off) releaseHeld(parts, state);
-  return { kind: 'putService', version: actual + 1 };
+  return { kind: 'putService', version: Math.max(actual, versionFloor) + 1 };
 }
 
 /** Expires all instances that self-preservation is holding for a service, along with its records. */

@@ -8,6 +8,7 @@ import type { Parts } from '../parts.js';
 import { withStatus } from '../registry/instance-json.js';
 import { withOverride, withReportedStatus } from '../registry/instance-status-json.js';
 import { checkOwner, instanceNotFound } from '../registry/ownership.js';
+import { isRestoredInstance } from '../registry/restored.js';
 import { setSharerStatus } from '../registry/sharing.js';
 import { overrideOf, setOverride } from '../registry/status-overrides.js';
 import type { Result } from '../types.js';
@@ -55,8 +56,13 @@ export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
       return { kind: 'setStatus' };
     }
     const error = supportsOverrides ? checkOwner(parts, entry, lease) : undefined;
-    if (error !== undefined) return error;
-    const { value } = keys.newest(entry);
+    const stored = keys.newest(entry);
+    if (error !== undefined) {
+      // If a restore has lost the caller's lease, the caller must register again rather than give way.
+      const isLost = !parts.leases.has(lease) && isRestoredInstance(parts.timeline.current, stored, parts.wallMs);
+      return isLost ? instanceNotFound(command) : error;
+    }
+    const { value } = stored;
     const json = supportsOverrides
       ? withReportedStatus(value, lease === NO_LEASE ? 'anybody' : 'owner', status, reason, atMs)
       : withStatus(value, status, reason, atMs);

@@ -35,7 +35,11 @@ export class DocumentVersions {
   /** The highest version that was purged, by namespace. */
   private readonly purgedUpTo = new Map<string, number>();
 
-  constructor(private readonly keys: KeySpace) {}
+  /** @param floor returns the number that new versions must exceed, because a restore has skipped those up to it */
+  constructor(
+    private readonly keys: KeySpace,
+    private readonly floor: () => number,
+  ) {}
 
   /** Returns 0 if the document never existed or was purged. */
   lastVersion(namespace: string, key: string): number {
@@ -45,7 +49,15 @@ export class DocumentVersions {
   /** Purged documents leave no trace, so any new document might be one of them and starts above all their versions. */
   nextVersion(namespace: string, key: string): number {
     const { last = 0, kept = none } = this.find(namespace, key) ?? {};
-    return (kept.length > 0 ? last : Math.max(last, this.highestPurged(namespace))) + 1;
+    return Math.max(last, kept.length > 0 ? 0 : this.highestPurged(namespace), this.floor()) + 1;
+  }
+
+  /** Returns the highest version that any document has had. */
+  highestVersion(): number {
+    let highest = 0;
+    for (const { last } of this.documents.values()) highest = Math.max(highest, last);
+    for (const purged of this.purgedUpTo.values()) highest = Math.max(highest, purged);
+    return highest;
   }
 
   /** Returns the stable version, which may be a deletion, or 0 if the document never had one. */
@@ -95,9 +107,10 @@ export class DocumentVersions {
       if (entry === undefined || entry.firstRevision <= revision) low = middle;
       else high = middle - 1;
     }
-    // After a purge, a version missing from the index may be a skipped number rather than an old one. Binary search
-    // cannot tell, so fall back to a scan.
-    return low > 0 && low <= purged && !entryOf(low) ? this.scanForVersion(namespace, key, low, revision) : low;
+    // After a purge or a restore, a version missing from the index may be a skipped number rather than an old one.
+    // Binary search cannot tell, so fall back to a scan.
+    const maySkip = low > 0 && low <= Math.max(purged, this.floor());
+    return maySkip && !entryOf(low) ? this.scanForVersion(namespace, key, low, revision) : low;
   }
 
   /** Adds a version after its history record is written. If the version belongs to a release, call released() next. */

@@ -62,8 +62,11 @@ export class KeySpace {
     return this.changed ? revisionOf(this.revision + 1) : this.revision;
   }
 
-  /** Sets the key in the open revision. The lease must exist. */
-  put(key: Key, value: Uint8Array, lease: LeaseId): void {
+  /**
+   * Sets the key in the open revision. The lease must exist.
+   * @param versionFloor the key's new version is above this number
+   */
+  put(key: Key, value: Uint8Array, lease: LeaseId, versionFloor = 0): void {
     const entry = this.index.get(key);
     const before = entry?.live ? entry : undefined;
     const modRevision = revisionOf(this.revision + 1);
@@ -73,7 +76,7 @@ export class KeySpace {
       createRevision: before?.createRevision ?? modRevision,
       modRevision,
       sub: this.open.length,
-      version: (before?.version ?? 0) + 1,
+      version: Math.max(before?.version ?? 0, versionFloor) + 1,
       lease,
       deleted: false,
     });

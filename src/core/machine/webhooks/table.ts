@@ -4,7 +4,7 @@
  */
 import { present } from '../../../base/assert.js';
 import { RESERVED_ROOT } from '../../../base/ranges.js';
-import { type Webhook, wants } from '../../model/webhook.js';
+import { WEBHOOK_RECORDS, type Webhook, wants } from '../../model/webhook.js';
 import { type AlarmData, alarmName, type WebhookEvent } from '../../model/webhook-event.js';
 import { RecordMap } from '../auth/record-map.js';
 import type { Bounds } from '../bounds.js';
@@ -37,7 +37,7 @@ export class WebhookTable {
     private readonly parts: () => Parts,
   ) {
     this.backlogs = new Backlogs(journal, bounds);
-    this.webhooks = new RecordMap(journal, 'webhook/settings/');
+    this.webhooks = new RecordMap(journal, WEBHOOK_RECORDS);
     this.counter = new RecordMap(journal, 'webhook/counter/');
     this.time = new RecordMap(journal, 'webhook/time/');
     this.alarms = new RecordMap(journal, 'webhook/alarm/');

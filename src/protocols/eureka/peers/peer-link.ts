@@ -63,8 +63,10 @@ export class PeerLink {
     this.peer.abort();
   }
 
-  private get isLeader(): boolean {
-    return !this.isStopped && this.context.calls.replica.status().role === 'leader';
+  /** Only the leader replicates, and a drill's copy never does. */
+  private get isReplicating(): boolean {
+    const { replica } = this.context.calls;
+    return !this.isStopped && !replica.machine.timeline.isDrill && replica.status().role === 'leader';
   }
 
   private schedule(ms: number): void {
@@ -86,14 +88,14 @@ export class PeerLink {
     const { directory, throttledLog } = this.context;
     try {
       directory.refresh();
-      this.backlog.dropExpired(this.isLeader);
-      if (this.isLeader && directory.feed.isCurrent()) await this.replicate();
+      this.backlog.dropExpired(this.isReplicating);
+      if (this.isReplicating && directory.feed.isCurrent()) await this.replicate();
       return true;
     } catch (error) {
       const { url } = this.peer;
       this.syncedInTerm = undefined;
       const fields = { peer: url, why: expectedFailure(error) };
-      if (this.isLeader) throttledLog.warn(url, fields, 'failed to replicate with a Eureka peer; retrying');
+      if (this.isReplicating) throttledLog.warn(url, fields, 'failed to replicate with a Eureka peer; retrying');
       return false;
     }
   }
@@ -110,7 +112,7 @@ export class PeerLink {
     );
     if (isNew) this.backlog.addEverything();
     this.backlog.addHeartbeats();
-    for (let left = this.backlog.size; left > 0 && this.isLeader; left -= instancesPerBatch)
+    for (let left = this.backlog.size; left > 0 && this.isReplicating; left -= instancesPerBatch)
       await this.send(instancesPerBatch);
     if (!isNew) return;
     this.syncedInTerm = term;
@@ -131,7 +133,7 @@ export class PeerLink {
     } catch (error) {
       this.comparison = { atMs: performance.now() + pauseMs, pauseMs: Math.min(2 * pauseMs, maxComparePauseMs) };
       const fields = { peer: this.peer.url, why: expectedFailure(error) };
-      if (this.isLeader)
+      if (this.isReplicating)
         this.context.throttledLog.warn('list', fields, 'failed to fetch the registry of a Eureka peer; retrying');
     }
   }
@@ -139,7 +141,7 @@ export class PeerLink {
   private async compare(): Promise<void> {
     const instances = await this.peer.instances();
     await this.catchUp();
-    for (let at = 0; at < instances.length && this.isLeader; at += instancesPerBatch) {
+    for (let at = 0; at < instances.length && this.isReplicating; at += instancesPerBatch) {
       await Promise.all(instances.slice(at, at + instancesPerBatch).map((each) => this.reconcile(each)));
       // Yield, because known and invalid instances cause no I/O and a long list of them would block the event loop.
       await nextTurn();

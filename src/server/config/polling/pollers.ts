@@ -2,6 +2,7 @@
  * Tracks the consumers that poll for documents instead of keeping a watch open, in any protocol. Every poll carries the
  * consumer's whole state, so it can go to any member, and a member keeps its latest poll only in memory.
  */
+
 import { hash } from 'node:crypto';
 import { FairTable } from '../../../base/fair-table.js';
 import { limits } from '../../../base/limits.js';
@@ -10,6 +11,7 @@ import { ThrottledLog } from '../../../base/throttled-log.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { type Consumer, type ConsumerInstance, consumerName } from '../../../core/model/consumer.js';
 import type { Release } from '../../../core/model/release.js';
+import { isAbandonedRevision } from '../../../core/model/timeline.js';
 import { concerns, type DocumentReadScope } from '../canary/served-version.js';
 
 /** What a consumer has received: one version of a single document, or all its documents as of a revision. */
@@ -128,7 +130,8 @@ export class Pollers implements Iterable<Poller> {
    * the caller's share of the table is full. Serve the consumer regardless.
    */
   track(call: PollCall, request: PollRequest): Poller | undefined {
-    const { namespace, selection, consumer, cursor } = request;
+    const { namespace, selection, consumer } = request;
+    const cursor = this.knownCursor(request.cursor);
     const { userName, origin } = call.caller;
     // The user is part of the ID, so that one user cannot overwrite the reports of another.
     const name = JSON.stringify([userName, consumerName(consumer), namespace, selection]);
@@ -161,6 +164,13 @@ export class Pollers implements Iterable<Poller> {
   [Symbol.iterator](): Iterator<Poller> {
     this.sweep();
     return this.byId.values();
+  }
+
+  /** A revision that a restore has discarded says nothing about the documents that the consumer has. */
+  private knownCursor(cursor: Cursor | undefined): Cursor | undefined {
+    return cursor && 'revision' in cursor && isAbandonedRevision(this.host.machine.timeline, cursor.revision)
+      ? undefined
+      : cursor;
   }
 
   private onFull(owner: string): void {

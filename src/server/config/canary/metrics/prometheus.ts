@@ -1,4 +1,5 @@
 /** Runs instant queries against Prometheus' HTTP API. */
+
 import { readFile } from 'node:fs/promises';
 import { request as httpRequest, type IncomingMessage, type RequestOptions } from 'node:http';
 import { request as httpsRequest } from 'node:https';
@@ -7,6 +8,7 @@ import { sharedLookup } from '../../../../base/host-lookup.js';
 import { parseObject } from '../../../../base/json-object.js';
 import { limits } from '../../../../base/limits.js';
 import { decodeTextFile } from '../../../../base/text-file.js';
+import { DRILL_MESSAGE } from '../../../../core/model/timeline.js';
 
 export interface PrometheusSettings {
   readonly url: string;
@@ -45,9 +47,13 @@ const Body = z.discriminatedUnion('status', [
 ]);
 
 export class Prometheus implements MetricSource {
-  constructor(private readonly settings: PrometheusSettings) {}
+  constructor(
+    private readonly settings: PrometheusSettings,
+    private readonly isDrill: () => boolean = () => false,
+  ) {}
 
   async query(query: string, atMs?: number): Promise<QueryResult> {
+    if (this.isDrill()) return failed(DRILL_MESSAGE);
     const headers = await this.headers().catch(() => undefined);
     if (!headers) return failed("the member cannot read the file with Prometheus' credentials");
     const signal = AbortSignal.timeout(limits.prometheusTimeoutMs);

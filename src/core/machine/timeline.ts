@@ -1,0 +1,80 @@
+/**
+ * Starts timelines (core/model/timeline.ts).
+ *
+ * A fork must skip every number that an abandoned timeline has used, but knows nothing about them: the same backup may
+ * have been restored before, or another one. Only time orders them all, so the counters jump to values that grow with
+ * the wall clock, faster than a cluster uses them up.
+ */
+import { revision as revisionOf } from '../../base/ids.js';
+import { SKIPPED_REVISIONS_RECORD } from '../model/skipped-revisions.js';
+import { noTimeline, TIMELINE_RECORD, type Timeline, type TimelineStart } from '../model/timeline.js';
+import { RecordMap } from './auth/record-map.js';
+import type { DocumentVersions } from './config/document-versions.js';
+import type { Compaction } from './kv/compaction.js';
+import type { Journal } from './kv/journal.js';
+import type { KeySpace } from './kv/key-space.js';
+
+/** The parts of the state machine that a fork changes. */
+interface Forked {
+  readonly keys: KeySpace;
+  readonly compaction: Compaction;
+  readonly documents: DocumentVersions;
+}
+
+interface Counter {
+  /** The highest average rate of use at which no number is used twice. */
+  readonly perSecond: number;
+  /** The highest value that the clock can set. It leaves room to count on. */
+  readonly max: number;
+  /** The jump of a counter that is already ahead of the clock. */
+  readonly margin: number;
+}
+
+/** 2026-01-01. From then on, both counters last for 27 years. */
+const EPOCH_MS = 1_767_225_600_000;
+/** Revisions must stay below 2^43 to fit into Apollo's notification IDs. */
+const revisions: Counter = { perSecond: 10_000, max: 2 ** 43 - 2 ** 37, margin: 1_000_000_000 };
+/** Versions have ten digits in history keys. */
+const versions: Counter = { perSecond: 10, max: 9_000_000_000, margin: 1_000_000 };
+const MAX_GAPS = 32;
+
+export class TimelineTable {
+  current = noTimeline;
+  private readonly records: RecordMap<Timeline>;
+
+  constructor(journal: Journal) {
+    this.records = new RecordMap<Timeline>(journal, TIMELINE_RECORD, (_before, after = noTimeline) => {
+      this.current = after;
+    });
+  }
+
+  /** A cluster's first timeline keeps its numbers. Any other is a fork, after a restore or accepted data loss. */
+  start(parts: Forked, { id, atMs, followsLoss }: TimelineStart, term: number): void {
+    const { current } = this;
+    const { gaps, versionFloor } = current.isRestored || followsLoss ? fork(parts, current, atMs) : current;
+    this.records.set('', { id, startedAtMs: atMs, term, gaps, versionFloor, isDrill: current.isDrill });
+  }
+
+  /** Restores a record from a snapshot. Ignores other records. */
+  load(name: string, json: string): void {
+    this.records.load(name, json);
+  }
+}
+
+/** Skips ahead and compacts, so that every watch that resumes from before the fork resyncs or fails. */
+function fork({ keys, compaction, documents }: Forked, from: Timeline, atMs: number) {
+  const after = keys.revision;
+  // An import from ZooKeeper may have moved the revision far ahead of the clock.
+  const imported = keys.index.get(SKIPPED_REVISIONS_RECORD)?.modRevision ?? 0;
+  keys.revision = revisionOf(skip(revisions, after, atMs, imported));
+  compaction.begin(keys.revision);
+  return {
+    gaps: [...from.gaps, { after, before: keys.revision }].slice(-MAX_GAPS),
+    versionFloor: skip(versions, Math.max(from.versionFloor, documents.highestVersion()), atMs),
+  };
+}
+
+function skip({ perSecond, max, margin }: Counter, used: number, atMs: number, offset = 0): number {
+  const byClock = Math.min(max, offset + Math.floor(((atMs - EPOCH_MS) / 1_000) * perSecond));
+  return byClock > used ? byClock : used + margin;
+}

@@ -1,0 +1,35 @@
+/** Replaces a cluster at its addresses, under its running clients. */
+import { readFile, writeFile } from 'node:fs/promises';
+import { assert } from '../../src/base/assert.js';
+import type { TestCluster } from './cluster.js';
+import { quorate } from './command.js';
+
+export async function saveBackup(cluster: TestCluster, file: string): Promise<void> {
+  const { code, errors } = await quorate(cluster, 'backup', 'save', file);
+  assert(code === 0, errors);
+}
+
+/** Restores a backup under the name `restored`. */
+export async function restoreInPlace(cluster: TestCluster, file: string): Promise<void> {
+  await replace(cluster, async () => {
+    const settings = await readFile(cluster.settingsPath, 'utf8');
+    await writeFile(cluster.settingsPath, settings.replace(/^cluster: .*$/m, 'cluster: restored'));
+    const { code, errors } = await quorate(cluster, 'backup', 'restore', file);
+    assert(code === 0, errors);
+  });
+}
+
+/** Starts the cluster again under its name, with no data. */
+export function recreate(cluster: TestCluster): Promise<void> {
+  return replace(cluster, async () => {});
+}
+
+async function replace(cluster: TestCluster, prepare: () => Promise<void>): Promise<void> {
+  for (const { name } of cluster.members) {
+    await cluster.kill(name);
+    await cluster.removeData(name);
+  }
+  await prepare();
+  for (const { name } of cluster.members) cluster.boot(name);
+  await cluster.leader();
+}
