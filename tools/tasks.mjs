@@ -46,6 +46,11 @@ const tasks = {
       { needs: ['root', 'iproute2', 'kubernetes', 'helm', 'promtool'] },
       withoutNetwork(vitest('test/deploy/manifests/vitest.config.ts')),
     ],
+    offsite: [
+      'Encrypted off-site backups with rclone, as docs/operations/backup-and-repair.md describes them (needs rclone)',
+      { needs: ['rclone'] },
+      vitest('test/member/backup/vitest.config.ts'),
+    ],
     console: [
       'Screenshots and accessibility checks of every view; --to DIR, --only NAMES (3 min; needs Chromium)',
       { needs: ['chromium'] },
@@ -62,8 +67,8 @@ const tasks = {
       vitest('test/protocols/dns/programs/vitest.config.ts'),
     ],
     drills: [
-      'Failed requests of every kind of consumer, including Envoy and Spring, during deployments and crashes (3 min; needs Envoy, Java 17 and Maven)',
-      { needs: ['java', 'python', 'envoy'] },
+      'Failed requests of every kind of consumer, including Envoy and Spring, during deployments and crashes, and clients after a restore; parts: discovery, restore (5 min; needs Envoy, Java 17, Maven and a full clone)',
+      { needs: ['java', 'python', 'envoy', 'full-clone'] },
       vitest('test/drills/vitest.config.ts'),
     ],
     envoy: [

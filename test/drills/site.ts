@@ -12,6 +12,8 @@ import type { Login } from './program.js';
 const password = 'only for this drill';
 const timeoutMs = 60_000;
 
+export const rootLogin = { user: 'root', password };
+
 /** Leaves packages unmodified, and resolves `quorate` to the built client. */
 const installedPackages: Plugin = {
   name: 'installed-packages',
@@ -32,20 +34,24 @@ export class Site {
   private failure: Error | undefined;
 
   private constructor(readonly cluster: TemporaryCluster) {
-    this.admin = connect({ endpoints: cluster.endpoints, user: 'root', password, timeoutMs });
+    this.admin = connect({ endpoints: cluster.endpoints, ...rootLogin, timeoutMs });
   }
 
   /** Starts a site, and stops it with all its programs when `use` ends. */
   static async with<T>(options: ClusterOptions, use: (site: Site) => Promise<T>): Promise<T> {
     const cluster = await startCluster(options);
     try {
-      const anonymous = connect({ endpoints: cluster.endpoints, anonymous: true, timeoutMs });
-      await anonymous.auth.enable('root', password).finally(() => anonymous.close());
+      await Site.enableAuth(cluster);
       const site = new Site(cluster);
       return await use(site).finally(() => site.stop());
     } finally {
       await cluster.dispose();
     }
+  }
+
+  static async enableAuth({ endpoints }: TemporaryCluster): Promise<void> {
+    const anonymous = connect({ endpoints, anonymous: true, timeoutMs });
+    await anonymous.auth.enable(rootLogin.user, password).finally(() => anonymous.close());
   }
 
   async addUser(user: string, grants: readonly string[]): Promise<Login> {
