@@ -125,9 +125,10 @@ async function main(): Promise<number> {
     tally.rejected,
   ]);
   console.log(table([...header, 'NOISY ACCEPTED', 'REJECTED'], lines));
-  const problems = results.flatMap(({ row, loaded, failures, lostLeases }) =>
+  const problems = results.flatMap(({ row, loaded, tally, failures, lostLeases }) =>
     [
       ...[...new Set(failures)].slice(0, 3),
+      ...(row.isAccepted && tally.accepted === 0 ? ['no noisy request was accepted'] : []),
       ...(lostLeases > 0 ? [`${lostLeases} leases were lost`] : []),
       ...(Number.isFinite(loaded.detectionMs) ? [] : ['a dead instance was not detected']),
     ].map((problem) => `FAILED: ${row.name}: ${problem}`),

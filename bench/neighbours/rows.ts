@@ -28,6 +28,8 @@ export interface Row {
   /** Extra lines for the settings file. */
   readonly settings?: string;
   readonly limits?: TestClusterOptions['limits'];
+  /** True if the load is one of accepted requests, so that the row measures nothing without any. */
+  readonly isAccepted?: true;
   /** True if the row compacts the whole cluster. */
   readonly compacts?: true;
   /** Runs as the administrator, after the usual quotas are set. */
@@ -197,6 +199,7 @@ export const rows: readonly Row[] = [
   { name: 'watches', about: 'Leaks 11,000 watches a second on a changing key', user: 'noisy', run: leakWatches },
   {
     name: 'history',
+    isAccepted: true,
     about: 'Rewrites 1 kB inside a quota of 100 KiB, with time running 60 times as fast',
     user: 'noisy',
     limits: { tenantHistoryMs: 1_000 },
@@ -209,6 +212,7 @@ export const rows: readonly Row[] = [
   },
   {
     name: 'compaction',
+    isAccepted: true,
     about: 'An administrator compacts the cluster ten times a second',
     user: 'root',
     compacts: true,
@@ -220,6 +224,7 @@ export const rows: readonly Row[] = [
   },
   {
     name: 'flapping',
+    isAccepted: true,
     about: 'Flaps a check with 4 kB of output, in a shared namespace with a quota of 4 MiB',
     user: 'noisy',
     // The other team's own publications and proposals need more than 1 MiB.
@@ -229,6 +234,7 @@ export const rows: readonly Row[] = [
   },
   {
     name: 'layers',
+    isAccepted: true,
     about: 'Edits a layer of 40 documents in another namespace, which has a quota of 1 MiB',
     user: 'noisy',
     async prepare({ config, quotas }, hasQuotas) {
@@ -248,6 +254,7 @@ export const rows: readonly Row[] = [
   },
   {
     name: 'consumers',
+    isAccepted: true,
     about: 'Polls a document under a new consumer name each time',
     user: 'reader',
     run: httpLoop(16, (address, n) => send(address, `/api/v1/config/${namespace}/team/kept?consumer=c${n}`)),
@@ -260,8 +267,10 @@ export const rows: readonly Row[] = [
   },
   {
     name: 'large-reads',
+    isAccepted: true,
     about: '40 Apollo clients read 20 properties documents of 1 MB',
     user: 'reader',
+    settings: 'apollo: { enabled: true }',
     async prepare({ config }) {
       const text = Array.from({ length: 50_000 }, (_, i) => `key.${i}=some-text`).join('\n');
       for (let i = 0; i < 20; i++) await config.put(`${namespace}/app${i}/application.properties`, text);
