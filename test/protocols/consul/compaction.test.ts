@@ -78,6 +78,19 @@ it.each([
   expect(await indexOf(`${path}${path.includes('?') ? '&' : '?'}index=${known}&wait=60s`)).toBeGreaterThan(known);
 });
 
+it("a mount's consumer stays up to date with an index from before a compaction", async () => {
+  const { consul, client, indexOf, churnAndCompact } = await start();
+  await client.config.put('prod/web/a', '1');
+  await churnAndCompact();
+  const path = 'kv/config/web/?recurse';
+  const { answer } = await consul.blockingQuery(`${path}&index=${await indexOf(path)}&wait=60s`);
+  const { replica } = consul.api;
+  Object.assign(replica, { members: replica.members.filter(({ id }) => id === replica.memberId) });
+  expect(await client.config.consumers('prod/web/a')).toMatchObject({ total: 1, current: 1 });
+  await client.config.put('prod/web/a', '2');
+  expect((await answer).json).toMatchObject([{ Value: btoa('2') }]);
+});
+
 it('a deletion that was compacted at an earlier feature level still counts', async () => {
   const { consul, indexOf, churnAndCompact } = await start(since.graveyard - 1);
   for (const key of ['app/a', 'app/b']) await consul.put(`kv/${key}`, 'v');
