@@ -8,8 +8,8 @@ import type { Command } from '../core/machine/commands/all.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import type { EntriesWanted, RaftMessage, Ready, SnapshotMeta } from '../core/raft/types.js';
 import { replicaBounds } from './bounds.js';
+import type { AlarmKind } from './monitor/alarms.js';
 import { DiskCleanup } from './monitor/disk-cleanup.js';
-import { Overload } from './monitor/overload.js';
 import { SlowDisk } from './monitor/slow-disk.js';
 import { WallClocks } from './monitor/wall-clocks.js';
 import type { ReplicaOptions } from './options.js';
@@ -19,10 +19,12 @@ import { loadMachine } from './snapshots/installer.js';
 import type { IncomingSnapshot, PeerMessage, PeerStatus } from './transport/transport.js';
 import { Forwarding } from './writes/forwarding.js';
 
+/** The clients of a member with one of these alarms move to other members. */
+const displacingAlarms: ReadonlySet<AlarmKind> = new Set(['overload', 'corrupt']);
+
 export class MemberReplica extends ServingReplica {
   private readonly forwarding: Forwarding;
   private readonly slowDisk: SlowDisk;
-  private readonly overload: Overload;
   private readonly diskCleanup: DiskCleanup;
   private readonly clocks: WallClocks | undefined;
 
@@ -36,7 +38,6 @@ export class MemberReplica extends ServingReplica {
     super(options, machine);
     this.forwarding = new Forwarding(options, this.pendingWrites, this.leadership, this.persister);
     this.slowDisk = new SlowDisk(options, this.persister, this.leadership);
-    this.overload = new Overload(this.memberId, options, this.peers, this.warnings);
     this.diskCleanup = new DiskCleanup(this.diskSpace, options.store, () => this.now());
     if (options.comparesClocks) this.clocks = new WallClocks(this.memberId, options, this.peers, this.warnings);
   }
@@ -126,8 +127,15 @@ export class MemberReplica extends ServingReplica {
   private leaderTick(now: number): void {
     if (this.differsFromMajority) this.raft.transferLeadership(undefined);
     this.peers.bootstrap(this.raft);
-    this.leadership.clock.speed = this.overload.clockSpeed;
+    this.leadership.tick(this.servingMembers(), this.machine, now);
     if (!this.persister.busy) this.leadership.proposeUpkeep(this.raft, this.machine, now);
+  }
+
+  /** Returns the members that are serving their clients, as far as this leader knows. */
+  private servingMembers(): MemberId[] {
+    const synced = this.raft.followers().flatMap(({ id, isSynced }) => (isSynced ? id : []));
+    const displaces = (id: MemberId) => this.alarms.some(({ kind, member }) => member === id && displacingAlarms.has(kind));
+    return [this.memberId, ...synced].filter((id) => !displaces(id));
   }
 
   private compactOld(now: number): void {
@@ -179,6 +187,7 @@ export class MemberReplica extends ServingReplica {
     this.quota.update(this.members, this.machine);
     this.clocks?.onConnected(this.now());
     this.raft.peerConnected(peer);
+    this.leadership.steady.interrupt(peer);
     this.drains.onConnected(peer);
     this.peerQueries.onConnected(peer);
     this.consistencyCheck.onConnected(peer);

@@ -28,6 +28,7 @@ import { Transfers } from './membership/transfers.js';
 import { type Alarm, Alarms } from './monitor/alarms.js';
 import { DiskSpace } from './monitor/disk-space.js';
 import type { DiskStatus } from './monitor/disk-thresholds.js';
+import { Overload } from './monitor/overload.js';
 import { Quota, type Space } from './monitor/quota.js';
 import { Stages } from './monitor/stages.js';
 import type { ReplicaOptions } from './options.js';
@@ -93,6 +94,7 @@ export abstract class ServingReplica implements Replica {
   /** An error boundary for request callbacks. They run inside the loop, where an exception would stop the member. */
   private readonly callbacks: Boundary;
   protected readonly quota: Quota;
+  protected readonly overload: Overload;
   protected readonly diskSpace: DiskSpace;
   protected readonly consistencyCheck: ConsistencyCheck;
   protected readonly retention: Retention | undefined;
@@ -151,7 +153,8 @@ export abstract class ServingReplica implements Replica {
       { gate, onRejected: (pending, rejection) => this.onRejected(pending, rejection) },
     );
     this.reads = Reads.forIncarnation(options.incarnation);
-    this.leadership = new Leadership(this.electionMs, bounds.inflightBytes, wall, this.stages);
+    this.overload = new Overload(identity.memberId, options, this.peers, this.warnings);
+    this.leadership = new Leadership(this.electionMs, bounds.inflightBytes, wall, this.overload, this.stages);
     this.transfers = new Transfers(this.electionMs);
     this.retention = options.retentionMs === undefined ? undefined : new Retention(options.retentionMs);
     this.sender = new SnapshotSender(store, options.transport, log);

@@ -141,6 +141,8 @@ export function writeLease(out: RecordBuffer, lease: LeaseState): void {
   }
   if (lease.owner !== undefined) out.numberField(7, lease.owner);
   if (lease.creator !== undefined) out.numberField(8, lease.creator);
+  if (lease.via !== undefined) out.numberField(9, lease.via);
+  if (lease.extendedMs !== undefined) out.numberField(10, lease.extendedMs);
 }
 export function writeOrigin(out: RecordBuffer, origin: OriginState): void {
   out.numberField(1, origin.incarnation);
@@ -170,6 +172,8 @@ export function decodeSnapshotRecord(key: Buffer, value: Buffer): SnapshotRecord
         }),
         ...(record.owner > 0 && { owner: record.owner as Principal }),
         ...(record.creator > 0 && { creator: record.creator as Principal }),
+        ...(record.via > 0 && { via: record.via as MemberId }),
+        ...(record.extendedMs > 0 && { extendedMs: record.extendedMs }),
       };
       return { kind: 'lease', id: key.toString('latin1', GENERATION_BYTES + 1) as LeaseId, lease };
     }

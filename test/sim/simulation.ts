@@ -4,6 +4,7 @@ import { present } from '../../src/base/assert.js';
 import { ANONYMOUS, MEMBER, type MemberId } from '../../src/base/ids.js';
 import type { StateMachine } from '../../src/core/machine/state-machine.js';
 import type { Raft } from '../../src/core/raft/raft.js';
+import { reportBacklogs } from './backlogs.js';
 import { BulkSender, drawSenders } from './bulk-sender.js';
 import { Calls } from './calls.js';
 import { CanaryReleases, drawCanaryReleases } from './canary-releases.js';
@@ -267,6 +268,7 @@ export class Simulation {
     this.population = users ? new Population(world, members, swarm.electionTicks * tickMs) : undefined;
     this.faults = new Faults(world, swarm, network, fleet, calls, reshaping !== undefined);
     this.slowDisks = new SlowDisks(world, swarm, fleet, this.faults);
+    if (!users && reportBacklogs(world, fleet, this.faults)) this.alarms.expected.add('overload');
     this.aimed = new TargetedFaults(world, swarm, members, calls, this.history, this.faults);
     new Contest(world, swarm, network, members, calls, this.faults, around.nextTag);
     new LossyLinks(world, network, members, calls, this.faults);

@@ -24,6 +24,14 @@ export interface Run {
   readonly requests: readonly Request[];
 }
 
+/** The leader's notice that a member cannot keep up with new connections, or recently could not. */
+export interface OverloadNotice {
+  /** When a member was last overloaded. */
+  readonly lastAt: ClusterTime;
+  /** The members that are serving their clients, and since when they have done so without interruption. */
+  readonly steady: readonly { readonly member: MemberId; readonly since: ClusterTime }[];
+}
+
 /** A decoded committed entry. A no-op or membership entry has no commands and repeats the previous entry's clock. */
 export interface Batch {
   readonly index: Index;
@@ -36,6 +44,7 @@ export interface Batch {
    */
   readonly wallMs: number;
   readonly runs: readonly Run[];
+  readonly overload?: OverloadNotice | undefined;
   /** Raises the cluster's feature level from this entry on. A lower level is ignored. */
   readonly level?: number;
   readonly timeline?: TimelineStart | undefined;

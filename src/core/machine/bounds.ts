@@ -52,6 +52,11 @@ export const boundsAt: BoundsAt = () => first;
 export const OVERRIDE_RETENTION_MS = 86_400_000;
 /** How many superseded registrations an instance remembers. An older registration can take the instance over again. */
 export const MAX_FORMER_LEASES = 16;
+/**
+ * A lease whose owner may be waiting at an overloaded member outlasts the overload by its TTL, or by `reconnectMs` if
+ * that is less. Between two renewals, it is extended by at most `maxTtls` times its TTL, and by at most `maxMs`.
+ */
+export const LEASE_EXTENSION = { reconnectMs: 30_000, maxTtls: 9, maxMs: 300_000 } as const;
 /** How many registrations can share an instance, besides the one whose lease it is attached to. */
 export const MAX_SHARERS = 255;
 

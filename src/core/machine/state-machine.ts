@@ -331,7 +331,7 @@ export class StateMachine {
     this.bulk.begin(batch.index, parts.clock);
     const outcomes: { sequence: number; outcome: Outcome }[] = [];
     for (const run of batch.runs) this.applyRun(run, own(run.member, run.incarnation) ? outcomes : undefined);
-    expire(parts);
+    expire(parts, batch);
     continueHealthResets(parts);
     this.discovery.continueSweep();
     const znodeEvents = parts.znodes.endBatch(parts.bounds.expiriesPerEntry);
@@ -351,6 +351,7 @@ export class StateMachine {
 
   private applyRun(run: Run, outcomes: { sequence: number; outcome: Outcome }[] | undefined): void {
     const { requests } = run;
+    this.parts.leases.via = this.level >= since.leaseExtension ? run.member : undefined;
     for (let i = this.origins.accept(run); i < requests.length; i++) {
       const request = requests[i];
       if (request === undefined) continue;

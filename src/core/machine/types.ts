@@ -256,6 +256,10 @@ export interface LeaseState {
   readonly owner?: Principal;
   /** The id of the user who created a client lease, or MEMBER. It affects quotas, but not permissions. */
   readonly creator?: Principal;
+  /** The member through which a client's lease was last granted or renewed. */
+  readonly via?: MemberId;
+  /** How far overloads have moved the deadline since then (leases/extension.ts). */
+  readonly extendedMs?: number;
 }
 /** The extra state of a lease that backs a ZooKeeper session. */
 export interface SessionState {

@@ -3,9 +3,9 @@
  */
 import { asBuffer } from '../../base/bytes.js';
 import type { ClusterTime, MemberId, Principal } from '../../base/ids.js';
-import type { Batch, Request, Run } from '../../core/machine/batch.js';
+import type { Batch, OverloadNotice, Request, Run } from '../../core/machine/batch.js';
 import type { Entry } from '../../core/raft/types.js';
-import { Batch as BatchMessage, Level } from '../../wire/proto/gen/internal.js';
+import { Batch as BatchMessage, Level, OverloadNotice as NoticeMessage } from '../../wire/proto/gen/internal.js';
 import { Reader, reading } from '../../wire/proto/reader.js';
 import { fieldSize, sectionSize } from '../../wire/proto/varint.js';
 import { BYTES, FIXED64, WireWriter } from '../../wire/proto/wire-writer.js';
@@ -23,14 +23,15 @@ export interface EncodedRun {
 }
 
 /** Protobuf field numbers of Batch and Run. */
-const field = { clock: 1, run: 2, wall: 3 } as const;
+const field = { clock: 1, run: 2, wall: 3, overload: 4 } as const;
 const runField = { member: 1, incarnation: 2, firstSequence: 3, command: 4 } as const;
 const fixed64Bytes = 9;
 
 /** Encodes a Batch message by hand, because it has many commands that only need to be copied. */
-export function encodeBatch(clock: ClusterTime, wallMs: number, runs: readonly EncodedRun[]): Uint8Array {
+export function encodeBatch(clock: ClusterTime, wallMs: number, runs: readonly EncodedRun[], overload?: OverloadNotice): Uint8Array {
   const lengths = runs.map(runLength);
-  let total = 2 * fixed64Bytes;
+  const notice = overload && NoticeMessage.encode({ lastAt: overload.lastAt, steady: [...overload.steady] });
+  let total = 2 * fixed64Bytes + (notice ? sectionSize(notice.length) : 0);
   for (const length of lengths) total += sectionSize(length);
   const writer = new WireWriter(total);
   writer.fixed64Field(field.clock, clock);
@@ -39,6 +40,10 @@ export function encodeBatch(clock: ClusterTime, wallMs: number, runs: readonly E
     writeRun(writer, run);
   }
   writer.fixed64Field(field.wall, wallMs);
+  if (notice) {
+    writer.section(field.overload, notice.length);
+    writer.bytes(notice);
+  }
   return writer.written;
 }
 
@@ -74,15 +79,27 @@ export function decodeBatch(entry: Entry): Batch {
     const runs: Run[] = [];
     let clock = 0;
     let wallMs = 0;
+    let overload: OverloadNotice | undefined;
     while (reader.pos < reader.len) {
       const tag = reader.uint32();
       if (tag === clockTag) clock = reader.fixed64();
       else if (tag === wallTag) wallMs = reader.fixed64();
       else if (tag === runTag) runs.push(readRun(reader, bytes));
+      else if (tag === overloadTag) overload = readNotice(reader, bytes);
       else reader.skipType(tag & 7);
     }
-    return { index, term, clock: clock as ClusterTime, wallMs, runs };
+    return { index, term, clock: clock as ClusterTime, wallMs, runs, overload };
   });
+}
+
+function readNotice(reader: Reader, bytes: Buffer): OverloadNotice {
+  const end = reader.enter();
+  const { lastAt, steady } = NoticeMessage.decode(bytes.subarray(reader.pos, end));
+  reader.pos = end;
+  return {
+    lastAt: lastAt as ClusterTime,
+    steady: steady.map(({ member, since }) => ({ member: member as MemberId, since: since as ClusterTime })),
+  };
 }
 
 function readRun(reader: Reader, bytes: Buffer): Run {
@@ -139,6 +156,7 @@ const fingerprintTag = FINGERPRINT << 3;
 const clockTag = (field.clock << 3) | FIXED64;
 const runTag = (field.run << 3) | BYTES;
 const wallTag = (field.wall << 3) | FIXED64;
+const overloadTag = (field.overload << 3) | BYTES;
 const memberTag = runField.member << 3;
 const incarnationTag = runField.incarnation << 3;
 const sequenceTag = runField.firstSequence << 3;

@@ -1,15 +1,13 @@
 /**
  * Tracks which members cannot keep up with new connections, and raises the `overload` alarm.
  *
- * Keep-alives of reconnecting clients then wait in a listen backlog, where no member sees them. The leader slows cluster
- * time meanwhile, so that their leases do not expire. Older versions skip these messages, so they need no feature level.
+ * Keep-alives of reconnecting clients then wait in a listen backlog, where no member sees them. The leader has their
+ * leases extended (core/machine/leases/extension.ts). Older versions skip these messages, so they need no feature level.
  */
 import type { MemberId } from '../../base/ids.js';
 import type { Transport } from '../transport/transport.js';
 import type { Alarm, Alarms } from './alarms.js';
 
-/** Cluster time never stops, so dead instances are removed even if the overload lasts. */
-const slowClockSpeed = 0.1;
 const reportEveryMs = 250;
 /**
  * An overload counts for as long again as it lasted, within these bounds. Connection attempts that found the backlog
@@ -32,6 +30,7 @@ interface OverloadOptions {
 export class Overload {
   private readonly episodes = new Map<MemberId, Episode>();
   private reportedAt = Number.NEGATIVE_INFINITY;
+  private endedAt = Number.NEGATIVE_INFINITY;
 
   constructor(
     private readonly self: MemberId,
@@ -40,9 +39,9 @@ export class Overload {
     private readonly alarms: Pick<Alarms, 'set'>,
   ) {}
 
-  /** The speed of cluster time, relative to real time. */
-  get clockSpeed(): number {
-    return this.episodes.size > 0 ? slowClockSpeed : 1;
+  /** Returns the time since a member was last overloaded: 0 while one is, and Infinity if none ever was. */
+  calmMs(now: number): number {
+    return this.episodes.size > 0 ? 0 : now - this.endedAt;
   }
 
   /** Tells all members that this one is overloaded. Call it repeatedly while that lasts. */
@@ -67,7 +66,7 @@ export class Overload {
       episode.endsAt = now + Math.min(Math.max(now - episode.startedAt, linger.minMs), linger.maxMs);
       return;
     }
-    const message = `${name} cannot keep up with new connections, so leases last up to ${1 / slowClockSpeed} times as long: if this persists, add CPU capacity or read replicas`;
+    const message = `${name} cannot keep up with new connections, so the leases of clients that may be waiting for it last up to 10 times as long: if this persists, add CPU capacity or read replicas`;
     const alarm = { kind: 'overload', member, since: scheduler.wall(), message } as const;
     this.episodes.set(member, { startedAt: now, endsAt: now + linger.minMs, alarm });
     this.updateAlarms();
@@ -77,6 +76,7 @@ export class Overload {
     for (const [member, { endsAt }] of this.episodes) {
       if (now < endsAt) continue;
       this.episodes.delete(member);
+      this.endedAt = endsAt;
       this.updateAlarms();
     }
   }

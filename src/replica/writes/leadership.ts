@@ -1,12 +1,20 @@
 /** The leader's write path: appends commands to the log, timestamped with the cluster clock. */
-import type { ClusterTime, Index, MemberId } from '../../base/ids.js';
+import { type ClusterTime, clusterTime, type Index, type MemberId } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import type { OverloadNotice } from '../../core/machine/batch.js';
+import { LEASE_EXTENSION } from '../../core/machine/bounds.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { OriginState } from '../../core/machine/types.js';
 import type { Raft } from '../../core/raft/raft.js';
 import { type EncodedRun, encodeBatch, inspectBatch } from '../codec/batch-codec.js';
+import type { Overload } from '../monitor/overload.js';
 import type { Stages } from '../monitor/stages.js';
 import { ClusterClock } from './cluster-clock.js';
 import { Intake } from './intake.js';
+import { SteadyMembers } from './steady-members.js';
+
+/** Cluster time never stops, so dead instances are removed even if an overload lasts. */
+const slowClockSpeed = 0.1;
 
 interface Proposed {
   /** Index of the last entry. */
@@ -16,7 +24,8 @@ interface Proposed {
 
 export class Leadership {
   private readonly intake = new Intake();
-  readonly clock: ClusterClock;
+  private readonly clock: ClusterClock;
+  readonly steady = new SteadyMembers();
   /** Encoded entries that Raft has not accepted yet, because a leadership transfer is in progress. */
   private unproposed: Uint8Array[] = [];
   private lastProposalAt = 0;
@@ -34,6 +43,7 @@ export class Leadership {
     private readonly electionMs: number,
     private readonly maxUnappliedBytes: number,
     private readonly wall: () => number,
+    private readonly overload: Pick<Overload, 'calmMs'>,
     private readonly stages?: Stages,
   ) {
     this.clock = new ClusterClock(electionMs);
@@ -60,9 +70,18 @@ export class Leadership {
   end(): void {
     this.stages?.onDeposed();
     this.intake.reset();
+    this.steady.reset();
     this.unproposed = [];
     this.unapplied = [];
     this.unappliedBytes = 0;
+  }
+
+  /** @param serving the members that are serving their clients */
+  tick(serving: readonly MemberId[], machine: StateMachine, now: number): void {
+    // At older feature levels, slowing the clock for all leases is the only way to extend any.
+    const isSlowed = machine.level < since.leaseExtension && this.overload.calmMs(now) === 0;
+    this.clock.speed = isSlowed ? slowClockSpeed : 1;
+    this.steady.update(serving, this.clock.peek(now, machine.clock));
   }
 
   /**
@@ -129,6 +148,13 @@ export class Leadership {
   }
 
   private encode(runs: readonly EncodedRun[], machine: StateMachine, now: number): Uint8Array {
-    return encodeBatch(this.clock.stamp(now, machine.clock), Math.floor(this.wall()), runs);
+    const stamp = this.clock.stamp(now, machine.clock);
+    return encodeBatch(stamp, Math.floor(this.wall()), runs, this.overloadNotice(machine, stamp, now));
+  }
+
+  private overloadNotice({ level }: StateMachine, stamp: ClusterTime, now: number): OverloadNotice | undefined {
+    const calmMs = this.overload.calmMs(now);
+    if (calmMs >= LEASE_EXTENSION.reconnectMs || level < since.leaseExtension) return undefined;
+    return { lastAt: clusterTime(Math.max(0, stamp - Math.floor(calmMs))), steady: this.steady.list };
   }
 }

@@ -22,31 +22,32 @@ function setUp() {
       now += 50;
     }
   };
-  return { overload, alarms, sent, run };
+  return { overload, alarms, sent, run, calmMs: () => overload.calmMs(now) };
 }
 
 test.each([
   { lastsMs: 100, lingersMs: 2_000 },
   { lastsMs: 10_000, lingersMs: 10_000 },
   { lastsMs: 100_000, lingersMs: 30_000 },
-])('slows the clock for $lingersMs ms after an overload of $lastsMs ms', ({ lastsMs, lingersMs }) => {
-  const { overload, alarms, run } = setUp();
+])('keeps the alarm for $lingersMs ms after an overload of $lastsMs ms', ({ lastsMs, lingersMs }) => {
+  const { overload, alarms, run, calmMs } = setUp();
   run(lastsMs, () => overload.onReport(other));
   run(lingersMs - 200);
-  expect([overload.clockSpeed, alarms.list]).toMatchObject([0.1, [{ kind: 'overload', member: other }]]);
+  expect([calmMs(), alarms.list]).toMatchObject([0, [{ kind: 'overload', member: other }]]);
   run(200);
-  expect([overload.clockSpeed, alarms.list]).toEqual([1, []]);
+  expect(alarms.list).toEqual([]);
+  expect(calmMs()).toBeGreaterThan(0);
 });
 
 test('reports its own overload to the others four times a second', () => {
-  const { overload, sent, run } = setUp();
+  const { overload, sent, run, calmMs } = setUp();
   run(1_000, () => overload.report());
   expect(sent).toEqual([other, other, other, other]);
-  expect(overload.clockSpeed).toBe(0.1);
+  expect(calmMs()).toBe(0);
 });
 
 test('ignores a report from a former member', () => {
-  const { overload } = setUp();
+  const { overload, calmMs } = setUp();
   overload.onReport(stranger);
-  expect(overload.clockSpeed).toBe(1);
+  expect(calmMs()).toBe(Number.POSITIVE_INFINITY);
 });

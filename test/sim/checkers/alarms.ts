@@ -1,14 +1,18 @@
 /** Checks that members with identical data never raise an alarm, and that the consistency check does run. */
 import type { Index } from '../../../src/base/ids.js';
+import type { AlarmKind } from '../../../src/replica/monitor/alarms.js';
 import type { SimMember } from '../members.js';
 import type { World } from '../world.js';
 
 export class Alarms {
+  /** The kinds of alarm whose causes this seed simulates. */
+  readonly expected = new Set<AlarmKind>();
+
   constructor(private readonly world: World) {}
 
-  /** Real divergence is caught earlier by the chain hash (see states.ts), so any alarm is false. */
+  /** Real divergence is caught earlier by the chain hash (see states.ts), so any other alarm is false. */
   onStep({ id, replica }: SimMember): void {
-    const [alarm] = replica?.alarms ?? [];
+    const alarm = replica?.alarms.find(({ kind }) => !this.expected.has(kind));
     if (alarm) this.world.violated('alarms', `member ${id} raised a false alarm: ${alarm.message}`);
   }
 

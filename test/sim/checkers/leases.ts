@@ -1,6 +1,6 @@
 /**
- * Checks that a lease expires with the first entry stamped at or after its deadline and never earlier, and that the
- * cluster clock does not outrun real time.
+ * Checks that a lease expires with the first entry stamped at or after its deadline and never earlier, that only an
+ * overload extends it, and that the cluster clock does not outrun real time.
  */
 
 import { type Key, type LeaseId, NO_LEASE } from '../../../src/base/ids.js';
@@ -59,7 +59,8 @@ export class Leases {
     this.clock = clock;
     for (const write of writes) {
       if (write.kind !== 'lease') continue;
-      if (write.lease) this.onWritten(write.id, write.lease, clock);
+      if (write.lease?.extendedMs) this.onExtended(write.id, write.lease, batch);
+      else if (write.lease) this.onWritten(write.id, write.lease, clock);
       else this.onEnded(write.id, batch, clock);
     }
     for (const [key, lease] of this.attached)
@@ -117,6 +118,15 @@ export class Leases {
     if (ofMachine && before !== undefined && !shortened && ttlMs !== OVERRIDE_RETENTION_MS)
       this.world.violated('leases', `lease ${id} is internal to the state machine, but was renewed`);
     this.known.set(id, { ttlMs, deadline, renewedAt: clock, ofMachine });
+  }
+
+  private onExtended(id: LeaseId, { ttlMs, deadline, via }: LeaseState, { overload }: Batch): void {
+    const known = this.known.get(id);
+    if (known?.deadline === deadline) return;
+    const isSteady = overload?.steady.some(({ member, since }) => member === via && since < (known?.renewedAt ?? 0));
+    if (!known || !overload || isSteady || known.ofMachine || deadline > known.renewedAt + 10 * ttlMs)
+      this.world.violated('leases', `lease ${id} of ${ttlMs} ms was wrongly extended until ${deadline}`);
+    else this.known.set(id, { ...known, deadline });
   }
 
   private onEnded(id: LeaseId, batch: Batch, clock: number): void {

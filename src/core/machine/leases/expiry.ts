@@ -13,6 +13,7 @@ import { parseObject } from '../../../base/json-object.js';
 import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import { REGISTRY_ROOT, SELF_PRESERVATION_ROOT, selfPreservationKey, serviceOf } from '../../model/registry-keys.js';
+import type { Batch } from '../batch.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
@@ -21,6 +22,7 @@ import { wouldTrigger } from '../registry/service-settings.js';
 import type { ServiceState } from '../registry/services.js';
 import { handOverInstances } from '../registry/sharing.js';
 import { deleteLeased, renewIfListed } from '../registry/status-overrides.js';
+import { extendedDeadline } from './extension.js';
 import { grant } from './grant.js';
 import type { Lease } from './leases.js';
 
@@ -30,8 +32,13 @@ type Fate = 'forgotten' | 'remembered' | 'suspect';
  * Expires overdue leases, earliest deadline first, each in its own revision. Also continues relisting suspect instances
  * where the previous log entry stopped. The work per log entry is bounded.
  */
-export function expire(parts: Parts): void {
+export function expire(parts: Parts, batch: Batch): void {
   const { services, leases, clock, bounds } = parts;
+  const extendsLeases = parts.level >= since.leaseExtension;
+  const overload = extendsLeases ? batch.overload : undefined;
+  // An entry without a timestamp, such as a new leader's first, cannot carry an overload notice. Leases that earlier
+  // entries left overdue wait for the next batch.
+  const mayExpire = !extendsLeases || batch.clock > 0;
   const run = new Expiry(parts);
   let left = bounds.expiriesPerEntry;
   while (left > 0) {
@@ -42,8 +49,12 @@ export function expire(parts: Parts): void {
       continue;
     }
     const lease = leases.next;
-    if (lease === undefined || lease.deadline > clock) break;
-    left -= lease.ofMachine ? run.expireInternalLease(lease, left) : run.expireClientLease(lease);
+    if (lease === undefined || lease.deadline > clock || !mayExpire) break;
+    const extended = overload && extendedDeadline(lease, overload, clock);
+    if (extended !== undefined) {
+      leases.extend(lease, extended);
+      left--;
+    } else left -= lease.ofMachine ? run.expireInternalLease(lease, left) : run.expireClientLease(lease);
   }
   services.endBatch(clock);
 }

@@ -1,6 +1,6 @@
 /** The table of leases and the keys attached to them. */
 import { assert } from '../../../base/assert.js';
-import { ANONYMOUS, type ClusterTime, clusterTime, type Key, type LeaseId, type Principal } from '../../../base/ids.js';
+import { ANONYMOUS, type ClusterTime, clusterTime, type Key, type LeaseId, type MemberId, type Principal } from '../../../base/ids.js';
 import { sessionRoot } from '../../model/consul-keys.js';
 import { isZnode } from '../../model/znode-path.js';
 import { type LeasedKeys, onKeyLeased } from '../auth/leased-keys.js';
@@ -16,6 +16,8 @@ export interface Lease extends Timed, LeasedKeys {
   owner?: Principal;
   /** See LeaseState. */
   creator?: Principal;
+  via: MemberId | undefined;
+  extendedMs: number;
   /** The number of attached Consul session records. */
   consulSessions?: number;
   readonly ofRegistration: boolean;
@@ -41,6 +43,8 @@ export class LeaseTable {
   private readonly counts = new Map<Principal, LeaseCount>();
   /** The number of keys attached to any lease. */
   keys = 0;
+  /** The member that sent the command being applied. Undefined at feature levels that do not record it. */
+  via: MemberId | undefined;
 
   constructor(private readonly journal: Journal) {}
 
@@ -102,12 +106,23 @@ export class LeaseTable {
       ofMachine,
       ...(creator !== undefined && { creator }),
     });
+    if (!ofMachine) lease.via = this.via;
     this.record(lease);
     return lease;
   }
 
   renew(lease: Lease, now: ClusterTime): void {
     lease.deadline = clusterTime(now + lease.ttlMs);
+    lease.extendedMs = 0;
+    if (!lease.ofMachine) lease.via = this.via;
+    this.deadlines.moved(lease);
+    this.record(lease);
+  }
+
+  /** Moves a lease's deadline to a later time, without counting as a renewal. */
+  extend(lease: Lease, deadline: ClusterTime): void {
+    lease.extendedMs += deadline - lease.deadline;
+    lease.deadline = deadline;
     this.deadlines.moved(lease);
     this.record(lease);
   }
@@ -158,8 +173,8 @@ export class LeaseTable {
 
   /** Restores a lease from a snapshot. */
   load(id: LeaseId, state: LeaseState): Lease {
-    const { ttlMs, deadline, ofRegistration, ofMachine } = state;
-    const lease: Lease = { id, ttlMs, deadline, ofRegistration, ofMachine, slot: 0, keys: new Set() };
+    const { ttlMs, deadline, ofRegistration, ofMachine, via, extendedMs = 0 } = state;
+    const lease: Lease = { id, ttlMs, deadline, ofRegistration, ofMachine, via, extendedMs, slot: 0, keys: new Set() };
     if (state.session) lease.session = state.session;
     if (state.owner !== undefined) lease.owner = state.owner;
     if (state.creator !== undefined) lease.creator = state.creator;
@@ -185,7 +200,7 @@ export class LeaseTable {
   }
 
   private record(lease: Lease): void {
-    const { ttlMs, deadline, ofRegistration, ofMachine, session, owner, creator } = lease;
+    const { ttlMs, deadline, ofRegistration, ofMachine, session, owner, creator, via, extendedMs } = lease;
     const state = {
       ttlMs,
       deadline,
@@ -193,6 +208,8 @@ export class LeaseTable {
       ofMachine,
       ...(owner !== undefined && { owner }),
       ...(creator !== undefined && { creator }),
+      ...(via !== undefined && { via }),
+      ...(extendedMs > 0 && { extendedMs }),
     };
     this.journal.write({ kind: 'lease', id: lease.id, lease: session ? { ...state, session } : state });
   }
