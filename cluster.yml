@@ -65,17 +65,20 @@ insecure: false
 #   names: "{member}.quorate.example.com"
 
 # Memory quota for each member's data: keys and their old versions, leases and instances. Values are on disk and do not
-# count. The smallest quota of any member applies to the cluster. At the quota, writes that add data are rejected until
-# something is deleted. `auto` derives the quota from the V8 heap limit. Default: auto
+# count. The smallest quota that the quorum needs applies to the cluster, and members with less step aside. At the
+# quota, writes that add data are rejected until something is deleted. `auto` derives the quota from the V8 heap limit.
+# Default: auto
 quota: auto
 
 # Thresholds for the free space on each member's disk (docs/operations/tuning.md). Version 0.2.0 rejects this section,
 # so leave it commented out for as long as you may need to downgrade.
 # disk:
-#   # Below this, the `diskfull` alarm is raised and the cluster rejects writes that add data. `off` accepts writes until
-#   # the member stops. Default: auto (an eighth of the disk, from 96MiB to 256MiB, and at most half of it)
+#   # Below this, the `diskfull` alarm is raised and the member steps aside. If the quorum needs it, the cluster rejects
+#   # writes that add data instead. `off` accepts writes until the member stops.
+#   # Default: auto (an eighth of the disk, from 96MiB to 256MiB, and at most half of it)
 #   reserve: auto
-#   # Below this, the `disk` alarm is raised and old revisions are compacted early. `off` waits for the reserve.
+#   # Below this, the `disk` alarm is raised and, if the quorum needs the member, old revisions are compacted early.
+#   # `off` waits for the reserve.
 #   # Default: auto (1GiB, or less on a disk under 3GiB)
 #   warning: auto
 

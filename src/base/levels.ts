@@ -139,6 +139,8 @@ export const since = {
   timelines: 17,
   /** An overloaded member extends only the leases whose owners may be waiting at it, instead of slowing cluster time. */
   leaseExtension: 17,
+  /** A member that lacks disk space or memory steps aside if the quorum can do without it, instead of limiting writes. */
+  stepAside: 17,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -18,6 +18,8 @@ export interface MemberView {
   readonly status: MemberStatus | undefined;
   readonly learner?: boolean;
   readonly readReplica?: boolean | undefined;
+  /** True if the other members report that it has stepped aside. It then accepts no gRPC connections. */
+  readonly steppedAside?: boolean;
   /** Why the status request failed, if it did. */
   readonly failure?: string;
   /** A lower bound on the member's clock skew relative to this host. Negative if its clock is behind. */
@@ -42,6 +44,8 @@ export async function memberViews(servers: Servers, timeoutMs: number, hash: boo
   const remaining = started.map(({ clientAddress }) => clientAddress).filter((address) => !endpoints.includes(address));
   const others = await queryMembers({ ...servers, endpoints: remaining }, timeoutMs, hash);
   const views = new Map([...asked, ...others].map((view) => [view.address, view]));
+  const alarms = [...views.values()].flatMap(({ status }) => status?.alarms ?? []);
+  const isAside = (name: string) => alarms.some(({ kind, member }) => kind === 'aside' && member === name);
   const named = started.map(({ name, learner, readReplica, clientAddress: address }) => ({
     status: undefined,
     ...views.get(address),
@@ -49,6 +53,7 @@ export async function memberViews(servers: Servers, timeoutMs: number, hash: boo
     name,
     learner,
     readReplica,
+    ...(isAside(name) && !views.get(address)?.status && { steppedAside: true }),
   }));
   // An endpoint may be an alias of a member's address, or may not belong to any member.
   const seen = new Set(named.flatMap(({ status }) => status?.memberId ?? []));

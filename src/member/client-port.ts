@@ -4,6 +4,7 @@ import type { Component } from '../base/components.js';
 import type { Connections, Slot } from '../net/connections/connections.js';
 import type { GrpcServer } from '../net/grpc/server.js';
 import type { PortSecurity } from '../net/tls/port-security.js';
+import { steppedAsideError } from '../replica/serving.js';
 import { type Calls, stoppingError } from '../server/call/calls.js';
 import { clientGrpcServer } from '../server/grpc/client-server.js';
 import { HttpServer } from '../server/http/http-server.js';
@@ -52,7 +53,9 @@ export class ClientPort implements Component {
     this.listener = new Listener(address, connections, (accepted, slot) => {
       calls.admission.onConnection();
       security.accept(accepted, (socket, protocol) => {
-        if (protocol === 'http2')
+        // gRPC clients that balance over all members, such as etcd's, avoid only those that they cannot connect to.
+        if (protocol === 'http2' && calls.replica.hasSteppedAside()) socket.destroy();
+        else if (protocol === 'http2')
           this.grpc.accept(
             socket,
             (connection) => slot.activate(connection),
@@ -72,8 +75,14 @@ export class ClientPort implements Component {
   /** @throws FatalError PORT if an address is in use or does not belong to this host */
   async start(): Promise<void> {
     this.calls.start();
+    this.calls.replica.stepAsideListeners.add(this.sendClientsAway);
     for (const port of this.ports) await port.open();
   }
+
+  private readonly sendClientsAway = (): void => {
+    this.grpc.drainOpen();
+    this.calls.stopStreams(steppedAsideError());
+  };
 
   /**
    * Drains and closes the client ports. New requests and open streams fail with MEMBER_STOPPING immediately, and

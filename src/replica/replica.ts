@@ -14,13 +14,13 @@ import { SlowDisk } from './monitor/slow-disk.js';
 import { WallClocks } from './monitor/wall-clocks.js';
 import type { ReplicaOptions } from './options.js';
 import { createRaft } from './raft-setup.js';
-import { ServingReplica, stoppingError } from './serving.js';
+import { ServingReplica, steppedAsideError, stoppingError } from './serving.js';
 import { loadMachine } from './snapshots/installer.js';
-import type { IncomingSnapshot, PeerMessage, PeerStatus } from './transport/transport.js';
+import type { DiskMessage, IncomingSnapshot, PeerMessage, PeerStatus } from './transport/transport.js';
 import { Forwarding } from './writes/forwarding.js';
 
 /** The clients of a member with one of these alarms move to other members. */
-const displacingAlarms: ReadonlySet<AlarmKind> = new Set(['overload', 'corrupt']);
+const displacingAlarms: ReadonlySet<AlarmKind> = new Set(['overload', 'corrupt', 'aside']);
 
 export class MemberReplica extends ServingReplica {
   private readonly forwarding: Forwarding;
@@ -38,7 +38,7 @@ export class MemberReplica extends ServingReplica {
     super(options, machine);
     this.forwarding = new Forwarding(options, this.pendingWrites, this.leadership, this.persister);
     this.slowDisk = new SlowDisk(options, this.persister, this.leadership);
-    this.diskCleanup = new DiskCleanup(this.diskSpace, options.store, () => this.now());
+    this.diskCleanup = new DiskCleanup(this.diskSpace, this.reports, options.store, () => this.now());
     if (options.comparesClocks) this.clocks = new WallClocks(this.memberId, options, this.peers, this.warnings);
   }
 
@@ -96,7 +96,9 @@ export class MemberReplica extends ServingReplica {
 
   private onTick(): void {
     const now = this.now();
-    this.raft.tick();
+    this.reports.tick();
+    this.updatePhase(now);
+    if (!this.isPaused) this.raft.tick();
     this.pendingWrites.expire(now);
     this.reads.expire(now);
     this.transfers.expire(now);
@@ -106,15 +108,15 @@ export class MemberReplica extends ServingReplica {
     this.peerQueries.expire(now);
     this.consistencyCheck.tick(this.raftStatus.role === 'leader');
     this.peers.upgrade.run(this.raft, this.machine, now);
-    if (this.raftStatus.recovering) this.recovery.tick(now, this.raft.status());
+    if (this.raftStatus.recovering && !this.isPaused) this.recovery.tick(now, this.raft.status());
     if (!this.transfers.isEmpty && !this.peers.hasConnectedPeer)
       this.transfers.failAll('no other member can be reached');
     if (this.pendingWrites.isOverdue(now, this.electionMs)) this.pendingWrites.resendAll();
     if (this.persister.busy) this.slowDisk.onTick(this.raft, this.raftStatus, this.machine, now);
     this.overload.tick(now);
-    if (this.raftStatus.role === 'leader') this.leaderTick(now);
+    if (this.raftStatus.role === 'leader' && !this.isPaused) this.leaderTick(now);
     this.clocks?.tick(now);
-    this.quota.update(this.members, this.machine);
+    this.quota.update(this.members, this.reports, this.machine);
     this.diskSpace.tick(now);
     this.compactOld(now);
     this.trim();
@@ -124,7 +126,36 @@ export class MemberReplica extends ServingReplica {
     if (busy || this.peers.isBusy) this.schedule();
   }
 
+  /** True while Raft gets no ticks and messages, because this member has stepped aside. */
+  private get isPaused(): boolean {
+    return this.stepAside.phase === 'paused';
+  }
+
+  private updatePhase(now: number): void {
+    const { stepAside, pendingWrites } = this;
+    const before = stepAside.phase;
+    stepAside.tick(this.raftStatus, pendingWrites.waiting + pendingWrites.sequenced === 0, now);
+    if (stepAside.phase === before) return;
+    if (before === 'serving')
+      for (const listener of this.stepAsideListeners) this.callbacks.attempt('stepping aside', listener);
+    if (!this.isPaused) return;
+    this.raft.forgetLeader();
+    pendingWrites.failAll(steppedAsideError());
+    this.reads.failAll(steppedAsideError());
+  }
+
+  /** Transfers leadership to a voter that is not about to step aside too. */
+  private handOver(): void {
+    const { membership, transferTarget } = this.raft.status();
+    const successor = this.raft.followers().find(({ id, isSynced }) => {
+      const condition = this.reports.conditionOf(id);
+      return isSynced && membership.voters.includes(id) && condition?.isActive && !condition.shortage;
+    });
+    if (transferTarget === undefined) this.raft.transferLeadership(successor?.id);
+  }
+
   private leaderTick(now: number): void {
+    if (this.hasSteppedAside()) this.handOver();
     if (this.differsFromMajority) this.raft.transferLeadership(undefined);
     this.peers.bootstrap(this.raft);
     this.leadership.tick(this.servingMembers(), this.machine, now);
@@ -134,7 +165,8 @@ export class MemberReplica extends ServingReplica {
   /** Returns the members that are serving their clients, as far as this leader knows. */
   private servingMembers(): MemberId[] {
     const synced = this.raft.followers().flatMap(({ id, isSynced }) => (isSynced ? id : []));
-    const displaces = (id: MemberId) => this.alarms.some(({ kind, member }) => member === id && displacingAlarms.has(kind));
+    const displaces = (id: MemberId) =>
+      this.alarms.some(({ kind, member }) => member === id && displacingAlarms.has(kind));
     return [this.memberId, ...synced].filter((id) => !displaces(id));
   }
 
@@ -164,8 +196,9 @@ export class MemberReplica extends ServingReplica {
     else if (message.kind === 'contents') this.consistencyCheck.onMessage(message);
     else if (message.kind === 'change') this.peers.onMessage(this.raft, this.machine, message, this.now());
     else if (message.kind === 'clock') this.clocks?.onMessage(message);
-    else if (message.kind === 'disk') this.diskSpace.onMessage(message);
+    else if (message.kind === 'disk') this.onReport(message);
     else if (message.kind === 'overload') this.overload.onReport(message.from);
+    else if (this.isPaused) return;
     else if (message.kind !== 'forward') {
       if (this.raftStatus.recovering) this.recovery.onMessage(message);
       this.raft.step(message);
@@ -176,6 +209,12 @@ export class MemberReplica extends ServingReplica {
     this.schedule();
   }
 
+  private onReport(message: DiskMessage): void {
+    const { disk, phase } = this.reports.onMessage(message);
+    this.diskSpace.record(message.from, disk);
+    if (phase === 'paused') this.raft.peerGone(message.from);
+  }
+
   private onConnected(peer: MemberId, standing: PeerStatus): void {
     if (this.firstContact.onConnected(peer, standing.bootstrapped) && !this.raftStatus.recovering) {
       this.options.log.info({}, 'empty data directory in an existing cluster: catching up before voting');
@@ -184,7 +223,8 @@ export class MemberReplica extends ServingReplica {
     }
     this.recovery.onConnected(peer, standing);
     this.quota.onConnected(peer, standing.quota);
-    this.quota.update(this.members, this.machine);
+    this.quota.update(this.members, this.reports, this.machine);
+    this.reports.send();
     this.clocks?.onConnected(this.now());
     this.raft.peerConnected(peer);
     this.leadership.steady.interrupt(peer);
@@ -199,20 +239,32 @@ export class MemberReplica extends ServingReplica {
   private onDisconnected(peer: MemberId, refused: boolean): void {
     this.drains.onDisconnected(peer, refused);
     this.peerQueries.onDisconnected(peer, refused);
-    if (refused) this.raft.peerGone(peer);
+    if (refused) {
+      this.raft.peerGone(peer);
+      this.reports.onGone(peer);
+    }
     this.schedule();
   }
 
   private onSnapshot(snapshot: IncomingSnapshot): Promise<boolean> {
-    if (this.stopped || this.firstContact.isStranger(snapshot.from)) return Promise.resolve(false);
-    return this.applier.receive(snapshot, () => {
+    if (this.stopped || this.isPaused || this.firstContact.isStranger(snapshot.from)) return Promise.resolve(false);
+    const chunks = this.untilPaused(snapshot.chunks);
+    return this.applier.receive({ ...snapshot, chunks, sha256: () => snapshot.sha256() }, () => {
       let wanted = false;
       this.loop.attempt(() => {
-        wanted = this.raft.snapshotReceived(snapshot.from, snapshot.term, snapshot.meta);
+        wanted = !this.isPaused && this.raft.snapshotReceived(snapshot.from, snapshot.term, snapshot.meta);
       });
       this.schedule();
       return wanted;
     });
+  }
+
+  /** A snapshot can be larger than the space that is left. */
+  private async *untilPaused(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+    for await (const chunk of chunks) {
+      if (this.isPaused) throw steppedAsideError();
+      yield chunk;
+    }
   }
 
   // ---- the loop ----

@@ -28,9 +28,11 @@ import { Transfers } from './membership/transfers.js';
 import { type Alarm, Alarms } from './monitor/alarms.js';
 import { DiskSpace } from './monitor/disk-space.js';
 import type { DiskStatus } from './monitor/disk-thresholds.js';
+import { MemberReports } from './monitor/member-reports.js';
 import { Overload } from './monitor/overload.js';
 import { Quota, type Space } from './monitor/quota.js';
 import { Stages } from './monitor/stages.js';
+import { StepAside } from './monitor/step-aside.js';
 import type { ReplicaOptions } from './options.js';
 import { PeerQueries } from './peer-queries.js';
 import { Persister } from './persister.js';
@@ -92,10 +94,13 @@ export abstract class ServingReplica implements Replica {
   readonly warnings: Alarms;
   readonly faults: Faults;
   /** An error boundary for request callbacks. They run inside the loop, where an exception would stop the member. */
-  private readonly callbacks: Boundary;
+  protected readonly callbacks: Boundary;
   protected readonly quota: Quota;
   protected readonly overload: Overload;
   protected readonly diskSpace: DiskSpace;
+  protected readonly reports: MemberReports;
+  protected readonly stepAside: StepAside;
+  readonly stepAsideListeners = new Set<() => void>();
   protected readonly consistencyCheck: ConsistencyCheck;
   protected readonly retention: Retention | undefined;
   protected readonly quotaCompaction = new QuotaCompaction();
@@ -128,10 +133,25 @@ export abstract class ServingReplica implements Replica {
     const wall = (): number => options.scheduler.wall();
     const { quotaBytes, maxBytes } = options;
     this.quota = new Quota(identity.memberId, { log, wall, maxBytes }, quotaBytes, this.warnings, nameOf);
-    this.diskSpace = new DiskSpace(identity.memberId, options, this.peers, this.warnings, () =>
+    this.reports = new MemberReports(options, {
+      level: () => this.machine.level,
+      membership: () => this.raftStatus.membership,
+      members: () => this.members,
+      ownCondition: () => this.stepAside,
+      ownReport: () => this.stepAside.report,
+    });
+    this.diskSpace = new DiskSpace(identity.memberId, options, this.peers, this.reports, this.warnings, () =>
       largestConsumerText(this.machine, 'disk'),
     );
     const currentMachine = (): StateMachine => this.machine;
+    this.stepAside = new StepAside(options, {
+      reports: this.reports,
+      quota: this.quota,
+      alarms: this.warnings,
+      members: this.peers,
+      disk: () => this.disk,
+      machine: currentMachine,
+    });
     const gate = new QuotaGate(
       this.quota,
       currentMachine,
@@ -184,6 +204,7 @@ export abstract class ServingReplica implements Replica {
       () => this.raft.status(),
       persister,
       (differences) => this.warnings.set('corrupt', corruptAlarms(differences, nameOf)),
+      (id) => this.hasSteppedAside(id),
     );
     this.applier = new Applier(options, machine, {
       persister,
@@ -308,7 +329,7 @@ export abstract class ServingReplica implements Replica {
   }
 
   get isBehind(): boolean {
-    return this.recovery.isBehind(this.raftStatus, this.machine.appliedIndex);
+    return this.hasSteppedAside() || this.recovery.isBehind(this.raftStatus, this.machine.appliedIndex);
   }
 
   readBarrier(deadlineMs: number, callback: ReadCallback): Waiting {
@@ -351,6 +372,10 @@ export abstract class ServingReplica implements Replica {
 
   get differsFromMajority(): boolean {
     return this.consistencyCheck.differsFromMajority;
+  }
+
+  hasSteppedAside(member = this.memberId): boolean {
+    return (this.reports.conditionOf(member)?.phase ?? 'serving') !== 'serving';
   }
 
   get space(): Space {
@@ -403,6 +428,14 @@ export abstract class ServingReplica implements Replica {
   diskBytes(): Promise<number> {
     return this.options.store.diskBytes();
   }
+}
+
+/** Clients of every version fail over on MEMBER_STOPPING. */
+export function steppedAsideError(): QuorateError {
+  return new QuorateError(
+    'MEMBER_STOPPING',
+    'this member has stepped aside for lack of disk space or memory; use another member',
+  );
 }
 
 export function stoppingError(): QuorateError {

@@ -165,8 +165,8 @@ export interface Replica {
   readonly permissionListeners: Set<() => void>;
   readonly znodeListeners: Set<ZnodeListener>;
   /**
-   * True while this member is recovering from data loss. Its state may be older than what it served before, so every
-   * read must go through readBarrier().
+   * True while this member is recovering from data loss, or has stepped aside. Its state may be far out of date, so
+   * every read must go through readBarrier().
    */
   readonly isBehind: boolean;
   /**
@@ -192,7 +192,7 @@ export interface Replica {
    * whose reads are local calls this before it acknowledges a write, at the cost of one system call per follower.
    */
   announceCommit(): void;
-  /** True if the memory quota is exhausted or a member's disk is almost full, so new records are rejected. */
+  /** True if the memory quota is exhausted or a disk that the quorum needs is almost full, so new records are rejected. */
   readonly isFull: boolean;
   /** Like submit(), for an encoded bulk command (bulk-codec.ts). The outcome reports rejections per operation. */
   submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): Waiting;
@@ -230,6 +230,10 @@ export interface Replica {
   readonly disk?: DiskStatus | undefined;
   /** True if this member's data has diverged from the majority, so its responses could be wrong. */
   readonly differsFromMajority: boolean;
+  /** Returns true while a member, by default this one, is out of service for lack of disk space or memory. */
+  hasSteppedAside(member?: MemberId): boolean;
+  /** Called when this member steps aside. */
+  readonly stepAsideListeners: Set<() => void>;
   load(): ReplicaLoad;
   /** Transfers leadership. Can be called on any member. Rejects with TRANSFER_FAILED or MEMBER_NOT_FOUND. */
   transferLeadership(to: MemberId | undefined): Promise<MemberId>;

@@ -1,4 +1,4 @@
-/** A cluster in which one follower has a small file system, while the writes arrive at the other follower. */
+/** A cluster in which some members have a small file system. The writes arrive at n2. */
 import { execFile } from 'node:child_process';
 import { mkdir, rm, statfs, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -10,6 +10,7 @@ import { instance, Rest } from '../protocols/eureka/rest.js';
 import { Client as ZooKeeper } from '../protocols/zookeeper/client.js';
 import { ApiClient, type WireError } from '../server/api-client.js';
 import { TestCluster } from '../support/cluster.js';
+import { quorate } from '../support/command.js';
 import { until } from '../support/until.js';
 
 const run = promisify(execFile);
@@ -21,27 +22,47 @@ const fillMs = 300_000;
 
 let cluster: TestCluster;
 let client: ApiClient;
+/** The members with a small file system, and the first one's data directory. */
+let small: readonly string[];
 let disk: string;
 
 afterEach(async () => {
-  const isRunning = cluster.isRunning('n3');
-  const output = cluster.output('n3');
+  const exited = small.filter((name) => !cluster.isRunning(name)).map((name) => cluster.output(name));
   client.close();
-  await cluster.kill('n3');
-  await run('umount', [disk]);
+  for (const name of small) {
+    await cluster.kill(name);
+    await run('umount', [cluster.dataDirectory(name)]);
+  }
   await cluster.stop();
-  expect(isRunning, output).toBe(true);
+  expect(exited).toEqual([]);
 });
 
-async function start(sizeMiB: number, settings = ''): Promise<void> {
+async function start(sizeMiB: number, settings = '', names: readonly [string, ...string[]] = ['n3']): Promise<void> {
+  small = names;
   cluster = await TestCluster.prepare({ timers: 'patient', settings });
-  disk = cluster.dataDirectory('n3');
-  await mkdir(disk, { recursive: true });
-  await run('mount', ['-t', 'tmpfs', '-o', `size=${sizeMiB}m,mode=0700`, 'none', disk]);
+  disk = cluster.dataDirectory(names[0]);
+  for (const directory of names.map((name) => cluster.dataDirectory(name))) {
+    await mkdir(directory, { recursive: true });
+    await run('mount', ['-t', 'tmpfs', '-o', `size=${sizeMiB}m,mode=0700`, 'none', directory]);
+  }
   for (const { name } of cluster.members) cluster.boot(name);
   await cluster.leader();
   await cluster.client().cluster.transferLeadership('n1');
   client = new ApiClient(Number(cluster.member('n2').client.split(':')[1]));
+}
+
+/** Starts a cluster whose quorum needs the small disk, because another voter is down. */
+async function startDegraded(sizeMiB: number, settings = ''): Promise<void> {
+  await start(sizeMiB, settings);
+  await cluster.client().cluster.transferLeadership('n2');
+  await cluster.kill('n1');
+}
+
+/** Fills the small disk to well below its reserve, as another program would. Returns a function that undoes this. */
+async function fillDisk(): Promise<() => Promise<void>> {
+  const filler = path.join(disk, 'filler');
+  await writeFile(filler, Buffer.alloc((await freeBytes()) - 40 * MiB));
+  return () => rm(filler);
 }
 
 async function freeBytes(): Promise<number> {
@@ -50,7 +71,10 @@ async function freeBytes(): Promise<number> {
 }
 
 const alarms = async () =>
-  (await client.call(clusterService.status, {})).alarms.map(({ kind, member }) => `${kind} ${member}`).join();
+  (await client.call(clusterService.status, {})).alarms
+    .map(({ kind, member }) => `${kind} ${member}`)
+    .sort()
+    .join();
 const untilAlarms = (wanted: string) => until(`the alarms are "${wanted}"`, async () => (await alarms()) === wanted);
 
 /** Resolves to false if the put is rejected for lack of space. */
@@ -65,8 +89,89 @@ function put(name = key): Promise<boolean> {
   );
 }
 
-test.each([128, 256])('overwriting one key many times over does not fill a disk of %i MiB', async (sizeMiB) => {
-  await start(sizeMiB);
+test.each([
+  ['a learner', 'n4', 1],
+  ['a follower', 'n3', 0],
+  ['the leader', 'n1', 0],
+])('when another program fills the disk of %s, it steps aside and later returns', async (_role, name, canLose) => {
+  await start(256, '', [name]);
+  const admin = cluster.pinned('n2');
+  if (name === 'n4') {
+    const { client: clientAddress, peer: peerAddress } = await cluster.prepareJoiner(name);
+    await admin.cluster.addMember({ name, clientAddress, peerAddress }, { stayLearner: true });
+    cluster.boot(name);
+  }
+  const address = cluster.member(name).client;
+  await cluster.pinned(name).config.put('prod/a', '1', { timeoutMs: 60_000 });
+  await admin.config.put('prod/a', '2');
+  // These programs start out on the member whose disk fills up.
+  const program = cluster.client(name, 'n2');
+  await program.registry.register(
+    { namespace: 'prod', service: 'web', id: 'a', address: '127.0.0.1', port: 1 },
+    { ttlMs: 5_000 },
+  );
+  const registered = await admin.registry.listInstances('prod', 'web');
+  const zookeeper = await ZooKeeper.open(address, { timeoutMs: 40_000 });
+
+  const empty = await fillDisk();
+  await until('it has stepped aside', async () => {
+    await admin.config.put('prod/b', String(performance.now()));
+    return (await alarms()) === `aside ${name},diskfull ${name}`;
+  });
+  await zookeeper.closed;
+  await (await zookeeper.moveTo(cluster.member('n2').client)).must('closeSession');
+  // More than the disk could take.
+  for (let i = 0; i < 100; i++) expect(await put(Buffer.from(`k${i}`))).toBe(true);
+  await program.config.rollback('prod/a', 1);
+  expect((await admin.cluster.status()).compactedRevision).toBe(0);
+  expect((await client.call(maintenanceService.alarm, {})).alarms).toEqual([]);
+  const statusOf = async (route: string) => (await fetch(`http://${address}/${route}`)).status;
+  expect(await Promise.all(['livez', 'metrics', 'readyz', 'health'].map(statusOf))).toEqual([200, 200, 503, 503]);
+  const survey = async () => (await fetch(`http://${cluster.member('n2').client}/api/v1/cluster`)).json();
+  expect(await survey()).toMatchObject({ hasQuorum: true, canLose });
+  expect((await quorate(cluster, 'status')).output).toMatch(new RegExp(`${name} +stepped aside`));
+  expect(await quorate(cluster, 'doctor')).toMatchObject({
+    code: 4,
+    output: expect.stringContaining(`${name} has stepped aside`),
+  });
+
+  await empty();
+  await untilAlarms('');
+  expect((await cluster.pinned(name).config.get('prod/a'))?.version).toBe(3);
+  expect(await survey()).toMatchObject({ canLose: 1 });
+  expect(await admin.registry.listInstances('prod', 'web')).toEqual(registered);
+});
+
+test('a voter that has stepped aside returns when another is killed', async () => {
+  await start(256);
+  await fillDisk();
+  await untilAlarms('aside n3,diskfull n3');
+  expect(await put()).toBe(true);
+  await cluster.kill('n1');
+  await untilAlarms('diskfull n3');
+  await client.call(kvService.deleteRange, { key });
+  await until('writes are rejected', async () => !(await put()));
+  cluster.boot('n1');
+  await untilAlarms('aside n3,diskfull n3');
+  expect(await put()).toBe(true);
+});
+
+test('a voter that the data has outgrown steps aside, and returns after deletes and a compaction', async () => {
+  await start(256);
+  let next = 0;
+  const fill = async (): Promise<void> => {
+    while (next < 600) expect(await put(Buffer.from(`k${next++}`))).toBe(true);
+  };
+  await Promise.all(Array.from({ length: 8 }, fill));
+  await untilAlarms('aside n3,diskfull n3');
+  await client.call(kvService.deleteRange, { key: Buffer.from('k'), range_end: Buffer.from('l') });
+  await client.call(clusterService.compact, {});
+  await until('it is back', async () => (await alarms()) === '', fillMs);
+  expect(await freeBytes()).toBeGreaterThan(150 * MiB);
+});
+
+test.each([128, 256])('overwriting one key many times over does not fill disks of %i MiB', async (sizeMiB) => {
+  await start(sizeMiB, '', ['n3', 'n2', 'n1']);
   const startedAt = performance.now();
   const seen = { written: 0, rejected: 0, leastFree: Number.POSITIVE_INFINITY };
   const writer = async (): Promise<void> => {
@@ -84,7 +189,7 @@ test.each([128, 256])('overwriting one key many times over does not fill a disk 
 });
 
 test('distinct keys fill the disk up to the reserve, and deleting them is enough to recover', async () => {
-  await start(256);
+  await startDegraded(256);
   const all = { key: Buffer.from('k'), range_end: Buffer.from('l') };
   let next = 0;
   const fill = async (): Promise<void> => {
@@ -105,15 +210,15 @@ test('distinct keys fill the disk up to the reserve, and deleting them is enough
 });
 
 test('without automatic compaction, a manual one gives the space back', async () => {
-  await start(256, 'retention: { compaction: off }');
+  await startDegraded(256, 'retention: { compaction: off }');
   await until('the disk is full', async () => !(await put()) && (await alarms()) === 'diskfull n3', fillMs, 0);
   await client.call(clusterService.compact, {});
   await untilAlarms('');
   expect(await put()).toBe(true);
 });
 
-test('while another program fills the disk, each protocol rejects growth and still keeps alive and deletes', async () => {
-  await start(256);
+test('while another program fills a disk that the quorum needs, each protocol rejects growth and still keeps alive and deletes', async () => {
+  await startDegraded(256);
   const address = cluster.member('n2').client;
   const consul = new Rest(`http://${address}/v1/`);
   const eureka = new Rest(`http://${address}/eureka/`);
@@ -133,8 +238,7 @@ test('while another program fills the disk, each protocol rejects growth and sti
   await eureka.register('E', 'e');
   await zookeeper.must('create', '/z', { data: '1' });
 
-  const filler = path.join(disk, 'filler');
-  await writeFile(filler, Buffer.alloc((await freeBytes()) - 40 * MiB));
+  const empty = await fillDisk();
   await untilAlarms('diskfull n3');
   await expect(config.put('prod/a', '2')).rejects.toMatchObject({
     reason: 'NO_SPACE',
@@ -166,7 +270,7 @@ test('while another program fills the disk, each protocol rejects growth and sti
   await config.delete('prod/a');
   await client.call(leaseService.leaseRevoke, { ID });
 
-  await rm(filler);
+  await empty();
   await untilAlarms('');
   expect(await put()).toBe(true);
 });

@@ -19,7 +19,7 @@ function etcd(member: { readonly client: string }): ApiClient {
   return client;
 }
 
-it("the smallest quota applies, even a learner's, and deletions free space, also after a restart", async () => {
+it('a learner with a smaller quota steps aside, the voters fill theirs, and deletions free space', async () => {
   cluster = await TestCluster.start({ settings: 'quota: 2MiB' });
   const { members } = cluster;
   const client = cluster.client();
@@ -35,19 +35,19 @@ it("the smallest quota applies, even a learner's, and deletions free space, also
   }
   const bulk = client.bulk({ onRefused: ({ error }) => refusals.add(error.reason) });
   const refusals = new Set<string>();
-  await until('n4 is known', async () =>
-    (await Promise.all(members.slice(0, 3).map((member) => client.cluster.status({ endpoint: member.client })))).every(
-      ({ quotaMember }) => quotaMember === 'n4',
-    ),
-  );
+  await cluster.pinned('n4').config.put('prod/ready', 'yes', { timeoutMs: 60_000 });
   while (refusals.size === 0) {
     for (let i = 0; i < 500; i++) await bulk.put(Buffer.from(`${refusals.size}${i}${Math.random()}`), Buffer.from('v'));
     await bulk.flush();
   }
   await bulk.close();
   expect([...refusals]).toEqual(['NO_SPACE']);
+  const { dataBytes, quotaBytes } = await client.cluster.status();
+  expect([dataBytes > 1.9 * 2 ** 20, quotaBytes]).toEqual([true, 2 * 2 ** 20]);
+  const alarms = async () => (await client.cluster.status()).alarms.map(({ kind, member }) => `${kind} ${member}`);
+  await until('n4 has stepped aside', async () => (await alarms()).includes('aside n4'));
   const put = { key: Buffer.from('new'), value: Buffer.from('v') };
-  const protocols = members.map(etcd);
+  const protocols = members.slice(0, 3).map(etcd);
   for (const door of protocols) {
     await until('it has caught up', async () => (await door.call(maintenanceService.alarm, {})).alarms.length === 1);
     expect(await door.failure(kvService.put, put)).toMatchObject({
@@ -71,4 +71,11 @@ it("the smallest quota applies, even a learner's, and deletions free space, also
   for (const door of protocols)
     await until('it takes writes again', () => door.call(kvService.put, put).then(Boolean, () => false));
   await until('alarm cleared', async () => (await first?.call(maintenanceService.alarm, {}))?.alarms.length === 0);
+
+  await first?.call(kvService.deleteRange, { key: Buffer.from('0'), range_end: Buffer.from('2') });
+  // A compaction keeps the tombstones of its own revision.
+  await first?.call(kvService.put, put);
+  await client.cluster.compact();
+  await until('n4 is back', async () => (await alarms()).length === 0);
+  await cluster.pinned('n4').config.put('prod/new', 'text', { timeoutMs: 60_000 });
 });

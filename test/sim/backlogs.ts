@@ -11,7 +11,8 @@ export function reportBacklogs(world: World, fleet: Fleet, faults: Faults): bool
   const next = (): void =>
     world.after(random() * 4_000, world.always, () => {
       if (faults.over) return;
-      const member = fleet.all[Math.floor(random() * fleet.all.length)];
+      const members = [...fleet.all];
+      const member = members[Math.floor(random() * members.length)];
       if (member) world.after(0, member.scope, () => member.replica?.reportOverload());
       next();
     });

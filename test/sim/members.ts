@@ -205,6 +205,7 @@ export class SimMember {
       electionTicks: swarm.electionTicks,
       retentionMs: swarm.retentionMs,
       keepLogBytes: swarm.keepLogBytes,
+      disk: {},
       random: this.random,
       scheduler: this.scheduler(clock, scope),
       ...(build && { knownLevel: build.knownLevel, boundsAt: build.boundsAt }),
@@ -218,6 +219,8 @@ export class SimMember {
         if (scope.alive) world.after(0, scope, () => this.onUnrecoverable());
       },
     });
+    // The workloads do not model rejected writes, so a full disk makes its member step aside but rejects nothing.
+    Object.defineProperty(replica['diskSpace'], 'headroom', { value: Number.POSITIVE_INFINITY });
     this.booting = false;
     this.transport = transport;
     this.store = store;

@@ -43,6 +43,7 @@ import { Contest, contested } from './contest.js';
 import { Deployments, drawDiscovery, Maintenance, MassFailures } from './discovery.js';
 import { Faults } from './faults.js';
 import { Fleet } from './fleet.js';
+import { fillDisks } from './full-disks.js';
 import { History } from './history.js';
 import { LossyLinks } from './links.js';
 import { Liveness } from './liveness.js';
@@ -269,6 +270,8 @@ export class Simulation {
     this.faults = new Faults(world, swarm, network, fleet, calls, reshaping !== undefined);
     this.slowDisks = new SlowDisks(world, swarm, fleet, this.faults);
     if (!users && reportBacklogs(world, fleet, this.faults)) this.alarms.expected.add('overload');
+    if (!users && fillDisks(world, fleet, this.faults))
+      for (const kind of ['disk', 'diskfull', 'aside'] as const) this.alarms.expected.add(kind);
     this.aimed = new TargetedFaults(world, swarm, members, calls, this.history, this.faults);
     new Contest(world, swarm, network, members, calls, this.faults, around.nextTag);
     new LossyLinks(world, network, members, calls, this.faults);

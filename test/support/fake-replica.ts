@@ -130,6 +130,8 @@ export class FakeReplica implements Replica {
   recovering = false;
   alarms: readonly Alarm[] = [];
   differsFromMajority = false;
+  readonly stepAsideListeners = new Set<() => void>();
+  hasSteppedAside = (_member?: MemberId): boolean => false;
   leaderContactAgeMs = 0;
   /** The chunks of this member's Raft snapshot. */
   snapshotChunks: readonly Uint8Array[] = [Buffer.from('first '), Buffer.from('second')];
@@ -217,7 +219,7 @@ export class FakeReplica implements Replica {
   /** Sets this member's memory quota. */
   set quotaBytes(bytes: number) {
     this.quota.onConnected(this.memberId, bytes);
-    this.quota.update(this.members, this.machine);
+    this.quota.update(this.members, { bottleneck: () => this.memberId }, this.machine);
   }
 
   get space(): Space {

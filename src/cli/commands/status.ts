@@ -129,11 +129,11 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
     'CLIENT',
   ];
   if (hash) header.push('HASH', 'AT INDEX');
-  const rows = members.map(({ address, name, status, denial, readReplica }): Cell[] => {
+  const rows = members.map(({ address, name, status, denial, readReplica, steppedAside }): Cell[] => {
     if (!status) {
       const row: Cell[] = [
         name,
-        address === '' ? 'not started' : denial ? 'access denied' : 'unreachable',
+        address === '' ? 'not started' : denial ? 'access denied' : steppedAside ? 'stepped aside' : 'unreachable',
         ...Array<Cell>(9).fill(undefined),
         address,
       ];
@@ -218,8 +218,9 @@ function drillNote(members: readonly MemberView[]): readonly string[] {
 }
 
 /** Converts a member's status for JSON or YAML output. */
-export function memberJson({ address, name, status, readReplica }: MemberView): object {
-  if (!status) return { name: name ?? null, clientAddress: address, reachable: false };
+export function memberJson({ address, name, status, readReplica, steppedAside }: MemberView): object {
+  if (!status)
+    return { name: name ?? null, clientAddress: address, reachable: false, ...(steppedAside && { steppedAside }) };
   return {
     name: status.name,
     clientAddress: address,

@@ -38,7 +38,10 @@ export function examineCluster(members: readonly MemberView[]): Finding[] {
       .map(({ member, kind, message }) => finding('members', member, 'failure', `alarm ${kind}`, message)),
     ...checkVersions(members, responding),
     ...examineZnodes(members),
-    ...inOrder(members).flatMap((view) => (view.status ? examineMember(view, view.status) : [checkUnreachable(view)])),
+    // The alarm of a member that has stepped aside says why it does not respond.
+    ...inOrder(members)
+      .filter(({ steppedAside }) => !steppedAside)
+      .flatMap((view) => (view.status ? examineMember(view, view.status) : [checkUnreachable(view)])),
   ];
 }
 
@@ -112,7 +115,7 @@ function checkFreeSpace({ name, diskFreeBytes, alarms }: MemberStatus): Finding 
     name,
     state,
     `${size(diskFreeBytes)} free`,
-    'free up space or enlarge the disk: at disk.reserve, the cluster rejects writes that add data',
+    'free up space or enlarge the disk: at disk.reserve, the member steps aside or the cluster rejects writes that add data',
   );
 }
 

@@ -18,7 +18,8 @@ export function healthOf(views: readonly MemberView[], earlier?: Health): Health
     .flatMap(({ status }) => (status?.role === 'LEADER' ? status : []))
     .sort((a, b) => b.term - a.term);
   const committed = (earlier?.leader ?? leader)?.commitIndex ?? 0;
-  const problems = views.flatMap(({ name, address, status }) => {
+  const problems = views.flatMap(({ name, address, status, steppedAside }) => {
+    if (steppedAside) return `${name} has stepped aside`;
     const problem = status ? problemOf(status, leader, committed) : 'does not respond';
     return problem === undefined ? [] : `${name ?? address} ${problem}`;
   });

@@ -69,6 +69,12 @@ function Silent({ member, cluster }: Props) {
 
 function Behind({ member, cluster }: Props) {
   const gain = useStore(traffic).at(-1)?.gains.get(member.id);
+  if (member.report?.steppedAside)
+    return (
+      <Step title="Give it more disk space or memory">
+        <p>The alarm says which of the two {member.name} lacks. It then catches up and returns automatically.</p>
+      </Step>
+    );
   return (
     <>
       <Step title="Wait for it to catch up">

@@ -99,6 +99,7 @@ function MemberState({
         </span>
       </State>
     );
+  if (report?.steppedAside) return <State tone="warn">stepped aside</State>;
   if (report?.recovering) return <State tone="warn">recovering</State>;
   // Without a leader, lag cannot be measured.
   if (!led) return <State tone="warn">no leader</State>;

@@ -20,12 +20,13 @@ export function isUnhealthy({ state, report }: Member): boolean {
 }
 
 export function votes({ learner, state, report }: Member): boolean {
-  return !learner && state !== 'silent' && !report?.recovering;
+  return !learner && state !== 'silent' && !report?.recovering && !report?.steppedAside;
 }
 
 export function memberHeading(member: Member): string {
   const name = memberName(member);
   if (member.state === 'silent') return `${name} is unreachable`;
+  if (member.report?.steppedAside) return `${name} has stepped aside`;
   if (member.report?.recovering) return `${name} lost its data and is recovering`;
   if (member.state === 'behind') return `${name} is ${count(member.behind, 'entry', 'entries')} behind`;
   return member.state === 'unknown' ? `${name} is connected` : `${name} is up to date`;

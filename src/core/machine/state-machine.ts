@@ -219,7 +219,7 @@ export class StateMachine {
     return this.parts.webhooks;
   }
   /** Storage usage by namespace and by first path segment. Read-only outside the state machine. */
-  get usage(): Pick<UsageTable, 'namespaces' | 'segments' | 'pathBytes'> {
+  get usage(): Pick<UsageTable, 'namespaces' | 'segments' | 'pathBytes' | 'totalBytes'> {
     return this.keys.usage;
   }
 

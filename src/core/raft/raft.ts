@@ -155,6 +155,11 @@ export class Raft {
     else if (raft.role === 'follower' && raft.leader === id) onLeaderSending(raft, id);
   }
 
+  /** Becomes a follower that knows no leader. Call it before withholding ticks and messages for a while. */
+  forgetLeader(): void {
+    becomeFollower(this.state, this.state.term, undefined);
+  }
+
   /** Reports a new connection to a member. Messages sent earlier may have been lost. */
   peerConnected(id: MemberId): void {
     const raft = this.state;

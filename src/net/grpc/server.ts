@@ -46,6 +46,11 @@ export class GrpcServer {
   /** Sends GOAWAY to every client. In-flight calls may finish. */
   drain(): void {
     this.draining = true;
+    this.drainOpen();
+  }
+
+  /** Like drain(), but later connections are served. */
+  drainOpen(): void {
     for (const connection of this.connections) connection.drain();
   }
 

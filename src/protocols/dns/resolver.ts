@@ -88,7 +88,7 @@ export class DnsResolver {
     const filter = new ReadFilter(replica.machine.auth.dnsRights);
     const response = respondTo(query, transport, {
       filter,
-      directory: replica.differsFromMajority ? undefined : this.follower.directory,
+      directory: replica.differsFromMajority || replica.hasSteppedAside() ? undefined : this.follower.directory,
       consul:
         this.options.consul.enabled === false
           ? undefined

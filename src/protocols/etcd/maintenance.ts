@@ -53,9 +53,10 @@ const alarmNames: Partial<Record<AlarmKind, keyof typeof AlarmType>> = {
 
 /** Returns the active alarms that have an etcd equivalent, under etcd's names. */
 function alarmsOf({ alarms }: Member) {
-  return alarms.flatMap(({ kind, member }) => {
+  return alarms.flatMap(({ kind, member, isContained }) => {
     const name = alarmNames[kind];
-    return name === undefined ? [] : { name, member };
+    // To etcd's tools, any alarm means that the whole cluster is unhealthy.
+    return name === undefined || isContained ? [] : { name, member };
   });
 }
 

@@ -52,7 +52,7 @@ function addStore(page: MetricsPage, replica: Replica): void {
     space.usedBytes,
   );
   const quotas = space.quotaBytes === undefined ? [] : [[{}, space.quotaBytes] as const];
-  page.gauges('etcd_server_quota_backend_bytes', 'The smallest memory quota of all members.', quotas);
+  page.gauges('etcd_server_quota_backend_bytes', 'The smallest memory quota that the quorum needs.', quotas);
   page.gauge('etcd_debugging_mvcc_current_revision', 'Current revision on this member.', machine.revision);
   page.gauge('etcd_debugging_mvcc_compact_revision', 'Revision of the last compaction.', machine.compactedRevision);
   page.untyped('etcd_debugging_mvcc_keys_total', 'Number of keys.', machine.status().keys);

@@ -40,6 +40,7 @@ export class NacosConnections {
   get canServe(): boolean {
     const { calls, isReady } = this.context;
     if (calls.stopping || calls.replica.differsFromMajority || calls.balancer.isLagging) return false;
+    if (calls.replica.hasSteppedAside()) return false;
     return this.unreadyMs < limits.nacosLeaderlessMs || isReady();
   }
 

@@ -124,6 +124,7 @@ export class XdsPort {
       if (error?.reason === 'OVERLOADED') this.checkLater();
       else if (error) this.cutOff(error.message);
       else if (replica.differsFromMajority) this.cutOff("this member's data has diverged from the majority");
+      else if (replica.hasSteppedAside()) this.cutOff('this member has stepped aside');
       else void this.resume();
     });
   }

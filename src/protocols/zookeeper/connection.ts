@@ -7,6 +7,7 @@ import { limits } from '../../base/limits.js';
 import { type EventType, ZnodeCode } from '../../core/model/znode.js';
 import { OPEN_ACL, Permission, permits } from '../../core/model/znode-acl.js';
 import type { ActiveConnection, Slot } from '../../net/connections/connections.js';
+import { steppedAsideError } from '../../replica/serving.js';
 import { type Origin, originOf } from '../../server/auth/origin.js';
 import type { OpenCall } from '../../server/call/open-calls.js';
 import type { Client, Shared } from './context.js';
@@ -117,7 +118,9 @@ export class Connection implements Link, OpenCall, ActiveConnection {
    */
   check(now: number): void {
     const { session } = this;
-    if (session?.isStalled(now)) this.fail(new QuorateError('NO_QUORUM', 'could not renew the session: no quorum'));
+    if (this.shared.calls.replica.hasSteppedAside()) this.fail(steppedAsideError());
+    else if (session?.isStalled(now))
+      this.fail(new QuorateError('NO_QUORUM', 'could not renew the session: no quorum'));
     else if (session?.isAbandoned(now)) {
       // If this fails, the session has moved to another connection, or its lease will expire.
       session.end().catch(() => {});

@@ -28,7 +28,12 @@ const runField = { member: 1, incarnation: 2, firstSequence: 3, command: 4 } as 
 const fixed64Bytes = 9;
 
 /** Encodes a Batch message by hand, because it has many commands that only need to be copied. */
-export function encodeBatch(clock: ClusterTime, wallMs: number, runs: readonly EncodedRun[], overload?: OverloadNotice): Uint8Array {
+export function encodeBatch(
+  clock: ClusterTime,
+  wallMs: number,
+  runs: readonly EncodedRun[],
+  overload?: OverloadNotice,
+): Uint8Array {
   const lengths = runs.map(runLength);
   const notice = overload && NoticeMessage.encode({ lastAt: overload.lastAt, steady: [...overload.steady] });
   let total = 2 * fixed64Bytes + (notice ? sectionSize(notice.length) : 0);

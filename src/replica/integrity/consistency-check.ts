@@ -77,6 +77,7 @@ export class ConsistencyCheck {
     private readonly raft: () => RaftStatus,
     private readonly persister: Pick<Persister, 'endAt'>,
     private readonly onDifferences: (differences: readonly Difference[]) => void,
+    private readonly hasSteppedAside: (member: MemberId) => boolean = () => false,
   ) {
     this.pass = new DiskPass(this.bounds.comparePauseMs, options.scheduler.now());
   }
@@ -206,16 +207,18 @@ export class ConsistencyCheck {
 
   /** True if every reachable member has responded. */
   private isComplete({ responded }: Round): boolean {
-    return (
-      responded.has(this.self) && this.peers.every((id) => responded.has(id) || !this.options.transport.isConnected(id))
-    );
+    return responded.has(this.self) && this.peers.every((id) => responded.has(id) || !this.mayRespond(id));
+  }
+
+  private mayRespond(peer: MemberId): boolean {
+    return this.options.transport.isConnected(peer) && !this.hasSteppedAside(peer);
   }
 
   private needsRound({ index, hashes }: Round, lastIndex: Index): boolean {
     return (
       lastIndex > index ||
       this.nextSlice(this.options.scheduler.now()) !== undefined ||
-      this.peers.some((id) => !hashes.has(id) && this.options.transport.isConnected(id))
+      this.peers.some((id) => !hashes.has(id) && this.mayRespond(id))
     );
   }
 

@@ -8,6 +8,7 @@ export const alarmKinds = [
   'nospace',
   'disk',
   'diskfull',
+  'aside',
   'clock',
   'overload',
   'snapshot',
@@ -37,6 +38,8 @@ export interface Alarm {
   readonly since: number;
   /** Describes the problem and the fix. Alarms with the same message are reported as one problem. */
   readonly message: string;
+  /** True for a `diskfull` alarm that rejects no writes, because the quorum can do without the member. */
+  readonly isContained?: boolean;
 }
 
 export class Alarms {

@@ -1,13 +1,14 @@
 /**
- * Frees space while this member's disk is low. The member requests a compaction itself, because the leader may run a
- * version that does not know about disks. It then makes LevelDB rewrite its tables, which would otherwise keep the
- * deleted records until later writes push them out.
+ * Frees space while this member's disk is low. If the quorum needs the member, it requests a compaction, and does so
+ * itself because the leader may run a version that does not know about disks. After any compaction it makes LevelDB
+ * rewrite its tables, which would otherwise keep the deleted records until later writes push them out.
  */
 import type { Index, Revision } from '../../base/ids.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Store } from '../../storage/store.js';
 import type { DiskSpace } from './disk-space.js';
 import type { DiskStatus } from './disk-thresholds.js';
+import type { MemberReports } from './member-reports.js';
 
 /** Until the disk is full, history is given up only if that may free this much. */
 const worthwhileBytes = 16 * 2 ** 20;
@@ -32,6 +33,7 @@ export class DiskCleanup {
 
   constructor(
     private readonly space: Pick<DiskSpace, 'own' | 'writtenBytes'>,
+    private readonly cluster: Pick<MemberReports, 'needsOwnDisk'>,
     private readonly store: Pick<Store, 'chainIndex' | 'diskBytes' | 'reclaim'>,
     private readonly now: () => number,
   ) {}
@@ -42,6 +44,7 @@ export class DiskCleanup {
     if (!own || own.state === 'ok' || now < this.nextCompaction || machine.compacting) return false;
     if (machine.revision <= machine.compactedRevision || machine.historyBytes <= 0) return false;
     if (own.state === 'low' && writtenBytes - this.writtenAtCompaction < worthwhileBytes) return false;
+    if (!this.cluster.needsOwnDisk) return false;
     this.nextCompaction = now + compactionIntervalMs;
     this.writtenAtCompaction = writtenBytes;
     return true;

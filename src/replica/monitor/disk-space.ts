@@ -1,17 +1,15 @@
 /**
  * Watches the free disk space of all members, and raises the `disk` and `diskfull` alarms.
  *
- * Every write ends up on every disk, so each member sends its measurements to the others, and the member that receives
- * a write checks it against the fullest disk (writes/disk-gate.ts). Older versions skip these messages, so they need no
- * feature level.
+ * Each member sends its measurements to the others (member-reports.ts), and the member that receives a write checks it
+ * against the fullest disk that the quorum needs (writes/disk-gate.ts).
  */
 import { mebibytes } from '../../base/bytes.js';
 import type { MemberId } from '../../base/ids.js';
 import type { DiskUsage } from '../../storage/disk.js';
-import { DiskReport } from '../../wire/proto/gen/internal.js';
-import type { DiskMessage, Transport } from '../transport/transport.js';
 import type { Alarm, Alarms } from './alarms.js';
-import { type DiskSettings, type DiskStatus, diskStates, stateOf, thresholdsOf } from './disk-thresholds.js';
+import { type DiskSettings, type DiskStatus, stateOf, thresholdsOf } from './disk-thresholds.js';
+import type { MemberReports } from './member-reports.js';
 
 /**
  * The disk space that one byte of a command can take for a while: in the Raft log and in the state, each first in the
@@ -36,7 +34,6 @@ interface Report extends DiskStatus {
 interface DiskSpaceOptions {
   readonly onFatal: (error: unknown) => void;
   readonly store: { usage(): Promise<DiskUsage | undefined> };
-  readonly transport: Pick<Transport, 'send'>;
   readonly scheduler: { now(): number; wall(): number };
   readonly disk?: DiskSettings | undefined;
 }
@@ -44,7 +41,7 @@ interface DiskSpaceOptions {
 export class DiskSpace {
   /** The total size of the log entries applied since startup. */
   writtenBytes = 0;
-  /** The member with the least space above its reserve. Undefined if no member has reported. */
+  /** The member whose disk limits writes. Undefined if that member has not reported. */
   private tightest: { readonly name: string; readonly report: Report } | undefined;
   private readonly reports = new Map<MemberId, Report>();
   /** When each member's disk was last reported as low or full, and as full. */
@@ -57,6 +54,7 @@ export class DiskSpace {
     private readonly self: MemberId,
     private readonly options: DiskSpaceOptions,
     private readonly members: { readonly list: readonly { readonly id: MemberId; readonly name: string }[] },
+    private readonly cluster: Pick<MemberReports, 'bottleneck' | 'send'>,
     private readonly alarms: Pick<Alarms, 'list' | 'set'>,
     /** Returns the sentence that ends an alarm's message. */
     private readonly consumerText: () => string = () => '',
@@ -67,7 +65,7 @@ export class DiskSpace {
     return this.reports.get(this.self);
   }
 
-  /** The estimated space above the reserve on the fullest disk, counting the writes since it was measured. */
+  /** The estimated space above the reserve on the disk that limits writes, counting the writes since it was measured. */
   get headroom(): number {
     return this.tightest ? this.headroomOf(this.tightest.report) : Number.POSITIVE_INFINITY;
   }
@@ -94,13 +92,8 @@ export class DiskSpace {
     this.measure(disk).catch(this.options.onFatal);
   }
 
-  onMessage({ from, data }: DiskMessage): void {
-    const { state, freeBytes, reserveBytes } = DiskReport.decode(data);
-    this.record(from, { state: diskStates[state] ?? 'ok', freeBytes, reserveBytes });
-  }
-
   private async measure(settings: DiskSettings): Promise<void> {
-    const { store, transport } = this.options;
+    const { store } = this.options;
     this.isMeasuring = true;
     const usage = await store.usage();
     this.isMeasuring = false;
@@ -110,12 +103,10 @@ export class DiskSpace {
     const state = stateOf(freeBytes, thresholds, this.own?.state ?? 'ok');
     const status = { state, freeBytes, reserveBytes: thresholds.reserveBytes };
     this.record(this.self, status);
-    const data = DiskReport.encode({ ...status, state: diskStates.indexOf(state) });
-    for (const { id } of this.members.list)
-      if (id !== this.self) transport.send({ kind: 'disk', from: this.self, to: id, token: 0, answer: false, data });
+    this.cluster.send();
   }
 
-  private record(member: MemberId, status: DiskStatus): void {
+  record(member: MemberId, status: DiskStatus): void {
     const at = this.options.scheduler.now();
     this.reports.set(member, { ...status, at, writtenBytes: this.writtenBytes });
     if (status.state !== 'ok') this.lowAt.set(member, at);
@@ -129,19 +120,34 @@ export class DiskSpace {
   }
 
   private evaluate(now: number): void {
+    const current = (id: MemberId): Report | undefined => {
+      const report = this.reports.get(id);
+      return report && now - report.at <= reportTtlMs ? report : undefined;
+    };
+    const headroomOf = (id: MemberId): number => {
+      const report = current(id);
+      return report ? this.headroomOf(report) : Number.POSITIVE_INFINITY;
+    };
+    const bottleneck = this.cluster.bottleneck(headroomOf);
     const raised: Record<'disk' | 'diskfull', Alarm[]> = { disk: [], diskfull: [] };
+    const isRecent = (at = Number.NEGATIVE_INFINITY): boolean => now - at <= alarmHoldMs;
+    const isLimiting = bottleneck !== undefined && current(bottleneck)?.state === 'full';
     this.tightest = undefined;
     for (const { id, name } of this.members.list) {
-      const report = this.reports.get(id);
-      if (!report || now - report.at > reportTtlMs) continue;
-      if (this.headroomOf(report) < this.headroom) this.tightest = { name, report };
-      const isRecent = (at = Number.NEGATIVE_INFINITY): boolean => now - at <= alarmHoldMs;
+      const report = current(id);
+      if (!report) continue;
+      if (id === bottleneck) this.tightest = { name, report };
       if (!isRecent(this.lowAt.get(id))) continue;
       const kind = isRecent(this.fullAt.get(id)) ? 'diskfull' : 'disk';
       const known = this.alarms.list.find((alarm) => alarm.kind === kind && alarm.member === id);
-      const message =
-        known?.message ?? (kind === 'disk' ? lowMessage : fullMessage)(name, report) + this.consumerText();
-      raised[kind].push(known ?? { kind, member: id, since: this.options.scheduler.wall(), message });
+      const isContained = report.state === 'full' ? !isLimiting : (known?.isContained ?? false);
+      if (known?.isContained === isContained) raised[kind].push(known);
+      else {
+        const describe = kind === 'disk' ? lowMessage : isContained ? containedMessage : fullMessage;
+        const message = describe(name, report) + this.consumerText();
+        const since = known?.since ?? this.options.scheduler.wall();
+        raised[kind].push({ kind, member: id, since, message, isContained });
+      }
     }
     this.alarms.set('diskfull', raised.diskfull);
     this.alarms.set('disk', raised.disk);
@@ -149,8 +155,12 @@ export class DiskSpace {
 }
 
 function lowMessage(name: string, { reserveBytes }: DiskStatus): string {
-  const limit = reserveBytes > 0 ? `Below ${mebibytes(reserveBytes)}, writes that add data are rejected` : '';
-  return `the disk of ${name} is low on space: free up space or enlarge the disk. ${limit || 'The member stops when it is full'}`;
+  const limit = `Below ${mebibytes(reserveBytes)}, the member steps aside or, if the cluster needs it, writes that add data are rejected`;
+  return `the disk of ${name} is low on space: free up space or enlarge the disk. ${reserveBytes > 0 ? limit : 'The member stops when it is full'}`;
+}
+
+function containedMessage(name: string, { reserveBytes }: DiskStatus): string {
+  return `the disk of ${name} is almost full (disk.reserve keeps ${mebibytes(reserveBytes)} free), and the other members continue without it: free up space or enlarge the disk`;
 }
 
 function fullMessage(name: string, { reserveBytes }: DiskStatus): string {

@@ -18,7 +18,7 @@ export interface DiskSettings {
 export interface DiskStatus {
   readonly state: DiskState;
   readonly freeBytes: number;
-  /** The free space below which writes that add data are rejected. */
+  /** The free space below which the member steps aside, or writes that add data are rejected. */
   readonly reserveBytes: number;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Enforces the memory quota. All members store the same data, so the smallest quota applies, including those of
- * learners. The member that receives a write checks it before it enters the log (quota-gate.ts), because every member
- * must apply whatever is in the log.
+ * Enforces the memory quota. All members store the same data, so the smallest quota that the quorum needs applies,
+ * and members with less step aside (step-aside.ts). The member that receives a write checks it before it enters the log
+ * (quota-gate.ts), because every member must apply whatever is in the log.
  * Each record is charged a flat cost, and large records also pay a surcharge (core/machine/surcharge.ts). The cluster
  * is full when the flat costs alone reach the quota. Surcharges count toward the usage too, but only block further
  * large records. So ordinary writes keep working after an upgrade from a version without surcharges, and when a client
@@ -17,6 +17,7 @@ import type { Growth } from '../../core/machine/growth.js';
 import { largestConsumerText } from '../../core/machine/quotas/consumers.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Alarm, Alarms } from './alarms.js';
+import type { DataSize, MemberReports } from './member-reports.js';
 
 // The following constants are fractions of the quota.
 /** Usage at which a warning is logged. */
@@ -36,6 +37,8 @@ const minCompactionShare = 0.05;
 const graceShare = 0.25;
 /** However little quota is free, a member's in-flight commands may reserve this fraction of the quota. */
 const minWindowShare = 0.005;
+/** A member holds this much before it steps aside, so that nearly equal quotas do not cost a full cluster a member. */
+const toleranceFactor = 1.1;
 
 /**
  * A command that adds at most this many bytes may cross the quota, which raises the alarm. A larger command must fit.
@@ -50,7 +53,7 @@ export interface Space {
    * The estimated memory usage of the data on each member. History counts only where it exceeds a quarter of the quota.
    */
   readonly usedBytes: number;
-  /** The smallest known quota of any member, and that member. Undefined if no member has a quota. */
+  /** The quota that applies to the cluster, and the member that has it. Undefined if there is no limit. */
   readonly quotaBytes: number | undefined;
   readonly member: MemberId | undefined;
 }
@@ -112,32 +115,38 @@ export class Quota {
     return this.quotas.get(this.self);
   }
 
-  /** Records a peer's quota; version 0.1.0 reports none. The quota still applies while the peer is offline. */
+  /** Records a peer's quota; version 0.1.0 reports none. */
   onConnected(member: MemberId, quota: number | undefined): void {
     if (quota === undefined) this.quotas.delete(member);
     else this.quotas.set(member, quota);
   }
 
-  /** Call periodically, and after entries are applied. */
-  update(members: readonly { readonly id: MemberId }[], machine: StateMachine): void {
-    let quota = Number.POSITIVE_INFINITY;
-    let holder: MemberId | undefined;
-    for (const { id } of members) {
-      const reported = this.quotas.get(id);
-      if (reported === undefined || reported >= quota) continue;
-      quota = reported;
-      holder = id;
-    }
-    this.quota = quota;
-    this.holder = holder;
+  /**
+   * Returns true if the data is too large for this member, while the cluster's quota allows for it.
+   * @param wasOutgrown the previous result, for hysteresis
+   */
+  isOutgrownBy(
+    { memoryBytes, historyBytes }: Pick<DataSize, 'memoryBytes' | 'historyBytes'>,
+    wasOutgrown: boolean,
+  ): boolean {
+    const { own } = this;
+    if (own === undefined || this.quota <= toleranceFactor * own) return false;
+    return usageOf(memoryBytes, historyBytes, own) >= (wasOutgrown ? 1 : toleranceFactor) * own;
+  }
+
+  /** Call periodically, and when a peer connects. */
+  update(members: readonly unknown[], cluster: Pick<MemberReports, 'bottleneck'>, machine: StateMachine): void {
+    const quotaOf = (id: MemberId): number => this.quotas.get(id) ?? Number.POSITIVE_INFINITY;
+    const bottleneck = cluster.bottleneck(quotaOf);
+    this.holder = bottleneck !== undefined && this.quotas.has(bottleneck) ? bottleneck : undefined;
+    this.quota = this.holder === undefined ? Number.POSITIVE_INFINITY : quotaOf(this.holder);
     this.memberCount = Math.max(1, members.length);
     this.onApplied(machine);
   }
 
   onApplied(machine: StateMachine): void {
     const total = machine.memoryBytes;
-    // The estimate can be negative just after nearly everything was deleted and compacted.
-    const used = Math.max(0, total - machine.historyBytes, total - historyShare * this.quota);
+    const used = usageOf(total, machine.historyBytes, this.quota);
     this.total = total;
     this.used = used;
     this.surcharge = machine.surchargeBytes;
@@ -235,4 +244,10 @@ export class Quota {
   private get fullMessage(): string {
     return `the memory quota of ${this.name} (${this.size}) is full, so new data is rejected: delete unneeded data, run "quorate config purge" for deleted documents, or give ${this.name} more memory or a higher quota`;
   }
+}
+
+/** Returns the part of the memory that counts toward a quota. */
+function usageOf(totalBytes: number, historyBytes: number, quota: number): number {
+  // The estimate can be negative just after nearly everything was deleted and compacted.
+  return Math.max(0, totalBytes - historyBytes, totalBytes - historyShare * quota);
 }

@@ -61,10 +61,13 @@ export class ClientBalancer {
     return this.lag.isLagging;
   }
 
-  /** The members that clients should spread over: this one, the voters, and the read replicas that are current. */
+  /** The members that clients should spread over: this one, the voters, and the read replicas that are current, unless they have stepped aside. */
   get servingMembers(): MemberInfo[] {
     const { members, memberId } = this.replica;
-    return members.filter(({ id, learner }) => !learner || id === memberId || this.isCurrentReplica(id));
+    return members.filter(
+      ({ id, learner }) =>
+        (!learner || id === memberId || this.isCurrentReplica(id)) && !this.replica.hasSteppedAside(id),
+    );
   }
 
   /** Returns true if the member is a read replica that has recently confirmed that it keeps up. */
@@ -79,7 +82,8 @@ export class ClientBalancer {
     const { replica } = this;
     const { leader, recovering, appliedIndex } = replica.status();
     const isCurrent = this.memberOf(replica.memberId)?.learner ? this.lag.isCurrent : leader !== undefined;
-    const isHealthy = isCurrent && !recovering && !replica.differsFromMajority && !this.isStopped;
+    const isHealthy =
+      isCurrent && !recovering && !replica.differsFromMajority && !replica.hasSteppedAside() && !this.isStopped;
     return { clients: this.clients.size, appliedIndex, isHealthy };
   }
 
@@ -125,6 +129,8 @@ export class ClientBalancer {
       if (!report) continue;
       this.reports.set(member.id, { ...report, at: performance.now() });
       if (!takesClients(member) || !report.isHealthy || report.appliedIndex < this.lastCommitIndex) continue;
+      // A client that moved there could wait in its listen backlog, with a lease that is not extended.
+      if (this.replica.alarms.some(({ kind, member: id }) => kind === 'overload' && id === member.id)) continue;
       const rounds = (this.healthyRounds.get(member.id) ?? 0) + 1;
       healthyRounds.set(member.id, rounds);
       if (rounds >= roundsToSettle) loads.set(member.id, report.clients);

@@ -2,6 +2,7 @@ import { callerLimits } from '../../base/caller-limits.js';
 import { FatalError, QuorateError } from '../../base/errors.js';
 import type { Boundary } from '../../base/faults.js';
 import type { Log } from '../../base/log.js';
+import { steppedAsideError } from '../../replica/serving.js';
 import type { Replica } from '../../replica/types.js';
 import { DecodeError } from '../../wire/proto/decode-error.js';
 import { Audit } from '../audit/audit.js';
@@ -120,14 +121,15 @@ export class Calls {
   }
 
   /**
-   * @param path the request path; a diverged member or a lagging read replica still serves cluster management requests,
-   * but not data
+   * @param path the request path; a member that has diverged or stepped aside, or a lagging read replica, still serves
+   * cluster management requests, but not data
    * @throws QuorateError MEMBER_STOPPING, MEMBER_DIFFERS, MEMBER_STARTING
    */
   checkServing(path: string): void {
     // Metrics are served for as long as the process runs.
     if (path === '/metrics') return;
     if (this.stopping) throw stoppingError();
+    if (this.replica.hasSteppedAside() && !managementPaths.test(path)) throw steppedAsideError();
     if (this.replica.differsFromMajority && !managementPaths.test(path)) throw divergedError();
     if (this.balancer.isLagging && !managementPaths.test(path)) throw laggingError();
   }

@@ -28,6 +28,7 @@ export class Readiness {
 
   private get hasUsableState(): boolean {
     const { stopping, replica, balancer } = this.calls;
-    return !stopping && !balancer.isLagging && !replica.differsFromMajority && !replica.status().recovering;
+    if (stopping || replica.hasSteppedAside()) return false;
+    return !balancer.isLagging && !replica.differsFromMajority && !replica.status().recovering;
   }
 }

@@ -106,7 +106,7 @@ function addMember(page: MetricsPage, calls: Calls, diskBytes: number): void {
   const quotas = quotaBytes === undefined ? [] : [[{}, quotaBytes] as const];
   page.gauges(
     'quorate_quota_bytes',
-    'Memory quota for stored data in bytes: the smallest quota of any member.',
+    'Memory quota for stored data in bytes: the smallest quota that the quorum needs.',
     quotas,
   );
   const nameOf = (id: MemberId): string => replica.members.find((member) => member.id === id)?.name ?? String(id);

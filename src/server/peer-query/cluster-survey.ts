@@ -77,7 +77,7 @@ export class ClusterSurvey {
   private responsiveMember(member: MemberInfo, report: MemberReport, committed: number): Member {
     const lag = Math.max(0, committed - report.appliedIndex);
     const earlier = this.before.filter((each) => (each.report?.atMs ?? 0) <= report.atMs - freshMs);
-    const isBehind = report.recovering || lag > toleratedEntries || report.appliedIndex < committedBy(earlier);
+    const isBehind = !isVoting(report) || lag > toleratedEntries || report.appliedIndex < committedBy(earlier);
     return {
       ...identityOf(member),
       state: isBehind ? 'behind' : 'upToDate',
@@ -110,11 +110,15 @@ function committedBy(members: readonly { readonly report?: Pick<MemberReport, 'c
   return Math.max(0, ...members.map(({ report }) => report?.commitIndex ?? 0));
 }
 
+function isVoting(report: MemberReport | undefined): boolean {
+  return !report?.recovering && !report?.steppedAside;
+}
+
 function quorumOf(members: readonly Member[], replica: Replica) {
   const status = replica.status();
   const voters = members.filter(({ learner }) => !learner);
   const majority = Math.floor(voters.length / 2) + 1;
-  const spare = voters.filter(({ state, report }) => state !== 'silent' && !report?.recovering).length - majority;
+  const spare = voters.filter(({ state, report }) => state !== 'silent' && isVoting(report)).length - majority;
   const leader = members.find(({ id, state }) => id === status.leader && state !== 'silent');
   // On the leader, also count the responding voters, because a leader takes an election timeout to notice that it has
   // lost quorum. A follower trusts its leader, which may reach more members than the follower does.

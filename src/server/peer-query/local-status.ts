@@ -44,6 +44,7 @@ export class LocalStatus {
       appliedIndex,
       revision: machine.revision,
       recovering,
+      ...(replica.hasSteppedAside() && { steppedAside: true }),
       version,
       knownLevel: KNOWN_LEVEL,
       startedAtMs: Math.round(performance.timeOrigin),

@@ -6,7 +6,10 @@ import type { Replica } from '../../replica/types.js';
 import { submitReport } from './report.js';
 
 export interface AlarmReporterOptions {
-  readonly replica: Pick<Replica, 'machine' | 'submit' | 'members' | 'memberId' | 'memberName' | 'followers'>;
+  readonly replica: Pick<
+    Replica,
+    'machine' | 'submit' | 'members' | 'memberId' | 'memberName' | 'followers' | 'hasSteppedAside'
+  >;
   /** Returns the alarms that each responding member knows of, by member name. */
   readonly queryAlarms: () => Promise<ReadonlyMap<string, readonly AlarmData[]>>;
   readonly now: () => number;
@@ -60,8 +63,10 @@ export class AlarmReporter {
   private unreachableMembers(): AlarmData[] {
     const { replica, now } = this.options;
     const responding = new Set([replica.memberId, ...replica.followers().map(({ id }) => id)]);
-    // A member without a name has never started.
-    const silent = replica.members.filter(({ id, name }) => name !== '' && !responding.has(id));
+    // A member without a name has never started, and one that has stepped aside has its own alarm.
+    const silent = replica.members.filter(
+      ({ id, name }) => name !== '' && !responding.has(id) && !replica.hasSteppedAside(id),
+    );
     this.silentSince = new Map(silent.map(({ name }) => [name, this.silentSince.get(name) ?? now()]));
     return [...this.silentSince].flatMap(([member, since]) => {
       const silentMs = Math.round(now() - since);

@@ -17,6 +17,10 @@ export const MemberReport = z
     appliedIndex: count,
     revision,
     recovering: z.boolean().describe('The member has lost data and does not vote until it has caught up.'),
+    steppedAside: z
+      .boolean()
+      .optional()
+      .describe('The member lacks disk space or memory, and neither votes nor serves clients.'),
     version: z.string(),
     knownLevel: count,
     startedAtMs: time,

@@ -19,11 +19,12 @@ test.each([
   expect([reserveBytes / MiB, Math.floor(warningBytes / MiB)]).toEqual([reserve, warning]);
 });
 
-describe("when one follower's disk runs low", () => {
+describe('when the disk of a follower that the quorum needs runs low', () => {
   let cluster: TestCluster;
   let low: TestMember;
-  /** The other follower, which receives the writes. */
+  /** The leader, which receives the writes. */
   let writer: TestMember;
+  let down: TestMember;
 
   afterEach(async () => {
     const failures = cluster.members.map(({ fatal }) => fatal);
@@ -33,10 +34,13 @@ describe("when one follower's disk runs low", () => {
 
   async function start(options: Options = { retentionMs: 3_600_000 }): Promise<void> {
     cluster = await TestCluster.start(options);
-    await cluster.elected();
+    writer = await cluster.elected();
     const [first, second] = cluster.followers;
     if (!first || !second) throw new Error('there are two followers');
-    [low, writer] = [first, second];
+    [low, down] = [first, second];
+    await down.crash();
+    // Outlast the time that is allowed for a restart.
+    await cluster.tick(200);
     expect(await send(put('a', '1'), put('b', '1'), register('i1', {}, '', 3_600_000))).toEqual(['OK', 'OK', 'OK']);
   }
 
@@ -117,6 +121,7 @@ describe("when one follower's disk runs low", () => {
     await start();
     await setFree(200 * MiB, 'diskfull');
     await low.crash();
+    await down.start();
     await cluster.until('the alarm clears', () => writer.running.alarms.length === 0);
     expect(await send(put('d', '1'))).toEqual(['OK']);
   });

@@ -3,9 +3,9 @@
  * immediately.
  */
 import { afterEach, expect, test } from 'vitest';
-import { type MemberId, NO_LEASE } from '../../../src/base/ids.js';
+import { NO_LEASE } from '../../../src/base/ids.js';
 import { del, text } from '../../core/machine/builders.js';
-import { electionMs, type Options, TestCluster, type TestMember } from '../harness.js';
+import { type Options, TestCluster, type TestMember } from '../harness.js';
 
 const quota = 20_000;
 
@@ -39,16 +39,16 @@ async function fill(member: TestMember, prefix = 'key'): Promise<number> {
 
 const alarms = (member: TestMember) => member.running.alarms.map((alarm) => `${alarm.kind} ${alarm.member}`);
 
-test('the smallest quota of all members applies, and rejected writes do not enter the log', async () => {
-  const [first, second, third] = await start({ quotas: [10 * quota, undefined, quota] });
+test('the smallest quota that the quorum needs applies, and rejected writes do not enter the log', async () => {
+  const [first, second, third] = await start({ quotas: [undefined, quota, quota] });
   const taken = await fill(first, '/jobs/');
   expect(taken).toBeGreaterThan(40);
   expect(taken).toBeLessThan(quota / 300);
   const { lastIndex } = first.running.status();
   for (const member of cluster.members) {
     expect(await statusOf(member.put('more'))).toBe('NO_SPACE');
-    expect(alarms(member)).toEqual(['nospace 3']);
-    expect(member.running.space).toMatchObject({ quotaBytes: quota, member: 3 });
+    expect(alarms(member)).toEqual(['nospace 2']);
+    expect(member.running.space).toMatchObject({ quotaBytes: quota, member: 2 });
   }
   expect(first.running.status().lastIndex).toBe(lastIndex);
   expect(first.running.alarms[0]?.message).toContain('The largest consumer is key prefix "/jobs/"');
@@ -102,25 +102,24 @@ test('a retry of an accepted request returns its original result on any member o
   }
 });
 
-test('the quota of an unreachable member applies until the member is removed', async () => {
-  const [first, second, third] = await start({ quotas: [undefined, undefined, quota] });
+test('the quota of an unreachable member does not apply', async () => {
+  const [first, , third] = await start({ quotas: [2 * quota, 2 * quota, quota] });
+  await cluster.converged();
   await third.crash();
   await cluster.elected();
-  await fill(first);
-  expect(alarms(second)).toEqual(['nospace 3']);
-  const removed = second.running.changeMembership({ kind: 'remove', id: 3 as MemberId }, cluster.now + 20 * electionMs);
-  await cluster.during(Promise.race([removed, cluster.tick(100)]));
-  await removed;
-  await cluster.until('it does not count', () => !first.running.isFull && !second.running.isFull);
-  expect(await statusOf(first.put('more'))).toBe('OK');
+  await cluster.tick();
+  expect(first.running.space.quotaBytes).toBe(2 * quota);
 });
 
-test('raising the smallest quota unblocks the cluster', async () => {
+test('a small quota applies while the quorum needs its member, and raising it unblocks the cluster', async () => {
   const [first, second, third] = await start({ quotas: [undefined, undefined, quota] });
+  await second.crash();
+  await cluster.elected();
   await fill(first);
+  expect(alarms(first)).toEqual(['nospace 3']);
   await third.stop();
   third.quotaBytes = 2 * quota;
   await third.start();
   await cluster.elected();
-  expect(await statusOf(second.put('more'))).toBe('OK');
+  expect(await statusOf(first.put('more'))).toBe('OK');
 });

@@ -1,6 +1,14 @@
 /** The table of leases and the keys attached to them. */
 import { assert } from '../../../base/assert.js';
-import { ANONYMOUS, type ClusterTime, clusterTime, type Key, type LeaseId, type MemberId, type Principal } from '../../../base/ids.js';
+import {
+  ANONYMOUS,
+  type ClusterTime,
+  clusterTime,
+  type Key,
+  type LeaseId,
+  type MemberId,
+  type Principal,
+} from '../../../base/ids.js';
 import { sessionRoot } from '../../model/consul-keys.js';
 import { isZnode } from '../../model/znode-path.js';
 import { type LeasedKeys, onKeyLeased } from '../auth/leased-keys.js';

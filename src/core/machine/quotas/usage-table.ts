@@ -30,6 +30,8 @@ export class UsageTable {
   readonly segments = new SegmentUsage((segment) => this.scan(RAW_KEYS, segment));
   /** The total size of the live raw keys that start with a slash, and of their values: roughly that of the znodes. */
   pathBytes = 0;
+  /** The size of all retained versions, whoever owns them. */
+  totalBytes = 0;
   private readonly tracked = new Map<string, Tracked>();
   /** The size of each znode's ACL, unless it is 0. */
   private readonly aclBytes = new SortedMap<Key, number>();
@@ -106,6 +108,7 @@ export class UsageTable {
   }
 
   private count(key: Key, live: number, newest: number, older: number): void {
+    this.totalBytes += newest + older;
     const memory = live === 0 ? 0 : live * memoryOfKey(key);
     if (this.tracked.size === 0 && !isReserved(key)) {
       this.segments.count(key, 'key', live, newest, older, memory);

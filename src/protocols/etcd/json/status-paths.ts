@@ -72,6 +72,7 @@ async function healthProblem(calls: Calls, query: URLSearchParams, response: Ser
   // With `?serializable=true`, skip the quorum checks. Liveness probes use this option, because restarting a member
   // does not restore quorum.
   if (query.get('serializable') === 'true') return undefined;
+  if (calls.replica.hasSteppedAside()) return 'ALARM NOSPACE';
   if (calls.replica.status().leader === undefined) return 'RAFT NO LEADER';
   const problem = await confirm(calls, response);
   return problem && `RANGE ERROR:${problem}`;

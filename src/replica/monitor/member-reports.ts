@@ -1,0 +1,183 @@
+/**
+ * Exchanges each member's condition with the others, and derives from it which members the quorum can do without.
+ * Older versions read only the disk fields of a report, so reports need no feature level.
+ */
+import type { MemberId } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import { isVoter } from '../../core/raft/membership.js';
+import { isQuorum, majority } from '../../core/raft/quorum.js';
+import type { Membership } from '../../core/raft/types.js';
+import { DiskReport } from '../../wire/proto/gen/internal.js';
+import type { DiskMessage, Transport } from '../transport/transport.js';
+import { type DiskStatus, diskStates } from './disk-thresholds.js';
+
+/** The index of each value is its number in a DiskReport. */
+const shortages = [undefined, 'disk', 'memory'] as const;
+export type Shortage = (typeof shortages)[number];
+const phases = ['serving', 'leaving', 'paused', 'catchingUp'] as const;
+/** See step-aside.ts. */
+export type Phase = (typeof phases)[number];
+
+/** The size of a member's state at one index. */
+export interface DataSize {
+  readonly appliedIndex: number;
+  /** The memory including surcharges, and the part of it that is history (core/machine/footprint.ts). */
+  readonly memoryBytes: number;
+  readonly historyBytes: number;
+  /** The size of all key versions before compression. */
+  readonly storedBytes: number;
+}
+
+export interface Condition {
+  readonly phase: Phase;
+  /** The resource that the member lacks or, if it has stepped aside, last lacked. */
+  readonly shortage: Shortage;
+  /** True if the member is serving, has all its data and has had a leader recently. */
+  readonly isActive: boolean;
+}
+
+export interface Report extends Condition {
+  readonly disk: DiskStatus;
+  readonly data: DataSize;
+}
+
+/** A member sends a report after each measurement of its disk, and at least this often. */
+const maxIntervalMs = 1_250;
+/** A report is valid for this long, or for two election timeouts if that is longer. */
+const minTtlMs = 3_000;
+/** No history is given up for the sake of a voter that is away for less than this, as during a restart. */
+const restartMs = 10_000;
+
+interface MemberReportsOptions {
+  readonly identity: { readonly memberId: MemberId };
+  readonly transport: Pick<Transport, 'send'>;
+  readonly tickMs: number;
+  readonly electionTicks: number;
+}
+
+interface Cluster {
+  level(): number;
+  membership(): Membership;
+  members(): readonly { readonly id: MemberId }[];
+  ownCondition(): Condition;
+  ownReport(): Report;
+}
+
+export class MemberReports {
+  private readonly self: MemberId;
+  private readonly ttlMs: number;
+  private readonly reports = new Map<MemberId, Report & { readonly at: number }>();
+  /** When each peer was last active with plenty of disk space. */
+  private readonly roomyAt = new Map<MemberId, number>();
+  /** Advances with ticks, so that a stall of this process does not make the other members look silent. */
+  private clock = 0;
+  private sentAt = 0;
+
+  constructor(
+    private readonly options: MemberReportsOptions,
+    private readonly cluster: Cluster,
+  ) {
+    this.self = options.identity.memberId;
+    this.ttlMs = Math.max(minTtlMs, 2 * options.electionTicks * options.tickMs);
+  }
+
+  /** False at feature levels where a member that runs out of space restricts the whole cluster. */
+  get allowsSteppingAside(): boolean {
+    return this.cluster.level() >= since.stepAside;
+  }
+
+  /** The most recent size of the data that a peer has reported. */
+  get newestData(): DataSize | undefined {
+    let newest: DataSize | undefined;
+    for (const { data } of this.reports.values()) if (data.appliedIndex > (newest?.appliedIndex ?? 0)) newest = data;
+    return newest;
+  }
+
+  /** Returns undefined for a peer that is down or silent. */
+  conditionOf(member: MemberId): Condition | undefined {
+    return member === this.self ? this.cluster.ownCondition() : this.reports.get(member);
+  }
+
+  /** Returns true if this member is a learner, or if the other active voters that pass the test form a quorum. */
+  canDoWithoutSelf(test: (peer: Condition) => boolean = () => true): boolean {
+    return this.othersSuffice((id) => {
+      const report = this.reports.get(id);
+      return report?.isActive === true && test(report);
+    });
+  }
+
+  /** True if the quorum depends on this member's disk even while that is low on space. */
+  get needsOwnDisk(): boolean {
+    if (!this.allowsSteppingAside) return true;
+    return !this.othersSuffice((id) => this.clock - (this.roomyAt.get(id) ?? 0) < restartMs);
+  }
+
+  /**
+   * Returns the member whose capacity limits the cluster: the weakest of the strongest majority of active voters.
+   * Weaker members step aside when they run out.
+   */
+  bottleneck(capacityOf: (member: MemberId) => number): MemberId | undefined {
+    const weakestFirst = (ids: readonly MemberId[]): MemberId[] =>
+      ids.toSorted((a, b) => (capacityOf(a) === capacityOf(b) ? 0 : capacityOf(a) - capacityOf(b)));
+    if (!this.allowsSteppingAside) return weakestFirst(this.cluster.members().map(({ id }) => id))[0];
+    const { voters } = this.cluster.membership();
+    const active = voters.filter((id) => this.conditionOf(id)?.isActive);
+    const needed = majority(voters.length);
+    const ranked = weakestFirst(active.length >= needed ? active : voters);
+    const weakest = ranked.at(-needed);
+    // Among equals, name the first, so that alarms do not move between members.
+    return weakest && ranked.find((id) => capacityOf(id) === capacityOf(weakest));
+  }
+
+  tick(): void {
+    this.clock += this.options.tickMs;
+    for (const [id, { at }] of this.reports) if (this.clock - at > this.ttlMs) this.reports.delete(id);
+    if (this.clock - this.sentAt >= maxIntervalMs) this.send();
+  }
+
+  send(): void {
+    const { self: from } = this;
+    const peers = this.cluster.members().filter(({ id }) => id !== from);
+    this.sentAt = this.clock;
+    if (peers.length === 0) return;
+    const data = encode(this.cluster.ownReport());
+    for (const { id: to } of peers)
+      this.options.transport.send({ kind: 'disk', from, to, token: 0, answer: false, data });
+  }
+
+  onMessage({ from, data }: DiskMessage): Report {
+    const report = decode(data);
+    this.reports.set(from, { ...report, at: this.clock });
+    if (report.disk.state !== 'ok' || report.phase !== 'serving') this.roomyAt.set(from, Number.NEGATIVE_INFINITY);
+    else if (report.isActive) this.roomyAt.set(from, this.clock);
+    return report;
+  }
+
+  /** Called when a peer's process is known to have exited. */
+  onGone(peer: MemberId): void {
+    this.reports.delete(peer);
+  }
+
+  private othersSuffice(counts: (peer: MemberId) => boolean): boolean {
+    const membership = this.cluster.membership();
+    if (!isVoter(membership, this.self)) return true;
+    return isQuorum(membership.voters, membership.outgoing, (id) => id !== this.self && counts(id));
+  }
+}
+
+function encode({ disk, data, phase, shortage, isActive }: Report): Uint8Array {
+  const condition = { phase: phases.indexOf(phase), shortage: shortages.indexOf(shortage), active: isActive };
+  return DiskReport.encode({ ...disk, state: diskStates.indexOf(disk.state), ...condition, ...data });
+}
+
+function decode(bytes: Uint8Array): Report {
+  const report = DiskReport.decode(bytes);
+  const { freeBytes, reserveBytes, appliedIndex, memoryBytes, historyBytes, storedBytes } = report;
+  return {
+    disk: { state: diskStates[report.state] ?? 'ok', freeBytes, reserveBytes },
+    data: { appliedIndex, memoryBytes, historyBytes, storedBytes },
+    phase: phases[report.phase] ?? 'paused',
+    shortage: shortages[report.shortage],
+    isActive: report.active,
+  };
+}

@@ -1,0 +1,173 @@
+/**
+ * Takes this member out of service while it lacks disk space or memory and the quorum can do without it, and raises the
+ * `aside` alarm for every member in that state. The phases are:
+ * - serving;
+ * - leaving: clients are sent away, while leadership is transferred and requests in flight complete;
+ * - paused: Raft gets no ticks or messages. To Raft this is a member that is down, so safety does not depend on any
+ *   decision made here;
+ * - catchingUp: Raft runs, but clients are not served yet.
+ * A voter goes back to serving from any phase as soon as the quorum needs it. Its limits then apply to all writes.
+ */
+import type { MemberId } from '../../base/ids.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
+import type { RaftStatus } from '../../core/raft/types.js';
+import type { ReplicaOptions } from '../options.js';
+import type { Alarm, Alarms } from './alarms.js';
+import type { DiskStatus } from './disk-thresholds.js';
+import type { Condition, DataSize, MemberReports, Phase, Report, Shortage } from './member-reports.js';
+import type { Quota } from './quota.js';
+
+/** A member without a leader still counts as active for this many election timeouts. */
+const leaderlessElections = 3;
+/** A full member replays the log to free space once the cluster stores this much less than it does. */
+const shrink = { share: 0.1, minBytes: 2 ** 20 };
+/** The share of the disk reserve that catching up may use. */
+const catchUpReserveShare = 0.5;
+/** The backoff after catching up ran out of space, because each attempt may cost the leader a snapshot. */
+const retry = { minMs: 1_000, maxMs: 60_000 };
+const unmeasured: DiskStatus = { state: 'ok', freeBytes: 0, reserveBytes: 0 };
+
+interface Parts {
+  readonly reports: MemberReports;
+  readonly quota: Pick<Quota, 'isOutgrownBy'>;
+  readonly alarms: Pick<Alarms, 'list' | 'set'>;
+  readonly members: { readonly list: readonly { readonly id: MemberId; readonly name: string }[] };
+  disk(): DiskStatus | undefined;
+  machine(): StateMachine;
+}
+
+export class StepAside implements Condition {
+  phase: Phase = 'serving';
+  shortage: Shortage;
+  isActive = true;
+  private readonly electionMs: number;
+  private leaderSeenAt: number | undefined;
+  private enteredAt = 0;
+  private retryMs = 0;
+
+  constructor(
+    private readonly options: Pick<ReplicaOptions, 'electionTicks' | 'tickMs' | 'maxBytes' | 'scheduler' | 'log'>,
+    private readonly parts: Parts,
+  ) {
+    this.electionMs = options.electionTicks * options.tickMs;
+  }
+
+  get report(): Report {
+    const { phase, shortage, isActive } = this;
+    return { phase, shortage, isActive, disk: this.parts.disk() ?? unmeasured, data: sizeOf(this.parts.machine()) };
+  }
+
+  /** @param isIdle true if no write of this member is waiting for its outcome */
+  tick(status: RaftStatus, isIdle: boolean, now: number): void {
+    const { reports } = this.parts;
+    const { phase, shortage, isActive } = this;
+    if (status.leader !== undefined || this.leaderSeenAt === undefined) this.leaderSeenAt = now;
+    if (reports.allowsSteppingAside) {
+      const lacking = this.currentShortage();
+      this.enter(this.nextPhase(lacking, status, isIdle, now), now);
+      if (lacking || this.phase === 'serving') this.shortage = lacking;
+    }
+    const hasLeader = now - this.leaderSeenAt < leaderlessElections * this.electionMs;
+    this.isActive = this.phase === 'serving' && !status.recovering && hasLeader;
+    if (phase !== this.phase || shortage !== this.shortage || isActive !== this.isActive) reports.send();
+    this.updateAlarms();
+  }
+
+  private nextPhase(shortage: Shortage, { role, leader }: RaftStatus, isIdle: boolean, now: number): Phase {
+    const { reports } = this.parts;
+    if (this.phase === 'serving')
+      return shortage && reports.canDoWithoutSelf((peer) => !peer.shortage) ? 'leaving' : 'serving';
+    if (!reports.canDoWithoutSelf() && this.canHoldData) return 'serving';
+    const elapsedMs = now - this.enteredAt;
+    if (this.phase === 'leaving')
+      return (isIdle && role !== 'leader') || elapsedMs >= this.electionMs ? 'paused' : 'leaving';
+    const mayReplicate = shortage === undefined || (shortage === 'disk' && this.hasRoomToCatchUp);
+    if (this.phase === 'paused')
+      return mayReplicate && elapsedMs >= this.retryMs && (!shortage || this.hasClusterShrunk)
+        ? 'catchingUp'
+        : 'paused';
+    if (!mayReplicate) return 'paused';
+    const machine = this.parts.machine();
+    if (leader === undefined || machine.appliedIndex < (reports.newestData?.appliedIndex ?? 0)) return 'catchingUp';
+    if (!shortage) return 'serving';
+    // The space comes back only after the compaction has finished (disk-cleanup.ts).
+    return machine.compacting ? 'catchingUp' : 'paused';
+  }
+
+  private enter(phase: Phase, now: number): void {
+    if (phase === this.phase) return;
+    if (phase === 'serving') {
+      this.retryMs = 0;
+      this.leaderSeenAt = now;
+      this.options.log.info({}, 'this member is back in service');
+    } else if (this.phase === 'catchingUp')
+      this.retryMs = Math.min(Math.max(2 * this.retryMs, retry.minMs), retry.maxMs);
+    this.phase = phase;
+    this.enteredAt = now;
+  }
+
+  private currentShortage(): Shortage {
+    if (this.parts.disk()?.state === 'full') return 'disk';
+    return this.parts.quota.isOutgrownBy(this.clusterMemory, this.shortage === 'memory') ? 'memory' : undefined;
+  }
+
+  /** The memory that this member needs once it has caught up. */
+  private get clusterMemory(): Memory {
+    const machine = this.parts.machine();
+    const newest = this.parts.reports.newestData;
+    return newest && newest.appliedIndex > machine.appliedIndex ? newest : memoryOf(machine);
+  }
+
+  /** Otherwise, catching up would only make this process run out of memory. */
+  private get canHoldData(): boolean {
+    return this.clusterMemory.memoryBytes <= (this.options.maxBytes ?? Number.POSITIVE_INFINITY);
+  }
+
+  private get hasRoomToCatchUp(): boolean {
+    const { freeBytes, reserveBytes } = this.parts.disk() ?? unmeasured;
+    return freeBytes >= (1 - catchUpReserveShare) * reserveBytes;
+  }
+
+  /** If the cluster's own data filled the disk, only applying later deletes and compactions can free it. */
+  private get hasClusterShrunk(): boolean {
+    const own = this.parts.machine().usage.totalBytes;
+    const freed = own - (this.parts.reports.newestData?.storedBytes ?? own);
+    return freed >= Math.max(shrink.minBytes, shrink.share * own);
+  }
+
+  private updateAlarms(): void {
+    const { reports, members, alarms } = this.parts;
+    const before = alarms.list.filter(({ kind }) => kind === 'aside');
+    const raised = members.list.flatMap(({ id, name }): Alarm | [] => {
+      const condition = reports.conditionOf(id);
+      if (!condition || condition.phase === 'serving') return [];
+      const message = asideMessage(name, condition.shortage);
+      const since = before.find(({ member }) => member === id)?.since ?? this.options.scheduler.wall();
+      return { kind: 'aside', member: id, since, message };
+    });
+    if (raised.length + before.length > 0) alarms.set('aside', raised);
+  }
+}
+
+type Memory = Pick<DataSize, 'memoryBytes' | 'historyBytes'>;
+
+function memoryOf({ memoryBytes, surchargeBytes, historyBytes }: StateMachine): Memory {
+  return { memoryBytes: wholeBytes(memoryBytes + surchargeBytes), historyBytes: wholeBytes(historyBytes) };
+}
+
+function sizeOf(machine: StateMachine): DataSize {
+  return { appliedIndex: machine.appliedIndex, ...memoryOf(machine), storedBytes: machine.usage.totalBytes };
+}
+
+/** Estimates can be fractional, and briefly negative. */
+function wholeBytes(estimate: number): number {
+  return Math.max(0, Math.round(estimate));
+}
+
+function asideMessage(name: string, shortage: Shortage): string {
+  const [cause, fix] =
+    shortage === 'memory'
+      ? ['the data exceeds its memory quota', `give ${name} more memory or a higher quota, or delete unneeded data`]
+      : ['its disk is almost full', 'free up space or enlarge the disk'];
+  return `${name} has stepped aside because ${cause}, so it serves no clients and does not count toward the quorum: ${fix}, and it returns by itself`;
+}
