@@ -106,7 +106,8 @@ export class MemberReplica extends ServingReplica {
     this.updateReconnecting();
     this.drains.tick();
     this.peerQueries.expire(now);
-    this.consistencyCheck.tick(this.raftStatus.role === 'leader');
+    // `raftStatus` can be a turn behind, and a deposed leader must not send queries in its successor's term.
+    this.consistencyCheck.tick(this.raftStatus.role === 'leader' && this.raft.status().role === 'leader');
     this.peers.upgrade.run(this.raft, this.machine, now);
     if (this.raftStatus.recovering && !this.isPaused) this.recovery.tick(now, this.raft.status());
     if (!this.transfers.isEmpty && !this.peers.hasConnectedPeer)
