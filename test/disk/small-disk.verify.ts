@@ -171,7 +171,7 @@ test('a voter that the data has outgrown steps aside, and returns after deletes 
 });
 
 test.each([128, 256])('overwriting one key many times over does not fill disks of %i MiB', async (sizeMiB) => {
-  await start(sizeMiB, '', ['n3', 'n2', 'n1']);
+  await start(sizeMiB, '', ['n3', 'n1']);
   const startedAt = performance.now();
   const seen = { written: 0, rejected: 0, leastFree: Number.POSITIVE_INFINITY };
   const writer = async (): Promise<void> => {
