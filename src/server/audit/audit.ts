@@ -47,7 +47,7 @@ export class Audit {
     this.directory = new AuditDirectory(settings);
     this.writer = new AuditWriter(this.directory, () => void this.commit());
     this.lines = new LineBuffer(this.writer, this.actor({ via: 'member' }), log);
-    this.heads = new Heads(replica, this.directory, this.writer, this.lines);
+    this.heads = new Heads(replica, this.directory, this.writer, this.lines, log);
   }
 
   get isOn(): boolean {

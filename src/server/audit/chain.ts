@@ -34,8 +34,9 @@ export interface Block {
 /**
  * Yields the blocks of a file. Each is verified against the previous seal as stored, so tampering invalidates only the
  * affected block and not all later ones.
+ * @param onChunk receives the bytes that are verified
  */
-export async function* blocksOf(file: string): AsyncGenerator<Block> {
+export async function* blocksOf(file: string, onChunk?: (chunk: Buffer) => void): AsyncGenerator<Block> {
   let sum = blockHash('');
   let [firstLine, lines, bytes, sealedBytes] = [1, 0, 0, 0];
   let hasZeros = false;
@@ -48,6 +49,7 @@ export async function* blocksOf(file: string): AsyncGenerator<Block> {
     hasZeros ||= part.includes(0);
   };
   for await (const chunk of createReadStream(file, { highWaterMark: chunkBytes })) {
+    onChunk?.(chunk);
     const data = Buffer.concat([rest, chunk]);
     let [taken, start] = [0, 0];
     for (let end = data.indexOf(NEWLINE) + 1; end > 0; start = end, end = data.indexOf(NEWLINE, end) + 1) {

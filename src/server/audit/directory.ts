@@ -9,7 +9,16 @@ export interface FileSettings {
   readonly files: number;
 }
 
-const namePattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z\.jsonl$/;
+const namePattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z\.jsonl(?:\.kept)?$/;
+
+/** Returns the name of the excerpt that ends with a file (see excerpt.ts). It sorts right after that file. */
+export function excerptOf(name: string): string {
+  return `${name}.kept`;
+}
+
+export function isExcerpt(name: string): boolean {
+  return name.endsWith('.kept');
+}
 
 /** Returns the creation time in a file name, or NaN if it is not the name of an audit file. */
 export function begunAtMs(name: string): number {

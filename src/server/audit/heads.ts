@@ -1,6 +1,7 @@
 import { MEMBER } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
+import type { Log } from '../../base/log.js';
 import { Serial } from '../../base/serial.js';
 import { syncDirectory } from '../../base/sync-directory.js';
 import { isAfter } from '../../core/machine/commands/audit-heads.js';
@@ -8,7 +9,8 @@ import { asError } from '../../core/machine/failure.js';
 import { type AuditHead, emptyHead } from '../../core/model/audit-head.js';
 import type { OutcomeCallback, Replica } from '../../replica/types.js';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
-import type { AuditDirectory } from './directory.js';
+import { type AuditDirectory, isExcerpt } from './directory.js';
+import { writeExcerpt } from './excerpt.js';
 import type { LineBuffer } from './line-buffer.js';
 import { recoverFile } from './recover.js';
 import type { AuditWriter } from './writer.js';
@@ -31,6 +33,7 @@ export class Heads {
     private readonly directory: AuditDirectory,
     private readonly writer: AuditWriter,
     private readonly lines: LineBuffer,
+    private readonly log: Log,
   ) {}
 
   /**
@@ -43,20 +46,31 @@ export class Heads {
   }
 
   /**
-   * The oldest audit file to retain, or '' to retain all files. Retention is measured in bytes, so the short files left
+   * The oldest audit file or excerpt to retain, or '' to retain all files. Retention is measured in bytes, so the short files left
    * by restarts do not shorten the history. It uses the recorded lengths instead of the sizes on disk, so files planted
    * by an attacker cannot force a deletion.
    */
   get oldestKept(): string {
     const { files, fileBytes } = this.directory.settings;
-    const heads = [...this.committed.values(), ...(this.recovered ?? []), ...this.writer.synced.values()];
-    const sizes = new Map(heads.map(({ file, bytes }) => [file, bytes]));
+    const heads = this.all;
+    const closed = heads
+      .filter(({ file }) => !isExcerpt(file))
+      .reverse()
+      .slice(1);
     let bytes = 0;
-    for (const [at, name] of [...sizes.keys()].sort().reverse().slice(1).entries()) {
-      bytes += sizes.get(name) ?? 0;
-      if (bytes >= (files - 1) * fileBytes || at + 2 >= limits.auditFiles) return name;
+    for (const [at, head] of closed.entries()) {
+      bytes += head.bytes;
+      if (bytes < (files - 1) * fileBytes && at + 2 < limits.auditFiles) continue;
+      const before = heads[heads.indexOf(head) - 1];
+      return before && isExcerpt(before.file) ? before.file : head.file;
     }
     return '';
+  }
+
+  /** The latest known head of each file, oldest file first. */
+  private get all(): AuditHead[] {
+    const heads = [...this.committed.values(), ...(this.recovered ?? []), ...this.writer.synced.values()];
+    return [...new Map(heads.map((head) => [head.file, head])).values()].sort((a, b) => (a.file < b.file ? -1 : 1));
   }
 
   /**
@@ -67,6 +81,7 @@ export class Heads {
     return this.serial.runShared(async () => {
       this.recovered ??= await this.recover();
       await this.lines.afterLines(() => this.writer.sync());
+      await this.keepExcerpt();
       const heads = [...this.recovered, ...this.writer.synced.values()];
       if (heads.length === 0) return;
       const oldest = this.oldestKept;
@@ -83,6 +98,18 @@ export class Heads {
     });
   }
 
+  private async keepExcerpt(): Promise<void> {
+    const { oldestKept } = this;
+    if (isExcerpt(oldestKept)) return;
+    const expired = this.all.filter(({ file }) => file < oldestKept);
+    const previous = expired.findLastIndex(({ file }) => isExcerpt(file));
+    // The files are deleted regardless, because the cause may be a full disk.
+    const head = await writeExcerpt(this.directory, expired.slice(Math.max(0, previous))).catch((error: unknown) =>
+      this.log.warn({ why: String(error) }, 'failed to write the audit log excerpt; its entries are lost'),
+    );
+    if (head) this.writer.synced.set(head.file, head);
+  }
+
   private async recover(): Promise<readonly AuditHead[]> {
     const { directory, writer, lines, replica } = this;
     const earlier = await lines.afterLines(async () =>
@@ -94,9 +121,11 @@ export class Heads {
     });
     const { committed } = this;
     const newest = [...committed.keys()].at(-1) ?? '';
+    const [oldest = ''] = committed.keys();
     const heads: AuditHead[] = [];
     for (const name of earlier) {
-      const known = committed.get(name) ?? (name > newest ? emptyHead(name) : undefined);
+      const isNew = name > (isExcerpt(name) ? oldest : newest);
+      const known = committed.get(name) ?? (isNew ? emptyHead(name) : undefined);
       if (!known || known.closed) continue;
       const head = await recoverFile(directory.pathOf(name), known);
       heads.push(head);

@@ -5,7 +5,7 @@
 import { limits } from '../../base/limits.js';
 import type { AuditHead } from '../../core/model/audit-head.js';
 import { type Block, blocksOf } from './chain.js';
-import { type AuditDirectory, begunAtMs, ifMissing } from './directory.js';
+import { type AuditDirectory, begunAtMs, ifMissing, isExcerpt } from './directory.js';
 import type { Heads } from './heads.js';
 
 export interface Finding {
@@ -45,7 +45,9 @@ export async function verifyNext(
     if (!findings && file < heads.oldestKept) continue;
     const lines = head?.lines ?? 0;
     const wholeFile = { kind: head ? 'missing' : 'unknown', firstLine: Math.min(1, lines), lastLine: lines } as const;
-    return { file, begunAtMs: begunAtMs(file), lines, findings: findings ?? [wholeFile] };
+    // The log is complete only from the file after an excerpt on.
+    const start = isExcerpt(file) ? (known.find((name) => name > file) ?? file) : file;
+    return { file, begunAtMs: begunAtMs(start), lines, findings: findings ?? [wholeFile] };
   }
   return undefined;
 }

@@ -3,6 +3,7 @@ import { appendFileSync, readFileSync, rmSync, statSync, writeFileSync } from 'n
 import path from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
+import { QuorateError } from '../../../src/base/errors.js';
 import type { MemberId } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import { silentLog } from '../../../src/base/log.js';
@@ -137,6 +138,67 @@ it('rotates files, keeps them private, and does not let a planted file hide a re
   for (const day of '12')
     writeFileSync(path.join(member.directory, `2999010${day}T000000.000Z.jsonl`), 'x'.repeat(999));
   expect(await findings(member)).toEqual(['missing 1-2', 'unknown 0-0', 'unknown 0-0']);
+});
+
+describe("a user's flood", () => {
+  const start = () => new AuditFixture({ mode: 'always', fileBytes: 8_000, files: 2 });
+  const note = ({ audit }: AuditFixture, name: string) =>
+    audit.note({ user: 'bob', via: 'password' }, { action: 'key put', name }, 'ok', 7);
+  const namesOf = async (member: AuditFixture, who: string) => (await member.entries({ who })).map(({ name }) => name);
+  async function flood(member: AuditFixture, files: number): Promise<void> {
+    for (let file = 0; file < files; file++) {
+      await block(member, ...Array.from({ length: 100 }, (_, n) => `flood-${n}`));
+      await findings(member);
+    }
+  }
+
+  it("does not rotate out other users' entries, which stay tamper-evident", async () => {
+    const member = start();
+    note(member, 'first');
+    await flood(member, 3);
+    note(member, 'second');
+    await flood(member, 3);
+    await member.audit.stop();
+    member.restart();
+    note(member, 'third');
+    await flood(member, 1);
+    expect(await namesOf(member, 'bob')).toEqual(['first', 'second', 'third']);
+    expect((await namesOf(member, 'ann')).length).toBeLessThanOrEqual(200);
+    expect(await findings(member)).toEqual([]);
+    expect(member.replica.machine.auth.auditHeads.size).toBe(member.files.length);
+    const excerpt = present(member.files[0], 'the excerpt sorts first');
+    edit(excerpt, (lines) => lines.slice(1));
+    expect(await findings(member)).toEqual(['changed 1-2']);
+    rmSync(excerpt);
+    expect(await findings(member)).toEqual(['missing 1-3']);
+  });
+
+  it('does not make forged entries look genuine', async () => {
+    const member = start();
+    note(member, 'b-1');
+    await flood(member, 1);
+    edit(present(member.files[0], 'it has written'), (lines) => resealed(forged(lines)));
+    await flood(member, 3);
+    expect(await namesOf(member, 'bob')).toEqual([]);
+  });
+
+  it('keeps the excerpt if the member is killed before the cluster knows it', async () => {
+    const member = start();
+    note(member, 'first');
+    await flood(member, 2);
+    const submit = vi.spyOn(member.replica, 'submit').mockImplementation((_command, _id, _deadline, done) => {
+      done(new QuorateError('MEMBER_STOPPING', 'killed'), undefined);
+      return { cancel() {} };
+    });
+    await block(member, 'next file');
+    await findings(member).catch(() => {});
+    expect(member.files.filter((file) => file.endsWith('.kept'))).toHaveLength(1);
+    submit.mockRestore();
+    member.restart();
+    expect(await findings(member)).toEqual([]);
+    await flood(member, 3);
+    expect(await namesOf(member, 'bob')).toEqual(['first']);
+  });
 });
 
 it('commits the chain head every minute if it changed, and drops heads from other clusters', async () => {
