@@ -141,6 +141,8 @@ export const since = {
   leaseExtension: 17,
   /** A member that lacks disk space or memory steps aside if the quorum can do without it, instead of limiting writes. */
   stepAside: 17,
+  /** Full tables of request IDs, bulk streams, webhook events and outages evict from their largest owner. */
+  fairEviction: 17,
 } as const;
 
 /** The highest feature level that this version supports. */

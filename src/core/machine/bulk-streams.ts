@@ -3,8 +3,10 @@
  * acknowledged. A retransmitted packet is not applied again and gets its original result. A packet that arrives after a
  * gap is rejected.
  */
+import { FairMap } from '../../base/fair-map.js';
 import { type ClusterTime, clusterTime, type Index, index as indexOf } from '../../base/ids.js';
 import { message, nested } from '../model/messages/message.js';
+import { userOfScoped } from './auth/permission.js';
 import type { Bounds } from './bounds.js';
 import type { BulkCommand, BulkOperation } from './commands/bulk.js';
 import { checkFresh } from './config/staleness.js';
@@ -18,6 +20,8 @@ import type { BulkFailure, BulkPacket, BulkResult, BulkState, ErrorResult, Resul
 const STREAM_BYTES = 200;
 const PACKET_BYTES = 100;
 const ERROR_BYTES = 200;
+/** A stream weighs at least its part of the size limit, so that a user's share reflects both limits. */
+const MIN_WEIGHT = 1_678;
 
 const NONE: readonly BulkFailure[] = [];
 
@@ -26,17 +30,20 @@ export type RunOperation = (operation: Exclude<BulkOperation, ErrorResult>) => R
 
 export class BulkStreams {
   /** Ordered by the time of each stream's last packet. */
-  private readonly streams = new Map<string, BulkState>();
+  private readonly streams = new FairMap<string, BulkState>();
+  private loaded: (readonly [stream: string, state: BulkState])[] = [];
   private bytes = 0;
   /** The index of the log entry being applied. */
   private index = indexOf(0);
   private clock = clusterTime(0);
   private position = 0;
 
+  /** @param isFair whether a full table evicts from the user with the most, or else the least recently used stream */
   constructor(
     private readonly keys: Pick<KeySpace, 'revision'>,
     private readonly journal: Journal,
     private readonly bounds: Bounds,
+    private readonly isFair: () => boolean,
   ) {}
 
   /**
@@ -47,17 +54,17 @@ export class BulkStreams {
     this.clock = clock;
     this.position = 0;
     const { requestRetentionMs, requestsEvictedPerEntry } = this.bounds;
-    let evicted = 0;
-    for (const [stream, state] of this.streams) {
-      if (state.appliedAt + requestRetentionMs > clock || evicted++ === requestsEvictedPerEntry) return;
-      this.evict(stream, state);
+    for (let evicted = 0; evicted < requestsEvictedPerEntry; evicted++) {
+      const { oldest } = this.streams;
+      if (oldest === undefined || oldest.value.appliedAt + requestRetentionMs > clock) return;
+      this.evict(oldest.key, oldest.value);
     }
   }
 
   /** Applies the stream's next packet. Returns the cached result for a duplicate and an error for any other packet. */
   apply(command: BulkCommand, run: RunOperation): BulkResult | ErrorResult {
     const { stream, first, acknowledged, operations } = command;
-    const known = this.streams.get(stream);
+    const known = this.streams.get(stream)?.value;
     const last = known?.last ?? 0;
     if (first <= last) return known?.packets.find(matchesPacket(command))?.result ?? expired(stream, first);
     if (first > last + 1) return known === undefined ? expired(stream, first) : gap(stream, first, last);
@@ -90,33 +97,35 @@ export class BulkStreams {
 
   /** Restores a stream from a snapshot. Streams may arrive in any order; call finishLoad() after the last one. */
   load(stream: string, state: BulkState): void {
-    this.streams.set(stream, state);
+    this.loaded.push([stream, state]);
   }
 
   finishLoad(): void {
-    const loaded = [...this.streams].sort(([, a], [, b]) => a.index - b.index || a.position - b.position);
-    this.streams.clear();
-    for (const [stream, state] of loaded) {
-      this.streams.set(stream, state);
-      this.bytes += bytesOf(stream, state);
-    }
+    const loaded = this.loaded.sort(([, a], [, b]) => a.index - b.index || a.position - b.position);
+    this.loaded = [];
+    for (const [stream, state] of loaded) this.insert(stream, state, bytesOf(stream, state));
   }
 
-  /** Stores a stream's state. Evicts the least recently used streams if the count or size limit is exceeded. */
+  /** Stores a stream's state. Evicts other streams if the count or size limit would be exceeded. */
   private remember(stream: string, known: BulkState | undefined, state: BulkState): void {
+    const { streams, bounds } = this;
     if (known !== undefined) {
-      this.streams.delete(stream);
+      streams.delete(stream);
       this.bytes -= bytesOf(stream, known);
     }
-    this.streams.set(stream, state);
-    this.bytes += bytesOf(stream, state);
     this.journal.write({ kind: 'bulk', stream, state });
-    if (this.streams.size <= this.bounds.bulkStreamsKept && this.bytes <= this.bounds.bulkResultBytes) return;
-    for (const [oldest, oldestState] of this.streams) {
-      const fits = this.streams.size <= this.bounds.bulkStreamsKept && this.bytes <= this.bounds.bulkResultBytes;
-      if (fits || oldest === stream) return;
-      this.evict(oldest, oldestState);
+    const bytes = bytesOf(stream, state);
+    while (streams.size >= bounds.bulkStreamsKept || this.bytes + bytes > bounds.bulkResultBytes) {
+      const victim = this.isFair() ? streams.oldestOfLargest : streams.oldest;
+      if (victim === undefined) break;
+      this.evict(victim.key, victim.value);
     }
+    this.insert(stream, state, bytes);
+  }
+
+  private insert(stream: string, state: BulkState, bytes: number): void {
+    this.streams.set(stream, state, userOfScoped(stream), Math.max(bytes, MIN_WEIGHT));
+    this.bytes += bytes;
   }
 
   private evict(stream: string, state: BulkState): void {

@@ -3,25 +3,29 @@
  * applied only once.
  */
 
-import { Fifo } from '../../base/fifo.js';
+import { type FairEntry, FairMap } from '../../base/fair-map.js';
 import type { ClusterTime } from '../../base/ids.js';
 import type { KeyVersion } from '../model/key-version.js';
+import { userOfScoped } from './auth/permission.js';
 import type { Bounds } from './bounds.js';
 import type { Journal } from './kv/journal.js';
 import type { OperationResult, RequestState, Result } from './types.js';
 
 /** Estimated memory overhead of a cached request, excluding its id and result. */
 const OVERHEAD_BYTES = 200;
+/** A request weighs at least its part of the size limit, so that a user's share reflects both limits. */
+const MIN_WEIGHT = 671;
 
 export class RequestDeduplication {
-  private readonly requests = new Map<string, RequestState>();
-  /** Request ids, oldest first. */
-  private readonly ages = new Fifo<string>();
+  private readonly requests = new FairMap<string, RequestState>();
+  private loaded: (readonly [id: string, record: RequestState])[] = [];
   private bytes = 0;
 
+  /** @param isFair whether a full table evicts from the user with the most, or else the oldest request */
   constructor(
     private readonly journal: Journal,
     private readonly bounds: Bounds,
+    private readonly isFair: () => boolean,
   ) {}
 
   get size(): number {
@@ -29,15 +33,15 @@ export class RequestDeduplication {
   }
 
   find(id: string): RequestState | undefined {
-    return this.requests.get(id);
+    return this.requests.get(id)?.value;
   }
 
-  /** Caches a new request's outcome. Evicts the oldest requests if the count or size limit is exceeded. */
+  /** Caches a new request's outcome. Evicts requests if the count or size limit is exceeded. */
   remember(id: string, record: RequestState): void {
     this.insert(id, record);
     this.journal.write({ kind: 'request', id, record });
     while (this.requests.size > this.bounds.requestsKept || this.bytes > this.bounds.requestResultBytes)
-      this.evictOldest();
+      this.evict(this.isFair() ? this.requests.oldestOfLargest : this.requests.oldest);
   }
 
   /**
@@ -45,34 +49,32 @@ export class RequestDeduplication {
    */
   expire(now: ClusterTime): void {
     for (let evicted = 0; evicted < this.bounds.requestsEvictedPerEntry; evicted++) {
-      const id = this.ages.at(0);
-      const oldest = id === undefined ? undefined : this.requests.get(id);
-      if (oldest === undefined || oldest.appliedAt + this.bounds.requestRetentionMs > now) return;
-      this.evictOldest();
+      const { oldest } = this.requests;
+      if (oldest === undefined || oldest.value.appliedAt + this.bounds.requestRetentionMs > now) return;
+      this.evict(oldest);
     }
   }
 
   /** Restores a request from a snapshot. Requests may arrive in any order; call finishLoad() after the last one. */
   load(id: string, record: RequestState): void {
-    this.requests.set(id, record);
+    this.loaded.push([id, record]);
   }
 
   finishLoad(): void {
-    const loaded = [...this.requests].sort(([, a], [, b]) => a.index - b.index || a.position - b.position);
-    this.requests.clear();
+    const loaded = this.loaded.sort(([, a], [, b]) => a.index - b.index || a.position - b.position);
+    this.loaded = [];
     for (const [id, record] of loaded) this.insert(id, record);
   }
 
   private insert(id: string, record: RequestState): void {
-    this.requests.set(id, record);
-    this.ages.push(id);
-    this.bytes += bytesOf(id, record);
+    const bytes = bytesOf(id, record);
+    this.requests.set(id, record, userOfScoped(id), Math.max(bytes, MIN_WEIGHT));
+    this.bytes += bytes;
   }
 
-  private evictOldest(): void {
-    const id = this.ages.shift();
-    const record = id === undefined ? undefined : this.requests.get(id);
-    if (id === undefined || record === undefined) return;
+  private evict(entry: FairEntry<string, RequestState> | undefined): void {
+    if (entry === undefined) return;
+    const { key: id, value: record } = entry;
     this.requests.delete(id);
     this.bytes -= bytesOf(id, record);
     this.journal.write({ kind: 'request', id, record: undefined });

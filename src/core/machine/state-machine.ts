@@ -125,11 +125,13 @@ export class StateMachine {
     this.boundsAt = options.boundsAt ?? boundsAt;
     const bounds = { ...this.boundsAt(since.first) };
     const leases = new LeaseTable(this.journal);
-    this.deduplication = new RequestDeduplication(this.journal, bounds);
+    // Without authentication, the user in a stored name proves nothing.
+    const isFair = () => this.level >= since.fairEviction && this.auth.enabled;
+    this.deduplication = new RequestDeduplication(this.journal, bounds, isFair);
     const services = new ServiceTable(leases);
     this.keys = new KeySpace(options.reader, options.cacheBytes, leases, services, this.journal);
-    this.bulk = new BulkStreams(this.keys, this.journal, bounds);
     this.compaction = new Compaction(this.keys, this.journal, bounds, () => this.parts.level);
+    this.bulk = new BulkStreams(this.keys, this.journal, bounds, isFair);
     const timeline = new TimelineTable(this.journal);
     const documents = new DocumentVersions(this.keys, () => timeline.current.versionFloor);
     const proposals = new ProposalTable(this.keys, documents, () => this.parts.level);

@@ -86,6 +86,8 @@ export type QueuedEvent = WebhookEvent & {
   readonly atMs: number;
   /** The IDs of the webhooks that the event was queued for. */
   readonly to: readonly number[];
+  /** The webhooks whose full backlog dropped the event while it kept older ones. */
+  readonly droppedBy?: readonly number[];
 };
 
 export function alarmName({ kind, member }: Pick<AlarmData, 'kind' | 'member'>): string {

@@ -30,3 +30,11 @@ export function scopeToUser(auth: AuthTable, principal: Principal, name: string)
   if (user !== undefined) return `${user}:${name}`;
   return auth.enabled && /^\d*:/.test(name) ? `:${name}` : name;
 }
+
+/**
+ * Returns the user ID in a name from scopeToUser, or '' for an anonymous caller. While authentication is disabled, a
+ * caller can imitate the prefix.
+ */
+export function userOfScoped(name: string): string {
+  return /^\d+(?=:)/.exec(name)?.[0] ?? '';
+}

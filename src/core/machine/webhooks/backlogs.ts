@@ -2,7 +2,7 @@
  * The undelivered events of all webhooks: a transactional outbox. An event is written by the log entry that causes it,
  * and stored once, until the last webhook that wants it has passed it.
  */
-import { Fifo } from '../../../base/fifo.js';
+import { FairMap } from '../../../base/fair-map.js';
 import type { QueuedEvent } from '../../model/webhook-event.js';
 import { RecordMap } from '../auth/record-map.js';
 import type { Bounds } from '../bounds.js';
@@ -11,7 +11,7 @@ import type { Journal } from '../kv/journal.js';
 /** Stored as JSON, so the field names are part of the storage format. */
 export interface Progress {
   readonly id: number;
-  /** The sequence number of the last event that left the backlog. */
+  /** The sequence number of the last event that left the front of the backlog. */
   readonly through: number;
   readonly delivered: number;
   /** The events that left the backlog unconfirmed, because it was full or an administrator skipped them. */
@@ -26,8 +26,11 @@ export interface Progress {
     | undefined;
 }
 
+/** An event weighs at least its part of the size limit, so that a share reflects both limits. */
+const MIN_WEIGHT = 420;
+
 interface Entry {
-  readonly event: QueuedEvent;
+  event: QueuedEvent;
   readonly bytes: number;
   /** The number of backlogs that contain the event. */
   holders: number;
@@ -35,7 +38,8 @@ interface Entry {
 
 interface Backlog {
   progress: Progress;
-  readonly entries: Fifo<Entry>;
+  /** By sequence number. */
+  readonly entries: FairMap<number, Entry>;
   bytes: number;
 }
 
@@ -62,7 +66,7 @@ export class Backlogs {
   of(id: number): BacklogView | undefined {
     const backlog = this.byId.get(id);
     return (
-      backlog && { progress: backlog.progress, length: backlog.entries.length, head: backlog.entries.at(0)?.event }
+      backlog && { progress: backlog.progress, length: backlog.entries.size, head: backlog.entries.oldest?.value.event }
     );
   }
 
@@ -89,17 +93,44 @@ export class Backlogs {
     this.progress.set(String(id), backlog.progress);
   }
 
-  /** Adds an event to the backlogs of its webhooks. A full backlog drops its oldest events. */
-  append(event: QueuedEvent): void {
+  /**
+   * Adds an event to the backlogs of its webhooks. A full backlog drops events.
+   * @param isFair whether those are the oldest of the owner with the most (see ownerOf), or else the oldest of all
+   */
+  append(event: QueuedEvent, isFair: boolean): void {
     const { webhookBacklogEvents, webhookBacklogBytes } = this.bounds;
-    this.events.set(String(event.sequence), event);
-    // Share the record's copy, so that the event is in memory only once.
-    this.enqueue(this.events.get(String(event.sequence)) ?? event);
+    this.enqueue(this.store(event));
     for (const id of event.to) {
       const backlog = this.byId.get(id);
-      while (backlog && (backlog.entries.length > webhookBacklogEvents || backlog.bytes > webhookBacklogBytes))
-        this.remove(id, 1, 'dropped', { overflowedAtMs: event.atMs });
+      while (backlog && (backlog.entries.size > webhookBacklogEvents || backlog.bytes > webhookBacklogBytes)) {
+        const { oldest, oldestOfLargest: victim } = backlog.entries;
+        const change = { overflowedAtMs: event.atMs };
+        if (isFair && victim && victim !== oldest) this.dropFromMiddle(backlog, victim.value, change);
+        else this.remove(id, 1, 'dropped', change);
+      }
     }
+  }
+
+  /** `through` cannot record this, so the stored event does. */
+  private dropFromMiddle(backlog: Backlog, entry: Entry, change: Partial<Progress>): void {
+    const { id, dropped } = backlog.progress;
+    this.release(backlog, entry);
+    if (entry.holders > 0)
+      entry.event = this.store({ ...entry.event, droppedBy: [...(entry.event.droppedBy ?? []), id] });
+    this.update(id, { ...change, dropped: dropped + 1 });
+  }
+
+  private release(backlog: Backlog, entry: Entry): void {
+    const { sequence } = entry.event;
+    backlog.entries.delete(sequence);
+    backlog.bytes -= entry.bytes;
+    if (--entry.holders === 0) this.events.delete(String(sequence));
+  }
+
+  /** Returns the record's copy, so that the event is in memory only once. */
+  private store(event: QueuedEvent): QueuedEvent {
+    this.events.set(String(event.sequence), event);
+    return this.events.get(String(event.sequence)) ?? event;
   }
 
   /** Removes up to `max` of the oldest events from a backlog, and counts them. */
@@ -109,11 +140,10 @@ export class Backlogs {
     let { through } = backlog.progress;
     let count = 0;
     for (; count < max; count++) {
-      const entry = backlog.entries.shift();
+      const entry = backlog.entries.oldest?.value;
       if (!entry) break;
       through = entry.event.sequence;
-      backlog.bytes -= entry.bytes;
-      if (--entry.holders === 0) this.events.delete(String(through));
+      this.release(backlog, entry);
     }
     this.update(id, { ...change, through, [counter]: backlog.progress[counter] + count });
   }
@@ -133,17 +163,27 @@ export class Backlogs {
 
   private open(id: number): void {
     const progress = this.progress.get(String(id)) ?? { id, through: 0, delivered: 0, dropped: 0, failedAttempts: 0 };
-    this.byId.set(id, { progress, entries: new Fifo(), bytes: 0 });
+    this.byId.set(id, { progress, entries: new FairMap(), bytes: 0 });
   }
 
   private enqueue(event: QueuedEvent): void {
-    const entry = { event, bytes: Buffer.byteLength(JSON.stringify(event)), holders: 0 };
+    const entry = { event, bytes: bytesOf(event), holders: 0 };
     for (const id of event.to) {
       const backlog = this.byId.get(id);
-      if (!backlog || event.sequence <= backlog.progress.through) continue;
-      backlog.entries.push(entry);
+      if (!backlog || event.sequence <= backlog.progress.through || event.droppedBy?.includes(id)) continue;
+      backlog.entries.set(event.sequence, entry, ownerOf(event), Math.max(entry.bytes, MIN_WEIGHT));
       backlog.bytes += entry.bytes;
       entry.holders++;
     }
   }
+}
+
+/** Ignores `droppedBy`, so that an event has the same size when it is added and when it is loaded. */
+function bytesOf(event: QueuedEvent): number {
+  return Buffer.byteLength(JSON.stringify({ ...event, droppedBy: undefined }));
+}
+
+/** Each kind of event in each namespace has a share of a backlog, so an import cannot displace an outage. */
+function ownerOf({ type, data }: QueuedEvent): string {
+  return `${'namespace' in data ? data.namespace : ''} ${type.slice(0, type.indexOf('.'))}`;
 }

@@ -2,8 +2,10 @@
  * Detects that a service has lost its last healthy instance, or has one again. An instance is healthy if it is UP and
  * PASSING. A SUSPECT one is not, or self-preservation would hide the worst outages.
  */
+import { FairMap } from '../../../base/fair-map.js';
 import type { Key } from '../../../base/ids.js';
 import { parseObject } from '../../../base/json-object.js';
+import { since } from '../../../base/levels.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { parseInstanceKey, servicePrefix } from '../../model/registry-keys.js';
 import type { WebhookEvent } from '../../model/webhook-event.js';
@@ -90,13 +92,25 @@ export class ServiceOutages {
     return outage && { type: 'service.recovered', data: { ...data, downSinceMs: outage.sinceMs } };
   }
 
-  /** Retired services never recover. At the limit, the oldest tenth is forgotten, which amortizes the sort. */
-  private remember({ bounds }: Parts, outage: Outage): void {
-    if (this.outages.size >= bounds.webhookOutages) {
-      const oldestFirst = this.outages.all().sort((a, b) => a.revision - b.revision);
-      for (const { name } of oldestFirst.slice(0, Math.ceil(bounds.webhookOutages / 10))) this.outages.delete(name);
-    }
+  private remember(parts: Parts, outage: Outage): void {
+    if (this.outages.size >= parts.bounds.webhookOutages) this.forgetSome(parts);
     this.outages.set(outage.name, outage);
+  }
+
+  /**
+   * Retired services never recover. Forgets a tenth of the outages, which amortizes the sort: the oldest of the
+   * namespaces with the most.
+   */
+  private forgetSome({ bounds, level }: Parts): void {
+    const kept = new FairMap<string, undefined>();
+    for (const { name } of this.outages.all().sort((a, b) => a.revision - b.revision))
+      kept.set(name, undefined, name.slice(0, name.indexOf('/')), 1);
+    for (let left = Math.ceil(bounds.webhookOutages / 10); left > 0; left--) {
+      const victim = level >= since.fairEviction ? kept.oldestOfLargest : kept.oldest;
+      if (!victim) return;
+      kept.delete(victim.key);
+      this.outages.delete(victim.key);
+    }
   }
 }
 

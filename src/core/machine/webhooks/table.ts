@@ -3,6 +3,7 @@
  * not compacted, and cannot be read as raw keys.
  */
 import { present } from '../../../base/assert.js';
+import { since } from '../../../base/levels.js';
 import { RESERVED_ROOT } from '../../../base/ranges.js';
 import { WEBHOOK_RECORDS, type Webhook, wants } from '../../model/webhook.js';
 import { type AlarmData, alarmName, type WebhookEvent } from '../../model/webhook-event.js';
@@ -131,7 +132,9 @@ export class WebhookTable {
   private queue(event: WebhookEvent): void {
     const namespace = 'namespace' in event.data ? event.data.namespace : undefined;
     const to = this.all.filter((webhook) => wants(webhook, event.type, namespace)).map(({ id }) => id);
-    if (to.length > 0) this.backlogs.append({ ...event, sequence: this.next(), atMs: this.now(), to });
+    if (to.length === 0) return;
+    const isFair = this.parts().level >= since.fairEviction;
+    this.backlogs.append({ ...event, sequence: this.next(), atMs: this.now(), to }, isFair);
   }
 
   /**
