@@ -192,6 +192,7 @@ const tasks = {
       "A well-behaved team's requests beside another team's mistakes (3 min)",
       ts('bench/neighbours/main.ts'),
     ],
+    reads: ['The longest event loop stall under large reads, in each protocol (3 min)', ts('bench/reads/main.ts')],
     cli: ['CPU time of `quorate config get` beside `node -e 0` (30 s)', ts('bench/command.ts')],
     endurance: ['Memory, latency and data size under full load (10 min)', ts('bench/endurance/main.ts')],
     checker: ['Speed of the linearizability checker (1 min)', ts('test/chaos/linearizability/bench.ts')],
