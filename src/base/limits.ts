@@ -483,6 +483,8 @@ export const limits = {
   apolloPolledNamespaces: 200,
   /** Documents per Apollo app among which names are matched without regard to case. */
   apolloListedDocuments: 1_000,
+  /** Converted documents that a member caches for Apollo clients. */
+  apolloCacheBytes: 64 * MiB,
   /** Apollo clients whose labels a member remembers. */
   apolloLabeledClients: 10_000,
   /** Apollo access keys: maximum number per app, minimum length, and the tolerance for a signature's timestamp. */

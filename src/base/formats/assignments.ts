@@ -23,21 +23,33 @@ const escapes: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f
  */
 export function readProperties(text: string): Assignment[][] {
   const sections: Assignment[][] = [];
+  for (const line of propertiesLines(text)) {
+    if (!line) continue;
+    if (line.startsSection || sections.length === 0) sections.push([]);
+    sections.at(-1)?.push(line.assignment);
+  }
+  return sections;
+}
+
+/** Parses a properties file lazily. Yields undefined for a comment, so that each iteration reads one line. */
+export function* propertiesLines(
+  text: string,
+): Generator<{ readonly assignment: Assignment; readonly startsSection: boolean } | undefined> {
   let splits = false;
   let comment = { prefix: '', end: 0 };
   for (const { 0: line, 1: written, index, input } of withLineFeeds(text).matchAll(propertiesLine)) {
     if (written !== undefined) {
       const [, key = '', value = ''] = property.exec(written.replace(/\\\n[ \t\f]*/g, '')) ?? [];
-      if (splits || sections.length === 0) sections.push([]);
-      sections.at(-1)?.push({ key: unescaped(key), value: unescaped(value), written, offset: index });
+      const assignment = { key: unescaped(key), value: unescaped(value), written, offset: index };
+      yield { assignment, startsSection: splits };
       splits = false;
       continue;
     }
     const followsComment = comment.prefix === line[0] && comment.end + 1 === index;
     splits = /^.---[ \t\f]*$/.test(line) && (index === 0 || input[index - 1] === '\n') && !followsComment;
     if (!splits) comment = { prefix: line.charAt(0), end: index + line.length };
+    yield undefined;
   }
-  return sections;
 }
 
 function unescaped(text: string): string {

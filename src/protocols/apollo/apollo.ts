@@ -32,7 +32,7 @@ export function serveApollo(http: HttpServer, calls: Calls, settings: ApolloSett
   const waiters = new DocumentWaiters(replica);
   const context: Context = {
     directory: new Directory(replica, settings.publicNamespaces),
-    contents: new Contents(calls.keyring),
+    contents: new Contents(calls.keyring, calls.longWork),
     labels: new ClientLabels(waiters),
     downloads: new Downloads(),
     waiters,

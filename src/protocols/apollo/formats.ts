@@ -2,11 +2,17 @@
 import { hash } from 'node:crypto';
 import { contentTypeFor } from '../../base/content-type.js';
 import { QuorateError } from '../../base/errors.js';
-import { readProperties } from '../../base/formats/assignments.js';
+import { FairTable } from '../../base/fair-table.js';
+import { propertiesLines } from '../../base/formats/assignments.js';
 import { propertiesText } from '../../base/formats/properties-text.js';
-import { RecentMap } from '../../base/recent-map.js';
+import { jsonList } from '../../base/json-pieces.js';
+import { limits } from '../../base/limits.js';
+import { encodeWhole, StepMeter, type Steps } from '../../base/steps.js';
 import { decodeTextFile } from '../../base/text-file.js';
 import { type ConfigVersion, fullName } from '../../core/model/config-keys.js';
+import type { LongWork } from '../../server/call/long-work.js';
+import { SharedJobs } from '../../server/call/shared-jobs.js';
+import type { HttpCall } from '../../server/http/http-call.js';
 import type { Keyring } from '../../server/secrets/keyring.js';
 
 /** The documents that make up a namespace: the app's own, the public one, or both in that order. */
@@ -14,8 +20,10 @@ export type Sources = readonly [ConfigVersion, ...ConfigVersion[]];
 
 export type Format = 'json' | 'properties' | 'raw';
 
-/** A change makes all of a document's clients fetch it at once, so a few recent bodies are enough. */
-const cachedBodies = 16;
+/** A small buffer keeps a slab of Node's pool in memory. */
+const minCachedBytes = Buffer.poolSize;
+/** Larger documents are never converted within the request's own turn. */
+const maxQuickBytes = 32 * 1024;
 
 /** Starts with the version numbers, for people who read a client's log. */
 export function releaseKeyOf(sources: Sources): string {
@@ -29,33 +37,54 @@ export function mediaTypeOf(format: Format, [source]: Sources): string {
 }
 
 export class Contents {
-  private readonly bodies = new RecentMap<string, Buffer>(cachedBodies);
+  /** Each app has a share. */
+  private readonly bodies = new FairTable<Buffer>(() => limits.apolloCacheBytes);
+  private readonly jobs: SharedJobs<Buffer>;
 
-  constructor(private readonly keyring: Keyring) {}
+  constructor(
+    private readonly keyring: Keyring,
+    longWork: LongWork,
+  ) {
+    this.jobs = new SharedJobs(longWork);
+  }
 
   /**
-   * Check the caller's permissions first.
-   * @throws QuorateError INVALID_FIELD, MASTER_KEY_MISSING, SECRET_DAMAGED
+   * Passes the body to `done`, or fails the call with INVALID_FIELD, MASTER_KEY_MISSING or SECRET_DAMAGED. Check the
+   * caller's permissions first.
    */
-  body(format: Format, sources: Sources): Buffer {
+  serve(call: HttpCall, format: Format, sources: Sources, done: (body: Buffer) => void): void {
     const name = `${format} ${releaseKeyOf(sources)}`;
-    const body = this.bodies.get(name) ?? Buffer.from(this.render(format, sources));
-    this.bodies.set(name, body);
+    const steps = () => this.body(name, format, sources);
+    this.jobs.serve(call, { name, lane: sources[0].namespace, steps }, done);
+  }
+
+  private *body(name: string, format: Format, sources: Sources): Steps<Buffer> {
+    const body = this.bodies.get(name) ?? (yield* this.render(format, sources));
+    const [{ namespace, key }] = sources;
+    this.bodies.cache(name, body, `${namespace}/${key.split('/')[0]}`, Math.max(body.length, minCachedBytes));
     return body;
   }
 
-  private render(format: Format, sources: Sources): string {
-    if (format === 'raw' && !isProperties(sources[0])) return this.textOf(sources[0]);
-    const items = [...new Map(sources.toReversed().flatMap((source) => this.itemsOf(source)))];
-    if (format !== 'json') return propertiesText(items.map(([key, value]) => ({ key, value, comment: '' })));
-    // An object would move numeric keys to the front, and clients can be set to keep the order.
-    return `{${items.map(([key, value]) => `${JSON.stringify(key)}:${JSON.stringify(value)}`).join()}}`;
+  private *render(format: Format, sources: Sources): Steps<Buffer> {
+    // Decrypting and decoding cannot be split, and would be repeated after a first step that is discarded.
+    if (sources.some(({ value }) => value.length > maxQuickBytes)) yield;
+    if (format === 'raw' && !isProperties(sources[0])) return Buffer.from(this.textOf(sources[0]));
+    const items = new Map<string, string>();
+    for (const source of sources.toReversed()) yield* this.collect(source, items);
+    return yield* encodeWhole(format === 'json' ? jsonOf(items) : propertiesOf(items));
   }
 
-  private itemsOf(source: ConfigVersion): (readonly [string, string])[] {
+  private *collect(source: ConfigVersion, items: Map<string, string>): Steps<void> {
     const text = this.textOf(source);
-    if (!isProperties(source)) return [['content', text]];
-    return readProperties(text).flatMap((section) => section.map(({ key, value }) => [key, value] as const));
+    if (!isProperties(source)) {
+      items.set('content', text);
+      return;
+    }
+    const meter = new StepMeter();
+    for (const line of propertiesLines(text)) {
+      if (line) items.set(line.assignment.key, line.assignment.value);
+      if (meter.add(line?.assignment.written.length ?? 0)) yield;
+    }
   }
 
   private textOf(source: ConfigVersion): string {
@@ -63,6 +92,15 @@ export class Contents {
     if (problem) throw new QuorateError('INVALID_FIELD', `document ${fullName(source)} ${problem}`);
     return text;
   }
+}
+
+/** An object would move numeric keys to the front, and clients can be set to keep the order. */
+function jsonOf(items: ReadonlyMap<string, string>): Iterable<string> {
+  return jsonList(items, ([key, value]) => `${JSON.stringify(key)}:${JSON.stringify(value)}`, '{}');
+}
+
+function* propertiesOf(items: ReadonlyMap<string, string>): Generator<string> {
+  for (const [key, value] of items) yield propertiesText([{ key, value, comment: '' }]);
 }
 
 function isProperties({ key }: ConfigVersion): boolean {

@@ -47,17 +47,21 @@ export function onConfig(request: ApolloRequest, context: Context): void {
     const ownCluster = file === undefined ? 'default' : folder;
     const cluster = owner === app ? ownCluster : request.cluster;
     const head = JSON.stringify({ appId: app, cluster, namespaceName: call.values.name, releaseKey });
-    const configurations = context.contents.body('json', sources);
-    const body = [Buffer.from(`${head.slice(0, -1)},"configurations":`), configurations, Buffer.from('}')];
-    call.reply({ status: 200, headers: json, body });
+    context.contents.serve(call, 'json', sources, (configurations) => {
+      request.accessKey.check();
+      const body = [Buffer.from(`${head.slice(0, -1)},"configurations":`), configurations, Buffer.from('}')];
+      call.reply({ status: 200, headers: json, body });
+    });
   });
 }
 
 export function onConfigFile(format: Format, request: ApolloRequest, context: Context): void {
-  read(request, context, (sources) => {
-    const body = context.contents.body(format, sources);
-    request.call.reply({ status: 200, headers: headersOf(mediaTypeOf(format, sources)), body });
-  });
+  read(request, context, (sources) =>
+    context.contents.serve(request.call, format, sources, (body) => {
+      request.accessKey.check();
+      request.call.reply({ status: 200, headers: headersOf(mediaTypeOf(format, sources)), body });
+    }),
+  );
 }
 
 /** The read is linearizable, so the response is never older than a notification from another member. */

@@ -33,6 +33,8 @@ export interface QueryResult {
   /** A hash of the result, set by endpoints that block on `?hash=`. The response carries it in place of the index. */
   readonly contentHash?: string;
   readonly body: string | Uint8Array;
+  /** A string is always JSON. This marks bytes as JSON that is already indented, if the request asked for that. */
+  readonly isJson?: true;
   readonly status?: number;
   /** Extra response headers, such as a non-JSON content type or the ACL filtering flag. */
   readonly headers?: HttpResponse['headers'];

@@ -1,3 +1,4 @@
+import { jsonList, jsonObject } from '../../base/json-pieces.js';
 import { filterIn } from './filter.js';
 import { type Located, serveNodes, serveServices } from './reading.js';
 import type { ConsulRequest, Json } from './request.js';
@@ -8,10 +9,9 @@ export const catalogEndpoints: Endpoints = {
   'catalog/services': { GET: onServices },
   'catalog/service/': { GET: onService },
   'catalog/nodes': { GET: onNodes },
-  'catalog/node/': { GET: (request) => serveNode(request, 'null', Object.fromEntries) },
+  'catalog/node/': { GET: (request) => serveNode(request, 'null', '{}') },
   'catalog/node-services/': {
-    GET: (request) =>
-      serveNode(request, '{"Node":null,"Services":null}', (services) => services.map(([, service]) => service)),
+    GET: (request) => serveNode(request, '{"Node":null,"Services":null}', '[]'),
   },
 };
 
@@ -19,28 +19,33 @@ function onServices(request: ConsulRequest): void {
   const { datacenter } = request.settings;
   const filter = filterIn(request);
   const isWanted = nodeFilterIn(request);
-  serveServices(request, undefined, (located) => {
+  serveServices(request, undefined, function* (located) {
     const tags = new Map<string, Set<string>>();
     for (const { node, service } of located) {
+      // Lets the loop be sliced.
+      yield '';
       if (!isWanted(node) || !filter(() => catalogServiceJson(node, service, datacenter))) continue;
       const known = tags.get(service.agent.name) ?? new Set();
       for (const tag of service.agent.tags ?? []) known.add(tag);
       tags.set(service.agent.name, known);
     }
     const names = [...tags].sort(([a], [b]) => (a < b ? -1 : 1));
-    return JSON.stringify(Object.fromEntries(names.map(([name, each]) => [name, [...each].sort()])));
+    yield* jsonList(names, ([name, each]) => `${JSON.stringify(name)}:${JSON.stringify([...each].sort())}`, '{}');
   });
 }
 
 function onService(request: ConsulRequest): void {
   const { datacenter } = request.settings;
   const filter = filterIn(request);
-  serveServices(request, request.nameOf('service'), (located) => {
-    const items = matchingInstances(request, located).map(({ node, service }) =>
-      catalogServiceJson(node, service, datacenter),
-    );
-    return JSON.stringify(items.filter((item) => filter(() => item)));
-  });
+  serveServices(request, request.nameOf('service'), (located) =>
+    jsonList(matchingInstances(request, located), ({ node, service }) =>
+      jsonIfSelected(catalogServiceJson(node, service, datacenter), filter),
+    ),
+  );
+}
+
+export function jsonIfSelected(item: Json, filter: ReturnType<typeof filterIn>): string | undefined {
+  return filter(() => item) ? JSON.stringify(item) : undefined;
 }
 
 /** Returns the instances that match all requested tags and node metadata, sorted in Consul's order. */
@@ -68,30 +73,29 @@ function onNodes(request: ConsulRequest): void {
   const { datacenter } = request.settings;
   const filter = filterIn(request);
   const isWanted = nodeFilterIn(request);
-  serveNodes(request, (nodes) => {
-    const items = nodes.filter(isWanted).map((node) => nodeJson(node, datacenter));
-    return JSON.stringify(items.filter((item) => filter(() => item)));
-  });
+  serveNodes(request, (nodes) =>
+    jsonList(nodes.filter(isWanted), (node) => jsonIfSelected(nodeJson(node, datacenter), filter)),
+  );
 }
 
 /**
  * Serves a query for one node and its services.
  * @param unknown the response body if the node does not exist
+ * @param shape whether the services are a list, or an object by their IDs
  */
-function serveNode(
-  request: ConsulRequest,
-  unknown: string,
-  collect: (services: readonly (readonly [id: string, service: Json])[]) => Json,
-): void {
+function serveNode(request: ConsulRequest, unknown: string, shape: '[]' | '{}'): void {
   const { datacenter } = request.settings;
   const filter = filterIn(request);
   const wanted = request.nameOf('node');
   serveNodes(request, (nodes, located) => {
     const node = nodes.find(({ name }) => name === wanted);
-    if (!node) return unknown;
+    if (!node) return [unknown];
     const own = located.filter(({ service }) => service.agent.node === wanted);
-    const services = own.map(({ service }) => [service.agent.id, serviceJson(service)] as const);
-    const listed = services.filter(([, item]) => filter(() => item));
-    return JSON.stringify({ Node: nodeJson(node, datacenter), Services: collect(listed) });
+    const toJson = ({ service }: Located): string | undefined => {
+      const json = jsonIfSelected(serviceJson(service), filter);
+      return json && shape === '{}' ? `${JSON.stringify(service.agent.id)}:${json}` : json;
+    };
+    const listed = shape === '{}' ? new Map(own.map((each) => [each.service.agent.id, each])).values() : own;
+    return jsonObject({ Node: nodeJson(node, datacenter) }, 'Services', jsonList(listed, toJson, shape));
   });
 }

@@ -48,7 +48,7 @@ export class EncodedResponse {
 
 function encoded(found: QueryResult, { isPretty, consistency }: ResponseFormat, knowsLeader: boolean): HttpResponse {
   const { index, contentHash, body, status = 200 } = found;
-  const isJson = typeof body === 'string' && status === 200;
+  const isJson = found.isJson ?? (typeof body === 'string' && status === 200);
   const headers = {
     ...(isJson && { 'content-type': 'application/json' }),
     ...(contentHash === undefined
@@ -61,7 +61,7 @@ function encoded(found: QueryResult, { isPretty, consistency }: ResponseFormat, 
     ...(consistency !== undefined && { 'x-consul-effective-consistency': consistency }),
     ...found.headers,
   };
-  const shown = isJson && isPretty ? indented(body) : body;
+  const shown = isJson && isPretty && typeof body === 'string' ? indented(body) : body;
   return { status, headers, body: typeof shown === 'string' ? Buffer.from(shown) : shown };
 }
 

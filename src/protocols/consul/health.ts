@@ -1,8 +1,9 @@
+import { jsonList } from '../../base/json-pieces.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import { type AgentRecord, nodeKey } from '../../core/model/agent-record.js';
 import { instancePermission } from '../../core/model/instance-permission.js';
 import { ownServices } from './agent-reads.js';
-import { matchingInstances, nodeFilterIn } from './catalog.js';
+import { jsonIfSelected, matchingInstances, nodeFilterIn } from './catalog.js';
 import { consulError } from './errors.js';
 import { filterIn } from './filter.js';
 import { serveNodes, serveServices } from './reading.js';
@@ -87,26 +88,21 @@ function onService(request: ConsulRequest): void {
   const { datacenter } = request.settings;
   const onlyPassing = request.isTrue('passing');
   const filter = filterIn(request);
-  serveServices(request, name, (located) => {
-    const items = matchingInstances(request, located).flatMap(({ node, service }) => {
+  serveServices(request, name, (located) =>
+    jsonList(matchingInstances(request, located), ({ node, service }) => {
       const checks = checksFor(node, service);
-      if (onlyPassing && !isPassing(checks)) return [];
-      return [{ Node: nodeJson(node, datacenter), Service: serviceJson(service), Checks: checks.map(checkJson) }];
-    });
-    return JSON.stringify(items.filter((item) => filter(() => item)));
-  });
+      if (onlyPassing && !isPassing(checks)) return undefined;
+      const item = { Node: nodeJson(node, datacenter), Service: serviceJson(service), Checks: checks.map(checkJson) };
+      return jsonIfSelected(item, filter);
+    }),
+  );
 }
 
 function onChecks(request: ConsulRequest): void {
   const filter = filterIn(request);
   serveServices(request, request.nameOf('service'), (located) => {
     const checks = matchingInstances(request, located).flatMap(({ service }) => service.checks);
-    return JSON.stringify(
-      [...checks]
-        .sort(byNodeAndCheck)
-        .map(checkJson)
-        .filter((item) => filter(() => item)),
-    );
+    return jsonList(checks.sort(byNodeAndCheck), (check) => jsonIfSelected(checkJson(check), filter));
   });
 }
 
@@ -128,7 +124,7 @@ function serveChecks(request: ConsulRequest, matches: (check: CheckView) => bool
   serveNodes(request, (nodes, located) => {
     const ofNodes = nodes.filter(isWanted).flatMap(({ checks }) => checks);
     const ofServices = located.filter(({ node }) => isWanted(node)).flatMap(({ service }) => service.checks);
-    const items = [...ofNodes, ...ofServices].filter(matches).sort(byNodeAndCheck).map(checkJson);
-    return JSON.stringify(items.filter((item) => filter(() => item)));
+    const checks = [...ofNodes, ...ofServices].filter(matches).sort(byNodeAndCheck);
+    return jsonList(checks, (check) => jsonIfSelected(checkJson(check), filter));
   });
 }

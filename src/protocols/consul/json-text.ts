@@ -1,8 +1,22 @@
+import { encodeWhole, type Steps } from '../../base/steps.js';
+
 const indent = '    ';
 
-/** Pretty-prints JSON without parsing it, so that numbers too large for JavaScript keep their digits. */
-export function indented(json: string): string {
-  let depth = 0;
+/** Encodes the pieces of a large response (see base/json-pieces.ts). */
+export function encodeJson(pieces: Iterable<string>, isPretty: boolean): Steps<Buffer> {
+  return encodeWhole(isPretty ? indentedPieces(pieces) : pieces);
+}
+
+function* indentedPieces(pieces: Iterable<string>): Generator<string> {
+  const nesting = { depth: 0 };
+  for (const piece of pieces) yield indented(piece, nesting);
+}
+
+/**
+ * Pretty-prints JSON without parsing it, so that numbers too large for JavaScript keep their digits.
+ * @param nesting carries the depth from one piece to the next
+ */
+export function indented(json: string, nesting = { depth: 0 }): string {
   let text = '';
   for (let at = 0; at < json.length; at++) {
     const char = json[at] ?? '';
@@ -15,9 +29,9 @@ export function indented(json: string): string {
       if (closing === '}' || closing === ']') {
         text += char + closing;
         at++;
-      } else text += `${char}\n${indent.repeat(++depth)}`;
-    } else if (char === '}' || char === ']') text += `\n${indent.repeat(--depth)}${char}`;
-    else if (char === ',') text += `,\n${indent.repeat(depth)}`;
+      } else text += `${char}\n${indent.repeat(++nesting.depth)}`;
+    } else if (char === '}' || char === ']') text += `\n${indent.repeat(--nesting.depth)}${char}`;
+    else if (char === ',') text += `,\n${indent.repeat(nesting.depth)}`;
     else if (char === ':') text += ': ';
     else text += char;
   }

@@ -1,6 +1,5 @@
 /** `GET /v1/kv/PREFIX` with `?recurse` or `?keys`: lists the raw keys and the mounted documents under a prefix. */
 import type { Key } from '../../base/ids.js';
-import { limits } from '../../base/limits.js';
 import { namesBelow, need, type RequiredPermission } from '../../core/model/grant.js';
 import type { ReadFilter } from '../../core/model/read-filter.js';
 import type { KeyRange } from '../../replica/watch/types.js';
@@ -9,6 +8,7 @@ import { type QueryResult, serveBlockingQuery, serveConsumerQuery } from './bloc
 import { indexOf } from './blocking-index.js';
 import { filteredQuery } from './filtered.js';
 import { type Item, itemOf, rangesUnder } from './items.js';
+import { encodeJson } from './json-text.js';
 import { MountedDocuments } from './mounted-documents.js';
 import { mountAt, mountsUnder } from './mounts.js';
 import { keyNamed, keysBelow } from './names.js';
@@ -17,13 +17,13 @@ import type { ConsulRequest } from './request.js';
 export type ListFormat = {
   /** The response if there are no entries. */
   readonly empty: Pick<QueryResult, 'body' | 'status'>;
-  bodyOf(entries: readonly string[]): string;
+  bodyOf(entries: readonly string[]): Iterable<string>;
 } & (
   | { readonly hasValues: true; entryOf(item: Item): string }
   | { readonly hasValues: false; entryOf(item: Pick<Item, 'key'>): string }
 );
 
-const page = { keysOnly: false, pageKeys: 100, pageBytes: limits.pageBytes };
+const page = { keysOnly: false, pageKeys: 100, pageBytes: 128 * 1024 };
 
 export function serveList(request: ConsulRequest, format: ListFormat): void {
   const { call, name } = request;
@@ -54,17 +54,13 @@ export function serveList(request: ConsulRequest, format: ListFormat): void {
     }
     if (entries.length === 0) return { index, ...format.empty };
     if (trees.length > 0) entries.sort((a, b) => (a.key < b.key ? -1 : 1));
-    return { index, body: format.bodyOf(entries.map(({ text }) => text)) };
+    const pieces = format.bodyOf(entries.map(({ text }) => text));
+    return { index, body: yield* encodeJson(pieces, request.has('pretty')), isJson: true };
   }
 
-  const query = filteredQuery(request, toListBelow(request, name), format.empty, (_machine, found, readable) => {
-    const steps = list(readable);
-    call.inTurns(() => {
-      const step = steps.next();
-      if (step.done) found(step.value);
-      return step.done === true;
-    });
-  });
+  const query = filteredQuery(request, toListBelow(request, name), format.empty, (_machine, found, readable) =>
+    call.inSteps(list(readable), found),
+  );
   if (trees.length === 0) {
     serveBlockingQuery(request, rawRanges, query);
     return;

@@ -1,4 +1,5 @@
 import { type Key, keyBytes } from '../../base/ids.js';
+import { jsonList } from '../../base/json-pieces.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { isUint64 } from '../../core/model/consul-item.js';
@@ -65,7 +66,7 @@ function onRecurse(request: ConsulRequest): void {
     hasValues: true,
     empty: notFound,
     entryOf: itemJson,
-    bodyOf: (entries) => `[${entries.join(',')}]`,
+    bodyOf: (entries) => jsonList(entries, (entry) => entry),
   });
 }
 
@@ -80,7 +81,7 @@ function onKeys(request: ConsulRequest): void {
       const end = separator === '' ? -1 : text.indexOf(separator, name.length);
       return end < 0 ? text : text.slice(0, end + separator.length);
     },
-    bodyOf: (entries) => JSON.stringify([...new Set(entries)]),
+    bodyOf: (entries) => jsonList(new Set(entries), (entry) => JSON.stringify(entry)),
   });
 }
 

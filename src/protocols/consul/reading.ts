@@ -13,9 +13,10 @@ import { namespacePrefix, servicePrefix } from '../../core/model/registry-keys.j
 import { isSanitized, sanitizeName } from '../../core/model/sanitize-name.js';
 import { scan } from '../../server/paging/scan.js';
 import { noteReader } from '../../server/registry/note-reader.js';
-import { serveBlockingQuery } from './blocking.js';
+import { type QueryResult, serveBlockingQuery } from './blocking.js';
 import { indexOf } from './blocking-index.js';
 import { filteredQuery } from './filtered.js';
+import { encodeJson } from './json-text.js';
 import { allNodes } from './names.js';
 import type { ConsulRequest } from './request.js';
 import { entireCatalog, serviceNamed } from './service-permissions.js';
@@ -58,14 +59,14 @@ function rangeOfAll({ namespace }: ConsulRequest): Key {
 }
 
 /**
- * Serves a blocking query over the instances of a service. `render` builds the response body from the unsorted
- * instances.
+ * Serves a blocking query over the instances of a service. `render` yields the pieces of the response body from the
+ * unsorted instances.
  * @param name the service, or undefined for all services that the caller may read
  */
 export function serveServices(
   request: ConsulRequest,
   name: string | undefined,
-  render: (services: readonly Located[]) => string,
+  render: (services: readonly Located[]) => Iterable<string>,
 ): void {
   const { namespace } = request;
   const service = name === undefined ? undefined : storedName(request, name);
@@ -73,8 +74,10 @@ export function serveServices(
   const refresh = { protocol: 'Consul', pollMs: 'observed', waits: Number(request.text('index')) > 0 } as const;
   if (service !== undefined) noteReader(request.call.caller, { namespace, service }, refresh);
   const prefix = service === undefined ? rangeOfAll(request) : servicePrefix(namespace, service);
-  const query = filteredQuery(request, toRead, { body: render([]) }, (machine, found, readable) =>
-    readServices(request, machine, prefix, readable, (services, index) => found({ index, body: render(services) })),
+  const query = filteredQuery(request, toRead, { body: [...render([])].join('') }, (machine, found, readable) =>
+    readServices(request, machine, prefix, readable, (services, index) =>
+      encodeResult(request, index, render(services), found),
+    ),
   );
   serveBlockingQuery(request, [prefixRange(prefix), allNodes], query, `${request.queryKey} ${prefix}`);
 }
@@ -85,31 +88,45 @@ export function serveServices(
  */
 export function serveNodes(
   request: ConsulRequest,
-  render: (nodes: readonly NodeView[], services: readonly Located[]) => string,
+  render: (nodes: readonly NodeView[], services: readonly Located[]) => Iterable<string>,
 ): void {
   const toReadAll = entireCatalog(request, 'read');
   const prefix = rangeOfAll(request);
   const { node: name, address } = request.clientHost;
-  const query = filteredQuery(request, toList(request), { body: render([], []) }, (machine, found, readable) =>
-    readServices(request, machine, prefix, readable, (services, index) => {
-      const nodes = new Map(services.map(({ node }) => [node.name, node]));
-      scan(
-        request.call,
-        allNodes.key,
-        (version) => {
-          const node = nodeOfVersion(version);
-          if (nodes.has(node.name) || readable.shows(toReadAll)) nodes.set(node.name, node);
-          return true;
-        },
-        () => {
-          if (!nodes.has(name)) nodes.set(name, nodeOfRecord({ name, address }, 1, 1));
-          const sorted = [...nodes.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
-          found({ index: Math.max(index, indexOf(machine, allNodes)), body: render(sorted, services) });
-        },
-      );
-    }),
+  const empty = { body: [...render([], [])].join('') };
+  const query = filteredQuery(
+    request,
+    toList(request),
+    empty,
+    (machine, found, readable) =>
+      readServices(request, machine, prefix, readable, (services, index) => {
+        const nodes = new Map(services.map(({ node }) => [node.name, node]));
+        scan(
+          request.call,
+          allNodes.key,
+          (version) => {
+            const node = nodeOfVersion(version);
+            if (nodes.has(node.name) || readable.shows(toReadAll)) nodes.set(node.name, node);
+            return true;
+          },
+          () => {
+            if (!nodes.has(name)) nodes.set(name, nodeOfRecord({ name, address }, 1, 1));
+            const sorted = [...nodes.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+            encodeResult(request, Math.max(index, indexOf(machine, allNodes)), render(sorted, services), found);
+          },
+        );
+      }),
   );
   serveBlockingQuery(request, [prefixRange(prefix), allNodes], query, `${request.queryKey} ${name}`);
+}
+
+function encodeResult(
+  request: ConsulRequest,
+  index: number,
+  pieces: Iterable<string>,
+  found: (result: QueryResult) => void,
+): void {
+  request.call.inSteps(encodeJson(pieces, request.has('pretty')), (body) => found({ index, body, isJson: true }));
 }
 
 function toList({ namespace }: ConsulRequest): RequiredPermission {

@@ -30,6 +30,7 @@ import { rangeQueryOf } from './range.js';
 import { readRange } from './range-pages.js';
 import { streamRange } from './range-stream.js';
 import { isSerializable, txnCommandOf } from './txn.js';
+import { readTxn } from './txn-read.js';
 import { encodeTxnResponse } from './txn-response.js';
 
 const newest = revisionOf(0);
@@ -93,11 +94,11 @@ function onTxn(request: TxnRequest, call: UnaryCall<TxnResponseIn>): void {
   requireValueCompares(call, command);
   if (isReadOnly(command)) {
     requireReads(call, command);
-    call.readAt(isSerializable(request) ? staleRead : undefined, (machine) => {
-      const { revision } = machine;
-      const result = machine.readTxn(restrictTxn(call.rights, command));
-      call.replyEncoded(encodeTxnResponse(result, call.replica, revision));
-    });
+    call.readAt(isSerializable(request) ? staleRead : undefined, () =>
+      call.inSteps(readTxn(call, restrictTxn(call.rights, command)), ([result, revision]) =>
+        call.replyEncoded(encodeTxnResponse(result, call.replica, revision)),
+      ),
+    );
     return;
   }
   checkTxnSize(request);

@@ -15,7 +15,7 @@ import type { UnaryCall } from '../../server/call/unary-call.js';
  * How many times a paginated read of the current revision restarts because that revision was compacted mid-read. After
  * that, the whole range is read in one step.
  */
-const attempts = 3;
+export const attempts = 3;
 
 /**
  * Reads a range incrementally and passes the result, with the store's revision at the start of the read, to `respond`.
@@ -27,10 +27,7 @@ export function readRange(
   query: RangeQuery,
   respond: (result: RangeResult, revision: Revision) => Step,
 ): void {
-  const start = ({ revision }: StateMachine): Pages => {
-    return isPlain(query) ? new PlainPages(query, revision) : new SortedPages(query, revision);
-  };
-  let pages = start(machine);
+  let pages = pagesOf(query, machine.revision);
   let left = attempts;
   let step: Step | undefined;
   call.inTurns((current) => {
@@ -45,13 +42,17 @@ export function readRange(
       if (!(thrown instanceof QuorateError) || thrown.reason !== 'REVISION_COMPACTED' || query.revision !== 0)
         throw thrown;
       if (left-- > 0) {
-        pages = start(current);
+        pages = pagesOf(query, current.revision);
         return false;
       }
       step = respond(current.range(query), current.revision);
     }
     return step();
   });
+}
+
+export function pagesOf(query: RangeQuery, current: Revision): Pages {
+  return isPlain(query) ? new PlainPages(query, current) : new SortedPages(query, current);
 }
 
 /** A paginated read of one revision. */

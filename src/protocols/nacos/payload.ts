@@ -3,12 +3,16 @@ import { isUtf8 } from 'node:buffer';
 import { exceedsJsonElements } from '../../base/json-elements.js';
 import { tooManyElements } from '../../base/limit-errors.js';
 import { Payload } from '../../wire/proto/gen/nacos.js';
+import { sectionSize } from '../../wire/proto/varint.js';
+import { WireWriter } from '../../wire/proto/wire-writer.js';
 import { ErrorCode, nacosError } from './errors.js';
 
 export const unaryPath = '/Request/request';
 export const streamPath = '/BiRequestStream/requestBiStream';
 
 const maxEnvelopeElements = 1_000;
+const payloadBodyField = 3;
+const bodyValueField = 2;
 
 export interface Envelope {
   readonly type: string;
@@ -37,17 +41,26 @@ export class EncodedJson {
 
 /** Leave absent fields undefined, never null: Python's client validates what it receives. */
 export function encodePayload(type: string, body: object): Buffer {
-  return Payload.encode({ metadata: { type }, body: { value: encodeJson(body) } });
+  const json = encodeJson(body);
+  const head = Payload.encode({ metadata: { type } });
+  // Written by hand, so that a large list is copied only once.
+  const length = json.reduce((sum, part) => sum + part.length, 0);
+  const writer = new WireWriter(head.length + sectionSize(sectionSize(length)));
+  writer.bytes(head);
+  writer.section(payloadBodyField, sectionSize(length));
+  writer.section(bodyValueField, length);
+  for (const part of json) writer.bytes(part);
+  return writer.written;
 }
 
-function encodeJson(body: object): Buffer {
+function encodeJson(body: object): Uint8Array[] {
   const fields = Object.entries(body).filter(([, value]) => value !== undefined);
-  if (!fields.some(([, value]) => value instanceof EncodedJson)) return Buffer.from(JSON.stringify(body));
+  if (!fields.some(([, value]) => value instanceof EncodedJson)) return [Buffer.from(JSON.stringify(body))];
   const parts = fields.flatMap(([name, value], at) => [
     Buffer.from(`${at === 0 ? '{' : ','}${JSON.stringify(name)}:`),
     ...(value instanceof EncodedJson ? value.parts : [Buffer.from(JSON.stringify(value))]),
   ]);
-  return Buffer.concat([...parts, Buffer.from('}')]);
+  return [...parts, Buffer.from('}')];
 }
 
 /** @throws QuorateError with Nacos' code 502; REQUEST_TOO_LARGE */

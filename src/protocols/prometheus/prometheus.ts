@@ -4,11 +4,14 @@
  */
 import { formatAddress } from '../../base/address.js';
 import { QuorateError } from '../../base/errors.js';
+import { jsonList } from '../../base/json-pieces.js';
 import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
+import { encodeText } from '../../base/steps.js';
 import { need } from '../../core/model/grant.js';
 import { isUsable } from '../../core/model/instance.js';
 import { healthName, statusName } from '../../core/model/instance-status.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
 import { namespacePrefix, registrySpan, servicePrefix } from '../../core/model/registry-keys.js';
 import { checkNamespace, checkServiceName } from '../../core/model/validate.js';
 import type { Calls } from '../../server/call/calls.js';
@@ -48,20 +51,21 @@ function onTargets(call: HttpCall): void {
   call.readAt(undefined, ({ revision }) => {
     const { rights } = call;
     const pages = new KeyPages(spansOf(wanted), revision, { keysOnly: false, pageKeys, pageBytes: limits.pageBytes });
-    const body: Buffer[] = [];
-    call.inTurns((machine) => {
-      for (const version of pages.next(machine)) {
-        const instance = readInstance(version);
-        const group =
-          rights.allows(need.service('read', instance.namespace, instance.service)) && groupOf(instance, wanted);
-        if (group) body.push(Buffer.from((body.length === 0 ? '[' : ',') + JSON.stringify(group)));
-      }
-      if (!pages.done) return false;
-      body.push(Buffer.from(body.length === 0 ? '[]' : ']'));
-      call.reply({ status: 200, headers: { 'content-type': 'application/json' }, body });
-      return true;
-    });
+    const toJson = (version: KeyVersion): string | undefined => {
+      const instance = readInstance(version);
+      if (!rights.allows(need.service('read', instance.namespace, instance.service))) return undefined;
+      const group = groupOf(instance, wanted);
+      return group && JSON.stringify(group);
+    };
+    call.inSteps(encodeText(jsonList(versionsIn(pages, call), toJson)), (body) =>
+      call.reply({ status: 200, headers: { 'content-type': 'application/json' }, body }),
+    );
   });
+}
+
+function* versionsIn(pages: KeyPages, call: HttpCall): Generator<KeyVersion> {
+  do yield* pages.next(call.machine);
+  while (!pages.done);
 }
 
 function parseQuery(query: URLSearchParams): TargetQuery {

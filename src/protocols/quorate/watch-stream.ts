@@ -165,14 +165,16 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   private async resume(after: Revision): Promise<void> {
     if (this.view.canResume?.(after) === false) return this.sendState(true);
     const reader = this.view.clientStateAt(after);
-    if (reader) {
-      while (!reader.done) {
-        const items = this.read(reader);
-        if (!items) return this.sendState(true);
-        this.view.remember(items);
-        if (!reader.done) await nextTurn();
-        if (this.ended) return;
-      }
+    if (reader && !reader.done) {
+      const remember = (): boolean => {
+        const items = this.ended ? [] : this.read(reader);
+        if (items) this.view.remember(items);
+        return items !== undefined;
+      };
+      let isReadable = remember();
+      while (isReadable && !reader.done && !this.ended) isReadable = await this.call.paced(remember);
+      if (this.ended) return;
+      if (!isReadable) return this.sendState(true);
     }
     this.lastChange = after;
     this.follow(after);
@@ -203,7 +205,8 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   private async sendParts(reader: StateReader<Item>, revision: Revision, resync: boolean): Promise<boolean> {
     let part: Item[] = [];
     let bytes = 0;
-    do {
+    const step = (): boolean => {
+      if (this.ended) return true;
       const items = this.read(reader);
       if (!items) return false;
       for (const item of items) bytes += this.view.sizeOf(item);
@@ -216,11 +219,14 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
         );
         part = [];
         bytes = 0;
-        await this.untilWritable();
       }
-      if (!reader.done) await nextTurn();
-    } while (!this.ended && !reader.done);
-    return true;
+      return true;
+    };
+    for (let isReadable = step(); isReadable; isReadable = await this.call.paced(step)) {
+      if (part.length === 0) await this.untilWritable();
+      if (this.ended || reader.done) return true;
+    }
+    return false;
   }
 
   /** Returns undefined if the revision has been compacted. */
@@ -359,8 +365,4 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
     this.cancel();
     this.call.fail(thrown);
   }
-}
-
-function nextTurn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
 }

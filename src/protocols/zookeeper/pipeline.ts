@@ -1,6 +1,6 @@
 import { assert, present } from '../../base/assert.js';
 import { QuorateError } from '../../base/errors.js';
-import type { Key } from '../../base/ids.js';
+import { ANONYMOUS, type Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { ZnodeWriteCommand } from '../../core/machine/commands/znode-write.js';
 import { asError } from '../../core/machine/failure.js';
@@ -11,6 +11,7 @@ import { permissionOf, ZnodeCode } from '../../core/model/znode.js';
 import { pathText } from '../../core/model/znode-path.js';
 import type { Waiting } from '../../replica/types.js';
 import type { Caller } from '../../server/call/caller.js';
+import type { Reader } from '../../server/call/read-budget.js';
 import type { Client, Shared } from './context.js';
 import { decodeRequest } from './decode.js';
 import { catchUp } from './handshake.js';
@@ -55,8 +56,11 @@ export class Pipeline {
     return this.client.credentials.caller;
   }
 
-  /** Starts the next request. Returns false if there is none. */
-  step(now: number): boolean {
+  /**
+   * Starts the next request. Returns false if there is none.
+   * @param isItsTurn true if the request has waited for the read budget
+   */
+  step(now: number, isItsTurn = false): boolean {
     const request = this.peek(now);
     if (!request) return false;
     const { caller, link } = this;
@@ -67,6 +71,7 @@ export class Pipeline {
       request.hasCaughtUp = true;
       link.after(this.shared.calls.authenticator.catchUp());
     } else if (request.body.kind === 'read' && this.mustAwaitApply()) link.after(new Promise(setImmediate));
+    else if (request.body.kind === 'read' && !isItsTurn && !this.shared.calls.readBudget.hasRoom) this.defer(request);
     else if (session.isLocal ? !hasNoPermissions(caller) : session.hasNewOwner(caller.userId))
       link.after(session.establish(caller.userId));
     else {
@@ -77,6 +82,17 @@ export class Pipeline {
       } else this.serve(request);
     }
     return true;
+  }
+
+  private defer(request: Request): void {
+    const { link } = this;
+    link.suspend();
+    const resume = () => link.resume(() => this.step(performance.now(), true));
+    this.shared.calls.readBudget.defer(resume, this.readerOf(request));
+  }
+
+  private readerOf({ op }: Request): Reader {
+    return [this.caller.userId ?? ANONYMOUS, op];
   }
 
   onInput(): void {
@@ -117,7 +133,7 @@ export class Pipeline {
     const { body } = request;
     switch (body.kind) {
       case 'read':
-        this.read(request, body);
+        this.shared.calls.readBudget.run(() => this.read(request, body), this.readerOf(request));
         return;
       case 'write':
         this.write(this.collectBatch({ ...request, body }));

@@ -1,8 +1,9 @@
 import { AssertionFailure } from '../../base/assert.js';
 import { type Reservation, smallBufferBytes } from '../../base/buffer-budget.js';
 import { isDenial, QuorateError } from '../../base/errors.js';
-import { type Revision, revision as revisionOf } from '../../base/ids.js';
+import { ANONYMOUS, type Revision, revision as revisionOf } from '../../base/ids.js';
 import { responseBuffersFull } from '../../base/limit-errors.js';
+import type { Steps } from '../../base/steps.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import { forDisplay } from '../../core/machine/failure.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
@@ -183,6 +184,15 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
     }, this.caller.userId);
   }
 
+  /** Like inTurns, for work that is written as a generator. */
+  inSteps<T>(steps: Steps<T>, done: (result: T) => void): void {
+    this.inTurns(() => {
+      const step = steps.next();
+      if (step.done) done(step.value);
+      return step.done === true;
+    });
+  }
+
   /** Responds with the promise's result. */
   settle(promise: Promise<Res>): void {
     this.after(promise, (response) => this.reply(response));
@@ -289,6 +299,22 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
   }
 
   private readNow(read: (machine: StateMachine) => void): void {
+    const { readBudget } = this.calls;
+    const reader = [this.caller.userId ?? ANONYMOUS, this.path] as const;
+    if (readBudget.hasRoom) {
+      readBudget.run(() => this.checkAndRead(read), reader);
+      return;
+    }
+    this.wait(nothingToCancel);
+    const resume = (): void => {
+      // Catch up before a denial, as readWithoutBarrier does.
+      if (this.caller.denialOf()) this.after(this.authenticator.catchUp(), () => this.checkAndRead(read));
+      else this.checkAndRead(read);
+    };
+    readBudget.defer(() => this.finished || this.attempt(resume), reader);
+  }
+
+  private checkAndRead(read: (machine: StateMachine) => void): void {
     if (this.caller.mayBeKnownNow) {
       this.admitAgain(() => this.readNow(read));
       return;

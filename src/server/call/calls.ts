@@ -20,6 +20,7 @@ import { CallCounts } from './call-counts.js';
 import { CommandQueues } from './command-queues.js';
 import { LongWork } from './long-work.js';
 import { OpenCalls } from './open-calls.js';
+import { ReadBudget } from './read-budget.js';
 
 /** Interval between checks for expired tokens. */
 const tickMs = 500;
@@ -38,6 +39,7 @@ export class Calls {
   readonly open = new OpenCalls();
   readonly queues = new CommandQueues();
   readonly longWork = new LongWork();
+  readonly readBudget = new ReadBudget();
   readonly admission = new Admission();
   readonly anonymous = new AnonymousCallers();
   /** Catches and reports exceptions in code that handles a request outside a Call. */

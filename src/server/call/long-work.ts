@@ -1,5 +1,6 @@
 import { FairShare } from '../../base/fair-share.js';
 import { ANONYMOUS, type Principal } from '../../base/ids.js';
+import type { Steps } from '../../base/steps.js';
 
 /** Does about a millisecond of work for one request. Returns true when the work is done. */
 export type Step = () => boolean;
@@ -20,6 +21,22 @@ export class LongWork {
   add(step: Step, user = ANONYMOUS): void {
     this.steps.push([user], { step, user });
     if (!this.hasWorked) this.work();
+  }
+
+  /** Resolves to the result of the steps, or rejects with their exception. */
+  run<T>(steps: Steps<T>, user?: Principal): Promise<T> {
+    return new Promise((resolve, reject) =>
+      this.add(() => {
+        try {
+          const step = steps.next();
+          if (step.done) resolve(step.value);
+          return step.done === true;
+        } catch (thrown) {
+          reject(thrown);
+          return true;
+        }
+      }, user),
+    );
   }
 
   private readonly work = (): void => {

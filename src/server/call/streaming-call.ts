@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { QuorateError } from '../../base/errors.js';
+import { ANONYMOUS } from '../../base/ids.js';
 import { invalidToken } from '../../core/machine/auth/errors.js';
 import { asError } from '../../core/machine/failure.js';
 import type { CloseListener, ServerCall } from '../../net/grpc/call.js';
@@ -113,6 +114,20 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   /** Runs the costly first step of a watch when the member has room for it. An exception ends the stream. */
   whenAdmitted(step: () => void): Waiting | undefined {
     return this.calls.admission.add(() => this.attempt(step), this.caller.userId);
+  }
+
+  /** Runs one step of a long read once the event loop turn has room for it (see ReadBudget). */
+  paced<T>(step: () => T): Promise<T> {
+    const reader = [this.caller.userId ?? ANONYMOUS, this.path] as const;
+    return new Promise((resolve, reject) =>
+      this.calls.readBudget.defer(() => {
+        try {
+          resolve(step());
+        } catch (thrown) {
+          reject(thrown);
+        }
+      }, reader),
+    );
   }
 
   /** Calls `step` until it returns true, time-sliced with other long-running work. An exception ends the stream. */

@@ -1,5 +1,4 @@
 import type { Key, Revision } from '../../base/ids.js';
-import { limits } from '../../base/limits.js';
 import { prefixEnd } from '../../base/ranges.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
@@ -12,7 +11,7 @@ interface Reader {
 }
 
 /** The batch read per step. A request runs as many steps per event loop turn as its time slice allows. */
-const page = { keysOnly: false, pageKeys: 100, pageBytes: limits.pageBytes };
+const page = { keysOnly: false, pageKeys: 100, pageBytes: 128 * 1024 };
 
 /**
  * Visits all keys with a prefix at one revision, yielding to the event loop as needed.

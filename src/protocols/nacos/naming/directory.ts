@@ -1,13 +1,16 @@
 /** Nacos' view of the service index. A list is encoded when a client first asks for it, and then once per change. */
-import { hash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import type { Boundary } from '../../../base/faults.js';
 import type { Key } from '../../../base/ids.js';
 import { isObject } from '../../../base/json-object.js';
+import { jsonList } from '../../../base/json-pieces.js';
 import { RecentMap } from '../../../base/recent-map.js';
+import { concat, encodeText, StepMeter, type Steps } from '../../../base/steps.js';
 import { preferred } from '../../../base/traffic.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import { isSanitized, sanitizeName } from '../../../core/model/sanitize-name.js';
 import type { Replica } from '../../../replica/types.js';
+import type { Job } from '../../../server/call/shared-jobs.js';
 import type { IndexedService, ServiceName } from '../../../server/registry/indexed-service.js';
 import type { InstanceRow } from '../../../server/registry/instance-row.js';
 import {
@@ -49,20 +52,30 @@ export interface EncodedHosts {
 
 /** An instance as lists show it. */
 interface Element {
-  /** Identifies the address, port and cluster. */
-  readonly endpoint: string;
+  readonly key: Key;
   readonly enabled: boolean;
   readonly cluster: string;
   readonly healthy: boolean;
   /** True if the instance is reported as healthy only because of panic mode. */
   readonly isProtected: boolean;
   readonly json: string;
-  /** Everything besides the row that the element depends on. */
-  readonly variant: string;
+  readonly state: ElementState;
+}
+
+/** Everything besides its row that an element depends on. */
+interface ElementState {
+  /** The service's name, as it was requested. */
+  readonly name: string;
+  readonly isOverdue: boolean;
+  readonly isUsedAnyway: boolean;
 }
 
 /** Clients choose the filter, so the number of cached lists per service is bounded. */
 const maxListsPerService = 8;
+/** How often an encoding starts over because it has yielded, before it completes without yielding. */
+const maxPasses = 4;
+/** Even a pass over cached elements is not worth starting within a request's own turn above this size. */
+const maxQuickInstances = 200;
 const noHosts: EncodedHosts = { json: Buffer.from('[]'), digest: '', isProtected: false };
 
 export class Directory implements IndexListener {
@@ -75,7 +88,7 @@ export class Directory implements IndexListener {
   /** The names of services before they were sanitized, if one of their instances has recorded it. */
   private readonly originalNames = new WeakMap<IndexedService, string>();
   private readonly elements = new WeakMap<InstanceRow, Element>();
-  private readonly lists = () => new RecentMap<string, EncodedHosts>(maxListsPerService);
+  private readonly cache = () => ({ lists: newLists() });
 
   constructor(
     private readonly replica: Pick<Replica, 'machine'>,
@@ -115,7 +128,15 @@ export class Directory implements IndexListener {
   /** Returns the keys of a service's instances at an endpoint. Call this only while the feed is current. */
   keysAt(ref: ServiceRef, endpoint: Endpoint): Key[] {
     const id = instanceId(endpoint);
-    return this.elementsOf(ref).flatMap(([key, element]) => (element.endpoint === id ? key : []));
+    const keys: Key[] = [];
+    for (const [key, row] of this.index.service(ref).instances) {
+      if (row.port !== endpoint.port || row.address !== endpoint.ip) continue;
+      this.boundary.attempt(key, () => {
+        const entry = findEntry(this.replica.machine, key);
+        if (entry && instanceId(hostOf(entry)) === id) keys.push(key);
+      });
+    }
+    return keys.sort();
   }
 
   /** Returns the services that have instances. */
@@ -137,50 +158,87 @@ export class Directory implements IndexListener {
     return names.flatMap((each) => (each.group === group ? each.name : [])).sort();
   }
 
-  /** Call this only while the feed is current. */
-  hostsOf(query: ListQuery): EncodedHosts {
-    const lists = this.index.service(query.service).view(this.lists);
+  /** Returns the job that encodes a list. Start it only while the feed is current. */
+  listJob(query: ListQuery): Job<EncodedHosts> {
     // A service can be requested under its original and its sanitized name, and lists repeat the requested one.
-    const filter = JSON.stringify([joinName(query.service), query.healthyOnly, query.clusters]);
-    const hosts = lists.get(filter) ?? this.encode(query);
-    lists.set(filter, hosts);
+    const name = JSON.stringify([joinName(query.service), query.healthyOnly, query.clusters]);
+    return { name, lane: pathOf(query.service), steps: () => this.hostsOf(query, name) };
+  }
+
+  private *hostsOf(query: ListQuery, name: string): Steps<EncodedHosts> {
+    const service = this.index.service(query.service);
+    let { lists } = service.view(this.cache);
+    let hosts = lists.get(name);
+    if (!hosts) {
+      if (service.instances.size > maxQuickInstances) yield;
+      const elements = yield* this.elementsOf(query.service);
+      ({ lists } = this.index.service(query.service).view(this.cache));
+      hosts = yield* this.encode(query, elements);
+    }
+    lists.set(name, hosts);
     return hosts;
   }
 
-  private encode({ service, clusters, healthyOnly }: ListQuery): EncodedHosts {
+  /** Sorted, so that all members return the same list. */
+  private *encode({ clusters, healthyOnly }: ListQuery, elements: readonly Element[]): Steps<EncodedHosts> {
     const wanted = new Set(clusters.split(',').flatMap((cluster) => cluster.trim() || []));
-    const listed = this.elementsOf(service)
-      .map(([, element]) => element)
-      .filter(
-        ({ enabled, healthy, cluster }) =>
-          enabled && (healthy || !healthyOnly) && (wanted.size === 0 || wanted.has(cluster)),
-      );
+    const listed = elements.filter(
+      ({ enabled, healthy, cluster }) =>
+        enabled && (healthy || !healthyOnly) && (wanted.size === 0 || wanted.has(cluster)),
+    );
     if (listed.length === 0) return noHosts;
-    const json = Buffer.from(`[${listed.map((each) => each.json).join(',')}]`);
+    listed.sort((a, b) => (a.key < b.key ? -1 : 1));
+    const parts = yield* encodeText(jsonList(listed, ({ json }) => json));
+    const digest = createHash('sha256');
+    for (const part of parts) {
+      digest.update(part);
+      if (parts.length > 1) yield;
+    }
     const isProtected = listed.some((each) => each.isProtected);
-    return { json, digest: `${isProtected} ${hash('sha256', json, 'base64')}`, isProtected };
+    return { json: yield* concat(parts), digest: `${isProtected} ${digest.digest('base64')}`, isProtected };
   }
 
-  /** Sorted, so that all members return the same list. A record that cannot be read is left out. */
-  private elementsOf(ref: ServiceRef): (readonly [Key, Element])[] {
-    const { instances } = this.index.service(ref);
-    // Nacos clients never call an unhealthy host, so panic mode must report the hosts that it uses as healthy.
-    const { chosen, panic } = preferred(instances.values());
-    const usedAnyway = new Set(panic ? chosen : []);
-    const found: [Key, Element][] = [];
-    for (const [key, row] of instances)
-      this.boundary.attempt(key, () => {
-        const element = this.elementOf(key, row, ref, usedAnyway.has(row));
-        if (element) found.push([key, element]);
-      });
-    return found.sort(([a], [b]) => (a < b ? -1 : 1));
+  /**
+   * Returns the service's elements at one point in time. A pass that has yielded may have missed changes, so it only
+   * fills the cache of elements for the next one. A record that cannot be read is left out.
+   */
+  private *elementsOf(ref: ServiceRef): Steps<Element[]> {
+    const name = joinName(ref);
+    for (let pass = 1; ; pass++) {
+      const { instances } = this.index.service(ref);
+      // Nacos clients never call an unhealthy host, so panic mode must report the hosts that it uses as healthy.
+      const { chosen, panic } = preferred(instances.values());
+      const usedAnyway = new Set(panic ? chosen : []);
+      const meter = new StepMeter();
+      const found: Element[] = [];
+      let hasYielded = false;
+      for (const [key, row] of instances) {
+        const state = { name, isOverdue: this.heartbeats.isOverdue(key), isUsedAnyway: usedAnyway.has(row) };
+        let element = this.elements.get(row);
+        if (!element || !isSameState(element.state, state)) {
+          element = this.tryElementOf(key, row, ref, state);
+          if (meter.add(element?.json.length ?? 0) && pass < maxPasses) {
+            hasYielded = true;
+            yield;
+          }
+        }
+        if (element) found.push(element);
+      }
+      if (!hasYielded) return found;
+    }
   }
 
-  private elementOf(key: Key, row: InstanceRow, service: ServiceRef, isUsedAnyway: boolean): Element | undefined {
-    const isOverdue = this.heartbeats.isOverdue(key);
-    const variant = `${isOverdue} ${isUsedAnyway} ${joinName(service)}`;
-    const known = this.elements.get(row);
-    if (known?.variant === variant) return known;
+  private tryElementOf(key: Key, row: InstanceRow, service: ServiceRef, state: ElementState): Element | undefined {
+    let element: Element | undefined;
+    this.boundary.attempt(key, () => {
+      element = this.elementOf(key, service, state);
+    });
+    if (element) this.elements.set(row, element);
+    return element;
+  }
+
+  private elementOf(key: Key, service: ServiceRef, state: ElementState): Element | undefined {
+    const { isOverdue, isUsedAnyway } = state;
     const entry = findEntry(this.replica.machine, key);
     if (!entry) return undefined;
     const host = hostOf(entry, isOverdue);
@@ -189,16 +247,24 @@ export class Directory implements IndexListener {
     const healthy = host.healthy || isProtected;
     const json = JSON.stringify(hostJson({ ...host, healthy }, service));
     const { enabled, clusterName: cluster } = host;
-    const element = { endpoint: instanceId(host), enabled, healthy, cluster, isProtected, json, variant };
-    this.elements.set(row, element);
-    return element;
+    return { key, enabled, healthy, cluster, isProtected, json, state };
   }
 
   private invalidate(key: Key): void {
     const path = servicePathOf(key);
-    this.index.services.get(path)?.view(this.lists).clear();
+    const service = this.index.services.get(path);
+    // Replaced, because an encoding in progress will still add its outdated list to the old map.
+    if (service) service.view(this.cache).lists = newLists();
     this.onChange(path);
   }
+}
+
+function isSameState(a: ElementState, b: ElementState): boolean {
+  return a.name === b.name && a.isOverdue === b.isOverdue && a.isUsedAnyway === b.isUsedAnyway;
+}
+
+function newLists(): RecentMap<string, EncodedHosts> {
+  return new RecentMap(maxListsPerService);
 }
 
 /** Returns the name from which a sanitized service name was generated, if the registration recorded it. */

@@ -4,7 +4,7 @@ import { need } from '../../../core/model/grant.js';
 import { checkAtMost } from '../../../core/model/validate.js';
 import type { Call } from '../../../server/call/call.js';
 import { ErrorCode, nacosError } from '../errors.js';
-import type { ListQuery } from './directory.js';
+import type { EncodedHosts, ListQuery } from './directory.js';
 import { defaultGroup } from './names.js';
 import type { Naming } from './naming.js';
 
@@ -13,6 +13,16 @@ export function readInstances<Res>(call: Call<Res>, naming: Naming, query: ListQ
   call.require(need.service('read', query.service.namespace, query.service.service));
   checkAtMost('clusters', query.clusters.length, 'characters', limits.nacosClustersLength);
   naming.directory.feed.read(call, step);
+}
+
+/** Passes the encoded list to `done`. Call this from the step of readInstances. */
+export function withHosts<Res>(
+  call: Call<Res>,
+  naming: Naming,
+  query: ListQuery,
+  done: (hosts: EncodedHosts) => void,
+): void {
+  naming.lists.serve(call, naming.directory.listJob(query), done);
 }
 
 export interface ServicesQuery {

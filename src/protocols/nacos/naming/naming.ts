@@ -3,18 +3,20 @@ import { QuorateError } from '../../../base/errors.js';
 import type { Boundary } from '../../../base/faults.js';
 import { limits } from '../../../base/limits.js';
 import type { Replica } from '../../../replica/types.js';
+import { SharedJobs } from '../../../server/call/shared-jobs.js';
 import { KeepAliveBatcher } from '../../../server/grpc/keep-alive.js';
 import type { NacosConnection } from '../connection.js';
 import type { Context } from '../context.js';
 import type { Namespaces } from '../namespaces.js';
 import { ConnectionLease } from './connection-lease.js';
-import { Directory } from './directory.js';
+import { Directory, type EncodedHosts } from './directory.js';
 import { ConnectionSubscriptions, Pusher } from './subscriptions.js';
 
 export class Naming {
   readonly replica: Replica;
   readonly namespaces: Namespaces;
   readonly directory: Directory;
+  readonly lists: SharedJobs<EncodedHosts>;
   readonly batcher: KeepAliveBatcher;
   private readonly boundary: Boundary;
   private readonly pusher: Pusher;
@@ -22,13 +24,14 @@ export class Naming {
   private readonly subscriptions = new WeakMap<NacosConnection, ConnectionSubscriptions>();
   private timer: NodeJS.Timeout | undefined;
 
-  constructor({ calls: { replica }, instances, namespaces }: Context) {
+  constructor({ calls: { replica, longWork }, instances, namespaces }: Context) {
     this.replica = replica;
     this.namespaces = namespaces;
     this.boundary = replica.faults.boundary('nacos-naming');
     this.directory = new Directory(replica, instances, this.boundary);
+    this.lists = new SharedJobs(longWork);
     this.batcher = new KeepAliveBatcher(replica);
-    this.pusher = new Pusher(replica, this.directory, this.boundary);
+    this.pusher = new Pusher(replica, this.directory, this.lists, this.boundary);
   }
 
   start(): void {

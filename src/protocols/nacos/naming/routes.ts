@@ -12,7 +12,7 @@ import { json, result, text } from '../responses.js';
 import { type Program, programOf } from './consumer-links.js';
 import type { EncodedHosts, ListQuery } from './directory.js';
 import { hostJson, hostOf } from './host.js';
-import { listServices, readInstances } from './lists.js';
+import { listServices, readInstances, withHosts } from './lists.js';
 import { type Endpoint, joinName, type ServiceRef, serviceRef } from './names.js';
 import type { Naming } from './naming.js';
 import { heartbeatTimes, readEndpoint, readRegistration } from './registration.js';
@@ -129,7 +129,7 @@ function onList(toParts: (query: ListQuery, hosts: EncodedHosts) => Buffer[]): H
     const query = { service: serviceOf(parameters, naming), clusters, healthyOnly };
     noteReader(call.caller, query.service, { protocol: 'Nacos', ttlMs: limits.nacosListPollMs });
     readInstances(call, naming, query, () =>
-      call.reply({ ...json(null), body: toParts(query, naming.directory.hostsOf(query)) }),
+      withHosts(call, naming, query, (hosts) => call.reply({ ...json(null), body: toParts(query, hosts) })),
     );
   };
 }

@@ -6,7 +6,8 @@ import { invalid } from '../errors.js';
 import { flagField, textField } from '../fields.js';
 import { type Rpc, type RpcCall, rpc } from '../rpc.js';
 import { programOf } from './consumer-links.js';
-import { listServices, readInstances } from './lists.js';
+import type { ListQuery } from './directory.js';
+import { listServices, readInstances, withHosts } from './lists.js';
 import { type ServiceRef, serviceRef } from './names.js';
 import type { Naming } from './naming.js';
 import { readEndpoint, readRegistration } from './registration.js';
@@ -91,7 +92,7 @@ function onPersistent(body: z.output<typeof InstanceRequest>, call: RpcCall, nam
 
 function onQuery(body: z.output<typeof QueryRequest>, call: RpcCall, naming: Naming): void {
   const query = { service: serviceOf(body, naming), clusters: body.cluster, healthyOnly: body.healthyOnly };
-  readInstances(call, naming, query, () => call.reply(naming.subscriptionsOf(call.connection).respond(query)));
+  readInstances(call, naming, query, () => replyWithList(call, naming, query));
 }
 
 function onSubscribe(body: z.output<typeof SubscribeRequest>, call: RpcCall, naming: Naming): void {
@@ -100,8 +101,12 @@ function onSubscribe(body: z.output<typeof SubscribeRequest>, call: RpcCall, nam
     const subscriptions = naming.subscriptionsOf(call.connection);
     if (body.subscribe) subscriptions.subscribe(call, query);
     else subscriptions.unsubscribe(query);
-    call.reply(subscriptions.respond(query));
+    replyWithList(call, naming, query);
   });
+}
+
+function replyWithList(call: RpcCall, naming: Naming, query: ListQuery): void {
+  withHosts(call, naming, query, (hosts) => call.reply(naming.subscriptionsOf(call.connection).respond(query, hosts)));
 }
 
 function onServiceList(body: z.output<typeof ListRequest>, call: RpcCall, naming: Naming): void {

@@ -7,6 +7,7 @@ import type { LoginSession } from '../../../core/machine/auth/ended-sessions.js'
 import { need } from '../../../core/model/grant.js';
 import type { Replica } from '../../../replica/types.js';
 import type { WatchPosition } from '../../../replica/watch/subscriptions.js';
+import { quickResultOf, type SharedJobs } from '../../../server/call/shared-jobs.js';
 import type { Attachment, NacosConnection } from '../connection.js';
 import { EncodedJson } from '../payload.js';
 import type { RpcCall } from '../rpc.js';
@@ -25,13 +26,18 @@ interface Topic {
   readonly subscriptions: Set<Subscription>;
   /** The revision at which the list last changed, or a later one. */
   changedAt: number;
+  /** Counts changes, including missed heartbeats, which have no revision. */
+  changes: number;
+}
+
+interface List {
+  hosts: EncodedHosts;
+  /** The list is the service's state at this revision, or a later one. */
+  revision: number;
 }
 
 /** A list on its way to a subscriber. */
-interface Delivery {
-  hosts: EncodedHosts;
-  /** The list is the service's state at this revision. */
-  revision: number;
+interface Delivery extends List {
   isAcknowledged: boolean;
 }
 
@@ -45,7 +51,8 @@ export class Pusher {
   constructor(
     readonly replica: Replica,
     readonly directory: Directory,
-    private readonly boundary: Boundary,
+    readonly lists: SharedJobs<EncodedHosts>,
+    readonly boundary: Boundary,
   ) {
     directory.onChange = (path) => this.onChange(path);
   }
@@ -55,7 +62,11 @@ export class Pusher {
   }
 
   topicOf(path: string): Topic {
-    const topic = this.topics.get(path) ?? { subscriptions: new Set(), changedAt: this.replica.machine.revision };
+    const topic = this.topics.get(path) ?? {
+      subscriptions: new Set(),
+      changedAt: this.replica.machine.revision,
+      changes: 0,
+    };
     this.topics.set(path, topic);
     return topic;
   }
@@ -76,6 +87,7 @@ export class Pusher {
     const topic = this.topics.get(path);
     if (!topic) return;
     topic.changedAt = this.replica.machine.revision;
+    topic.changes++;
     this.changed.add(topic);
     this.flushIn(limits.nacosPushDelayMs);
   }
@@ -117,6 +129,10 @@ class Subscription implements WatchPosition {
   ticksToRepeat = 0;
   /** The latest list that was pushed. Undefined if the client may have another. */
   delivery: Delivery | undefined;
+  /** True once the subscription has ended. */
+  over = false;
+  /** Set from when a large list is requested until it is pushed. */
+  private encoding: { readonly changes: number; list?: List } | undefined;
   private readonly topic: Topic;
   private readonly unlist: () => void;
   private readonly endWatch: () => void;
@@ -166,8 +182,9 @@ class Subscription implements WatchPosition {
       connection.close('dismissed');
       return 0;
     }
-    const hosts = this.pusher.directory.hostsOf(this.query);
-    const revision = this.topic.changedAt;
+    const list = this.nextList();
+    if (!list) return 0;
+    const { hosts, revision } = list;
     if (this.delivery?.hosts.digest === hosts.digest) {
       Object.assign(this.delivery, { hosts, revision });
       if (this.delivery.isAcknowledged) this.acknowledge(this.delivery);
@@ -184,8 +201,40 @@ class Subscription implements WatchPosition {
     return hosts.json.length;
   }
 
+  /** Returns undefined while a large list is being encoded. The subscription is then scheduled again. */
+  private nextList(): List | undefined {
+    const { pusher, encoding } = this;
+    if (encoding && !encoding.list) return undefined;
+    this.encoding = undefined;
+    if (encoding?.changes === this.topic.changes) return encoding.list;
+    const job = pusher.directory.listJob(this.query);
+    const revision = this.topic.changedAt;
+    const hosts = quickResultOf(job);
+    if (hosts) return { hosts, revision };
+    const next: typeof encoding = { changes: this.topic.changes };
+    this.encoding = next;
+    pusher.lists.run(job, this.user, this).then(
+      (hosts) => {
+        if (!hosts || this.over) return;
+        next.list = { hosts, revision };
+        pusher.schedule(this);
+      },
+      (thrown: unknown) => {
+        pusher.boundary.report(this.path, thrown);
+        this.client.connection.close('dismissed');
+      },
+    );
+    // Push the previous list even though it is outdated, or a service that keeps changing would never be pushed.
+    return encoding?.list;
+  }
+
+  private get user(): Principal | undefined {
+    return this.pusher.replica.machine.auth.holderOf(this.principal)?.user.id;
+  }
+
   /** @param isLeaving true if the client unsubscribed. Otherwise a drain gives it time to reconnect. */
   end(isLeaving: boolean): void {
+    this.over = true;
     this.pusher.remove(this.path, this);
     this.client.connection.cancelPush(this.name);
     this.unlist();
@@ -211,12 +260,15 @@ export class ConnectionSubscriptions implements Attachment {
     readonly connection: NacosConnection,
   ) {}
 
-  /** Returns the fields of a response with the current list. Call this only while the directory is current. */
-  respond(query: ListQuery): object {
+  /** Returns the fields of a response with a list. */
+  respond(query: ListQuery, hosts: EncodedHosts): object {
     // Go caches the response of a query too, so the next change is pushed even if it restores the last pushed list.
     const subscription = this.byKey.get(keyOf(query));
     if (subscription) subscription.delivery = undefined;
-    return this.fieldsOf(query, this.pusher.directory.hostsOf(query));
+    // The service may have changed while a large list was encoded, and that change may already have been pushed.
+    if (subscription && hosts !== quickResultOf(this.pusher.directory.listJob(query)))
+      this.pusher.schedule(subscription);
+    return this.fieldsOf(query, hosts);
   }
 
   /** Go and Python drop a list unless its time is later than the last, which Python remembers across restarts. */

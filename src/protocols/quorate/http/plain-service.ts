@@ -1,5 +1,7 @@
 import { instanceShare, withShare } from '../../../base/instance-checksum.js';
+import { jsonList, jsonObject } from '../../../base/json-pieces.js';
 import { prefixRange } from '../../../base/ranges.js';
+import { encodeText } from '../../../base/steps.js';
 import { need } from '../../../core/model/grant.js';
 import { isUsable } from '../../../core/model/instance.js';
 import { healthName, statusName } from '../../../core/model/instance-status.js';
@@ -30,7 +32,7 @@ export function onService(call: HttpCall): void {
   );
   const prefix = servicePrefix(namespace, service);
   new ConditionalRead(call, [prefixRange(prefix)], undefined, (_machine, found) => {
-    const instances: object[] = [];
+    const instances: string[] = [];
     let checksum = 0;
     scan(
       call,
@@ -38,15 +40,20 @@ export function onService(call: HttpCall): void {
       (version) => {
         const instance = readInstance(version);
         if (onlyUsable && !isUsable(instance)) return;
-        instances.push(shapeOf(instance));
+        instances.push(JSON.stringify(shapeOf(instance)));
         checksum = withShare(checksum, instanceShare(instancePath(version.key), version.modRevision));
       },
-      () =>
-        found({
-          tag: `${instances.length}-${checksum.toString(16)}`,
-          headers: { 'content-type': 'application/json' },
-          body: JSON.stringify({ namespace, service, instances }),
-        }),
+      () => {
+        const tag = `${instances.length}-${checksum.toString(16)}`;
+        const pieces = jsonObject(
+          { namespace, service },
+          'instances',
+          jsonList(instances, (json) => json),
+        );
+        call.inSteps(encodeText(pieces), (body) =>
+          found({ tag, headers: { 'content-type': 'application/json' }, body }),
+        );
+      },
     );
   }).run();
 }

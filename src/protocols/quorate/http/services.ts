@@ -1,3 +1,5 @@
+import { jsonList, jsonObject } from '../../../base/json-pieces.js';
+import { encodeWhole } from '../../../base/steps.js';
 import { need } from '../../../core/model/grant.js';
 import { optionsOf } from '../../../core/model/health-check.js';
 import { selfPreservationDefaults } from '../../../core/model/service-settings.js';
@@ -37,7 +39,10 @@ export function serviceRoutes(index: ServiceIndex) {
         const service = index.service(input);
         const known = { revision: index.revision, summary: service.view(summarize) };
         const byId = [...service.instances.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
-        readEach(call, byId, describerOf(service), (instances) => call.reply({ ...known, instances }));
+        const describe = describerOf(service);
+        // JSON.stringify returns undefined for an instance that has been removed meanwhile.
+        const instances = jsonList(byId, (row) => JSON.stringify(describe(row, call.machine)));
+        call.inSteps(encodeWhole(jsonObject(known, 'instances', instances)), (body) => call.replyEncoded(body));
       });
     }),
     'GET /services/{namespace}/{service}/settings': json((input, call) => {

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Directory } from '../../../../src/protocols/nacos/naming/directory.js';
+import { ConnectionSubscriptions } from '../../../../src/protocols/nacos/naming/subscriptions.js';
 import { AuditFixture } from '../../../server/audit/fixture.js';
 import { until } from '../../../support/until.js';
 import { Users } from '../../../support/users.js';
@@ -45,12 +45,12 @@ it('encodes a list once for all subscribers, and gathers changes', async () => {
   limit('nacosPushDelayMs', 200);
   const consumers = await Promise.all(Array.from({ length: 5 }, () => connect()));
   for (const consumer of consumers) await consumer.subscribe();
-  const hostsOf = vi.spyOn(Directory.prototype, 'hostsOf');
-  onTestFinished(() => hostsOf.mockRestore());
+  const fieldsOf = vi.spyOn(ConnectionSubscriptions.prototype, 'fieldsOf');
+  onTestFinished(() => fieldsOf.mockRestore());
   const ports = Array.from({ length: 20 }, (_, i) => 10 + i);
   await (await connect()).batch(...ports.map((port) => ({ port })));
   for (const consumer of consumers) await consumer.pushOf(ports);
-  const lists = new Set(hostsOf.mock.results.map(({ value }) => value.json));
+  const lists = new Set(fieldsOf.mock.calls.map(([, hosts]) => hosts.json));
   expect(lists.size).toBe(new Set([...lists].map(String)).size);
   expect(lists.size).toBeLessThanOrEqual(3);
 });

@@ -1,0 +1,69 @@
+/**
+ * Builds large responses in time slices, once for all the requests that want the same one.
+ *
+ * A request shares only a job that has not started, so its result is never older than the request. Jobs should look in
+ * their cache first, because the previous one may have filled it.
+ */
+import type { Principal } from '../../base/ids.js';
+import { Serial } from '../../base/serial.js';
+import type { Steps } from '../../base/steps.js';
+import { type Call, staleRead } from './call.js';
+import type { LongWork } from './long-work.js';
+
+export interface Job<T> {
+  /** Identifies the result. */
+  readonly name: string;
+  /** A user's jobs in one lane run one at a time, which bounds the memory of half-built responses. */
+  readonly lane: string;
+  steps(): Steps<T>;
+}
+
+export interface Requester {
+  /** True once the result is no longer wanted. */
+  readonly over: boolean;
+}
+
+export class SharedJobs<T extends object> {
+  private readonly lanes = new Map<string, Serial>();
+  private readonly queued = new Map<string, { requesters: Requester[]; result: Promise<T | undefined> }>();
+
+  constructor(private readonly longWork: LongWork) {}
+
+  /** Passes the result to `done`: at once if the job takes one step, or else after checking permissions again. */
+  serve<Res>(call: Call<Res>, job: Job<T>, done: (result: T) => void): void {
+    const quick = quickResultOf(job);
+    if (quick) done(quick);
+    else
+      call.after(this.run(job, call.caller.userId, call), (result) => {
+        if (result) call.readAt(staleRead, () => done(result));
+      });
+  }
+
+  /** Resolves to undefined if all of the job's requesters were over before it started. */
+  run(job: Job<T>, user: Principal | undefined, requester: Requester): Promise<T | undefined> {
+    const laneKey = `${user} ${job.lane}`;
+    const key = `${laneKey} ${job.name}`;
+    const known = this.queued.get(key);
+    if (known) {
+      known.requesters.push(requester);
+      return known.result;
+    }
+    const requesters = [requester];
+    const lane = this.lanes.get(laneKey) ?? new Serial();
+    this.lanes.set(laneKey, lane);
+    const result = lane
+      .run(async () => {
+        this.queued.delete(key);
+        return requesters.every(({ over }) => over) ? undefined : this.longWork.run(job.steps(), user);
+      })
+      .finally(() => lane.size === 0 && this.lanes.get(laneKey) === lane && this.lanes.delete(laneKey));
+    this.queued.set(key, { requesters, result });
+    return result;
+  }
+}
+
+/** Returns the result of a job that is cached or small. Otherwise the work of its first step is discarded. */
+export function quickResultOf<T>(job: Job<T>): T | undefined {
+  const first = job.steps().next();
+  return first.done ? first.value : undefined;
+}
