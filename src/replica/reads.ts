@@ -75,12 +75,14 @@ export class Reads {
 
   addForRevision(revision: Revision, deadline: number, done: ReadCallback): Waiting {
     const reader = new Reader(this.count, deadline, done);
-    if (!this.rejectIfFull(reader)) this.forRevision.push({ revision, reader });
+    // Any client can ask for a revision that never comes, so such reads must leave room for linearizable ones.
+    const isFull = this.forRevision.length >= this.bound / 2;
+    if (!this.rejectIfFull(reader, isFull)) this.forRevision.push({ revision, reader });
     return reader;
   }
 
-  private rejectIfFull(reader: Reader): boolean {
-    if (this.count.waiting <= this.bound) return false;
+  private rejectIfFull(reader: Reader, isFull = false): boolean {
+    if (!isFull && this.count.waiting <= this.bound) return false;
     this.shedCalls++;
     reader.finish(tooMany);
     return true;
