@@ -73,10 +73,11 @@ export class Reads {
     return reader;
   }
 
-  addForRevision(revision: Revision, deadline: number, done: ReadCallback): Waiting {
+  /** @param applied this member's current revision */
+  addForRevision(revision: Revision, deadline: number, done: ReadCallback, applied = 0): Waiting {
     const reader = new Reader(this.count, deadline, done);
-    // Any client can ask for a revision that never comes, so such reads must leave room for linearizable ones.
-    const isFull = this.forRevision.length >= this.bound / 2;
+    // Any client can ask for a revision that never comes, so such reads must leave room for the others.
+    const isFull = revision > applied && this.forRevision.length >= this.bound / 2;
     if (!this.rejectIfFull(reader, isFull)) this.forRevision.push({ revision, reader });
     return reader;
   }

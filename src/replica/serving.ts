@@ -347,7 +347,8 @@ export abstract class ServingReplica implements Replica {
   }
 
   waitForRevision(revision: Revision, deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting {
-    const waiting = this.reads.addForRevision(revision, deadlineMs, this.callbacks.wrap('a read', done));
+    const callback = this.callbacks.wrap('a read', done);
+    const waiting = this.reads.addForRevision(revision, deadlineMs, callback, this.machine.revision);
     if (this.stopped) this.reads.failAll(stoppingError());
     else this.reads.onApplied(this.machine.appliedIndex, this.machine.revision);
     return waiting;

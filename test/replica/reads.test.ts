@@ -75,6 +75,16 @@ describe('Reads', () => {
     expect(done).toBe(true);
   });
 
+  it('keeps room for other reads while clients wait for a future revision', () => {
+    const reads = new Reads(1, 4);
+    const reasons: (string | undefined)[] = [];
+    const done = (error: QuorateError | undefined): void => void reasons.push(error?.reason);
+    for (let n = 0; n < 4; n++) reads.addForRevision(revision(9), 100, done, 5);
+    reads.add(100, done);
+    reads.addForRevision(revision(5), 100, done, 5);
+    expect([reasons, reads.waiting]).toEqual([['OVERLOADED', 'OVERLOADED'], 4]);
+  });
+
   it('sheds reads over its limit and does not count canceled ones', () => {
     const reads = new Reads(1, 2);
     const reasons: (string | undefined)[] = [];

@@ -1,4 +1,5 @@
 /** The registry of service and document watches, which subscriber listings and canary releases query. */
+import { FairMap } from '../../base/fair-map.js';
 import { limits } from '../../base/limits.js';
 import type { Consumer, ConsumerInstance } from '../../core/model/consumer.js';
 import type { ReportRequest } from '../../wire/proto/gen/quorate.js';
@@ -60,8 +61,8 @@ export function isDocumentSubscription(subscription: Subscription): subscription
 
 export class Subscriptions implements Iterable<Subscription> {
   private readonly open = new Set<Subscription>();
-  /** Ended subscriptions that are being retained, oldest first. */
-  private readonly kept = new Set<Subscription>();
+  /** Ended subscriptions that are being retained. Each user has a share, because they show crashed canaries. */
+  private readonly kept = new FairMap<Subscription, Subscription>();
   /** The newest subscription for each name and user. */
   private readonly named = new Map<string, Subscription>();
   /**
@@ -79,7 +80,7 @@ export class Subscriptions implements Iterable<Subscription> {
   /** The recently ended subscriptions that are being retained. */
   get ended(): Iterable<Subscription> {
     this.forgetOld();
-    return this.kept;
+    return [...this.kept.values()];
   }
 
   /**
@@ -124,16 +125,15 @@ export class Subscriptions implements Iterable<Subscription> {
     const { told, lastChange } = subscription.position;
     const ended = { ...subscription, position: { told, lastChange }, end: { atMs: this.now(), revision } };
     const key = keyOf(ended.name, ended.user);
-    this.kept.add(ended);
+    this.kept.set(ended, ended, ended.user ?? '', 1);
     if (this.named.get(key) === subscription) this.named.set(key, ended);
   }
 
   private forgetOld(): void {
-    for (const oldest of this.kept) {
-      const isRecent = this.now() - (oldest.end?.atMs ?? 0) < limits.endedWatchMs;
-      if (isRecent && this.kept.size <= limits.consumersPerRelease) return;
-      this.forget(oldest);
-    }
+    const { kept } = this;
+    const oldestMs = this.now() - limits.endedWatchMs;
+    while (kept.oldest && (kept.oldest.key.end?.atMs ?? 0) <= oldestMs) this.forget(kept.oldest.key);
+    while (kept.size > limits.consumersPerRelease && kept.oldestOfLargest) this.forget(kept.oldestOfLargest.key);
   }
 
   private forget(subscription: Subscription): void {

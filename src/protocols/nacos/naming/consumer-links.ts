@@ -2,11 +2,12 @@
  * Links configuration consumers to the instances that the same program registered, so that canary analysis sees their
  * health. A program's two connections may go to different members, so the link is stored in the instance.
  */
+import { FairMap } from '../../../base/fair-map.js';
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { wellFormed } from '../../../base/well-formed.js';
 import type { ConsumerInstance } from '../../../core/model/consumer.js';
-import { REGISTRY_ROOT, serviceOf } from '../../../core/model/registry-keys.js';
+import { parseInstanceKey, REGISTRY_ROOT, serviceOf } from '../../../core/model/registry-keys.js';
 import type { Replica } from '../../../replica/types.js';
 import type { InstanceRow } from '../../../server/registry/instance-row.js';
 
@@ -33,8 +34,8 @@ interface Link {
 export class ConsumerLinks {
   private readonly byKey = new Map<Key, Link>();
   private readonly byProgram = new Map<string, Set<Link>>();
-  /** The instances that were removed during a release, oldest first. How they ended tells a crash from an exit. */
-  private readonly ended = new Set<Link>();
+  /** The instances that were removed during a release, by namespace. How they ended tells a crash from an exit. */
+  private readonly ended = new FairMap<Link, Link>();
 
   constructor(private readonly replica: Pick<Replica, 'machine'>) {}
 
@@ -49,7 +50,7 @@ export class ConsumerLinks {
 
   private instancesOf(program: Program, sinceMs: number): ConsumerInstance[] {
     return this.linksOf(program, sinceMs)
-      .sort((a, b) => Number(this.ended.has(a)) - Number(this.ended.has(b)))
+      .sort((a, b) => Number(Number.isFinite(a.endedAtMs)) - Number(Number.isFinite(b.endedAtMs)))
       .slice(0, limits.consumerInstances)
       .map(({ key }) => ({
         service: serviceOf(key, REGISTRY_ROOT.length),
@@ -78,16 +79,15 @@ export class ConsumerLinks {
     if (!link || this.replica.machine.releases.openCount === 0) this.forget(link);
     else {
       link.endedAtMs = performance.now();
-      this.ended.add(link);
+      this.ended.set(link, link, parseInstanceKey(key)?.namespace ?? '', 1);
     }
   }
 
   forgetOld(): void {
     const oldestMs = performance.now() - limits.endedWatchMs;
-    for (const link of this.ended) {
-      if (link.endedAtMs > oldestMs && this.ended.size <= limits.consumersPerRelease) return;
-      this.forget(link);
-    }
+    const { ended } = this;
+    while (ended.oldest && ended.oldest.key.endedAtMs <= oldestMs) this.forget(ended.oldest.key);
+    while (ended.size > limits.consumersPerRelease && ended.oldestOfLargest) this.forget(ended.oldestOfLargest.key);
   }
 
   private linksOf(program: Program, sinceMs: number): Link[] {
