@@ -38,12 +38,9 @@ export async function fill(address: string, count: number): Promise<void> {
     await inParallel(count, 64, async (n) => {
       const instance = { namespace, service, id: `i${n}`, address: '127.0.0.1', port: 1 + (n % 65_000), metadata };
       await call(connection, registryService.register, { instance, ttlMs: 3_600_000 }, timeoutMs);
-      await call(
-        connection,
-        kvService.put,
-        { key: Buffer.from(`/data/${n}`), value: Buffer.alloc(bytes, 'x') },
-        timeoutMs,
-      );
+      // Znodes start with a slash, and Consul's keys do not.
+      for (const key of [`/data/${n}`, `data/${n}`])
+        await call(connection, kvService.put, { key: Buffer.from(key), value: Buffer.alloc(bytes, 'x') }, timeoutMs);
     });
   } finally {
     connection.close();
