@@ -195,3 +195,15 @@ it.each(['changed', 'compacted'])(
     );
   },
 );
+
+it("converts a large response of etcd's gateway in slices", async () => {
+  const { replica, endpoints } = await start();
+  const value = 'x'.repeat(50_000);
+  for (let n = 10; n < 70; n++) replica.apply(put(`a${n}`, value));
+  const body = JSON.stringify({ success: [{ request_range: { key: btoa('a'), range_end: btoa('b') } }] });
+  const read = async () => (await fetch(`http://${endpoints[0]}/v3/kv/txn`, { method: 'POST', body })).text();
+  const { results, longest } = await measured(read);
+  const kvs = Array.from({ length: 60 }, (_, n) => ({ key: btoa(`a${10 + n}`), value: btoa(value), version: '1' }));
+  expect(JSON.parse(results)).toMatchObject({ succeeded: true, responses: [{ response_range: { kvs, count: '60' } }] });
+  expect(longest).toBeLessThan(maxPerTurn);
+});

@@ -115,6 +115,10 @@ class BlockingQuery implements Requester, Waiter, Waiting {
     this.end = known === undefined ? 0 : performance.now() + waitMs;
   }
 
+  get isPretty(): boolean {
+    return this.form.isPretty;
+  }
+
   run(): void {
     this.call.onPermissionsChanged = () => this.onPermissionsChanged();
     this.call.readAt(this.request.has('stale') ? staleRead : undefined, this.read);

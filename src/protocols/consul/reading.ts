@@ -94,28 +94,24 @@ export function serveNodes(
   const prefix = rangeOfAll(request);
   const { node: name, address } = request.clientHost;
   const empty = { body: [...render([], [])].join('') };
-  const query = filteredQuery(
-    request,
-    toList(request),
-    empty,
-    (machine, found, readable) =>
-      readServices(request, machine, prefix, readable, (services, index) => {
-        const nodes = new Map(services.map(({ node }) => [node.name, node]));
-        scan(
-          request.call,
-          allNodes.key,
-          (version) => {
-            const node = nodeOfVersion(version);
-            if (nodes.has(node.name) || readable.shows(toReadAll)) nodes.set(node.name, node);
-            return true;
-          },
-          () => {
-            if (!nodes.has(name)) nodes.set(name, nodeOfRecord({ name, address }, 1, 1));
-            const sorted = [...nodes.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
-            encodeResult(request, Math.max(index, indexOf(machine, allNodes)), render(sorted, services), found);
-          },
-        );
-      }),
+  const query = filteredQuery(request, toList(request), empty, (machine, found, readable) =>
+    readServices(request, machine, prefix, readable, (services, index) => {
+      const nodes = new Map(services.map(({ node }) => [node.name, node]));
+      scan(
+        request.call,
+        allNodes.key,
+        (version) => {
+          const node = nodeOfVersion(version);
+          if (nodes.has(node.name) || readable.shows(toReadAll)) nodes.set(node.name, node);
+          return true;
+        },
+        () => {
+          if (!nodes.has(name)) nodes.set(name, nodeOfRecord({ name, address }, 1, 1));
+          const sorted = [...nodes.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+          encodeResult(request, Math.max(index, indexOf(machine, allNodes)), render(sorted, services), found);
+        },
+      );
+    }),
   );
   serveBlockingQuery(request, [prefixRange(prefix), allNodes], query, `${request.queryKey} ${name}`);
 }

@@ -97,7 +97,7 @@ export class ConsulRequest {
   /** A key that is equal for all requests with the same result, so that blocking queries can share work. */
   get queryKey(): string {
     const query = new URLSearchParams(this.call.query);
-    for (const name of ['index', 'hash', 'wait', 'token', 'stale', 'consistent']) query.delete(name);
+    for (const name of ['index', 'hash', 'wait', 'token', 'pretty', 'stale', 'consistent']) query.delete(name);
     return `${this.path} ${this.name}?${query} ${this.namespace}`;
   }
 

@@ -10,6 +10,8 @@ import { SharedWatches } from './shared-watches.js';
 export interface Requester {
   readonly call: Pick<HttpCall, 'over' | 'wait' | 'fail'>;
   readonly queryKey: string;
+  /** Lists are indented while they are built, so such requests share only with each other. */
+  readonly isPretty?: boolean;
   /**
    * The permissions that the query runs with. They are compared by identity, because any permission change creates new
    * Rights objects.
@@ -72,7 +74,7 @@ export class SharedResponses {
       responses = new Map();
       this.byPermissions.set(requester.rights, responses);
     }
-    const known = responses.get(requester.queryKey);
+    const known = responses.get(keyOf(requester));
     if (known instanceof EncodedResponse) requester.onResponse(known, revision);
     else if (known) {
       known.others.add(requester);
@@ -82,7 +84,8 @@ export class SharedResponses {
 
   private search(runner: Requester, machine: StateMachine, responses: Responses): void {
     const { revision } = machine;
-    const { rights, queryKey } = runner;
+    const { rights } = runner;
+    const queryKey = keyOf(runner);
     const search: InFlightQuery = { runner, others: new Set(), isDone: false };
     runner.runQuery(machine, (found) => {
       search.isDone = true;
@@ -119,9 +122,13 @@ export class SharedResponses {
       setImmediate(() => this.watchForAbandonment(search, responses));
       return;
     }
-    if (responses.get(runner.queryKey) === search) responses.delete(runner.queryKey);
+    if (responses.get(keyOf(runner)) === search) responses.delete(keyOf(runner));
     for (const requester of others) requester.wake();
   }
+}
+
+function keyOf({ queryKey, isPretty }: Requester): string {
+  return isPretty ? `pretty ${queryKey}` : queryKey;
 }
 
 /** Delivers a response to one waiter. An exception fails that waiter's request, not the request that ran the query. */

@@ -7,11 +7,13 @@ import type { KeyVersion } from '../../core/model/key-version.js';
 import { instanceKey, instancePath, namespacePrefix, servicePrefix } from '../../core/model/registry-keys.js';
 import { checkLimit, checkNamespace, checkServiceName } from '../../core/model/validate.js';
 import { headerOf } from '../../server/call/header.js';
+import { checkResponseSize } from '../../server/call/response-size.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import { scan } from '../../server/paging/scan.js';
 import { readInstance } from '../../server/registry/stored-instance.js';
 import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.js';
 import type {
+  Instance,
   InstanceIn,
   ListInstancesRequest,
   ListInstancesResponseIn,
@@ -39,6 +41,7 @@ export function onListInstances(request: ListInstancesRequest, call: UnaryCall<L
   const instances: InstanceIn[] = [];
   let checksum = 0;
   let bytes = 0;
+  let minResponseBytes = 0;
   let last = '';
   let more = false;
   const visit = (version: KeyVersion): boolean => {
@@ -48,6 +51,9 @@ export function onListInstances(request: ListInstancesRequest, call: UnaryCall<L
       more = paged && instances.length > 0 && (instances.length === pageSize || bytes > limits.pageBytes);
       if (more) return false;
       instances.push(instance);
+      // Fail before the rest is read and encoded.
+      minResponseBytes += minSizeOf(instance);
+      checkResponseSize(minResponseBytes, limits.clientMessageBytes);
       checksum = withShare(checksum, instanceShare(instancePath(version.key), version.modRevision));
     }
     last = instance.id;
@@ -66,6 +72,12 @@ export function onListInstances(request: ListInstancesRequest, call: UnaryCall<L
       after && { revision: after.revision, after: instanceKey(namespace, service, after.key) },
     ),
   );
+}
+
+/** Returns a lower bound on an instance's encoded size. */
+function minSizeOf({ namespace, service, id, address, metadata }: Instance): number {
+  const texts = [namespace, service, id, address, ...Object.keys(metadata), ...Object.values(metadata)];
+  return texts.reduce((sum, { length }) => sum + length, 0);
 }
 
 export function onListServices(request: ListServicesRequest, call: UnaryCall<ListServicesResponseIn>): void {

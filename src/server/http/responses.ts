@@ -10,7 +10,7 @@ export function sendText(response: ServerResponse, status: number, text: string)
   send(response, status, 'text/plain; charset=utf-8', text);
 }
 
-export function sendJson(response: ServerResponse, status: number, json: string): void {
+export function sendJson(response: ServerResponse, status: number, json: string | Buffer): void {
   send(response, status, 'application/json', json);
 }
 
@@ -22,9 +22,9 @@ export function offHeap(text: string): string | Buffer {
   return text.length > smallBufferBytes ? Buffer.from(text) : text;
 }
 
-function send(response: ServerResponse, status: number, type: string, text: string): void {
+function send(response: ServerResponse, status: number, type: string, text: string | Buffer): void {
   if (response.headersSent || response.destroyed) return;
   const length = Buffer.byteLength(text);
   response.writeHead(status, { 'content-type': type, 'content-length': length });
-  response.end(offHeap(text));
+  response.end(typeof text === 'string' ? offHeap(text) : text);
 }

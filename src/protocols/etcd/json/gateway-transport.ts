@@ -1,14 +1,18 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { BufferBudget } from '../../../base/buffer-budget.js';
+import { encodeWhole } from '../../../base/steps.js';
 import type { Metadata, SingleCall } from '../../../net/grpc/call.js';
 import { parseTimeout } from '../../../net/grpc/head.js';
 import type { CallStatus } from '../../../net/grpc/status.js';
+import type { Calls } from '../../../server/call/calls.js';
 import { HttpTransport } from '../../../server/http/http-transport.js';
 import { sendJson } from '../../../server/http/responses.js';
 import { chargeResponse } from '../../../server/http/unread-responses.js';
 import type { Message } from '../../../wire/proto/schema.js';
 import { sendFailure } from './failures.js';
-import { writeMessage } from './json-write.js';
+import { messagePieces, writeMessage } from './json-write.js';
+
+/** A larger response is converted to JSON in time slices. */
+const maxUnslicedBytes = 256 * 1024;
 
 /** An HTTP transport that maps gateway request headers to gRPC metadata and a deadline. */
 export class GatewayTransport extends HttpTransport {
@@ -28,7 +32,7 @@ export class SingleGatewayCall<Out extends object> extends GatewayTransport impl
     request: IncomingMessage,
     response: ServerResponse,
     private readonly message: Message<never, Out>,
-    private readonly budget: BufferBudget,
+    private readonly calls: Calls,
   ) {
     super(request, response);
   }
@@ -38,9 +42,26 @@ export class SingleGatewayCall<Out extends object> extends GatewayTransport impl
       sendFailure(this.response, failure);
       return;
     }
+    if (encoded && encoded.length > maxUnslicedBytes) {
+      this.respondInSlices(encoded);
+      return;
+    }
     const json = encoded ? writeMessage(this.message, encoded) : '{}';
-    chargeResponse(this.budget, this.response, json.length);
+    chargeResponse(this.calls.budgets.responses, this.response, json.length);
     sendJson(this.response, 200, json);
+  }
+
+  private respondInSlices(encoded: Buffer): void {
+    const { calls, response } = this;
+    // Base64 adds a third.
+    chargeResponse(calls.budgets.responses, response, Math.ceil((encoded.length * 4) / 3));
+    calls.longWork.run(encodeWhole(messagePieces(this.message, encoded))).then(
+      (json) => sendJson(response, 200, json),
+      (thrown: unknown) => {
+        calls.requests.report('etcd gateway', thrown);
+        response.destroy();
+      },
+    );
   }
 }
 

@@ -40,7 +40,7 @@ export class JsonGateway implements Handlers {
     const { path, request, response } = method;
     const counts = calls.counts.of(method);
     this.serve(path, (httpRequest, httpResponse) => {
-      const httpCall = new SingleGatewayCall(httpRequest, httpResponse, response, calls.budgets.responses);
+      const httpCall = new SingleGatewayCall(httpRequest, httpResponse, response, calls);
       withBody(httpRequest, httpResponse, calls.budgets, (text) => {
         const call = new UnaryCall<Res>(calls, dialect, httpCall, path, response, counts);
         call.serve(() => onCall(parseRequest(request, text, calls), call));

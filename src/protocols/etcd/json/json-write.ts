@@ -10,18 +10,43 @@ export function writeMessage<Out extends object>(message: Message<never, Out>, b
   return JSON.stringify(writeFields(shapeOf(message.name), message.decode(bytes)));
 }
 
-function writeFields(shape: MessageShape, message: object): object {
-  const values = new Map<string, unknown>(Object.entries(message));
-  const object: Record<string, unknown> = {};
-  for (const { name, repeated, oneof, value } of shape.fields) {
-    const given = values.get(name);
-    if (given === undefined || given === null) continue;
-    if (repeated) {
-      const list = given as readonly unknown[];
-      if (list.length > 0) object[name] = list.map((item) => writeValue(value, item));
-    } else if (oneof.length > 0 || !isZero(value, given)) object[name] = writeValue(value, given);
+/** Like writeMessage, in pieces of one list item each (see base/json-pieces.ts). */
+export function messagePieces<Out extends object>(message: Message<never, Out>, bytes: Buffer): Iterable<string> {
+  return fieldPieces(shapeOf(message.name), message.decode(bytes));
+}
+
+function* fieldPieces(shape: MessageShape, message: object): Generator<string> {
+  let separator = '{';
+  for (const [{ name, repeated, value }, given] of fieldsToWrite(shape, message)) {
+    yield `${separator}"${name}":${repeated ? '[' : ''}`;
+    for (const [at, item] of (repeated ? (given as readonly unknown[]) : [given]).entries()) {
+      if (at > 0) yield ',';
+      if (value.kind === 'message') yield* fieldPieces(value.shape, item as object);
+      else yield JSON.stringify(writeValue(value, item));
+    }
+    if (repeated) yield ']';
+    separator = ',';
   }
+  yield separator === '{' ? '{}' : '}';
+}
+
+function writeFields(shape: MessageShape, message: object): object {
+  const object: Record<string, unknown> = {};
+  for (const [{ name, repeated, value }, given] of fieldsToWrite(shape, message))
+    object[name] = repeated
+      ? (given as readonly unknown[]).map((item) => writeValue(value, item))
+      : writeValue(value, given);
   return object;
+}
+
+function fieldsToWrite(shape: MessageShape, message: object): (readonly [MessageShape['fields'][number], unknown])[] {
+  const values = new Map<string, unknown>(Object.entries(message));
+  return shape.fields
+    .map((field) => [field, values.get(field.name)] as const)
+    .filter(([{ repeated, oneof, value }, given]) => {
+      if (given === undefined || given === null) return false;
+      return repeated ? (given as readonly unknown[]).length > 0 : oneof.length > 0 || !isZero(value, given);
+    });
 }
 
 /**
