@@ -3,8 +3,10 @@
  * reports that result's numbers. An outage is not a bad result. A step lasts its full healthy time, and the document
  * changes only on promotion.
  */
+
 import type { Applied } from '../../../src/core/machine/types.js';
 import type { AnalysisResult } from '../../../src/core/model/canary-analysis.js';
+import { displayText } from '../../../src/core/model/messages/display.js';
 import type { Release } from '../../../src/core/model/release.js';
 import type { World } from '../world.js';
 
@@ -59,7 +61,7 @@ export class CanaryAnalysisChecker {
     if (begins === this.isRunning)
       this.wrong(`release ${id} ${begins ? 'started while another was running' : 'changed after it ended'}`);
     if (state === 'TAKEN_BACK') {
-      if (!why.startsWith('1 of 1 that had it FAILING, 0 of 3 others'))
+      if (!displayText(why).startsWith('1 of 1 canaries failing, 0 of 3 others'))
         this.wrong(`release ${id} has the wrong rollback reason: ${why}`);
       if (new Set(this.badTerms).size > 1) this.acrossElections++;
     } else if (!begins && this.goodMs < stepMs)
