@@ -1,8 +1,8 @@
 /** Measures how long large reads hold a member's main thread, in each protocol. Exits with 1 if a stall is too long. */
 import { parseArgs } from 'node:util';
+import { until } from 'quorate/testing';
 import { present } from '../../src/base/assert.js';
 import { TestCluster } from '../../test/support/cluster.js';
-import { until } from '../../test/support/until.js';
 import { isNamed, parseInteger } from '../arguments.js';
 import { fill } from './data.js';
 import { type Row, rows } from './rows.js';

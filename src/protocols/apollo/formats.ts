@@ -55,7 +55,7 @@ export class Contents {
   serve(call: HttpCall, format: Format, sources: Sources, done: (body: Buffer) => void): void {
     const name = `${format} ${releaseKeyOf(sources)}`;
     const steps = () => this.body(name, format, sources);
-    this.jobs.serve(call, { name, lane: sources[0].namespace, steps }, done);
+    this.jobs.serve(call, { name, queue: sources[0].namespace, steps }, done);
   }
 
   private *body(name: string, format: Format, sources: Sources): Steps<Buffer> {

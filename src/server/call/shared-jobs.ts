@@ -13,8 +13,8 @@ import type { LongWork } from './long-work.js';
 export interface Job<T> {
   /** Identifies the result. */
   readonly name: string;
-  /** A user's jobs in one lane run one at a time, which bounds the memory of half-built responses. */
-  readonly lane: string;
+  /** A user's jobs in one queue run one at a time, which bounds the memory of half-built responses. */
+  readonly queue: string;
   steps(): Steps<T>;
 }
 
@@ -24,7 +24,7 @@ export interface Requester {
 }
 
 export class SharedJobs<T extends object> {
-  private readonly lanes = new Map<string, Serial>();
+  private readonly queues = new Map<string, Serial>();
   private readonly queued = new Map<string, { requesters: Requester[]; result: Promise<T | undefined> }>();
 
   constructor(private readonly longWork: LongWork) {}
@@ -41,22 +41,22 @@ export class SharedJobs<T extends object> {
 
   /** Resolves to undefined if all of the job's requesters were over before it started. */
   run(job: Job<T>, user: Principal | undefined, requester: Requester): Promise<T | undefined> {
-    const laneKey = `${user} ${job.lane}`;
-    const key = `${laneKey} ${job.name}`;
+    const queueKey = `${user} ${job.queue}`;
+    const key = `${queueKey} ${job.name}`;
     const known = this.queued.get(key);
     if (known) {
       known.requesters.push(requester);
       return known.result;
     }
     const requesters = [requester];
-    const lane = this.lanes.get(laneKey) ?? new Serial();
-    this.lanes.set(laneKey, lane);
-    const result = lane
+    const queue = this.queues.get(queueKey) ?? new Serial();
+    this.queues.set(queueKey, queue);
+    const result = queue
       .run(async () => {
         this.queued.delete(key);
         return requesters.every(({ over }) => over) ? undefined : this.longWork.run(job.steps(), user);
       })
-      .finally(() => lane.size === 0 && this.lanes.get(laneKey) === lane && this.lanes.delete(laneKey));
+      .finally(() => queue.size === 0 && this.queues.get(queueKey) === queue && this.queues.delete(queueKey));
     this.queued.set(key, { requesters, result });
     return result;
   }

@@ -11,9 +11,9 @@ const waiting = { over: false };
 function start() {
   const started: string[] = [];
   let isHeld = true;
-  const job = (name: string, lane = 'lane'): Job<{ run: number }> => ({
+  const job = (name: string, queue = 'queue'): Job<{ run: number }> => ({
     name,
-    lane,
+    queue,
     *steps() {
       const run = started.push(name);
       while (isHeld) yield;
@@ -36,16 +36,16 @@ it('shares a job only among the requests that came before it started', async () 
   expect(await Promise.all([...early, ...late])).toEqual([{ run: 1 }, { run: 1 }, { run: 2 }, { run: 2 }]);
 });
 
-it("runs one job at a time in a user's lane, without delaying other users and lanes", async () => {
+it("runs one job at a time in a user's queue, without delaying other users and queues", async () => {
   const { jobs, job, started, release } = start();
   const results = [
     jobs.run(job('first'), ann, waiting),
     jobs.run(job('second'), ann, waiting),
     jobs.run(job('other user'), bob, waiting),
-    jobs.run(job('other lane', 'other'), ann, waiting),
+    jobs.run(job('other queue', 'other'), ann, waiting),
   ];
   while (started.length < 3) await nextTurn();
-  expect(started.toSorted()).toEqual(['first', 'other lane', 'other user']);
+  expect(started.toSorted()).toEqual(['first', 'other queue', 'other user']);
   release();
   await Promise.all(results);
   expect(started.at(-1)).toBe('second');

@@ -162,7 +162,7 @@ export class Directory implements IndexListener {
   listJob(query: ListQuery): Job<EncodedHosts> {
     // A service can be requested under its original and its sanitized name, and lists repeat the requested one.
     const name = JSON.stringify([joinName(query.service), query.healthyOnly, query.clusters]);
-    return { name, lane: pathOf(query.service), steps: () => this.hostsOf(query, name) };
+    return { name, queue: pathOf(query.service), steps: () => this.hostsOf(query, name) };
   }
 
   private *hostsOf(query: ListQuery, name: string): Steps<EncodedHosts> {
