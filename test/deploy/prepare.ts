@@ -2,7 +2,7 @@
  * Builds and caches the images of the test hosts. This is the only step that needs the network, to download Debian
  * packages.
  */
-import { copyFile, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { canCreateHosts } from '../support/hosts.js';
 import { missingTool } from '../support/tool.js';
@@ -19,6 +19,9 @@ const becomeMachine = `
   echo 'Defaults !fqdn' >> /etc/sudoers.d/admin
   printf 'StrictHostKeyChecking accept-new\\nLogLevel ERROR\\n' > /etc/ssh/ssh_config.d/tests.conf
   su admin -c 'ssh-keygen -q -t ed25519 -N "" -f ~/.ssh/id_ed25519 && cp ~/.ssh/id_ed25519.pub ~/.ssh/authorized_keys'`;
+
+/** conda-forge's OpenSSL reads its settings from the directory where it was installed, which other users cannot enter. */
+const nodeWrapper = '#!/bin/sh\nexport OPENSSL_CONF=/dev/null\nexec /opt/node/bin/node "$@"\n';
 
 /** conda-forge's Node.js, unlike the official build, loads shared libraries from the `lib` beside its `bin`. */
 async function copyNode(prefix: string): Promise<void> {
@@ -52,7 +55,7 @@ async function makeImages(): Promise<void> {
     await succeed(['unshare', '--mount', 'debootstrap', '--variant=minbase', '--include=libatomic1', 'bookworm', root]);
     // In /usr/local/lib, Node's OpenSSL would replace the system's for sshd too.
     await copyNode(path.join(root, 'opt/node'));
-    await symlink('/opt/node/bin/node', path.join(root, 'usr/local/bin/node'));
+    await writeFile(path.join(root, 'usr/local/bin/node'), nodeWrapper, { mode: 0o755 });
     // Without /proc, the loader cannot find the directory that the libraries' path is relative to.
     await succeed(['chroot', root, 'env', 'LD_ORIGIN_PATH=/opt/node/bin', '/usr/local/bin/node', '--version']);
     await keepAs(images.base);
