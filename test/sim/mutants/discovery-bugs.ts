@@ -141,8 +141,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/leases/expiry.ts',
-        find: 'if (lease === undefined || lease.deadline > clock) break;',
-        replace: 'if (lease === undefined || lease.deadline + (lease.ofMachine ? 60_000 : 0) > clock) break;',
+        find: 'if (lease === undefined || lease.deadline > clock ||',
+        replace: 'if (lease === undefined || lease.deadline + (lease.ofMachine ? 60_000 : 0) > clock ||',
       },
     ],
     seeds: 30,

@@ -193,8 +193,8 @@ export const machineBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/deduplication.ts',
-        find: 'const loaded = [...this.requests].sort(([, a], [, b]) => a.index - b.index || a.position - b.position);',
-        replace: 'const loaded = [...this.requests];',
+        find: 'const loaded = this.loaded.sort(([, a], [, b]) => a.index - b.index || a.position - b.position);',
+        replace: 'const loaded = this.loaded;',
       },
     ],
     seeds: 0,
@@ -210,8 +210,8 @@ export const machineBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/leases/leases.ts',
-        find: 'lease.ttlMs);\n    this.deadlines.moved(lease);\n    this.record(lease);\n',
-        replace: 'lease.ttlMs);\n    this.deadlines.moved(lease);\n',
+        find: 'lease.via = this.via;\n    this.deadlines.moved(lease);\n    this.record(lease);\n',
+        replace: 'lease.via = this.via;\n    this.deadlines.moved(lease);\n',
       },
     ],
     seeds: 50,
