@@ -20,6 +20,12 @@ import type { ConsulRequest } from './request.js';
 import type { Requester } from './shared-responses.js';
 import type { Waiter } from './shared-watches.js';
 
+/**
+ * An index in the future may come from a cluster that was re-created, so its query must end soon. It still blocks, as on
+ * Consul, or a client that keeps its index would spin.
+ */
+const futureIndexWaitMs = 5_000;
+
 const defaultWaitMs = 300_000;
 const maxWaitMs = 600_000;
 /** Random jitter added to the wait time. Consul clients allow for up to 1/16 more than they requested. */
@@ -96,7 +102,7 @@ class BlockingQuery implements Requester, Waiter, Waiting {
   readonly call: HttpCall;
   rights = Rights.none;
   pollers: readonly Poller[] | undefined;
-  private readonly end: number;
+  private end: number;
   private readonly form: ResponseFormat;
   /** Fingerprint of the result that the client already has. */
   private seen: Fingerprint | undefined;
@@ -146,6 +152,7 @@ class BlockingQuery implements Requester, Waiter, Waiting {
       this.wake();
       return;
     }
+    if (this.isAhead(shared.found)) this.end = Math.min(this.end, performance.now() + futureIndexWaitMs);
     const correction = this.correctionOf(shared.found);
     const response = correction ? new EncodedResponse(correction) : shared;
     const hasChanged =
@@ -165,16 +172,22 @@ class BlockingQuery implements Requester, Waiter, Waiting {
   }
 
   /**
-   * Returns the result for a client whose index comes from before a restore, or from a cluster that was re-created. It
-   * must not wait, because what it holds is unknown. After a restore its index still grows.
+   * Returns the result for a client whose index comes from before a restore. It must not wait, because what it holds is
+   * unknown. Its index still grows.
    */
   private correctionOf(found: QueryResult): QueryResult | undefined {
     const { known } = this;
     if (typeof known !== 'number' || found.isHash) return undefined;
-    const { timeline, revision } = this.call.machine;
-    if (isAbandonedRevision(timeline, known)) return { ...found, index: Math.max(found.index, forkRevision(timeline)) };
-    // A stale read may just be on a member that lags.
-    return known > Math.max(revision, found.index) && !this.request.has('stale') ? found : undefined;
+    const { timeline } = this.call.machine;
+    if (!isAbandonedRevision(timeline, known)) return undefined;
+    return { ...found, index: Math.max(found.index, forkRevision(timeline)) };
+  }
+
+  /** Returns true if the client's index is in the future. A stale read may just be on a member that lags. */
+  private isAhead({ index, isHash }: QueryResult): boolean {
+    const { known } = this;
+    if (typeof known !== 'number' || isHash || this.request.has('stale')) return false;
+    return known > Math.max(this.call.machine.revision, index);
   }
 
   private readonly read = (machine: StateMachine): void => {
