@@ -58,8 +58,15 @@ function unescaped(text: string): string {
   );
 }
 
+const doubleQuotes = /"(?:[^"\\]|\\.)*"/.source;
+const endOfValue = /(?=[ \t]*(?:#|\n|$))/.source;
+/** A backslash escapes a double quote, unless only that quote can end the value, as in "D:\". */
+const quotedValue = [doubleQuotes + endOfValue, `"[^"]*"${endOfValue}`, doubleQuotes, "'[^']*'", '`[^`]*`'].join('|');
 /** Matches a comment, an assignment (which may span lines if quoted), or any other line. */
-const envLine = /#[^\n]*|(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*(?:"((?:[^"\\]|\\.)*)"|'([^']*)')?([^\n]*)|\S[^\n]*/gs;
+const envLine = new RegExp(
+  String.raw`#[^\n]*|(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*(${quotedValue})?([^\n]*)|\S[^\n]*`,
+  'gs',
+);
 
 /**
  * @param strict true to reject unbalanced quotes, which each application reads differently
@@ -67,16 +74,17 @@ const envLine = /#[^\n]*|(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*(?:"((?:[^"\\]|\
  */
 export function readEnv(text: string, { strict = false } = {}): Assignment[] {
   return [...withLineFeeds(text).matchAll(envLine)].flatMap((match) => {
-    const [written, key, doubleQuoted, singleQuoted, rest = ''] = match;
+    const [written, key, inQuotes, rest = ''] = match;
     if (written.startsWith('#')) return [];
     const malformed = (message: string) => {
       const line = match.input.slice(0, match.index).split('\n').length;
       return new Malformed(`is not a valid env file: ${message} at line ${line}`, '', { line, message });
     };
     if (key === undefined) throw malformed('expected NAME=value');
-    // Other backslashes are literal, as in a shell, so that "C:\Users" and "\d+" survive.
-    const quoted = doubleQuoted?.replace(/\\(?:u[\da-fA-F]{4}|[tnrf"'`$\\\n])/g, unescaped) ?? singleQuoted;
-    if (strict && (quoted === undefined ? /^["']/ : /^\s*[^\s#]/).test(rest))
+    const inner = inQuotes?.slice(1, -1);
+    // Other backslashes are literal, as in dotenv and Node.js, so that "D:\files\tmp" and "\\host" survive.
+    const quoted = inQuotes?.startsWith('"') ? inner?.replace(/\\r(?=\\n)|\\[n"]/g, unescaped) : inner;
+    if (strict && (quoted === undefined ? /^["'`]/ : /^\s*[^\s#]/).test(rest))
       throw malformed('expected the value to end with its closing quote');
     const value =
       quoted ??

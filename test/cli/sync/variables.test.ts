@@ -33,10 +33,20 @@ it.each([
   ['A = x=y # why', 'x=y'],
   ['A="x"# why', 'x'],
   [String.raw`A="C:\Users\ann \d+"`, String.raw`C:\Users\ann \d+`],
-  [String.raw`A="a\n\"b\" \\n \$"`, 'a\n"b" \\n $'],
+  [String.raw`A="a\r\n\"b\""`, 'a\r\n"b"'],
   ['A="one\ntwo"', 'one\ntwo'],
 ])('expands %j', (line, value) => {
   expect(expand({ 'a.env': line })).toEqual({ A: value });
+});
+
+it.each([
+  [String.raw`A="D:\files\tmp"`, { A: String.raw`D:\files\tmp` }],
+  [String.raw`A="\\host\share \$"`, { A: String.raw`\\host\share \$` }],
+  ['A="D:\\"\nB="x"', { A: 'D:\\', B: 'x' }],
+  ['A=`"a" \'b\' \\n # c` # why', { A: '"a" \'b\' \\n # c' }],
+  ['A=`one\ntwo`\nB=2', { A: 'one\ntwo', B: '2' }],
+])('reads %j as dotenv and Node.js do', (text, variables) => {
+  expect(expand({ 'a.env': text })).toEqual(variables);
 });
 
 it.each<[Record<string, string>, RegExp]>([
@@ -48,6 +58,7 @@ it.each<[Record<string, string>, RegExp]>([
   [{ 'a.env': 'A=1\nnonsense' }, /line 2/],
   [{ 'a.env': 'A=1\nB="{"a": 1}"' }, /closing quote at line 2/],
   [{ 'a.env': 'A="open\nB="x"' }, /closing quote at line 1/],
+  [{ 'a.env': 'A=`open' }, /closing quote at line 1/],
   [{ 'a.env': "A='open" }, /closing quote at line 1/],
   [{ 'a.properties': 'a=1\n#---\na=2' }, /several sections/],
   [{ 'a.env': 'LD_PRELOAD=x' }, /sets LD_PRELOAD/],
