@@ -3,7 +3,7 @@
  * are listed in docs/operations/platforms.md.
  */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
-import { constants, statSync } from 'node:fs';
+import { constants, existsSync, statSync } from 'node:fs';
 import { type FileHandle, open, rename } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -26,6 +26,8 @@ export const platform = {
   locksByOpening: isWindows,
   /** On Linux, setpriority(2) applies to a single thread. On other systems it affects the whole process. */
   hasThreadPriorities: isLinux,
+  /** Linux lists processes with their parents in /proc. */
+  hasProcFs: isLinux && existsSync('/proc/self/stat'),
   nohupRedirectsStdin: isLinux,
   defaultEditor: isWindows ? 'notepad' : 'vi',
   urlOpener: isWindows ? 'explorer' : process.platform === 'darwin' ? 'open' : 'xdg-open',

@@ -119,7 +119,7 @@ export class Registration {
   }
 
   /** Changes the instance's status. Later re-registrations keep the new status. */
-  async setStatus(status: InstanceStatus, options?: CallOptions): Promise<void> {
+  async setStatus(status: InstanceStatus, options?: CallOptions & { readonly reason?: string }): Promise<void> {
     await this.change({ status }, 'INSTANCE_NOT_FOUND', options, (data) =>
       this.calls.setStatus(data, status, { ...options, lease: this.leaseId }),
     );

@@ -1,10 +1,12 @@
 /** `quorate config sync`, and the configuration options of `quorate run`, with a real member. */
-import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { ConfigClient } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate, type RunningCommand, start } from '../support/command.js';
+import { canMount } from '../support/mount.js';
 import { freePorts } from '../support/ports.js';
 import { until } from '../support/until.js';
 
@@ -184,6 +186,48 @@ it('config env expands a document only on request', async () => {
   const env = async (...words: string[]) => (await quorate(cluster, 'config', 'env', ...words)).output;
   expect(await env('prod/env')).toBe(`export APP_JSON='{"db":{"url":"x"}}'\n`);
   expect(await env('prod/env/app.json', '--expand')).toBe('export DB_URL=x\n');
+});
+
+it('resolves secret references only with --secrets, and follows the secret', async () => {
+  const reference = '{"$secret": "prod/vault/db"}';
+  await config.put('prod/vault/db', 'a "b"');
+  await config.put('prod/refs/app.json', `{\n\t"id": 12345678901234567890,\n\t"password": ${reference}\n}`);
+  await config.put('prod/refs/app.yaml', 'password:\n  $secret: prod/vault/db # why\nport: 1\n');
+  const env = (...words: string[]) => quorate(cluster, 'config', 'env', 'prod/refs/app.json', '--expand', ...words);
+  expect((await env()).errors).toContain('passed on unresolved');
+  expect((await env('--secrets', 'prod/vault/*')).output).toContain(`export PASSWORD='a "b"'`);
+  expect(await env('--secrets', 'prod/other')).toMatchObject({ code: 1, output: '' });
+  expect((await quorate(cluster, 'config', 'sync', 'prod/refs', 'refs', '--once')).errors).toContain('unresolved');
+
+  const sync = () => begin('config', 'sync', 'prod/refs', 'refs', '--secrets', 'prod/vault/db');
+  const first = sync();
+  await shows('refs/app.yaml', 'password:\n  "a \\"b\\"" # why\nport: 1\n');
+  expect(statSync(at('refs/app.json')).mode & 0o777).toBe(0o600);
+  const showsPassword = (text: string) =>
+    shows('refs/app.json', `{\n\t"id": 12345678901234567890,\n\t"password": "${text}"\n}`);
+  await config.put('prod/vault/db', 'second');
+  await showsPassword('second');
+  first.signal('SIGTERM');
+  await first.ended();
+  await config.put('prod/vault/db', 'third');
+  const second = sync();
+  await showsPassword('third');
+  await config.delete('prod/vault/db');
+  await prints(second, 'there is no document prod/vault/db');
+  await showsPassword('third');
+});
+
+it.skipIf(!canMount)('run starts from the last good files on a full disk, and syncs once there is space', async () => {
+  mkdirSync(at('full'));
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=256k', 'none', at('full')]);
+  onTestFinished(() => void execFileSync('umount', ['--lazy', at('full')]));
+  await config.put('prod/full/a', '1');
+  await quorate(cluster, 'config', 'sync', 'prod/full', 'full', '--once');
+  expect(() => writeFileSync(at('full/filler'), Buffer.alloc(300_000))).toThrow(/ENOSPC/);
+  await prints(run('full'), 'started undefined 1');
+  rmSync(at('full/filler'));
+  await config.put('prod/full/a', '2');
+  await shows('full/a', '2');
 });
 
 // Runs last, because it enables authentication.

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
-import { platform } from '../../base/platform.js';
+import { platform, signalChild } from '../../base/platform.js';
+import { ProcessTree } from '../../base/process-tree.js';
 import { credentialVariables } from '../../client/credentials.js';
 import type { ScriptCheck } from '../../server/registry/checks/check.js';
 import { type Probe, type ProbeResult, resultOf, unguarded } from '../../server/registry/checks/probe.js';
@@ -45,12 +46,8 @@ export class ScriptProbe implements Probe {
       if (isOver) return;
       isOver = true;
       for (const stream of [child.stdout, child.stderr]) stream?.destroy();
-      try {
-        // Kill the whole process group, so that a shell's children do not outlive the timeout.
-        if (child.pid !== undefined) process.kill(platform.hasSignals ? -child.pid : child.pid, 'SIGKILL');
-      } catch {
-        // It has already exited.
-      }
+      // A shell's children must not outlive the timeout.
+      if (!new ProcessTree(child.pid).signal('SIGKILL')) signalChild(child, 'SIGKILL');
     };
   }
 

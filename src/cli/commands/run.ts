@@ -18,9 +18,9 @@ import {
 } from '../run/configuration-options.js';
 import { inheritedCredentials } from '../run/inherited.js';
 import { freePort, ownAddress } from '../run/own-address.js';
-import { Program, shellExitCode } from '../run/program.js';
+import { killAfterMs, Program, shellExitCode } from '../run/program.js';
 import { Reloader } from '../run/reloader.js';
-import { killAfterMs, type RunEvent, type RunOptions, runRegistered } from '../run/runner.js';
+import { type RunEvent, type RunOptions, runRegistered } from '../run/runner.js';
 import { Signals } from '../run/signals.js';
 import { startChecks } from '../run/start-check.js';
 import { Supervisor } from '../run/supervisor.js';
@@ -79,8 +79,8 @@ connections.
 
 On SIGTERM or Ctrl-C, the instance is first drained (consumers confirm that they have stopped calling it) and
 deregistered. Only then does the program receive the signal. A second signal skips the wait. All later signals,
-and all other kinds of signal, are forwarded immediately. Child processes that the program leaves behind on
-shutdown also receive the signal. The exit code is the program's, or 128 plus the number of the signal that
+and all other kinds of signal, are forwarded immediately. Processes that the program leaves behind receive the
+signal too, and are killed after 10 s. The exit code is the program's, or 128 plus the number of the signal that
 ended it. Quorate's own messages go to standard error.
 
 Canary releases select the program by its name, zone, version and metadata, which it receives in
@@ -91,7 +91,8 @@ loopback port, which this command relays to the members with failover and TLS. S
 
 With --sync or --env, the program starts once its configuration is valid, or from the last good files if the
 cluster is unreachable. A change that fails --sync-check, --reload or --restart is undone and reported as
-rejected, which rolls back a canary release. See docs/guides/files.md.
+rejected, which rolls back a canary release. With --restart, a service's instances take turns.
+See docs/guides/files.md.
 
 With authentication enabled, this command requires the "service register" permission. The program inherits the
 token, or the user and password, through QUORATE_TOKEN_FILE and related variables, unless the secret was typed
@@ -171,7 +172,7 @@ async function run(file: string, arguments_: string[], options: Options, self: C
     const reloader = new Reloader(program, runOptions, options.reloadTimeout, ending.signal);
     configuration.reloader = reloader;
     const onRegistered = (registration: Registration) => {
-      reloader.registration = registration;
+      reloader.onRegistered(registration);
     };
     throw new ProgramExit(await runRegistered(program, signals, { ...runOptions, onRegistered }));
   } finally {

@@ -4,11 +4,17 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { type DocumentName, documentFolder, documentPrefix, filePath } from '../parse.js';
 import { commandOption, timeoutOption } from '../sync/hook-options.js';
+import { type Owner, permissionOptions } from '../sync/permissions.js';
+import { secretsOption } from '../sync/secret-files.js';
 import { type VariableOptions, variableOptions } from '../variables.js';
 
 export interface ConfigurationOptions extends VariableOptions {
   readonly sync?: DocumentName;
   readonly syncDir?: string;
+  readonly syncMode?: number;
+  readonly syncSecretMode?: number;
+  readonly syncOwner?: Owner;
+  readonly secrets?: readonly string[];
   readonly syncCheck?: string;
   readonly syncCheckTimeout: number;
   readonly reload?: string;
@@ -24,6 +30,7 @@ export function addConfigurationOptions(command: Command): Command {
       documentFolder,
     ),
     new Option('--sync-dir <directory>', 'directory that receives the files').argParser(filePath),
+    ...permissionOptions('sync-'),
     commandOption('--sync-check <command>', 'shell command that validates new files; {} is their directory'),
     timeoutOption('--sync-check-timeout <duration>', 'time limit of --sync-check'),
     commandOption('--reload <command>', 'shell command to run after the files have changed'),
@@ -39,6 +46,7 @@ export function addConfigurationOptions(command: Command): Command {
       documentPrefix,
     ),
     ...variableOptions(),
+    secretsOption(),
   ];
   for (const option of options) command.addOption(option.helpGroup('Configuration:'));
   return command;
@@ -51,6 +59,10 @@ export function checkConfigurationOptions(options: ConfigurationOptions): void {
     ['--sync', sync, '--sync-dir', options.syncDir],
     ['--sync-dir', options.syncDir, '--sync', sync],
     ['--sync-check', options.syncCheck, '--sync', sync],
+    ['--sync-mode', options.syncMode, '--sync', sync],
+    ['--sync-secret-mode', options.syncSecretMode, '--sync', sync],
+    ['--sync-owner', options.syncOwner, '--sync', sync],
+    ['--secrets', options.secrets, '--sync or --env', sync ?? env],
     ['--reload', options.reload, '--sync', sync],
     ['--reload-signal', options.reloadSignal, '--sync', sync],
     ['--restart', options.restart, '--sync or --env', sync ?? env],

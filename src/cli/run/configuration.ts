@@ -65,12 +65,25 @@ export class Configuration {
 
   private async createSyncs(): Promise<void> {
     const { options, connection, report } = this;
-    const common = { connectMs, report, reload: this.reload.bind(this) };
+    const common = {
+      connectMs,
+      report,
+      secrets: options.secrets,
+      reload: this.reload.bind(this),
+      coordinate: (documents: Documents, activate: () => Promise<void>) =>
+        options.restart && this.reloader ? this.reloader.inTurn(documents, activate) : activate(),
+    };
     const scope = options.env && variableScope(options.env, options);
     const validate = scope && ((documents: Documents) => variablesOf(documents.values(), scope, options));
     if (options.sync && options.syncDir !== undefined) {
       const files = { namespace: options.sync.namespace, prefix: options.sync.key };
-      const directory = await SyncDirectory.open(options.syncDir, files, (text) => report('trouble', text));
+      const permissions = { mode: options.syncMode, secretMode: options.syncSecretMode, owner: options.syncOwner };
+      const directory = await SyncDirectory.open(
+        options.syncDir,
+        files,
+        (text) => report('trouble', text),
+        permissions,
+      );
       this.directory = directory;
       const check = hookOf('check', options.syncCheck, options.syncCheckTimeout, this.environment);
       // Variables from the synced prefix share its watch, so they change with the files and survive an outage.

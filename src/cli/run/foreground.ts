@@ -4,7 +4,8 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { isatty } from 'node:tty';
 import { signalChild } from '../../base/platform.js';
-import { cannotStart, shellExitCode } from './program.js';
+import { ProcessTree } from '../../base/process-tree.js';
+import { cannotStart, killAfterMs, shellExitCode } from './program.js';
 import { Signals } from './signals.js';
 
 /**
@@ -23,11 +24,19 @@ export async function runInForeground(file: string, start: () => ChildProcess): 
     const child = start();
     // As PID 1 in a container, forward every signal, because `docker kill` signals only PID 1, even with a terminal.
     const sharesSignals = process.pid !== 1 && [0, 1, 2].some(isatty);
+    const tree = new ProcessTree(child.pid);
+    let terminationSignal: NodeJS.Signals | undefined;
     signals = new Signals((signal) => {
+      if (signal === 'SIGTERM' || (signal === 'SIGINT' && !sharesSignals)) {
+        terminationSignal = signal;
+        tree.track();
+      }
       if (!sharesSignals || !terminalSignals.includes(signal)) signalChild(child, signal);
     });
     signals.handOver();
     await once(child, 'exit');
+    // A shell does not forward the termination signal to its children.
+    if (terminationSignal) await tree.stop(terminationSignal, killAfterMs);
     return shellExitCode(child.exitCode, child.signalCode);
   } catch (error) {
     throw cannotStart(file, error as Error);

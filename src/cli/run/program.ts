@@ -3,16 +3,26 @@
 import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import { constants } from 'node:os';
 import { platform, signalChild, spawnProgram } from '../../base/platform.js';
+import { ProcessTree } from '../../base/process-tree.js';
 import { CommandError } from '../exit-codes.js';
 
 /** The shell's exit codes for a program that is not found or not executable. */
 const notFound = 127;
 const notExecutable = 126;
 
+/** How long the program has to exit after SIGTERM before it is killed. */
+export const killAfterMs = 10_000;
+
 export class Program {
-  /** Resolves with the exit code, or 128 plus the signal number as in a shell. Rejects if the program cannot start. */
+  /**
+   * Resolves with the exit code, or 128 plus the signal number as in a shell. Rejects if the program cannot start.
+   * Processes that it has started may still be running: see stop().
+   */
   readonly exited: Promise<number>;
   private readonly child: ChildProcess;
+  private readonly tree: ProcessTree;
+  /** Resolves when the whole process tree has exited. */
+  private readonly ended: Promise<void>;
   private hasExited = false;
   /** The termination signal that was sent to the program. */
   private terminationSignal: NodeJS.Signals | undefined;
@@ -23,6 +33,7 @@ export class Program {
    */
   constructor(file: string, arguments_: readonly string[], environment: NodeJS.ProcessEnv) {
     this.child = startProgram(file, arguments_, { stdio: 'inherit', detached: platform.hasSignals, env: environment });
+    this.tree = new ProcessTree(this.child.pid);
     this.exited = new Promise((resolve, reject) => {
       this.child.once('error', (error: NodeJS.ErrnoException) => {
         this.hasExited = true;
@@ -30,15 +41,14 @@ export class Program {
       });
       this.child.once('exit', (code, signal) => {
         this.hasExited = true;
-        // A shell does not forward the termination signal, so signal the group to avoid orphaning its children.
-        if (this.terminationSignal) signalGroup(this.pid, this.terminationSignal);
         resolve(shellExitCode(code, signal));
       });
     });
-  }
-
-  get pid(): number | undefined {
-    return this.child.pid;
+    // A shell does not forward the termination signal to its children.
+    this.ended = this.exited.then(
+      () => this.tree.stop(this.terminationSignal ?? 'SIGTERM', killAfterMs),
+      () => {},
+    );
   }
 
   get running(): boolean {
@@ -47,29 +57,19 @@ export class Program {
 
   signal(signal: NodeJS.Signals): void {
     if (!this.running) return;
-    if (signal === 'SIGTERM' || signal === 'SIGINT') this.terminationSignal = signal;
+    if (signal === 'SIGTERM' || signal === 'SIGINT') {
+      this.terminationSignal = signal;
+      this.tree.track();
+    }
     signalChild(this.child, signal);
   }
 
-  /** Sends SIGTERM, then SIGKILL to the process group if the program is still running after `graceMs`. */
+  /** Sends SIGTERM, and waits for the whole process tree. Kills whatever is still running after `graceMs`. */
   async stop(graceMs: number): Promise<void> {
     this.signal('SIGTERM');
-    const killing = setTimeout(() => {
-      if (this.running) signalGroup(this.pid, 'SIGKILL');
-    }, graceMs);
-    await this.exited.catch(() => {});
+    const killing = setTimeout(() => this.tree.signal('SIGKILL'), graceMs);
+    await this.ended;
     clearTimeout(killing);
-  }
-}
-
-/** Signals a detached child's process group, which includes its children unless they have created their own group. */
-export function signalGroup(pid: number | undefined, signal: NodeJS.Signals): void {
-  if (pid === undefined || !platform.hasSignals) return;
-  try {
-    process.kill(-pid, signal);
-  } catch (error) {
-    // ESRCH means that the group has no processes left.
-    if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error;
   }
 }
 

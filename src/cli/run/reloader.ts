@@ -1,23 +1,29 @@
 /** Makes the program of `quorate run` use new configuration. The instance keeps its registration throughout. */
-import { setTimeout as pause } from 'node:timers/promises';
 import { formatDuration } from '../../base/duration.js';
 import { Serial } from '../../base/serial.js';
 import { timeoutSignal } from '../../base/timers.js';
+import type { Documents } from '../../client/binding/document-tree.js';
 import { messageOf } from '../../client/errors.js';
 import type { Registration } from '../../client/registration.js';
 import { Rejection } from '../sync/rejection.js';
+import { changeIdOf, RestartTurns, reasonOf } from './restart-turns.js';
 import { drain, type RunOptions } from './runner.js';
 import { waitForChecks } from './start-check.js';
 import type { Supervisor } from './supervisor.js';
 
-const statusRetryMs = 1_000;
+/** How long the cluster's health checks may take to confirm the program's own. */
+const healthWaitMs = 120_000;
 
 export class Reloader {
   /** Undefined until the instance is registered. */
-  registration: Registration | undefined;
-  private readonly restarts = new Serial();
+  private registration: Registration | undefined;
+  private turns: RestartTurns | undefined;
+  private readonly changes = new Serial();
   private resuming = new AbortController();
   private isDrained = false;
+  /** True from the start of a restart until the instance is back in service. */
+  private hasTurn = false;
+  private changeId = '';
 
   /** @param stop aborted when the run ends */
   constructor(
@@ -26,6 +32,29 @@ export class Reloader {
     private readonly timeoutMs: number,
     private readonly stop: AbortSignal,
   ) {}
+
+  onRegistered(registration: Registration): void {
+    this.registration = registration;
+    this.turns = new RestartTurns(registration, this.options);
+  }
+
+  /**
+   * Runs `activate`, which installs the documents and calls restart(), when it is this instance's turn.
+   * @throws Rejection if another instance has failed with these documents
+   */
+  inTurn(documents: Documents, activate: () => Promise<void>): Promise<void> {
+    return this.changes.run(async () => {
+      const { turns, stop } = this;
+      this.changeId = changeIdOf(documents);
+      try {
+        if (!this.hasTurn) await turns?.take(this.changeId, stop);
+        await activate();
+      } finally {
+        // Without a restart, nothing else withdraws the request for a turn.
+        if (!this.hasTurn) await turns?.withdraw(stop);
+      }
+    });
+  }
 
   /** Gives a program that is still starting time to install its signal handlers. */
   async started(): Promise<void> {
@@ -38,22 +67,21 @@ export class Reloader {
    * @param restoring true if there is no configuration left to fall back to, so that a failure ends the run
    * @throws Rejection if the new process exits or is not ready in time
    */
-  restart(restoring: boolean): Promise<void> {
-    return this.restarts.run(async () => {
-      if (this.stop.aborted && restoring) return;
-      this.stop.throwIfAborted();
-      const { registration, options } = this;
-      this.resuming.abort();
-      if (registration && !registration.replaced && !this.isDrained) {
-        this.isDrained = true;
-        await drain(registration, 'restart for new configuration', options);
-      }
-      options.report('restarting', `restarting with the ${restoring ? 'last good' : 'new'} configuration`);
-      if (restoring) await this.program.replace().finally(() => this.program.keep());
-      else await this.tryNewProcess();
-      this.resuming = new AbortController();
-      void this.resume(this.resuming.signal);
-    });
+  async restart(restoring: boolean): Promise<void> {
+    if (this.stop.aborted && restoring) return;
+    this.stop.throwIfAborted();
+    const { registration, options, changeId } = this;
+    this.resuming.abort();
+    if (registration && !registration.replaced && !this.isDrained) {
+      this.isDrained = true;
+      this.hasTurn = true;
+      await drain(registration, reasonOf('restarting', changeId), options);
+    }
+    options.report('restarting', `restarting with the ${restoring ? 'last good' : 'new'} configuration`);
+    if (restoring) await this.program.replace().finally(() => this.program.keep());
+    else await this.tryNewProcess();
+    this.resuming = new AbortController();
+    void this.resume(changeId, restoring, AbortSignal.any([this.resuming.signal, this.stop]));
   }
 
   private async tryNewProcess(): Promise<void> {
@@ -75,22 +103,23 @@ export class Reloader {
     this.program.keep();
   }
 
-  /** Retries in the background, because an instance that stays DRAINING would never get requests again. */
-  private async resume(superseded: AbortSignal): Promise<void> {
-    const { registration, options } = this;
-    if (!registration || !this.isDrained || (await this.ready(superseded)) !== undefined) return;
-    const signal = AbortSignal.any([superseded, this.stop]);
+  /** Returns the instance to service, and then lets the next one restart, unless the change has failed. */
+  private async resume(changeId: string, hasFailed: boolean, signal: AbortSignal): Promise<void> {
+    const { turns, options } = this;
+    if (!turns || !this.isDrained) return;
+    const { status = 'UP' } = options.instance;
+    const failed = reasonOf('failed', changeId);
+    if (hasFailed) await turns.announce('DRAINING', failed, signal);
+    if ((await this.ready(signal)) !== undefined) return;
     this.isDrained = false;
-    while (!signal.aborted && registration.state !== 'closed') {
-      try {
-        await registration.setStatus(options.instance.status ?? 'UP', { signal });
-        options.report('restarted', 'restarted and back in service');
-        return;
-      } catch (error) {
-        if (!signal.aborted) options.report('trouble', `not back in service yet: ${messageOf(error)}`);
-        await pause(statusRetryMs, undefined, { signal }).catch(() => {});
-      }
+    if (!(await turns.announce(status, hasFailed ? failed : reasonOf('restarting', changeId), signal))) return;
+    options.report('restarted', 'restarted and back in service');
+    if (!hasFailed) {
+      const giveUp = AbortSignal.any([signal, timeoutSignal(healthWaitMs)]);
+      const isHealthy = await turns.passesChecks(giveUp).catch(() => false);
+      await turns.announce(status, isHealthy ? '' : failed, signal);
     }
+    if (!signal.aborted) this.hasTurn = false;
   }
 
   private ready(giveUp: AbortSignal): Promise<string | undefined> {

@@ -11,7 +11,7 @@ import type { Registration, RegistrationState } from '../../client/registration.
 import type { Check } from '../../server/registry/checks/check.js';
 import { drainedText, pendingText, unconfirmedText } from '../drained.js';
 import { CommandError } from '../exit-codes.js';
-import type { Program } from './program.js';
+import { killAfterMs, type Program } from './program.js';
 import { aborted, type Signals } from './signals.js';
 import { waitForChecks } from './start-check.js';
 
@@ -45,8 +45,6 @@ export type RunEvent =
   | 'trouble';
 
 const reportAfterMs = 5_000;
-/** How long the program has to exit after SIGTERM before it is killed. */
-export const killAfterMs = 10_000;
 /** Extra time for the drain request beyond the wait for consumers, in case the cluster is unavailable. */
 const drainGraceMs = 2_000;
 const defaultDrainMs = 15_000;

@@ -1,6 +1,5 @@
 /** The program of `quorate run` across restarts. The end of a process that is being replaced is not an exit. */
-import type { Program } from './program.js';
-import { killAfterMs } from './runner.js';
+import { killAfterMs, type Program } from './program.js';
 
 export class Supervisor {
   /** Like Program.exited, for the last process. */

@@ -1,24 +1,31 @@
 /**
- * A directory whose files all change in one rename, like a Kubernetes ConfigMap volume. The directory itself is never
- * replaced, so it can be a mount point and contain other files.
- *
- *   NAME -> .quorate/current/NAME   one symlink for each top-level file or subdirectory
- *   .quorate/current -> gen-ID      the visible generation
- *   .quorate/previous -> gen-ID     the generation to restore; exists only until a switch is committed
- *   .quorate/gen-ID/, gen-ID.json   the files, and the documents that they were written from
- *   .quorate/staged/                files that are being checked or written
+ * A directory whose files all change in one rename (see layout.ts). The directory itself is never replaced, so it can
+ * be a mount point and contain other files.
  */
 import { randomBytes } from 'node:crypto';
-import { lstat, mkdir, readdir, readlink, rename, rm, symlink } from 'node:fs/promises';
+import { lstat, mkdir, readdir, readFile, readlink, rename, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { platform } from '../../base/platform.js';
 import { syncDirectory } from '../../base/sync-directory.js';
 import type { Documents } from '../../client/binding/document-tree.js';
 import { LocalFile, type Stored } from '../../client/binding/local-file.js';
+import type { ConfigDocument } from '../../client/document.js';
 import { messageOf } from '../../client/errors.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
-import { filesOf, stateName, topLevelNames } from './file-paths.js';
-import { isIntact, removeGeneration, writeGeneration } from './generation.js';
+import { type Files, filesOf, topLevelNames } from './file-paths.js';
+import { findDifference, isIntact, removeGeneration, updatePermissions, writeGeneration } from './generation.js';
+import {
+  currentLink,
+  generationName,
+  isInternal,
+  linkTarget,
+  oldStateName,
+  previousLink,
+  setLink,
+  stateName,
+} from './layout.js';
+import { convertOldLayout } from './old-layout.js';
+import type { Permissions } from './permissions.js';
 import { Rejection } from './rejection.js';
 
 export interface PrefixScope {
@@ -26,49 +33,57 @@ export interface PrefixScope {
   readonly prefix: string;
 }
 
-const generationName = /^gen-[0-9a-f]{12}$/;
+type Release = () => Promise<void>;
+
+const lockName = `${stateName}/lock`;
+const stagedName = `${stateName}/staged`;
+/** LevelDB reports only the text of an error. */
+const diskFull = /No space left on device|quota exceeded/i;
 
 export class SyncDirectory {
+  private release: Release | undefined;
+
   private constructor(
     /** The absolute path. */
     readonly path: string,
     private readonly scope: PrefixScope,
     private readonly warn: (message: string) => void,
-    public unlock: () => Promise<void>,
+    private readonly permissions: Permissions,
   ) {}
 
   /** Creates the directory if necessary, and locks it. */
-  static async open(given: string, scope: PrefixScope, warn: (message: string) => void): Promise<SyncDirectory> {
+  static async open(
+    given: string,
+    scope: PrefixScope,
+    warn: (message: string) => void,
+    permissions: Permissions = {},
+  ): Promise<SyncDirectory> {
     if (!platform.canReplaceSymlinks)
       throw new CommandError('files cannot be synced on Windows, which cannot switch a symlink atomically: use WSL');
-    const root = path.resolve(given);
-    const state = path.join(root, stateName);
+    const directory = new SyncDirectory(path.resolve(given), scope, warn, permissions);
     try {
-      await mkdir(state, { recursive: true, mode: 0o755 });
-      const stats = await lstat(state);
-      if (!stats.isDirectory() || stats.uid !== process.geteuid?.())
-        throw new Error(`${state} is a symlink or belongs to another user; remove it, or run as its owner`);
-      // Loaded on demand, so that `quorate run` needs LevelDB only with --sync.
-      const { tryLock } = await import('../../storage/leveldb-files/lock.js');
-      const unlock = await tryLock(path.join(state, 'lock'));
-      if (unlock) return new SyncDirectory(root, scope, warn, unlock);
+      await directory.lock();
     } catch (error) {
-      throw new CommandError(`cannot sync into ${root}: ${messageOf(error)}`);
+      await directory.unlock();
+      // Locking needs disk space, but reading the last good files does not. Each change tries to lock again.
+      if (!diskFull.test(messageOf(error)) || (await directory.target(currentLink)) === undefined) throw error;
+      warn(`${messageOf(error)}; using the last good files`);
     }
-    throw new CommandError(
-      `another process is already syncing into ${root}: stop it, or use another directory`,
-      CommandExit.PRECONDITION,
-    );
+    return directory;
   }
 
-  /** Creates and locks the directory again if it has been deleted since open(). Returns true if it was. */
+  async unlock(): Promise<void> {
+    await this.release?.();
+    this.release = undefined;
+  }
+
+  /** Prepares for a change. Returns true if the directory had been deleted, and was created again. */
   async recreate(): Promise<boolean> {
-    if (await this.exists('lock')) return false;
-    await this.unlock();
-    this.unlock = async () => {};
-    this.unlock = (await SyncDirectory.open(this.path, this.scope, this.warn)).unlock;
-    this.warn(`${this.at()} was deleted; restoring the files`);
-    return true;
+    const wasDeleted = !(await this.isDirectory(lockName));
+    if (wasDeleted) await this.unlock();
+    if (!this.release) await this.lock();
+    if (wasDeleted) this.warn(`${this.at(stateName)} was deleted; restoring the files`);
+    return wasDeleted;
   }
 
   /**
@@ -77,14 +92,16 @@ export class SyncDirectory {
    */
   async recover(): Promise<{ readonly stored: Stored | undefined; readonly changed: boolean }> {
     const interrupted = await this.revert();
-    const current = await this.target('current');
+    const current = await this.target(currentLink);
     const stored = current === undefined ? undefined : await this.manifest(current, this.warn).load();
     if (current === undefined || !stored) return { stored, changed: false };
     const files = filesOf(stored.documents, this.scope.prefix);
-    for (const name of await this.foreignNames())
-      if (topLevelNames(files).has(name)) this.warn(this.inTheWay(name).message);
+    const obstacle = await this.findObstacles(files);
+    if (obstacle) this.warn(obstacle.message);
     if (await isIntact(this.at(current), files)) {
+      await updatePermissions(this.at(current), files, this.permissions);
       await this.switchTo(current);
+      if (!interrupted && this.release) await this.commit();
       return { stored, changed: interrupted };
     }
     this.warn(`files in ${this.path} were modified or removed; restoring them`);
@@ -98,16 +115,16 @@ export class SyncDirectory {
    */
   async check(documents: Documents, check: ((staged: string) => Promise<void>) | undefined): Promise<void> {
     const files = filesOf(documents, this.scope.prefix);
-    const names = topLevelNames(files);
-    const foreign = await this.foreignNames();
-    const blocking = foreign.find((name) => names.has(name));
-    if (blocking !== undefined) throw this.inTheWay(blocking);
+    const obstacle = await this.findObstacles(files);
+    if (obstacle) throw obstacle;
     if (!check) return;
-    const staged = this.at('staged');
+    const staged = this.at(stagedName);
+    const names = topLevelNames(files);
     try {
-      await writeGeneration(staged, files, { durable: false });
+      await writeGeneration(staged, files, { durable: false, permissions: this.permissions });
       // The documents may refer to their neighbors, as nginx.conf does to mime.types.
-      for (const name of foreign) await symlink(path.join(this.path, name), path.join(staged, name));
+      for (const name of await this.foreignNames())
+        if (!names.has(name)) await symlink(this.at(name), path.join(staged, name));
       await check(staged);
     } finally {
       await rm(staged, { recursive: true, force: true });
@@ -116,15 +133,21 @@ export class SyncDirectory {
 
   /** Makes the documents visible. Until commit(), revert() or a restart undoes this. */
   async install(stored: Stored): Promise<void> {
-    const generation = `gen-${randomBytes(6).toString('hex')}`;
+    const generation = `..gen-${randomBytes(6).toString('hex')}`;
+    const current = await this.target(currentLink);
+    const before = await this.filesIn(current);
+    // A document that has become a secret needs a new, private file.
+    const existing = (name: string, { secret }: ConfigDocument): string | undefined =>
+      before.get(name)?.secret === secret ? this.at(before.has(name) ? linkTarget(name) : name) : undefined;
     try {
-      await writeGeneration(this.at('staged'), filesOf(stored.documents, this.scope.prefix), { durable: true });
+      const files = filesOf(stored.documents, this.scope.prefix);
+      await writeGeneration(this.at(stagedName), files, { durable: true, permissions: this.permissions, existing });
       await this.saveManifest(generation, stored);
-      await rename(this.at('staged'), this.at(generation));
-      await this.point('previous', (await this.target('current')) ?? generation);
+      await rename(this.at(stagedName), this.at(generation));
+      await setLink(this.path, previousLink, current ?? generation);
       await this.switchTo(generation);
     } catch (error) {
-      await rm(this.at('staged'), { recursive: true, force: true });
+      await rm(this.at(stagedName), { recursive: true, force: true });
       await this.revert();
       await this.commit();
       throw error;
@@ -133,83 +156,140 @@ export class SyncDirectory {
 
   /** Undoes an uncommitted install(). Returns false if there is none. */
   async revert(): Promise<boolean> {
-    const previous = await this.target('previous');
+    const previous = await this.target(previousLink);
     if (previous !== undefined) await this.switchTo(previous);
     return previous !== undefined;
   }
 
-  /** Marks the visible files as good, and removes old generations. */
+  /** Marks the visible files as good, and removes the others. That notifies programs that watch a replaced file. */
   async commit(): Promise<void> {
-    // The previous generation stays, because a reader may have resolved the symlink just before the switch.
-    const kept = [await this.target('current'), await this.target('previous')];
-    await rm(this.at('previous'), { force: true });
-    await syncDirectory(this.at());
-    const stems = new Set((await readdir(this.at())).map((name) => name.replace(/\..*/, '')));
-    for (const generation of stems)
-      if (generationName.test(generation) && !kept.includes(generation))
+    const current = await this.target(currentLink);
+    await rm(this.at(previousLink), { force: true });
+    await syncDirectory(this.at(stateName));
+    if (current !== undefined) await this.adopt(current);
+    const names = [...(await readdir(this.path)), ...(await readdir(this.at(stateName)))];
+    for (const generation of new Set(names.map((name) => name.replace(/\.json.*/, ''))))
+      if (generationName.test(generation) && generation !== current)
         await this.remove(generation).catch((error) => this.warn(`cannot remove old files: ${messageOf(error)}`));
   }
 
   /** Records new versions or releases of the visible documents, whose content has not changed. */
   async remember(stored: Stored): Promise<void> {
-    const current = await this.target('current');
-    if (current !== undefined) await this.saveManifest(current, stored);
+    const current = await this.target(currentLink);
+    if (current !== undefined && this.release) await this.saveManifest(current, stored);
+  }
+
+  private async lock(): Promise<void> {
+    try {
+      await mkdir(this.at(stateName), { recursive: true, mode: 0o755 });
+      this.release = await this.lockState(stateName);
+      if (!(await this.isDirectory(`${oldStateName}/lock`))) return;
+      await (await this.lockState(oldStateName))();
+      await convertOldLayout(this.path);
+    } catch (error) {
+      throw error instanceof CommandError
+        ? error
+        : new CommandError(`cannot sync into ${this.path}: ${messageOf(error)}`);
+    }
+  }
+
+  private async lockState(name: string): Promise<Release> {
+    const stats = await lstat(this.at(name));
+    if (!stats.isDirectory() || stats.uid !== process.geteuid?.())
+      throw new Error(`${this.at(name)} is a symlink or belongs to another user; remove it, or run as its owner`);
+    // Loaded on demand, so that `quorate run` needs LevelDB only with --sync.
+    const { tryLock } = await import('../../storage/leveldb-files/lock.js');
+    const release = await tryLock(this.at(`${name}/lock`));
+    if (release) return release;
+    throw new CommandError(
+      `another process is already syncing into ${this.path}: stop it, or use another directory`,
+      CommandExit.PRECONDITION,
+    );
   }
 
   private async switchTo(generation: string): Promise<void> {
     const names = new Set(await readdir(this.at(generation)));
     const present = new Set(await readdir(this.path));
     // New links dangle until the switch, and obsolete ones after it, so each file opens in exactly one state.
-    for (const name of names) if (!present.has(name)) await symlink(linkTarget(name), path.join(this.path, name));
-    await this.point('current', generation);
-    for (const name of present) if (!names.has(name) && (await this.owns(name))) await rm(path.join(this.path, name));
+    for (const name of names) if (!present.has(name)) await symlink(linkTarget(name), this.at(name));
+    if ((await this.target(currentLink)) !== generation) await setLink(this.path, currentLink, generation);
+    for (const name of present) if (!names.has(name) && (await this.owns(name))) await rm(this.at(name));
     await syncDirectory(this.path);
   }
 
-  private async point(link: 'current' | 'previous', generation: string): Promise<void> {
-    await rm(this.at('next'), { force: true });
-    await symlink(generation, this.at('next'));
-    await rename(this.at('next'), this.at(link));
-    await syncDirectory(this.at());
+  /** Replaces identical files with symlinks. This waits for the commit, because reverting would delete them. */
+  private async adopt(generation: string): Promise<void> {
+    const names = new Set(await readdir(this.at(generation)));
+    const candidates = (await this.foreignNames()).filter((name) => names.has(name));
+    const files = await this.filesIn(candidates.length > 0 ? generation : undefined);
+    const staged = this.at(stagedName);
+    for (const name of candidates) {
+      if ((await findDifference(this.path, name, files)) !== undefined) continue;
+      // A symlink cannot be renamed over a directory.
+      if (await this.isDirectory(name)) await rename(this.at(name), staged);
+      await setLink(this.path, name, linkTarget(name));
+      await rm(staged, { recursive: true, force: true });
+    }
   }
 
-  private async target(link: 'current' | 'previous'): Promise<string | undefined> {
+  private async target(link: string): Promise<string | undefined> {
     const generation = await readlink(this.at(link)).catch(() => '');
-    return generationName.test(generation) && (await this.exists(generation)) ? generation : undefined;
+    return generationName.test(generation) && (await this.isDirectory(generation)) ? generation : undefined;
   }
 
-  private async exists(name: string): Promise<boolean> {
+  private async isDirectory(name: string): Promise<boolean> {
     return (await lstat(this.at(name)).catch(() => undefined))?.isDirectory() === true;
   }
 
   private async remove(generation: string): Promise<void> {
-    const stored = await this.manifest(generation, () => {}).load();
-    const files = filesOf(stored?.documents ?? new Map(), this.scope.prefix);
-    if ((await this.exists(generation)) && !(await removeGeneration(this.at(generation), files))) {
-      const kept = this.at(generation.replace('gen', 'kept'));
+    const files = await this.filesIn(generation);
+    if ((await this.isDirectory(generation)) && !(await removeGeneration(this.at(generation), files))) {
+      const kept = this.at(generation.replace('..gen', `${stateName}/kept`));
       await rename(this.at(generation), kept);
       this.warn(`files that this sync did not write were moved to ${kept}`);
     }
-    for (const name of await readdir(this.at())) if (name.startsWith(`${generation}.json`)) await rm(this.at(name));
+    for (const name of await readdir(this.at(stateName)))
+      if (name.startsWith(`${generation}.json`)) await rm(this.at(`${stateName}/${name}`));
+  }
+
+  /** Returns the files that a generation was written with, also if they came from another prefix. */
+  private async filesIn(generation: string | undefined): Promise<Files> {
+    if (generation === undefined) return new Map();
+    const text = await readFile(this.manifestPath(generation), 'utf8').catch(() => '');
+    const [, namespace = '', prefix = ''] = /"of": "([^"/]+)\/([^"]*)"/.exec(text) ?? [];
+    const stored = await new LocalFile(this.manifestPath(generation), { namespace, prefix }, () => {}).load();
+    return filesOf(stored?.documents ?? new Map(), prefix);
   }
 
   private async foreignNames(): Promise<string[]> {
     const foreign: string[] = [];
-    for (const name of await readdir(this.path)) if (name !== stateName && !(await this.owns(name))) foreign.push(name);
+    for (const name of await readdir(this.path)) if (!isInternal(name) && !(await this.owns(name))) foreign.push(name);
     return foreign;
   }
 
   private async owns(name: string): Promise<boolean> {
-    return (await readlink(path.join(this.path, name)).catch(() => '')) === linkTarget(name);
+    return (await readlink(this.at(name)).catch(() => '')) === linkTarget(name);
   }
 
-  private inTheWay(name: string): Rejection {
-    const message = `${path.join(this.path, name)} was not written by Quorate and will not be replaced: move it away`;
+  private async findObstacles(files: Files): Promise<Rejection | undefined> {
+    const names = topLevelNames(files);
+    const obstacles: string[] = [];
+    for (const name of await this.foreignNames()) {
+      const difference = names.has(name) ? await findDifference(this.path, name, files) : undefined;
+      if (difference !== undefined) obstacles.push(this.at(difference));
+    }
+    if (obstacles.length === 0) return undefined;
+    const [were, them] = obstacles.length === 1 ? ['was', 'it'] : ['were', 'them'];
+    const message = `${obstacles.join(', ')} ${were} not written by Quorate and will not be replaced: move ${them} away`;
     return new Rejection(message, { retry: true });
   }
 
+  private manifestPath(generation: string): string {
+    return this.at(`${stateName}/${generation}.json`);
+  }
+
   private manifest(generation: string, onFailure: (message: string) => void): LocalFile {
-    return new LocalFile(this.at(`${generation}.json`), this.scope, onFailure);
+    return new LocalFile(this.manifestPath(generation), this.scope, onFailure);
   }
 
   private async saveManifest(generation: string, stored: Stored): Promise<void> {
@@ -222,11 +302,7 @@ export class SyncDirectory {
     if (failure !== undefined) throw new Error(failure);
   }
 
-  private at(name = ''): string {
-    return path.join(this.path, stateName, name);
+  private at(name: string): string {
+    return path.join(this.path, name);
   }
-}
-
-function linkTarget(name: string): string {
-  return `${stateName}/current/${name}`;
 }

@@ -4,10 +4,8 @@
  */
 import type { Documents } from '../../client/binding/document-tree.js';
 import type { ConfigDocument } from '../../client/document.js';
+import { isInternal } from './layout.js';
 import { Rejection } from './rejection.js';
-
-/** The subdirectory that holds the generations. */
-export const stateName = '.quorate';
 
 /** Documents by relative path. */
 export type Files = ReadonlyMap<string, ConfigDocument>;
@@ -25,7 +23,7 @@ export function filesOf(documents: Documents, prefix: string): Files {
     if (!key.startsWith(prefix) || segments.some((segment) => /^\.{0,2}$|[^\w.-]/.test(segment)))
       throw invalid('its path has an empty, "." or ".." segment');
     if (segments.some((segment) => segment.length > 255)) throw invalid('a path segment exceeds 255 characters');
-    if (segments[0]?.toLowerCase() === stateName) throw invalid(`${stateName} is reserved`);
+    if (isInternal(segments[0]?.toLowerCase() ?? '')) throw invalid(`${segments[0]} is reserved`);
     for (let length = 1; length <= segments.length; length++) {
       const bare = segments.slice(0, length).join('/');
       const path = length < segments.length ? `${bare}/` : bare;

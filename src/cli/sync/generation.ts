@@ -1,33 +1,72 @@
 /** Writes, verifies and removes one complete set of files. Symlinks are never followed. */
-import { lstat, mkdir, open, readdir, readFile, rm, rmdir } from 'node:fs/promises';
+import { constants } from 'node:fs';
+import { chmod, link, lstat, mkdir, open, readdir, readFile, rm, rmdir } from 'node:fs/promises';
 import path from 'node:path';
 import { syncDirectory } from '../../base/sync-directory.js';
 import type { ConfigDocument } from '../../client/document.js';
 import type { Files } from './file-paths.js';
+import { applyPermissions, type Permissions } from './permissions.js';
+
+interface WriteOptions {
+  readonly durable: boolean;
+  readonly permissions: Permissions;
+  /** Returns the path of an existing file to keep, with its inode, mode and times, if it has the right content. */
+  readonly existing?: (name: string, document: ConfigDocument) => string | undefined;
+}
 
 /** Replaces `root` with a new directory that contains the files. */
-export async function writeGeneration(root: string, files: Files, { durable }: { durable: boolean }): Promise<void> {
+export async function writeGeneration(root: string, files: Files, options: WriteOptions): Promise<void> {
+  const { durable, permissions } = options;
   await rm(root, { recursive: true, force: true });
   await mkdir(root, { mode: 0o755 });
   const directories = new Set([root]);
-  for (const [name, { value, secret }] of files) {
+  for (const [name, document] of files) {
     const file = path.join(root, name);
     if (!directories.has(path.dirname(file))) await mkdir(path.dirname(file), { recursive: true, mode: 0o755 });
     for (let at = path.dirname(file); !directories.has(at); at = path.dirname(at)) directories.add(at);
-    const handle = await open(file, 'wx', secret ? 0o600 : 0o644);
+    const isKept = await linkIfEqual(options.existing?.(name, document), file, document);
+    const handle = await (isKept ? openFile(file) : open(file, 'wx', isPrivate(document, permissions) ? 0o600 : 0o644));
     try {
-      await handle.writeFile(value);
+      await applyPermissions(handle, document.secret === true, permissions);
+      if (isKept) continue;
+      await handle.writeFile(document.value);
       if (durable) await handle.sync();
     } finally {
       await handle.close();
     }
   }
-  if (durable) for (const directory of directories) await syncDirectory(directory);
+  const isCustom = Object.values(permissions).some((each) => each !== undefined);
+  for (const directory of directories) {
+    // The umask must not lock out the users that the options let in.
+    if (isCustom) await chmod(directory, 0o755);
+    if (durable) await syncDirectory(directory);
+  }
+}
+
+/** Applies options that may have changed since the files were written. */
+export async function updatePermissions(root: string, files: Files, permissions: Permissions): Promise<void> {
+  for (const [name, { secret = false }] of files) {
+    const handle = await openFile(path.join(root, name));
+    await applyPermissions(handle, secret, permissions).finally(() => handle.close());
+  }
 }
 
 export async function isIntact(root: string, files: Files): Promise<boolean> {
   for (const [name, document] of files) if (!(await matches(path.join(root, name), document))) return false;
   return true;
+}
+
+/** Returns the first file at or below `name` that is not one of `files`, or has other content. */
+export async function findDifference(root: string, name: string, files: Files): Promise<string | undefined> {
+  const file = path.join(root, name);
+  const document = files.get(name);
+  if (document || !(await lstat(file)).isDirectory())
+    return document && (await matches(file, document)) ? undefined : name;
+  for (const entry of await readdir(file)) {
+    const difference = await findDifference(root, `${name}/${entry}`, files);
+    if (difference !== undefined) return difference;
+  }
+  return undefined;
 }
 
 /** Removes the files that are still as they were written. Returns false if anything else remains. */
@@ -42,6 +81,23 @@ export async function removeGeneration(root: string, files: Files, below = ''): 
   }
   if (isEmpty) await rmdir(path.join(root, below));
   return isEmpty;
+}
+
+function isPrivate({ secret }: ConfigDocument, { mode }: Permissions): boolean {
+  return secret === true || mode !== undefined;
+}
+
+function openFile(file: string) {
+  return open(file, constants.O_RDONLY | constants.O_NOFOLLOW);
+}
+
+async function linkIfEqual(existing: string | undefined, file: string, document: ConfigDocument): Promise<boolean> {
+  if (existing === undefined || !(await matches(existing, document))) return false;
+  // Some file systems have no hard links.
+  return link(existing, file).then(
+    () => true,
+    () => false,
+  );
 }
 
 async function matches(file: string, { value }: ConfigDocument): Promise<boolean> {

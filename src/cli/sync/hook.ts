@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { formatDuration } from '../../base/duration.js';
+import { ProcessTree } from '../../base/process-tree.js';
 import { timeoutSignal } from '../../base/timers.js';
 import type { Documents } from '../../client/binding/document-tree.js';
-import { signalGroup } from '../run/program.js';
 import { Rejection } from './rejection.js';
 
 export interface Hook {
@@ -43,7 +43,7 @@ export async function runHook(hook: Hook, directory: string, documents: Document
     });
   const closed = new Promise((resolve) => child.once('close', resolve));
   const timeout = timeoutSignal(hook.timeoutMs);
-  const kill = () => signalGroup(child.pid, 'SIGKILL');
+  const kill = () => new ProcessTree(child.pid).signal('SIGKILL');
   for (const signal of [timeout, stop]) signal?.addEventListener('abort', kill);
   try {
     await once(child, 'exit');

@@ -17,6 +17,7 @@ import { counted } from '../table.js';
 import type { SyncDirectory } from './directory.js';
 import { type Hook, runHook } from './hook.js';
 import { Rejection } from './rejection.js';
+import { SecretFiles } from './secret-files.js';
 
 export type SyncEvent = 'synced' | 'rejected' | 'trouble';
 
@@ -32,6 +33,10 @@ export interface SyncOptions {
    * @param restoring true if these are the last good documents, restored after a failure
    */
   readonly reload: (documents: Documents, restoring: boolean) => Promise<void>;
+  /** Calls `activate`, which installs and reloads the documents, at the right time. It may also reject them. */
+  readonly coordinate?: ((documents: Documents, activate: () => Promise<void>) => Promise<void>) | undefined;
+  /** The secrets that `$secret` references may resolve to. */
+  readonly secrets?: readonly string[] | undefined;
   /** How long to wait for the first response from the cluster. */
   readonly connectMs: number;
   readonly report: (event: SyncEvent, message: string) => void;
@@ -57,6 +62,7 @@ export class Sync {
   private onUsable: () => void = () => {};
   private onFailed: (error: Error) => void = () => {};
   private readonly source: ConfigSource;
+  private readonly secrets: SecretFiles;
   private readonly publications = new Publications();
   private readonly rounds = new Serial();
   private readonly stopping = new AbortController();
@@ -80,6 +86,8 @@ export class Sync {
     private readonly options: SyncOptions,
   ) {
     this.source = new ConfigSource(connection, options.scope, { isBound: true });
+    this.secrets = new SecretFiles(connection, options.secrets, (message) => options.report('trouble', message));
+    if (this.secrets.references) this.secrets.references.onChange = () => this.schedule();
     this.firstResult = new Promise((resolve) => {
       this.onResult = resolve;
     });
@@ -134,6 +142,7 @@ export class Sync {
       this.retry?.cancel();
       if (crashed && this.rejection === undefined) this.source.reporter.onLost();
       this.source.close();
+      this.secrets.references?.close();
     }
     await this.rounds.run(async () => {});
   }
@@ -205,6 +214,11 @@ export class Sync {
     const wasUnloaded = this.unloaded;
     const [error] = (await publications.settle((documents) => this.attempt(documents))).issues;
     if (this.stopping.signal.aborted) return;
+    const { references } = this.secrets;
+    // The applied documents follow their secrets even while newer documents are rejected.
+    if (references && publications.applied && publications.heldKeys.length > 0)
+      await this.attempt(publications.applied);
+    references?.sweep();
     if (wasUnloaded && this.unloaded === wasUnloaded && this.documents) await this.loadAgain(this.documents);
     const { heldKeys } = publications;
     const { document, reason, retry } = error instanceof Rejection ? error.details : { retry: true };
@@ -219,8 +233,8 @@ export class Sync {
     if (!this.unloaded) source.acknowledge(revision);
     // A retry can change the result without changing the revision.
     source.reporter.sendSoon();
-    const failure = heldKeys.length > 0 ? error : undefined;
-    const rejection = failure && `rejected ${listed(names)}: ${this.withFallback(failure)}`;
+    const failure = heldKeys.length > 0 || references ? error : undefined;
+    const rejection = failure && `rejected ${listed(names) || 'a changed secret'}: ${this.withFallback(failure)}`;
     if (rejection !== undefined && rejection !== this.rejection) report('rejected', rejection);
     this.rejection = rejection;
     if (!failure) this.failures.clear();
@@ -242,23 +256,25 @@ export class Sync {
     this.retryMs = Math.min(this.retryMs * 2, maxRetryMs);
   }
 
-  private async attempt(documents: Documents): Promise<ValidationResult<undefined, Error>> {
-    const fingerprint = fingerprintOf(documents);
-    let error = this.failures.get(fingerprint);
+  private async attempt(published: Documents): Promise<ValidationResult<undefined, Error>> {
+    let fingerprint: string | undefined;
     try {
+      const documents = await this.secrets.resolve(published);
+      fingerprint = fingerprintOf(documents);
       if (this.documents && fingerprint === fingerprintOf(this.documents)) this.documents = documents;
-      else if (error) throw error;
+      else if (this.failures.has(fingerprint)) throw this.failures.get(fingerprint);
       else await this.apply(documents);
+      this.secrets.references?.accept();
       return { valid: true, value: undefined };
     } catch (cause) {
-      error = toError(cause);
-      this.failures.set(fingerprint, error);
+      const error = toError(cause);
+      if (fingerprint !== undefined) this.failures.set(fingerprint, error);
       return { valid: false, issues: [error] };
     }
   }
 
   private async apply(documents: Documents): Promise<void> {
-    const { directory, check, validate, reload, report, scope } = this.options;
+    const { directory, check, validate, coordinate } = this.options;
     const { signal } = this.stopping;
     if ((await directory?.recreate()) && this.documents) {
       // The last good files come first, because the new ones may be rejected.
@@ -269,6 +285,11 @@ export class Sync {
     validate?.(documents);
     await directory?.check(documents, check && ((staged) => runHook(check, staged, documents, signal)));
     signal.throwIfAborted();
+    await (coordinate ? coordinate(documents, () => this.activate(documents)) : this.activate(documents));
+  }
+
+  private async activate(documents: Documents): Promise<void> {
+    const { directory, reload, report, scope } = this.options;
     await directory?.install({ documents, holds: this.source.holds });
     const before = this.documents;
     this.documents = documents;

@@ -42,6 +42,7 @@ export class SecretReferences {
   constructor(
     private readonly allowed: readonly string[],
     private readonly watch: (document: DocumentRef) => ConfigSource,
+    private readonly optionName = 'the binding\'s "secrets" option',
   ) {}
 
   /** Returns a copy of the value in which each reference is replaced by the secret's text. */
@@ -106,7 +107,7 @@ export class SecretReferences {
 
   private textOf(name: string): string {
     const secret = this.followed.get(name);
-    if (!secret) throw new Error('$secret must name a document that the binding\'s "secrets" option allows');
+    if (!secret) throw new Error(`$secret must name a document that ${this.optionName} allows`);
     const document = secret.take();
     if (!document) throw secret.failure ?? new Error(`there is no document ${name}`);
     return document.text();

@@ -1,5 +1,8 @@
+import { once } from 'node:events';
 import {
+  chmodSync,
   existsSync,
+  lstatSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -11,7 +14,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { setTimeout as pause } from 'node:timers/promises';
+import { watch } from 'chokidar';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { SyncDirectory } from '../../../src/cli/sync/directory.js';
 import { documentsOf, scope } from './documents.js';
 
@@ -19,8 +24,25 @@ let home: string;
 let directory: SyncDirectory;
 const at = (name: string) => path.join(home, 'conf', name);
 const read = (name: string) => readFileSync(at(name), 'utf8');
-const state = (pattern: RegExp) => readdirSync(at('.quorate')).filter((name) => pattern.test(name));
-const open = (name = 'conf') => SyncDirectory.open(path.join(home, name), scope, () => {});
+const state = (pattern: RegExp) => readdirSync(at('..quorate')).filter((name) => pattern.test(name));
+const open = (name = 'conf', permissions = {}, from = scope) =>
+  SyncDirectory.open(path.join(home, name), from, () => {}, permissions);
+const mode = (name: string) => statSync(at(name)).mode & 0o777;
+
+/** Lists files as a loader does, following symlinks. */
+function walk(below = '', skips = (name: string) => name.startsWith('..')): string[] {
+  return readdirSync(at(below))
+    .filter((name) => !skips(name))
+    .flatMap((name) => (statSync(at(below + name)).isDirectory() ? walk(`${below}${name}/`, skips) : below + name));
+}
+
+const copiesOf = (text: string) => walk('', (name) => name === 'lock').filter((name) => read(name).includes(text));
+
+async function reopen(...given: Parameters<typeof open>) {
+  await directory.unlock();
+  directory = await open(...given);
+  return directory.recover();
+}
 
 async function apply(...given: Parameters<typeof documentsOf>) {
   const documents = documentsOf(...given);
@@ -38,7 +60,7 @@ afterEach(async () => {
   rmSync(home, { recursive: true });
 });
 
-it('never shows a newer file next to an older one, and keeps two generations', async () => {
+it('never shows a newer file next to an older one, and keeps one generation', async () => {
   await apply({ a: '0', 'sub/b': '0' });
   const reversed: number[][] = [];
   const reader = setInterval(() => {
@@ -52,7 +74,8 @@ it('never shows a newer file next to an older one, and keeps two generations', a
     clearInterval(reader);
   }
   expect(reversed).toEqual([]);
-  expect(state(/^gen-/)).toHaveLength(4);
+  expect(state(/^\.\.gen-/)).toHaveLength(1);
+  expect(readdirSync(at('')).filter((name) => name.startsWith('..gen-'))).toHaveLength(1);
 });
 
 it.each<Record<string, string>>([
@@ -61,19 +84,20 @@ it.each<Record<string, string>>([
   { 'a/': '' },
   { './a': '' },
   { '.quorate/current': '' },
+  { '..data': '' },
   { a: '', 'a/b': '' },
   { 'A/b': '', 'a/c': '' },
   { ['x'.repeat(256)]: '' },
 ])('rejects the names %j', async (values) => {
   await expect(apply(values)).rejects.toThrow(/cannot be a file/);
-  expect([readdirSync(home), readdirSync(at(''))]).toEqual([['conf'], ['.quorate']]);
+  expect([readdirSync(home), readdirSync(at(''))]).toEqual([['conf'], ['..quorate']]);
 });
 
 it('keeps secrets private in every copy', async () => {
   await apply({ key: 'one' }, { secret: true });
   await apply({ key: 'two' }, { secret: true });
-  const copies = state(/^gen-/).map((name) => at(`.quorate/${name}${name.endsWith('.json') ? '' : '/key'}`));
-  const modes = copies.map((file) => statSync(file).mode & 0o777);
+  expect(copiesOf('"one"')).toEqual([]);
+  const modes = copiesOf('two').map(mode);
   await directory.check(documentsOf({ key: 'three' }, { secret: true }), async (staged) => {
     modes.push(statSync(`${staged}/key`).mode & 0o777);
   });
@@ -90,15 +114,16 @@ it('never replaces, follows or deletes what it did not write', async () => {
   writeFileSync(at('sub/note'), 'note');
   await apply({ b: '2' });
   await apply({ b: '3' });
-  expect(readdirSync(at(''))).toEqual(['.quorate', 'b', 'link', 'mine']);
+  expect(walk()).toEqual(['b', 'mine']);
+  expect(lstatSync(at('link')).isSymbolicLink()).toBe(true);
   expect(readdirSync(path.join(home, 'outside'))).toEqual([]);
-  expect(state(/^kept-/).map((kept) => read(`.quorate/${kept}/sub/note`))).toEqual(['note']);
+  expect(state(/^kept-/).map((kept) => read(`..quorate/${kept}/sub/note`))).toEqual(['note']);
 });
 
 it('rejects a state directory that is a symlink, and a second sync', async () => {
   await expect(open()).rejects.toThrow(/already syncing/);
   mkdirSync(path.join(home, 'other'));
-  symlinkSync('..', path.join(home, 'other/.quorate'));
+  symlinkSync('..', path.join(home, 'other/..quorate'));
   await expect(open('other')).rejects.toThrow(/is a symlink/);
 });
 
@@ -117,4 +142,84 @@ it('repairs edited and missing files without the cluster', async () => {
   rmSync(at('b'));
   expect((await directory.recover()).changed).toBe(true);
   expect([read('a'), read('b')]).toEqual(['good', 'good']);
+});
+
+it.each(['', 'a'])('notifies chokidar of each change when it watches conf/%s', async (watched) => {
+  await apply({ a: '0', b: '0' });
+  const watcher = watch(at(watched), { ignoreInitial: true, ignored: /\/\.\./ });
+  onTestFinished(() => watcher.close());
+  let seen = '0';
+  watcher.on('all', () => {
+    seen = read('a');
+  });
+  await once(watcher, 'ready');
+  for (const value of ['1', '2', '3']) {
+    // chokidar drops a change that comes within 50 ms of the one before.
+    await pause(100);
+    await apply({ a: value, b: '0' });
+    await expect.poll(() => seen, { timeout: 20_000 }).toBe(value);
+  }
+});
+
+it('shows each current file once to a loader that skips names with two dots', async () => {
+  await apply({ a: '1', gone: '1', 'sub/b': '1' });
+  await apply({ a: '2', 'sub/b': '1' });
+  expect(walk()).toEqual(['a', 'sub/b']);
+});
+
+it('leaves an unchanged file as it is, unless it becomes a secret', async () => {
+  await apply({ 'sub/a': '1', b: '1' });
+  chmodSync(at('sub/a'), 0o640);
+  const { ino, mtimeMs } = statSync(at('sub/a'));
+  await apply({ 'sub/a': '1', b: '2' });
+  expect(statSync(at('sub/a'))).toMatchObject({ ino, mtimeMs, mode: 0o100640 });
+  await apply({ 'sub/a': '1', b: '2' }, { secret: true });
+  expect([mode('sub/a'), mode('b')]).toEqual([0o600, 0o600]);
+});
+
+it('applies the mode and owner to existing and new files', async () => {
+  await apply({ a: '1' });
+  const owner = { uid: -1, gid: process.geteuid?.() === 0 ? 4321 : (process.getegid?.() ?? 0) };
+  await reopen('conf', { mode: 0o440, secretMode: 0o640, owner });
+  expect([mode('a'), statSync(at('a')).gid]).toEqual([0o440, owner.gid]);
+  await apply({ key: '1' }, { secret: true });
+  expect([mode('key'), statSync(at('key')).gid]).toEqual([0o640, owner.gid]);
+});
+
+it('removes every copy of the files of another prefix', async () => {
+  await reopen('conf', {}, { namespace: 'prod', prefix: '' });
+  await apply({ key: 'hunter2' }, { secret: true });
+  expect((await reopen()).stored).toBeUndefined();
+  await apply({ a: '1' });
+  expect([walk(), copiesOf('hunter2')]).toEqual([['a'], []]);
+});
+
+it('converts a directory of version 0.3.0, and keeps its .quorate/current working', async () => {
+  await directory.unlock();
+  rmSync(at(''), { recursive: true });
+  const generation = 'gen-0123456789ab';
+  for (const name of ['lock', `${generation}/sub`]) mkdirSync(at(`.quorate/${name}`), { recursive: true });
+  writeFileSync(at(`.quorate/${generation}/sub/a`), 'old');
+  const manifest = { format: 'quorate-binding-1', of: 'prod/web/', documents: [{ key: 'web/sub/a', value: 'old' }] };
+  writeFileSync(at(`.quorate/${generation}.json`), JSON.stringify(manifest, undefined, 2));
+  symlinkSync(generation, at('.quorate/current'));
+  symlinkSync('.quorate/current/sub', at('sub'));
+  const { stored, changed } = await reopen();
+  expect([stored?.documents.size, changed, read('sub/a')]).toEqual([1, false, 'old']);
+  await apply({ 'sub/a': 'new' });
+  expect([read('sub/a'), read('.quorate/current/sub/a'), copiesOf('old')]).toEqual(['new', 'new', []]);
+});
+
+it('adopts identical files, and names all that differ at once', async () => {
+  mkdirSync(at('sub'));
+  for (const name of ['a', 'b', 'sub/c']) writeFileSync(at(name), '1', { mode: 0o640 });
+  await expect(apply({ a: '2', b: '1', 'sub/c': '2' })).rejects.toThrow(/conf\/a, .*conf\/sub\/c were not written/);
+  await apply({ other: '1' });
+  await directory.install({ documents: documentsOf({ a: '1' }), holds: [] });
+  await directory.revert();
+  await directory.commit();
+  expect(read('a')).toBe('1');
+  await apply({ a: '1', b: '1', 'sub/c': '1', 'sub/d': '1' });
+  await apply({ a: '2', b: '1', 'sub/c': '2', 'sub/d': '1' });
+  expect([walk().map(read), mode('b')]).toEqual([['2', '1', '2', '1'], 0o640]);
 });

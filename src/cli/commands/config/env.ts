@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { spawnProgram } from '../../../base/platform.js';
 import { shellWord } from '../../../base/shell-word.js';
-import type { BindingScope } from '../../../client/binding/document-tree.js';
+import type { BindingScope, Documents } from '../../../client/binding/document-tree.js';
 import type { ConfigClient, ConfigDocument } from '../../../client/index.js';
 import { callCommand, formatOf, printResult } from '../../call.js';
 import { consumerOption } from '../../consumer-option.js';
@@ -11,8 +11,13 @@ import { type DocumentName, documentPrefix } from '../../parse.js';
 import { writeContent } from '../../printable.js';
 import { runInForeground } from '../../run/foreground.js';
 import { withClient } from '../../session.js';
+import { SecretFiles, secretsOption } from '../../sync/secret-files.js';
 import type { Terminal } from '../../terminal.js';
 import { type VariableOptions, variableOptions, variableScope, variablesOf } from '../../variables.js';
+
+interface Options extends VariableOptions {
+  readonly secrets?: readonly string[];
+}
 
 export function envCommand(terminal: Terminal): Command {
   const command = callCommand('env', 'run a program with documents as its environment variables')
@@ -20,7 +25,7 @@ export function envCommand(terminal: Terminal): Command {
     .argument('<prefix>', 'namespace or namespace/prefix; with --expand, also one document', documentPrefix)
     .argument('[program...]', 'program and arguments, after --; if omitted, the variables are printed as shell exports')
     .addOption(consumerOption());
-  for (const option of variableOptions()) command.addOption(option);
+  for (const option of [...variableOptions(), secretsOption()]) command.addOption(option);
   return command
     .addHelpText(
       'after',
@@ -37,12 +42,16 @@ Examples:
   quorate config env prod/web/app.env --expand -- node server.js
   eval "$(quorate config env prod/web)"`,
     )
-    .action(async (prefix: DocumentName, [program, ...words]: string[], options: VariableOptions, self: Command) => {
+    .action(async (prefix: DocumentName, [program, ...words]: string[], options: Options, self: Command) => {
       const scope = variableScope(prefix, options);
-      const documents = await withClient(self, terminal, ({ client }) => documentsIn(client.config, scope));
+      const documents = await withClient(self, terminal, async ({ client, connection }) => {
+        const secrets = new SecretFiles(connection, options.secrets, (text) => terminal.writeError(text));
+        const published = await documentsIn(client.config, scope);
+        return secrets.resolve(published).finally(() => secrets.references?.close());
+      });
       // Released versions allow every name, so only the newer options restrict them.
       const allowEnv = options.allowEnv ?? (options.expand ? [] : 'all');
-      const variables = variablesOf(documents, scope, { ...options, allowEnv });
+      const variables = variablesOf(documents.values(), scope, { ...options, allowEnv });
       if (program !== undefined) {
         const env = { ...terminal.environment, ...variables };
         const start = () => spawnProgram(program, words, { stdio: 'inherit', env });
@@ -55,13 +64,13 @@ Examples:
     });
 }
 
-async function documentsIn(config: ConfigClient, scope: BindingScope): Promise<ConfigDocument[]> {
+async function documentsIn(config: ConfigClient, scope: BindingScope): Promise<Documents> {
   const { namespace } = scope;
   const prefix = 'key' in scope ? scope.key : scope.prefix;
-  const documents: ConfigDocument[] = [];
+  const documents = new Map<string, ConfigDocument>();
   for await (const document of config.list(namespace, { prefix }))
-    if ('prefix' in scope || document.key === scope.key) documents.push(document);
-  if (documents.length === 0)
+    if ('prefix' in scope || document.key === scope.key) documents.set(document.key, document);
+  if (documents.size === 0)
     throw new CommandError(
       `no documents found under ${namespace}/${prefix}; see "quorate config ${prefix === '' ? 'namespaces' : `list ${namespace}`}"`,
       CommandExit.NOT_FOUND,

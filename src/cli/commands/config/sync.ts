@@ -13,10 +13,13 @@ import { unreachable } from '../../session.js';
 import { SyncDirectory } from '../../sync/directory.js';
 import { runHook } from '../../sync/hook.js';
 import { commandOption, hookOf, timeoutOption } from '../../sync/hook-options.js';
+import { type Permissions, permissionOptions } from '../../sync/permissions.js';
+import { secretsOption } from '../../sync/secret-files.js';
 import { Sync, type SyncEvent } from '../../sync/sync.js';
 import type { Terminal } from '../../terminal.js';
 
-interface Options {
+interface Options extends Permissions {
+  readonly secrets?: readonly string[];
   readonly check?: string;
   readonly checkTimeout: number;
   readonly reload?: string;
@@ -25,7 +28,10 @@ interface Options {
 }
 
 export function syncCommand(terminal: Terminal): Command {
-  return callCommand('sync', 'keep a directory in sync with documents, and check and reload a program on each change')
+  const command = callCommand(
+    'sync',
+    'keep a directory in sync with documents, and check and reload a program on each change',
+  )
     .argument('<prefix>', 'namespace or namespace/prefix', documentFolder)
     .argument('<directory>', 'directory that receives one file per document', filePath)
     .addOption(commandOption('--check <command>', 'shell command that validates new files; {} is their directory'))
@@ -33,13 +39,16 @@ export function syncCommand(terminal: Terminal): Command {
     .addOption(commandOption('--reload <command>', 'shell command to run after the files have changed'))
     .addOption(timeoutOption('--reload-timeout <duration>', 'time limit of the reload command'))
     .option('--once', 'sync once and exit')
-    .addOption(consumerOption())
+    .addOption(secretsOption())
+    .addOption(consumerOption());
+  for (const option of permissionOptions()) command.addOption(option);
+  return command
     .addHelpText(
       'after',
       `
 All files of a publication become visible at once. If the check or the reload fails, the last good files stay and
 the change is reported as rejected, which rolls back a canary release. Secrets get mode 0600. Other files in the
-directory are never replaced or deleted. The default consumer name is HOST:DIRECTORY.
+directory are never changed or deleted. The default consumer name is HOST:DIRECTORY.
 
 With --once, only --consumer selects canary releases. If the cluster does not respond within --timeout, the command
 succeeds if the directory has files from an earlier sync. See docs/guides/files.md.
@@ -64,7 +73,8 @@ async function syncFiles(from: DocumentName, to: string, options: Options, self:
   };
   const interrupted = aborted(terminal.interrupted());
   const scope = { namespace: from.namespace, prefix: from.key };
-  const directory = await SyncDirectory.open(to, scope, (text) => report('trouble', text));
+  const { mode, secretMode, owner, secrets } = options;
+  const directory = await SyncDirectory.open(to, scope, (text) => report('trouble', text), { mode, secretMode, owner });
   const consumer = given ?? (options.once ? undefined : defaultConsumer(directory.path));
   const connection = openConnection({ ...settings, consumer });
   const reload = hookOf('reload', options.reload, options.reloadTimeout, terminal.environment);
@@ -73,6 +83,7 @@ async function syncFiles(from: DocumentName, to: string, options: Options, self:
     directory,
     check: hookOf('check', options.check, options.checkTimeout, terminal.environment),
     reload: async (documents) => reload && runHook(reload, directory.path, documents),
+    secrets,
     connectMs: timeoutMs,
     report,
   });

@@ -1,0 +1,91 @@
+/**
+ * A child process with its descendants. Launchers such as npm and sh often exit before the server that they started, so
+ * stopping a program means stopping all of them.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
+import { platform } from './platform.js';
+
+interface Process {
+  readonly pid: number;
+  readonly parent: number;
+  readonly session: number;
+  /** The process ID and start time, because IDs are reused. */
+  readonly identity: string;
+}
+
+const pollMs = 50;
+
+export class ProcessTree {
+  private known: readonly Process[] = [];
+
+  /** @param pid the child's. If it was started with `detached`, its orphans are found too. */
+  constructor(private readonly pid: number | undefined) {}
+
+  /** Records the current descendants. Call it before the child exits, because an orphan no longer names its parent. */
+  track(): void {
+    if (!platform.hasProcFs || this.pid === undefined) return;
+    const all = runningProcesses();
+    const identities = new Set(this.known.map(({ identity }) => identity));
+    const isRoot = ({ pid, parent, session, identity }: Process): boolean =>
+      (pid === this.pid && parent === process.pid) || session === this.pid || identities.has(identity);
+    const found = new Set(all.filter(isRoot));
+    for (const { pid } of found) for (const each of all) if (each.parent === pid) found.add(each);
+    this.known = [...found];
+  }
+
+  /** Signals every process, and returns false if none is left. The signal 0 only checks that. */
+  signal(signal: NodeJS.Signals | 0): boolean {
+    if (this.pid === undefined || !platform.hasSignals) return false;
+    if (!platform.hasProcFs) return kill(-this.pid, signal);
+    this.track();
+    // The group also covers a process that was forked just now.
+    if (signal === 'SIGKILL' && this.known.length > 0) kill(-this.pid, signal);
+    return this.known.filter(({ pid }) => kill(pid, signal)).length > 0;
+  }
+
+  /** Signals every process, and waits until all have exited. Kills those that remain after `graceMs`. */
+  async stop(signal: NodeJS.Signals, graceMs: number): Promise<void> {
+    const killAt = performance.now() + graceMs;
+    for (
+      let isAlive = this.signal(signal);
+      isAlive;
+      isAlive = this.signal(performance.now() < killAt ? 0 : 'SIGKILL')
+    ) {
+      // A process in uninterruptible sleep survives SIGKILL.
+      if (performance.now() > killAt + 5_000) return;
+      await pause(pollMs);
+    }
+  }
+}
+
+/** Returns false if the process is gone, or belongs to another user. */
+function kill(pid: number, signal: NodeJS.Signals | 0): boolean {
+  try {
+    return process.kill(pid, signal);
+  } catch {
+    return false;
+  }
+}
+
+/** Leaves out zombies, which stay forever in a container without an init process. See proc_pid_stat(5). */
+function runningProcesses(): Process[] {
+  return readdirSync('/proc').flatMap((name) => {
+    const stat = /^\d+$/.test(name) ? readStat(name) : undefined;
+    if (stat === undefined) return [];
+    // The fields follow the program's name, which may contain spaces and parentheses.
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    const [state, parent, , session] = fields;
+    // A zombie with threads left still has its files and ports open.
+    if (state === 'Z' && fields[17] === '1') return [];
+    return { pid: Number(name), parent: Number(parent), session: Number(session), identity: `${name} ${fields[19]}` };
+  });
+}
+
+function readStat(pid: string): string | undefined {
+  try {
+    return readFileSync(`/proc/${pid}/stat`, 'latin1');
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,125 @@
+/** Resolves references such as `{"$secret": "prod/db/password"}` in JSON and YAML documents, as `config.bind` does. */
+import { createHash } from 'node:crypto';
+import { Option } from 'commander';
+import { declaredFormat } from '../../base/content-type.js';
+import { decodeTextFile } from '../../base/text-file.js';
+import type { Documents } from '../../client/binding/document-tree.js';
+import { SecretReferences } from '../../client/binding/secret-references.js';
+import { ConfigSource } from '../../client/config-watch.js';
+import type { Connection } from '../../client/connection.js';
+import { ConfigDocument } from '../../client/document.js';
+import { Rejection } from './rejection.js';
+
+export function secretsOption(): Option {
+  return new Option(
+    '--secrets <name>',
+    'resolve "$secret" references to this document, or to this prefix followed by * (repeatable)',
+  ).argParser((name: string, previous: readonly string[] = []) => [...previous, name]);
+}
+
+interface Reference {
+  readonly name: string;
+  readonly start: number;
+  readonly end: number;
+}
+
+export class SecretFiles {
+  /** Undefined if references are not resolved. */
+  readonly references: SecretReferences | undefined;
+  private readonly warned = new Set<string>();
+
+  /** @param allowed the values of --secrets */
+  constructor(
+    connection: Connection,
+    allowed: readonly string[] | undefined,
+    private readonly warn: (message: string) => void,
+  ) {
+    const watch = (document: { namespace: string; key: string }) =>
+      new ConfigSource(connection, document, { isBound: true });
+    this.references = allowed && new SecretReferences(allowed, watch, '--secrets');
+  }
+
+  /**
+   * Returns the documents with each reference replaced by a quoted string. Such a document is itself a secret.
+   * @throws Rejection
+   */
+  async resolve(documents: Documents): Promise<Documents> {
+    const found: { document: ConfigDocument; text: string; references: Reference[] }[] = [];
+    for (const document of documents.values()) {
+      const text = textWithReferences(document);
+      const references = text === undefined ? [] : await referencesIn(text, declaredFormat(document));
+      if (text !== undefined && references.length > 0) found.push({ document, text, references });
+    }
+    if (!this.references) {
+      for (const { document } of found) this.warnOnce(document.name);
+      return documents;
+    }
+    const wanted = found.map(({ references }) => references.map(({ name }) => ({ $secret: name })));
+    const { value, issues } = await this.references.resolve(wanted);
+    const [issue] = issues;
+    if (issue) {
+      const document = found[Number(issue.path?.[0] ?? 0)]?.document.name ?? '';
+      throw new Rejection(`${document} has a reference that cannot be resolved: ${issue.message}`, { document });
+    }
+    const resolved = new Map(documents);
+    for (const [at, { document, text, references }] of found.entries())
+      resolved.set(document.key, withText(document, substitute(text, references, (value as string[][])[at] ?? [])));
+    return resolved;
+  }
+
+  private warnOnce(name: string): void {
+    if (!this.warned.has(name))
+      this.warn(`${name} has a "$secret" reference, which is passed on unresolved: allow the secret with --secrets`);
+    this.warned.add(name);
+  }
+}
+
+function textWithReferences(document: ConfigDocument): string | undefined {
+  const format = declaredFormat(document);
+  if (format !== 'JSON' && format !== 'YAML') return undefined;
+  const { text, problem } = decodeTextFile(document.value);
+  return problem === undefined && text.includes('$secret') ? text : undefined;
+}
+
+/** JSON is read as YAML, whose parser knows where each node is. The rest of the file can then stay as it is. */
+async function referencesIn(text: string, format: string | undefined): Promise<Reference[]> {
+  const { isScalar, visit } = await import('yaml');
+  const { parseYamlDocuments } = await import('../../base/formats/yaml-documents.js');
+  // YAML forbids tabs as indentation.
+  const source = format === 'JSON' ? text.replaceAll('\t', ' ') : text;
+  const { documents, offsetOf } = parseYamlDocuments(source, { uniqueKeys: false });
+  const references: Reference[] = [];
+  for (const document of documents)
+    visit(document, {
+      Map(_, { items, range, flow }) {
+        const { key, value } = items[0] ?? {};
+        if (items.length !== 1 || !isScalar(key) || key.value !== '$secret' || !isScalar(value)) return;
+        // The range of a block mapping includes the comment and line break after it.
+        const [start, end] = [range?.[0] ?? 0, (flow ? range : value.range)?.[1] ?? 0];
+        references.push({ name: String(value.value), start: offsetOf(start), end: offsetOf(end) });
+      },
+    });
+  return references;
+}
+
+function substitute(text: string, references: readonly Reference[], values: readonly string[]): string {
+  const pieces = references.map(
+    ({ start }, at) => text.slice(references[at - 1]?.end ?? 0, start) + quoted(values[at] ?? ''),
+  );
+  return pieces.join('') + text.slice(references.at(-1)?.end);
+}
+
+/** A JSON string is also a YAML string, once the characters that YAML rejects or folds are escaped. */
+function quoted(value: string): string {
+  return JSON.stringify(value).replace(
+    /[\x7f-\x9f\u2028\u2029\ufeff]/g,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+}
+
+/** The new hash also makes a restarted sync take the original document from the cluster again. */
+function withText(document: ConfigDocument, text: string): ConfigDocument {
+  const value = Buffer.from(text);
+  const sha256 = createHash('sha256').update(value).digest('hex');
+  return new ConfigDocument({ ...document, layers: undefined, value, sha256, secret: true });
+}
