@@ -187,11 +187,7 @@ function objectPath(resource: Resource<unknown>, namespace: string, name: string
 }
 
 function statusText(body: string): string | undefined {
-  try {
-    return Status.parse(JSON.parse(body)).message;
-  } catch {
-    return undefined;
-  }
+  return Status.safeParse(parseJson(body)).data?.message;
 }
 
 function parseResponse(text: string): unknown {

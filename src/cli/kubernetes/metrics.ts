@@ -19,7 +19,7 @@ export class SyncMetrics {
   readonly writes = { quorate: 0, kubernetes: 0 };
   private readonly sources = new Set<Source>();
 
-  /** Of several sources with the same labels, the highest value counts. */
+  /** A gauge reports the highest value among its sources with the same labels. */
   track(gauge: Source['gauge'], labels: Labels, read: () => number, until: AbortSignal): void {
     const source = { gauge, labels, read };
     this.sources.add(source);

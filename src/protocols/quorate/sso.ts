@@ -2,7 +2,7 @@
 
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import { isLoopback } from '../../base/settings/address.js';
+import { isLoopback, withoutBrackets } from '../../base/settings/address.js';
 import { checkAtMost, checkIssuerName, invalidField } from '../../core/model/validate.js';
 import type { Access } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
@@ -64,7 +64,7 @@ function checkRedirectUri(text: string, { replica }: Access, hosts: readonly str
   const url = text.length <= limits.labelLength && URL.canParse(text) ? new URL(text) : undefined;
   if (!url || !/^https?:$/.test(url.protocol) || ![`${url.origin}/login`, `${url.origin}/callback`].includes(url.href))
     throw invalidField('redirect_uri', 'must be an http:// or https:// URL with the path /login or /callback');
-  if (isLoopback(url.hostname.replace(/^\[|\]$/g, ''))) return url.href;
+  if (isLoopback(withoutBrackets(url.hostname))) return url.href;
   const isMember = ({ clientAddress }: { readonly clientAddress: string }): boolean => {
     const own = `${url.protocol}//${clientAddress}`;
     return URL.canParse(own) && new URL(own).origin === url.origin;
