@@ -27,7 +27,7 @@ async function bundle() {
     entryNames: '[name]-[hash]',
     chunkNames: '[name]-[hash]',
     outExtension: { '.js': '.cjs' },
-    // esbuild can split only ES modules. asScript() converts them.
+    // esbuild can split only ES modules. asCommonJs() converts them.
     splitting: true,
     format: 'esm',
     external: Object.keys(manifest.dependencies),
@@ -41,22 +41,18 @@ async function bundle() {
   const chunkOf = (source) => outputs.find(({ entryPoint }) => entryPoint === source).name;
   const texts = new Map(outputFiles.map((file) => [`./${path.basename(file.path)}`, file.text]));
   const live = new Set(outputs.filter((output) => mayReassignExports(output, texts)).map(({ name }) => name));
-  const scripts = [...texts].map(async ([name, text]) => [name, await asScript(text, live.has(name), live)]);
-  const threadFiles = Object.entries(threads).map(async ([name, source]) => [
-    `${name}.js`,
-    await threadLauncher(chunkOf(source)),
-  ]);
+  const chunks = [...texts].map(async ([name, text]) => [name, await asCommonJs(text, live.has(name), live)]);
+  // A thread's file has the same name in the unbundled program, so it must be an ES module.
+  const threadFiles = Object.entries(threads).map(([name, source]) => [`${name}.js`, requiring(chunkOf(source))]);
   const packages = bundledPackages(Object.keys(metafile.inputs));
   const files = [
-    ...(await Promise.all([...scripts, ...threadFiles])),
+    ...(await Promise.all(chunks)),
+    ...threadFiles,
     ['LICENSES.txt', licensesOf(packages)],
     ['packages.json', JSON.stringify(packages)],
     ['quorate.cjs', await mainLauncher(chunkOf('src/cli/start.ts'))],
     // Service units and scripts refer to this path. It is an ES module, and so starts slightly slower.
-    [
-      '../cli/main.js',
-      "#!/usr/bin/env node\nimport { createRequire } from 'node:module';\ncreateRequire(import.meta.url)('../bin/quorate.cjs');\n",
-    ],
+    ['../cli/main.js', `#!/usr/bin/env node\n${requiring('../bin/quorate.cjs')}`],
   ];
   const made = new Map(files.map(([name, text]) => [path.join(target, name), text]));
   for (const [file, text] of made) replace(file, text);
@@ -81,10 +77,10 @@ function bindingsOf(list) {
 }
 
 /**
- * Converts a chunk to the form that src/cli/launch/chunks.ts runs: a function that fills `module.exports`. Imports
- * become constants, because esbuild's own conversion would call a getter on every use. Only `live` chunks need getters.
+ * Converts a chunk to CommonJS. Imports become constants, because esbuild's own conversion would call a getter on every
+ * use. Only `live` chunks need getters.
  */
-async function asScript(text, isLive, live) {
+async function asCommonJs(text, isLive, live) {
   const linked = text
     .replace(/^import \{([^}]+)\} from "(\.\/[^"]+)";$/gm, (statement, list, chunk) => {
       const names = bindingsOf(list).map(([name, local]) => `${name}: ${local}`);
@@ -100,37 +96,33 @@ async function asScript(text, isLive, live) {
     format: 'cjs',
     target: 'node20',
     supported: { 'dynamic-import': false },
-    // The CLI passes a cheaper clock, because Node loads nine modules for `performance`.
-    define: { 'import.meta.url': 'scriptUrl', 'performance.now': 'monotonicMs' },
+    define: { 'import.meta.url': 'moduleUrl' },
     // Names are kept for stack traces.
     minifyWhitespace: true,
     lineLimit: 200,
     legalComments: 'none',
     logLevel: 'error',
   });
-  return `(function (module, require, scriptUrl, monotonicMs) {'use strict';${code}})\n`;
+  const url = text.includes('import.meta.url')
+    ? "const moduleUrl=require('node:url').pathToFileURL(__filename).href;"
+    : '';
+  return `'use strict';${url}${code}`;
 }
 
 async function mainLauncher(entryChunk) {
   const { outputFiles } = await build({
     ...common,
     entryPoints: ['src/cli/launch/launcher.ts'],
+    external: [entryChunk],
     define: { entryChunk: JSON.stringify(entryChunk), 'import.meta.url': 'scriptUrl' },
     banner: { js: "'use strict';\nconst scriptUrl = require('node:url').pathToFileURL(__filename).href;" },
   });
   return outputFiles[0].text;
 }
 
-/** An ES module, because a thread's file has the same name in the unbundled program. */
-async function threadLauncher(entryChunk) {
-  const { outputFiles } = await build({
-    ...common,
-    entryPoints: ['src/cli/launch/thread.ts'],
-    format: 'esm',
-    define: { entryChunk: JSON.stringify(entryChunk), __dirname: 'import.meta.dirname' },
-    banner: { js: "import { createRequire } from 'node:module';\nconst require = createRequire(import.meta.url);" },
-  });
-  return outputFiles[0].text;
+/** Returns an ES module that runs a CommonJS file. */
+function requiring(file) {
+  return `import { createRequire } from 'node:module';\ncreateRequire(import.meta.url)("${file}");\n`;
 }
 
 /** Writes atomically, and only if the content has changed, because members and commands may be running from here. */

@@ -1,33 +1,28 @@
-/** Runs the chunks of the bundle in dist/bin. Each is a script that evaluates to a function (tools/bundle.mjs). */
-import { readFileSync } from 'node:fs';
-import { Script } from 'node:vm';
+/** Runs the bundle's CommonJS chunks through the code cache, which Node's own loader cannot use before version 22. */
+import type { CodeCache } from './code-cache.js';
 
-export interface Runtime {
-  compile(name: string, filename: string): Script;
-  /** Loads a built-in module or an installed package. */
-  require(name: string): object;
-  /** Replaces `performance.now()` in the chunks. */
-  now(): number;
-}
+const asFunction = (source: string) => `(function (module, require, __filename, performance) {${source}\n})`;
 
-/** Loads chunks without the code cache. Members and their threads run too long to benefit from a faster start. */
-export const plainRuntime: Runtime = {
-  compile: (_, filename) => new Script(readFileSync(filename, 'utf8'), { filename }),
-  require: (name) => require(name),
-  now: () => performance.now(),
+/** Stands in for the global `performance`, for which Node loads nine modules. */
+const clock = {
+  now: () => process.uptime() * 1_000,
+  get timeOrigin() {
+    return performance.timeOrigin;
+  },
 };
 
-export function runChunks(entry: string, runtime: Runtime): void {
+/** @param requirePackage loads a built-in module or an installed package */
+export function runChunks(entry: string, cache: CodeCache, requirePackage: (name: string) => object): void {
   const modules = new Map<string, { exports: object }>();
   function load(name: string): object {
     let found = modules.get(name);
     if (!found) {
       const isChunk = name.startsWith('./');
-      found = { exports: isChunk ? {} : runtime.require(name) };
+      found = { exports: isChunk ? {} : requirePackage(name) };
       modules.set(name, found);
       if (isChunk) {
-        const script = runtime.compile(name, `${__dirname}/${name.slice('./'.length)}`);
-        script.runInThisContext()(found, load, import.meta.url, runtime.now);
+        const file = `${__dirname}/${name.slice('./'.length)}`;
+        cache.compile(name, file, asFunction).runInThisContext()(found, load, file, clock);
       }
     }
     return found.exports;

@@ -38,7 +38,7 @@ export class CodeCache {
   }
 
   /** @param wrap turns the file's text into the script */
-  compile(name: string, filename: string, wrap = (text: string) => text): Script {
+  compile(name: string, filename: string, wrap: (text: string) => string): Script {
     const cached = this.parts.get(name)?.();
     const source = cached?.source ?? wrap(readFileSync(filename, 'utf8'));
     const script = new Script(source, { filename, cachedData: cached?.code });

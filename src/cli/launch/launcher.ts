@@ -1,11 +1,10 @@
 #!/usr/bin/env node
 /**
  * Source of dist/bin/quorate.cjs, which runs the bundle of start.ts. Most commands take less time to run than to
- * compile, so compiled code is cached between runs. Node 20 can cache only scripts, not modules, so the build emits
- * each chunk as a script (tools/bundle.mjs).
+ * compile, so compiled code is cached between runs. A member runs too long to gain from that, and uses Node's loader.
  */
 import { cachedRequire } from './cached-packages.js';
-import { plainRuntime, runChunks } from './chunks.js';
+import { runChunks } from './chunks.js';
 import { CodeCache } from './code-cache.js';
 
 /** The entry chunk, defined by the build. Its name contains a hash of the entire bundle. */
@@ -32,11 +31,7 @@ function runCommand(cache: CodeCache): void {
   // Exit as soon as the event loop is empty. All output is written by then, and this is faster than Node's own
   // teardown.
   process.once('beforeExit', () => process.exit());
-  runChunks(entryChunk, {
-    compile: (name, filename) => cache.compile(name, filename),
-    require: (name) => (oftenUsed.test(name) ? requireCached(name) : requireLazily(name)),
-    now: () => process.uptime() * 1_000,
-  });
+  runChunks(entryChunk, cache, (name) => (oftenUsed.test(name) ? requireCached(name) : requireLazily(name)));
 }
 
 /**
@@ -49,5 +44,5 @@ function cacheName(line: readonly string[]): string {
 }
 
 const line = process.argv.slice(2);
-if (line[0] === 'member') runChunks(entryChunk, plainRuntime);
+if (line[0] === 'member') require(entryChunk);
 else runCommand(new CodeCache(`${cacheName(line)}.code`, `${entryChunk} ${process.version} ${process.arch}`));
