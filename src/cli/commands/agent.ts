@@ -8,6 +8,7 @@ import { callCommand, callSettings } from '../call.js';
 import { asUsage } from '../credentials.js';
 import { errorLine, exitCodeOf } from '../exit-codes.js';
 import { address, filePath, pair } from '../parse.js';
+import { logLevelOption } from '../log-level-option.js';
 import type { Terminal } from '../terminal.js';
 
 interface Options {
@@ -45,9 +46,7 @@ export function agentCommand(terminal: Terminal): Command {
     )
     .option('--enable-local-script-checks', 'run the script checks in the definition files')
     .option('--no-leave-on-terminate', "keep the host's lease on SIGTERM, for a restart")
-    .addOption(
-      new Option('--log-level <level>', 'log level').choices(['debug', 'info', 'warn', 'error']).default('info'),
-    )
+    .addOption(logLevelOption())
     .addHelpText(
       'after',
       `

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { setFlagsFromString } from 'node:v8';
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { type Address, formatAddress, isLoopback, isNetwork, withoutBrackets } from '../../../base/settings/address.js';
 import { isName } from '../../../core/model/validate.js';
 import type { LogOptions } from '../../../member/log.js';
@@ -8,6 +8,7 @@ import { callCommand, callSettings } from '../../call.js';
 import { usage } from '../../exit-codes.js';
 import type { ApiServer } from '../../kubernetes/api.js';
 import { address, filePath } from '../../parse.js';
+import { logLevelOption } from '../../log-level-option.js';
 import type { Terminal } from '../../terminal.js';
 
 interface Options {
@@ -44,9 +45,7 @@ export function syncCommand(terminal: Terminal): Command {
     .option('--api-server <url>', "the Kubernetes API server (default: the pod's own)", serverUrl)
     .option('--api-cacert <file>', "the API server's CA certificate", filePath)
     .option('--api-token-file <file>', 'a file with a bearer token for the API server', filePath)
-    .addOption(
-      new Option('--log-level <level>', 'log level').choices(['debug', 'info', 'warn', 'error']).default('info'),
-    )
+    .addOption(logLevelOption())
     .addHelpText(
       'after',
       `
