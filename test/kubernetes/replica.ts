@@ -1,8 +1,13 @@
 /** One process of `quorate kubernetes sync`, which keeps its port across restarts like a container. */
+import { readFileSync } from 'node:fs';
 import { present } from '../../src/base/assert.js';
+import { packageFile } from '../../src/base/package.js';
 import type { TestCluster } from '../support/cluster.js';
-import { type RunningCommand, start } from '../support/command.js';
+import { type RunningCommand, startWith } from '../support/command.js';
 import { httpGet } from '../support/http-get.js';
+
+const template = readFileSync(packageFile('deploy/helm/quorate/templates/sync.yaml'), 'utf8');
+const nodeOptions = present(/command: \[node, (.+), \S+\]/.exec(template)?.[1], 'the chart starts node').split(', ');
 
 export class Replica {
   private readonly runs: RunningCommand[] = [];
@@ -23,7 +28,9 @@ export class Replica {
   }
 
   start(): void {
-    this.runs.push(start(this.cluster, 'kubernetes', 'sync', ...this.flags, `--listen=127.0.0.1:${this.port}`));
+    this.runs.push(
+      startWith(nodeOptions, this.cluster, 'kubernetes', 'sync', ...this.flags, `--listen=127.0.0.1:${this.port}`),
+    );
   }
 
   /** Returns the exit code. */

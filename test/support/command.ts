@@ -44,8 +44,16 @@ export class RunningCommand {
 }
 
 /** Starts the CLI in the cluster's directory, with the cluster's members as endpoints. */
-export function start({ directory, endpoints }: TestCluster, ...line: string[]): RunningCommand {
-  const child = spawn(process.execPath, [main, ...line], {
+export function start(cluster: TestCluster, ...line: string[]): RunningCommand {
+  return startWith([], cluster, ...line);
+}
+
+export function startWith(
+  nodeOptions: readonly string[],
+  { directory, endpoints }: TestCluster,
+  ...line: string[]
+): RunningCommand {
+  const child = spawn(process.execPath, [...nodeOptions, main, ...line], {
     cwd: directory,
     env: { ...process.env, QUORATE_ENDPOINTS: endpoints.join(',') },
     stdio: ['ignore', 'pipe', 'pipe'],

@@ -7,8 +7,8 @@ import { parseRecursor } from '../agent/recursor-address.js';
 import { callCommand, callSettings } from '../call.js';
 import { asUsage } from '../credentials.js';
 import { errorLine, exitCodeOf } from '../exit-codes.js';
-import { address, filePath, pair } from '../parse.js';
 import { logLevelOption } from '../log-level-option.js';
+import { address, filePath, pair } from '../parse.js';
 import type { Terminal } from '../terminal.js';
 
 interface Options {

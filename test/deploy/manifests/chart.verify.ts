@@ -106,6 +106,7 @@ test.each(['statefulset.yaml', 'sync.yaml', 'agent.yaml'])('variables and extra 
 test("the sync gets its options, and of the members' Secret only the CA certificate", async () => {
   const values = { listen: '::', sync: { ...sync, secrets: true, importNetworks: ['10.20.0.0/16', 'fd00::/8'] } };
   const { containers, volumes } = podIn(await render('sync.yaml', values));
+  expect(containers[0].command.join(' ')).toMatch(/^node (--\S+ )+\/usr\/local\/bin\/quorate$/);
   expect(containers[0].args.join(' ')).toBe(
     'kubernetes sync --name=eu1 --namespace=shop=prod --namespace=shop-test=test --secrets --import-network=10.20.0.0/16 --import-network=fd00::/8 --listen=[::]:7401',
   );

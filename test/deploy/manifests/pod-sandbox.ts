@@ -19,6 +19,8 @@ export interface Container {
   name: string;
   image: string;
   restartPolicy?: 'Always';
+  /** `node`, its options and the image's program. */
+  command?: string[];
   args?: string[];
   env?: { name: string; value?: string; valueFrom?: { fieldRef?: { fieldPath: string } } }[];
   ports?: { name: string; containerPort: number }[];
@@ -141,7 +143,8 @@ export class PodSandbox {
       ...['unshare', '--mount', '--uts', 'sh', '-ec', enter, this.root, ...mounts.flat(), '--', metadata.name],
       ...['chroot', `--userspec=${runAsUser}:${runAsGroup}`, `--groups=${fsGroup}`, this.root],
       ...['/usr/bin/env', '-i', ...[...variables].map(([name, value]) => `${name}=${value}`)],
-      ...['/opt/node/bin/node', entryPoint, ...(container.args ?? []).map((argument) => expand(argument, variables))],
+      ...['/opt/node/bin/node', ...(container.command?.slice(1, -1) ?? []), entryPoint],
+      ...(container.args ?? []).map((argument) => expand(argument, variables)),
     ];
   }
 

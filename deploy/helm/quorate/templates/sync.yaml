@@ -43,6 +43,8 @@ spec:
       containers:
         - name: sync
           {{- include "quorate.client.containerFields" (list . $sync) | nindent 10 }}
+          # The sync holds little data, but by default V8 would grow its heap to hundreds of MiB in a burst of changes.
+          command: [node, --max-semi-space-size=8, --heap-growing-percent=100, /usr/local/bin/quorate]
           args:
             - kubernetes
             - sync

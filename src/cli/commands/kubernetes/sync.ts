@@ -1,5 +1,4 @@
 import path from 'node:path';
-import { setFlagsFromString } from 'node:v8';
 import { type Command, InvalidArgumentError } from 'commander';
 import { type Address, formatAddress, isLoopback, isNetwork, withoutBrackets } from '../../../base/settings/address.js';
 import { isName } from '../../../core/model/validate.js';
@@ -7,8 +6,8 @@ import type { LogOptions } from '../../../member/log.js';
 import { callCommand, callSettings } from '../../call.js';
 import { usage } from '../../exit-codes.js';
 import type { ApiServer } from '../../kubernetes/api.js';
-import { address, filePath } from '../../parse.js';
 import { logLevelOption } from '../../log-level-option.js';
+import { address, filePath } from '../../parse.js';
 import type { Terminal } from '../../terminal.js';
 
 interface Options {
@@ -24,11 +23,6 @@ interface Options {
 }
 
 const serviceAccountDirectory = '/var/run/secrets/kubernetes.io/serviceaccount';
-/**
- * V8 sizes its heap by the host's memory. The sync holds little data, but a burst of changes would grow the young
- * generation alone to 128 MiB or more. Unlike the heap's limits, these flags work in a running process.
- */
-const gcFlags = ['--semi-space-growth-factor=1', '--heap-growing-percent=100'];
 const dnsLabel = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/;
 
 export function syncCommand(terminal: Terminal): Command {
@@ -67,7 +61,6 @@ Examples:
       // Loaded lazily to keep other commands fast.
       const { runSync } = await import('../../kubernetes/sync.js');
       const { createLog } = await import('../../../member/log.js');
-      for (const flag of gcFlags) setFlagsFromString(flag);
       const log = createLog({ level: options.logLevel, format: 'auto', role: 'sync', name });
       const settings = { name, namespaces, cluster, apiServer, fillsSecrets, importNetworks, listen };
       await runSync(settings, log, terminal.interrupted()).finally(() => log.close());
