@@ -4,8 +4,8 @@
  * It runs on the standby too, without writing. Each replica subscribes to the services and confirms a drain once the
  * slices show it, so a drain also waits while the active replica is being replaced.
  */
-import { setMaxListeners } from 'node:events';
-import { pause } from '../../base/async/timers.js';
+import { EventEmitter, once, setMaxListeners } from 'node:events';
+import { pause, timeoutSignal } from '../../base/async/timers.js';
 import { errorMessage } from '../../base/thrown.js';
 import { subscriberPrefix } from '../../client/registry/subscriber-prefix.js';
 import { isName } from '../../core/model/validate.js';
@@ -39,12 +39,12 @@ interface Subscription {
 }
 
 const watchLagMs = 5_000;
-const watchPollMs = 10;
 
 export class ServiceImporter {
   private readonly services: Informer<Service>;
   /** Grouped by Service. */
   private readonly slices: Informer<EndpointSlice>;
+  private readonly sliceEvents = new EventEmitter().setMaxListeners(0);
   /** By the name of the Service. */
   private readonly subscriptions = new Map<string, Subscription>();
   private readonly problems: Problems;
@@ -71,8 +71,14 @@ export class ServiceImporter {
     this.slices = new Informer(context, endpointSlices, {
       selector: `${managedByLabel}=${manager},${syncLabel}=${origin.name}`,
       groupOf: serviceOfSlice,
-      onChange: (slice) => this.queue.add(serviceOfSlice(slice)),
-      onReset,
+      onChange: (slice) => {
+        this.queue.add(serviceOfSlice(slice));
+        this.sliceEvents.emit('change');
+      },
+      onReset: () => {
+        onReset();
+        this.sliceEvents.emit('change');
+      },
     });
     this.problems = new Problems(context, this.services, 'Import');
     signal.addEventListener('abort', () => {
@@ -130,6 +136,7 @@ export class ServiceImporter {
     const { api, signal, isActive, kubernetesNamespace: namespace } = this.context;
     if (!isActive()) return applied.length + deleted.length === 0;
     const names = [...applied.map(({ metadata }) => metadata.name), ...deleted];
+    if (names.length === 0) return true;
     const outdated = names.map((name) => ({ name, slice: this.slices.get(name) }));
     for (const slice of applied) {
       beforeWrite(this.context, 'kubernetes');
@@ -141,8 +148,8 @@ export class ServiceImporter {
     }
     // Until the watch shows these writes, the next plan would start from outdated slices and repeat them.
     const isBehind = () => outdated.some(({ name, slice }) => this.slices.get(name) === slice);
-    const deadline = performance.now() + watchLagMs;
-    while (isBehind() && !signal.aborted && performance.now() < deadline) await pause(watchPollMs, signal);
+    const timeout = timeoutSignal(watchLagMs);
+    while (isBehind() && !timeout.aborted) await once(this.sliceEvents, 'change', { signal: timeout }).catch(() => {});
     return true;
   }
 
