@@ -21,8 +21,6 @@ export interface SessionOptions extends LivenessOptions {
   readonly windowBytes: number;
   /** Called when a handler or this implementation throws unexpectedly. The affected call or connection is closed. */
   readonly onBug: (thrown: unknown) => void;
-  /** Called when a ping is acknowledged. Whatever it sends shares that socket write. */
-  readonly onPing?: (socket: Socket) => void;
 }
 
 export const defaultWindow = 65_535;
@@ -302,10 +300,7 @@ export abstract class Session {
       return;
     }
     if (!this.owesBdpAck && payload.equals(bdpPingBytes)) this.owesBdpAck = true;
-    else {
-      this.output.frame(FrameType.PING, Flag.ACK, 0, payload);
-      this.limits.onPing?.(this.socket);
-    }
+    else this.output.frame(FrameType.PING, Flag.ACK, 0, payload);
   }
 
   /**

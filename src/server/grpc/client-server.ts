@@ -2,7 +2,6 @@ import { limits } from '../../base/limits.js';
 import { GrpcServer } from '../../net/grpc/server.js';
 import type { Calls } from '../call/calls.js';
 import { grpcMemory } from './grpc-memory.js';
-import { progressClock } from './watch-progress.js';
 
 /** Detects clients that have vanished without closing their connections. */
 const keepaliveTimeMs = 30_000;
@@ -23,7 +22,6 @@ export function clientGrpcServer(
     keepaliveTimeMs,
     keepaliveTimeoutMs,
     slowPeerMs,
-    onPing: (socket) => progressClock.sendEarly(socket),
     onBug: (thrown) => void calls.errorOf(thrown, 'a gRPC call'),
   });
 }

@@ -15,8 +15,6 @@ interface ConnectionStreams {
   /** The time of each stream's last message. */
   readonly idleSince: Map<IdleListener, number>;
   checkAt: number;
-  /** The earliest time for sendEarly(), which keeps a flood of pings cheap. */
-  earlyAt: number;
 }
 
 const sweepsPerPeriod = 8;
@@ -37,7 +35,7 @@ export class ProgressClock {
     const now = performance.now();
     let streams = this.connections.get(stream.connection);
     if (!streams) {
-      streams = { idleSince: new Map(), checkAt: now + limits.watchProgressMs, earlyAt: now };
+      streams = { idleSince: new Map(), checkAt: now + limits.watchProgressMs };
       this.connections.set(stream.connection, streams);
     }
     streams.idleSince.set(stream, now);
@@ -53,15 +51,6 @@ export class ProgressClock {
     this.timer = undefined;
   }
 
-  /** Call when a connection is written to anyway. Its streams that are halfway to a progress message send it now. */
-  sendEarly(connection: object): void {
-    const streams = this.connections.get(connection);
-    const now = performance.now();
-    if (!streams || now < streams.earlyAt) return;
-    streams.earlyAt = now + limits.watchProgressMs / 2;
-    check(streams, now, true);
-  }
-
   private startSweep(): void {
     if (this.unswept) return;
     this.unswept = this.connections.values();
@@ -72,7 +61,7 @@ export class ProgressClock {
     const now = performance.now();
     for (let next = unswept.next(); !next.done; next = unswept.next()) {
       if (next.value.checkAt > now) continue;
-      check(next.value, now, false);
+      check(next.value, now);
       if (performance.now() - now <= maxSweepMs) continue;
       setImmediate(() => this.sweep(unswept));
       return;
@@ -82,13 +71,13 @@ export class ProgressClock {
 }
 
 /** If one of a connection's streams is due, notifies all that are at least halfway there. That aligns them. */
-function check(streams: ConnectionStreams, now: number, isWriting: boolean): void {
+function check(streams: ConnectionStreams, now: number): void {
   const { idleSince } = streams;
   const [first] = idleSince.keys();
   const leaderContactAgeMs = first?.leaderContactAgeMs ?? 0;
   const intervalOf = ({ progressMs }: IdleListener) =>
     leaderContactAgeMs > leaderSilenceMs ? limits.watchProgressMs : progressMs;
-  let isDue = isWriting;
+  let isDue = false;
   for (const [stream, since] of idleSince) isDue ||= now - since >= intervalOf(stream);
   streams.checkAt = now + limits.watchProgressMs;
   for (const [stream, since] of idleSince) {

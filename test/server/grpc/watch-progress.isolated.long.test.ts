@@ -19,18 +19,3 @@ test('aligns the streams of one connection, and keeps none waiting longer than i
   const gaps = streams.flatMap((times) => times.slice(1).map((at, i) => at - (times[i] ?? 0)));
   expect(Math.max(...gaps)).toBe(2_000);
 });
-
-test('sends progress with the replies to pings, and by itself once they stop', () => {
-  const clock = new ProgressClock();
-  const connection = {};
-  const start = performance.now();
-  const times: number[] = [];
-  const onIdle = () => times.push(performance.now() - start);
-  clock.touch({ connection, progressMs: 4_500, leaderContactAgeMs: 0, onIdle });
-  for (const afterMs of [1_000, 3_000, 4_000, 0, 0]) {
-    vi.advanceTimersByTime(afterMs);
-    clock.sendEarly(connection);
-  }
-  vi.advanceTimersByTime(5_000);
-  expect(times).toEqual([4_000, 8_000, 12_500]);
-});
