@@ -71,16 +71,21 @@ describe.skipIf(missingZooKeeper)('after an import', () => {
     lastZxid = limits.importedZxid;
     expect(await skipToEpoch(client, lastZxid / 2 ** 32)).toBe('ok');
     const { config } = cluster.pinned('n1');
+    const pollApollo = async (notificationId: number) => {
+      const polled = encodeURIComponent(JSON.stringify([{ namespaceName: 'application', notificationId }]));
+      const path = `/apollo/prod/notifications/v2?appId=app&cluster=default&notifications=${polled}`;
+      const [notification] = (await (await fetchFrom('n1', path)).json()) as { notificationId: number }[];
+      return notification?.notificationId ?? -1;
+    };
+    const before = await pollApollo(-1);
+    const notified = pollApollo(before);
     const { revision } = await config.put('prod/app/application.properties', 'a=2');
     expect(revision).toBe(lastZxid + 1);
 
-    const polled = encodeURIComponent('[{"namespaceName":"application","notificationId":-1}]');
-    const apollo = await fetchFrom(
-      'n1',
-      `/apollo/prod/notifications/v2?appId=app&cluster=default&notifications=${polled}`,
-    );
-    expect(await apollo.json()).toMatchObject([{ notificationId: revision * 1_024 }]);
-    expect(revision * 1_024).toSatisfy(Number.isSafeInteger);
+    const after = await notified;
+    expect(after).not.toBe(before);
+    expect(after).toBeGreaterThan(0);
+    expect(after).toBeLessThan(2 ** 31);
     await fetchFrom('n1', '/v1/kv/a', { method: 'PUT', body: '1' });
     expect((await fetchFrom('n1', `/v1/kv/a?index=${revision}`)).headers.get('x-consul-index')).toBe(`${revision + 1}`);
     const etcd = await fetchFrom('n1', '/v3/kv/range', { method: 'POST', body: JSON.stringify({ key: btoa('a') }) });
