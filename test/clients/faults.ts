@@ -56,11 +56,13 @@ export interface FaultOptions {
 }
 
 export async function checkFaults({ admin, member, directory, start, report }: FaultOptions): Promise<void> {
+  let renewals = 0;
   const forward: RequestListener = (incoming, response) => {
     const { method, url, headers } = incoming;
-    const outgoing = request(`http://${member}${url}`, { method, headers }, (reply) =>
-      reply.pipe(response.writeHead(reply.statusCode ?? 502, reply.headers)),
-    );
+    const outgoing = request(`http://${member}${url}`, { method, headers }, (reply) => {
+      if (url?.endsWith('/renew') && reply.statusCode === 200) renewals++;
+      reply.pipe(response.writeHead(reply.statusCode ?? 502, reply.headers));
+    });
     response.on('close', () => outgoing.destroy());
     incoming.pipe(outgoing.on('error', () => response.destroy()));
   };
@@ -83,6 +85,10 @@ export async function checkFaults({ admin, member, directory, start, report }: F
       waitMs,
       100,
     );
+  const expectRenewal = () => {
+    const before = renewals;
+    return until('the greeter renews its lease', () => renewals > before, waitMs);
+  };
   const expectExit = ({ child }: Greeter) => until('the greeter exits', () => hasEnded(child), waitMs, 100);
 
   try {
@@ -94,6 +100,7 @@ export async function checkFaults({ admin, member, directory, start, report }: F
     await until('the greeter logs the cache file', () => patient.log().includes('cannot use the cache file'), waitMs);
     await until('the greeter retries', () => requests > 4, waitMs);
     switchTo(forward);
+    await expectRenewal();
     await expectCall(patient, 'Right');
     report('a greeter with a corrupt cache file waits for the cluster');
 
@@ -107,13 +114,16 @@ export async function checkFaults({ admin, member, directory, start, report }: F
       await expectCall(patient, name);
       await admin.config.put(`${service}.json`, { message: 'Right' });
       await expectCall(patient, 'Right');
+      // Otherwise successive faults could outlast the lease, and leave the greeter with no instance to call.
+      await expectRenewal();
     }
     report(`it keeps its value and instances through ${Object.keys(faults).length} kinds of malformed responses`);
 
     switchTo(tagged('{"remainingMs": 1e12, "missing": [], "done": false}'));
     patient.child.kill('SIGTERM');
     await expectExit(patient);
-    assert.doesNotMatch(patient.log(), /Traceback|panic|Exception in thread/);
+    const [crash] = /(?:Traceback|panic|Exception in thread).{0,3000}/s.exec(patient.log()) ?? [];
+    assert.equal(crash, undefined, crash);
     report('it still exits on SIGTERM');
 
     switchTo(notFound);
