@@ -9,6 +9,9 @@ import type { Edit, Mutant } from './mutant.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
+/** Other verify tasks may be building their clients in these directories. */
+const isSource = (path: string) => !['target', 'node_modules', '.venv'].includes(basename(path));
+
 /** Thrown if an edit no longer matches the code. */
 export class DoesNotApply extends Error {
   override readonly name = 'DoesNotApply';
@@ -21,7 +24,7 @@ export class Copy {
   /** @param parts the files and directories that the run needs, besides package.json */
   constructor(parts: readonly string[] = []) {
     for (const part of ['package.json', ...parts])
-      cpSync(join(root, part), join(this.directory, part), { recursive: true });
+      cpSync(join(root, part), join(this.directory, part), { recursive: true, filter: isSource });
     symlinkSync(join(root, 'node_modules'), join(this.directory, 'node_modules'), 'dir');
   }
 
