@@ -34,8 +34,9 @@ export async function snapshotFile(play: Play, file: string, expected: Dump): Pr
     await cluster.up('new');
     return true;
   });
-  const { members: _, ...content } = expected;
-  if (restored) await expectDump(checks, `${file} file`, content, cluster.raw('n1'));
+  // A restore skips ahead and compacts, so only the current state is the same.
+  const { members, revision, compacted, old, history, ...current } = expected;
+  if (restored) await expectDump(checks, `${file} file`, current, cluster.raw('n1'));
   await cluster.down();
 }
 
