@@ -41,6 +41,8 @@ export class Informer<Item extends KubernetesObject> {
   failure: { readonly message: string; readonly since: number } | undefined;
   private readonly objects = new Map<string, Item>();
   private readonly groups = new Map<string, Map<string, Item>>();
+  /** The checks of pending `until` calls. */
+  private readonly waiters = new Set<() => void>();
   private readonly backoff = new Backoff(firstRetryMs, maxRetryMs, Math.random);
   private resourceVersion = '';
 
@@ -52,6 +54,7 @@ export class Informer<Item extends KubernetesObject> {
     const labels = { namespace: context.kubernetesNamespace, resource: resource.plural };
     const failingSeconds = () => (this.failure ? (performance.now() - this.failure.since) / 1_000 : 0);
     context.metrics.track('watchFailure', labels, failingSeconds, context.signal);
+    context.signal.addEventListener('abort', () => this.checkWaiters());
     void this.run();
   }
 
@@ -70,6 +73,22 @@ export class Informer<Item extends KubernetesObject> {
   /** Returns the objects of a group, ordered by name. */
   group(name: string): Item[] {
     return [...(this.groups.get(name)?.values() ?? [])].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+  }
+
+  /** Resolves once a condition on the objects holds, the timeout has passed, or the sync has stopped. */
+  async until(condition: () => boolean, timeoutMs: number): Promise<void> {
+    const done = new AbortController();
+    const check = () => {
+      if (this.context.signal.aborted || condition()) done.abort();
+    };
+    this.waiters.add(check);
+    check();
+    await pause(timeoutMs, done.signal);
+    this.waiters.delete(check);
+  }
+
+  private checkWaiters(): void {
+    for (const check of this.waiters) check();
   }
 
   private async run(): Promise<void> {
@@ -116,6 +135,7 @@ export class Informer<Item extends KubernetesObject> {
     this.resourceVersion = page.metadata.resourceVersion;
     this.isCurrent = true;
     this.options.onReset();
+    this.checkWaiters();
   }
 
   private watch(): Promise<void> {
@@ -143,6 +163,7 @@ export class Informer<Item extends KubernetesObject> {
     if (before) this.remove(before);
     if (after) this.add(after);
     for (const version of [before, after]) if (version) this.options.onChange(version);
+    this.checkWaiters();
   }
 
   private add(object: Item): void {

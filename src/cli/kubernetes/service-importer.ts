@@ -4,8 +4,8 @@
  * It runs on the standby too, without writing. Each replica subscribes to the services and confirms a drain once the
  * slices show it, so a drain also waits while the active replica is being replaced.
  */
-import { EventEmitter, once, setMaxListeners } from 'node:events';
-import { pause, timeoutSignal } from '../../base/async/timers.js';
+import { setMaxListeners } from 'node:events';
+import { pause } from '../../base/async/timers.js';
 import { errorMessage } from '../../base/thrown.js';
 import { subscriberPrefix } from '../../client/registry/subscriber-prefix.js';
 import { isName } from '../../core/model/validate.js';
@@ -44,7 +44,6 @@ export class ServiceImporter {
   private readonly services: Informer<Service>;
   /** Grouped by Service. */
   private readonly slices: Informer<EndpointSlice>;
-  private readonly sliceEvents = new EventEmitter().setMaxListeners(0);
   /** By the name of the Service. */
   private readonly subscriptions = new Map<string, Subscription>();
   private readonly problems: Problems;
@@ -71,14 +70,8 @@ export class ServiceImporter {
     this.slices = new Informer(context, endpointSlices, {
       selector: `${managedByLabel}=${manager},${syncLabel}=${origin.name}`,
       groupOf: serviceOfSlice,
-      onChange: (slice) => {
-        this.queue.add(serviceOfSlice(slice));
-        this.sliceEvents.emit('change');
-      },
-      onReset: () => {
-        onReset();
-        this.sliceEvents.emit('change');
-      },
+      onChange: (slice) => this.queue.add(serviceOfSlice(slice)),
+      onReset,
     });
     this.problems = new Problems(context, this.services, 'Import');
     signal.addEventListener('abort', () => {
@@ -147,9 +140,7 @@ export class ServiceImporter {
       await api.delete(endpointSlices, namespace, name, signal);
     }
     // Until the watch shows these writes, the next plan would start from outdated slices and repeat them.
-    const isBehind = () => outdated.some(({ name, slice }) => this.slices.get(name) === slice);
-    const timeout = timeoutSignal(watchLagMs);
-    while (isBehind() && !timeout.aborted) await once(this.sliceEvents, 'change', { signal: timeout }).catch(() => {});
+    await this.slices.until(() => outdated.every(({ name, slice }) => this.slices.get(name) !== slice), watchLagMs);
     return true;
   }
 
