@@ -20,7 +20,7 @@ const tasks = {
       ts('tools/verify/main.ts'),
     ],
     mutants: [
-      'The simulator detects every mutant (30 min)',
+      'The simulator detects every mutant (1 h)',
       { background: true },
       [...ts('test/sim/main.ts'), '--mutants'],
     ],
@@ -134,7 +134,7 @@ const tasks = {
       ts('test/protocols/etcd/commands/main.ts'),
     ],
     'etcd-fuzz': [
-      'The same with 100,000 random requests (needs Go)',
+      'The same with 100,000 random requests (15 min; needs Go)',
       { needs: ['go', 'etcd'] },
       ts('test/protocols/etcd/fuzz/main.ts'),
     ],
