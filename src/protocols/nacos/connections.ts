@@ -115,6 +115,8 @@ export class NacosConnections {
       appName: labels.get('AppName') || 'unknown',
       labels,
     });
+    // Rust's client notices the end of a stream only if it has received the response headers.
+    stream.accept({});
     if (!abilityTable) return;
     const served = Object.fromEntries(this.abilities.map((name) => [name, true]));
     connection.send('SetupAckRequest', { requestId: '0', abilityTable: served });

@@ -79,6 +79,11 @@ export class NacosClient {
     this.send('ConnectionSetupRequest', body);
   }
 
+  /** Resolves when the stream's response headers arrive. Call it right after setUp(). */
+  async accepted(): Promise<void> {
+    await once(present(this.stream, 'the stream is open'), 'response');
+  }
+
   /** Sends a message on the stream. */
   send(type: string, body: object | Buffer): void {
     if (this.stream?.writable) this.stream.write(framed(this.encode(type, body)));

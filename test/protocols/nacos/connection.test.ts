@@ -18,6 +18,15 @@ describe('a Nacos connection', () => {
     expect(await client.request('HealthCheckRequest')).toEqual({ type: 'HealthCheckResponse', body: success });
   });
 
+  it("gets its stream's headers before any push, or Rust's client would miss the end of the stream", async () => {
+    limit('nacosSilenceMs', 3_600_000);
+    const client = new NacosClient((await startMember()).address);
+    client.setUp({});
+    await client.accepted();
+    expect((await client.request('HealthCheckRequest')).body).toEqual(success);
+    expect(client.pushes).toEqual([]);
+  });
+
   it('is closed after a health check without a setup, whose error Go and Python ignore', async () => {
     const client = new NacosClient((await startMember()).address);
     expect(await client.request('HealthCheckRequest')).toMatchObject({

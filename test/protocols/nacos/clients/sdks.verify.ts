@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { inspect } from 'node:util';
-import { beforeAll, describe, type ExpectStatic, expect, inject, it } from 'vitest';
+import { beforeAll, describe, type ExpectStatic, expect, inject, it, onTestFinished } from 'vitest';
 import { present } from '../../../../src/base/assert.js';
 import { limits } from '../../../../src/base/limits.js';
 import { stop } from '../../../compat/processes.js';
@@ -272,6 +272,27 @@ inEachMode('SDKs', { grants }, (deployment, auth) => {
     }
   });
 
+  /** Starts a program that registers and keeps sending requests, but subscribes to nothing and so gets no pushes. */
+  async function startBusyProvider(sdk: Sdk) {
+    const driver = start(sdk);
+    const service = `${sdk.name}-busy`;
+    expect(await driver.call('register', service, { port: 1 })).toBe(true);
+    const provider = { name: sdk.name, service, servedAt: 0 };
+    let isBusy = true;
+    onTestFinished(async () => {
+      isBusy = false;
+      await stop(driver.child, 'SIGKILL');
+    });
+    void (async () => {
+      for (; isBusy; await delay(500)) {
+        const sentAt = performance.now();
+        const services = await driver.call('services', '').catch(() => []);
+        if (Array.isArray(services) && services.includes(service)) provider.servedAt = sentAt;
+      }
+    })();
+    return provider;
+  }
+
   it('killing each member in turn removes no instance from any list, and loses no configuration change', async () => {
     const moving = sdks.filter(({ neverFailsOver }) => !neverFailsOver);
     const stuck = sdks.filter(({ neverFailsOver }) => neverFailsOver);
@@ -283,6 +304,9 @@ inEachMode('SDKs', { grants }, (deployment, auth) => {
     await expect.poll(() => nativePorts('shared')).toEqual(ports);
     await expect.poll(() => everyone(sharedService)).toEqual(everyone(() => ports));
 
+    const providers = await Promise.all(
+      moving.filter(({ features }) => features.includes('grpc')).map(startBusyProvider),
+    );
     const view = registry().view('default', 'shared', { subscriber: false });
     await view.ready();
     const nativeLists: number[][] = [];
@@ -297,7 +321,11 @@ inEachMode('SDKs', { grants }, (deployment, auth) => {
     const before = new Map([...drivers].map(([name, driver]) => [name, driver.pushed('shared').length - 1]));
 
     await deployment().killEachMember(async (member) => {
+      const killedAt = performance.now();
       await config().put('default/shared', `without ${member}`);
+      await expect
+        .poll(() => providers.filter(({ servedAt }) => servedAt < killedAt).map(({ name }) => name))
+        .toEqual([]);
       // On a new connection, Rust's SDK listens again only with its periodic check, once a minute.
       await expect
         .poll(() => everyone(sharedDocument), { timeout: 90_000 })
@@ -314,6 +342,7 @@ inEachMode('SDKs', { grants }, (deployment, auth) => {
         expect(healthyPorts(hosts), name).toEqual(ports);
     for (const { name, features } of moving)
       if (features.includes('batch')) expect(await nativePorts(`${name}-batch`), name).toEqual([3, 4]);
+    for (const { service } of providers) expect(await nativePorts(service), service).toEqual([1]);
 
     // The subscriptions have moved too.
     const extra = { namespace: 'default', service: 'shared', id: 'native', address: '127.0.0.1', port: 2_000 };
