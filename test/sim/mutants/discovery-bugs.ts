@@ -219,8 +219,11 @@ export const discoveryBugs: readonly Mutant[] = [
         replace: '',
       },
     ],
-    seeds: 180,
-    expect: ['healths'],
+    seeds: 0,
+    unit: {
+      test: 'test/core/machine/registry/self-preservation.test.ts',
+      because: 'it survived 180 seeds',
+    },
   },
   {
     name: 'checksum-of-names-alone',
