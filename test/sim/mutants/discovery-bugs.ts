@@ -334,8 +334,8 @@ export const discoveryBugs: readonly Mutant[] = [
         replace: 'return loss !== undefined && now - loss.since < 0;',
       },
     ],
-    seeds: 300,
-    expect: ['drains'],
+    seeds: 0,
+    unit: { test: 'test/replica/drains.test.ts', because: 'it survived 300 seeds' },
   },
   {
     name: 'subscribers-of-removed-member-forgotten',
@@ -348,7 +348,7 @@ export const discoveryBugs: readonly Mutant[] = [
         replace: '    return present;\n',
       },
     ],
-    seeds: 300,
-    expect: ['drains'],
+    seeds: 0,
+    unit: { test: 'test/replica/drains.test.ts', because: 'it survived 300 seeds' },
   },
 ];
