@@ -12,9 +12,11 @@ export const at = (revision: number): Revision => revision as Revision;
 export const keyNamed = (key: string): Key => key as Key;
 
 export function version(key: string, revision: number, sub = 0, deleted = false): KeyVersion {
+  const text = deleted ? '' : `${key}@${revision}`;
   return {
     key: keyNamed(key),
-    value: Buffer.from(deleted ? '' : `${key}@${revision}`),
+    // Not from Node's buffer pool: the hub counts a pool's slab in full, so sizes would depend on earlier allocations.
+    value: Buffer.alloc(Buffer.byteLength(text), text),
     createRevision: at(revision),
     modRevision: at(revision),
     sub,
