@@ -41,9 +41,12 @@ it('resumes a watch and completes a logout after the leader and then the quorum 
   expect(await events.next('end')).toMatchObject({ reason: 'INVALID_TOKEN' });
 
   const put = async (value: number) => expect(await quorate(`kv put a ${value}`).ended).toBe(0);
+  const auditLog = () => at(survivor, kept).call('GET /audit', { logins: true });
   const watch = quorate('kv watch a', [cluster.member(leader).client]);
   await put(1);
   await until('the watch has started', () => watch.terminal.output.includes('v1'));
+  // A kill may lose a member's newest audit entries. Reading the log makes every member write them to its file.
+  await until('every member has written its audit log', async () => (await auditLog()).silent.length === 0);
   await put(2);
   await cluster.kill(leader);
   await put(3);
@@ -63,7 +66,10 @@ it('resumes a watch and completes a logout after the leader and then the quorum 
     await until(`${name} has the logout`, async () => (await userAt(name, pending).catch(String)) === undefined);
     expect([await userAt(name, first), await userAt(name, kept)]).toEqual([undefined, 'root']);
   }
-  const { entries } = await at(survivor, kept).call('GET /audit', { logins: true });
+  const { entries } = await until('every member serves its audit log', async () => {
+    const page = await auditLog();
+    return page.silent.length === 0 && page;
+  });
   expect(entries).toEqual(
     expect.arrayContaining([
       expect.objectContaining({ user: 'root', action: 'logout', outcome: 'unknown' }),
