@@ -7,9 +7,14 @@ import type { Raw } from '../raw.js';
 const leaseSlackS = 600;
 
 /** Compares all data of a member with a dump, part by part. */
-export async function expectDump(checks: Checks, what: string, expected: Partial<Dump>, raw: Raw): Promise<void> {
+export async function expectDump(
+  checks: Checks,
+  what: string,
+  expected: Partial<Dump>,
+  raw: Raw,
+): Promise<Dump | undefined> {
   const actual = await checks.check(`${what}: can be read`, () => dump(raw));
-  if (!actual) return;
+  if (!actual) return undefined;
   const { leases = {}, ...parts } = expected;
   const found: Readonly<Record<string, unknown>> = { ...actual };
   for (const [part, before] of Object.entries(parts))
@@ -31,4 +36,5 @@ export async function expectDump(checks: Checks, what: string, expected: Partial
       );
     }
   });
+  return actual;
 }

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expectEqual } from '../checks.js';
 import { differenceOf } from '../difference.js';
-import { type Dump, dump } from '../dump.js';
+import type { Dump } from '../dump.js';
 import type { Play } from '../group.js';
 import { MixedCluster, membersOnFreePorts } from '../mixed-cluster.js';
 import { run } from '../processes.js';
@@ -36,11 +36,11 @@ export async function snapshotFile(play: Play, file: string, expected: Dump): Pr
   });
   if (restored) {
     const { members, revision, compacted, old, history, ...current } = expected;
-    await expectDump(checks, `${file} file`, current, cluster.raw('n1'));
-    await checks.check(`${file} file: the restore skips ahead and compacts the backup's revisions`, async () => {
-      const now = await dump(cluster.raw('n1'));
-      expectEqual(now.compacted > revision, true, `whether revision ${revision} is below ${now.compacted}`);
-    });
+    const now = await expectDump(checks, `${file} file`, current, cluster.raw('n1'));
+    if (now)
+      await checks.check(`${file} file: the restore skips ahead and compacts the backup's revisions`, () =>
+        expectEqual(now.compacted > revision, true, `whether revision ${revision} is below ${now.compacted}`),
+      );
   }
   await cluster.down();
 }
