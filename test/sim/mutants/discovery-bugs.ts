@@ -218,12 +218,15 @@ export const discoveryBugs: readonly Mutant[] = [
         find: "if (healthOf(held) === 'FAILING') return objectBytes(held);",
         replace: '',
       },
+      // Most simulated instances fail without having passed, and this rule would keep those FAILING.
+      {
+        file: 'src/core/machine/registry/instance-json.ts',
+        find: "hasPassed(held) ? 'SUSPECT'",
+        replace: "healthOf(held) !== 'UNCHECKED' ? 'SUSPECT'",
+      },
     ],
-    seeds: 0,
-    unit: {
-      test: 'test/core/machine/registry/self-preservation.test.ts',
-      because: 'it survived 180 seeds',
-    },
+    seeds: 180,
+    expect: ['healths'],
   },
   {
     name: 'checksum-of-names-alone',
