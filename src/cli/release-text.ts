@@ -1,7 +1,7 @@
 /** Formats canary releases for output. */
 import { byline } from '../base/documents/provenance.js';
 import type { Release, ReleaseStep } from '../client/index.js';
-import { escapeControls } from './table.js';
+import { counted, escapeControls } from './table.js';
 
 /** Formats a duration, such as "41 s" or "5 min". */
 export function formatSpan(ms: number): string {
@@ -15,6 +15,13 @@ export function formatStepSize({ count, percent, bake }: ReleaseStep): string {
   return percent ? `${percent}%` : `${count ?? 'all matching consumers'}`;
 }
 
+/** Describes whom a step reaches, such as "to 25%" or "to 1 consumer". */
+export function formatStepTarget(step: ReleaseStep): string {
+  const { count, by, bake } = step;
+  if (bake) return `baking on ${formatStepSize(step)}`;
+  return `to ${count ? counted(count, by ? 'consumer group' : 'consumer') : formatStepSize(step)}`;
+}
+
 /** Describes the state of a release and the reason for it. */
 export function releaseText(release: Release): string {
   const { state, step, steps, judgement } = release;
@@ -22,7 +29,7 @@ export function releaseText(release: Release): string {
   const by = movedBy && ` by ${movedBy}`;
   const reason = release.why && `: ${release.why}`;
   const current = steps[step - 1] ?? {};
-  const at = `step ${step} of ${steps.length}, ${current.bake ? 'baking on' : 'to'} ${formatStepSize(current)}`;
+  const at = `step ${step} of ${steps.length}, ${formatStepTarget(current)}`;
   if (state === 'FOR_ALL') return release.byGuard && judgement?.unverified ? 'promoted, unverified' : 'promoted';
   if (state === 'TAKEN_BACK')
     return `${release.byGuard ? 'rolled back' : 'aborted'}${by} after ${formatSpan(release.movedAtMs - release.beganAtMs)}${reason}`;
@@ -31,7 +38,7 @@ export function releaseText(release: Release): string {
   const elapsed = `for ${formatSpan(judgement.goodMs)} of ${formatSpan(current.forMs ?? 0)}`;
   if (judgement.unverified) return `${at}, running ${elapsed}, ${judgement.why}`;
   if (judgement.verdict === 'GOOD') return `${at}, healthy ${elapsed}`;
-  return `${at}, ${judgement.verdict.toLowerCase()}: ${judgement.why}`;
+  return `${at}, ${judgement.verdict === 'BAD' ? 'unhealthy' : 'inconclusive'}: ${judgement.why}`;
 }
 
 export function releaseLine(release: Release): string {

@@ -163,7 +163,7 @@ it('counts processes that share a name, and warns before it starts', async () =>
   await first?.client.config.view({ namespace: 'prod' }).ready();
   const warning = 'warning: 3 processes share the consumer name web';
   const preview = await quorate('config', 'release', name, '0', '--to', '1', '--dry-run');
-  expect(preview.output).toContain('step 1, to 1: 3 of 3 processes\n  web (3 processes)\n');
+  expect(preview.output).toContain('step 1, to 1 consumer: 3 of 3 processes\n  web (3 processes)\n');
   expect(preview.output).toContain(warning);
   const { output } = await quorate('config', 'release', name, '0', '--to', '1');
   expect(output).toContain('goes to 3 of 3 now');

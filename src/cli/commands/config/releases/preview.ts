@@ -1,6 +1,6 @@
 /** The output of `config release --dry-run`, and the warnings that precede a release. */
 import type { PreviewedConsumer, ReleasePreview, StepPreview } from '../../../../client/index.js';
-import { formatStepSize } from '../../../release-text.js';
+import { formatStepTarget } from '../../../release-text.js';
 import { counted, escapeControls } from '../../../table.js';
 
 const maxWarnings = 5;
@@ -15,7 +15,7 @@ function stepLines({ step, chosen, of, consumers, unlisted }: StepPreview, index
   const names = consumers.map(({ name, processes }) => name + (processes > 1 ? ` (${processes} processes)` : ''));
   if (unlisted > 0) names.push(`${unlisted} not listed`);
   return [
-    `step ${index + 1}, ${step.bake ? 'baking on' : 'to'} ${formatStepSize(step)}: ${chosen} of ${of} ${of === 1 ? 'process' : 'processes'}`,
+    `step ${index + 1}, ${formatStepTarget(step)}: ${chosen} of ${of} ${of === 1 ? 'process' : 'processes'}`,
     ...(names.length > 0 ? names : ['no additional consumers']).map((name) => `  ${escapeControls(name)}`),
   ];
 }
