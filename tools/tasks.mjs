@@ -20,7 +20,7 @@ const tasks = {
       ts('tools/verify/main.ts'),
     ],
     mutants: [
-      'The simulator detects every mutant (1 h)',
+      'The simulator or a unit test detects every mutant (1 to 2 h)',
       { background: true },
       [...ts('test/sim/main.ts'), '--mutants'],
     ],

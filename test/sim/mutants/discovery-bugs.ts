@@ -338,7 +338,10 @@ export const discoveryBugs: readonly Mutant[] = [
       },
     ],
     seeds: 0,
-    unit: { test: 'test/replica/drains.test.ts', because: 'it survived 300 seeds' },
+    unit: {
+      test: 'test/replica/drains.test.ts',
+      because: 'a drain must finish between the restart and the return of a subscriber, which too few seeds reach',
+    },
   },
   {
     name: 'subscribers-of-removed-member-forgotten',
@@ -352,6 +355,9 @@ export const discoveryBugs: readonly Mutant[] = [
       },
     ],
     seeds: 0,
-    unit: { test: 'test/replica/drains.test.ts', because: 'it survived 300 seeds' },
+    unit: {
+      test: 'test/replica/drains.test.ts',
+      because: 'a drain must finish between the removal and the return of a subscriber, which too few seeds reach',
+    },
   },
 ];
