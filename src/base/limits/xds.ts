@@ -4,6 +4,8 @@ import { MiB } from './units.js';
 export const xdsLimits = {
   /** A member closes its xDS port if a read barrier takes this long. Must be well below `memberUnreachableMs`. */
   xdsCutOffMs: 4_000,
+  /** The time that a drain gives a client to start using a list that it has acknowledged. */
+  xdsSwitchMs: 250,
   /** Maximum size of an xDS request, streams per connection, and resource names of one type per stream. */
   xdsRequestBytes: 1 * MiB,
   xdsStreamsPerConnection: 1_000,

@@ -1,5 +1,6 @@
 /** One stream's interest in one target. It appears as a subscriber of the service, and drains wait for it. */
 import { randomBytes } from 'node:crypto';
+import { limits } from '../../base/limits.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import type { WatchPosition } from '../../replica/watch/subscriptions.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
@@ -38,6 +39,8 @@ export class TargetWatch implements WatchPosition, ServiceListener {
   private inFlight: number | undefined;
   private acknowledged = 0;
   private confirmed = 0;
+  /** The accepted lists that are not confirmed yet, oldest first, and when the client should have switched to each. */
+  private unconfirmed: { readonly revision: number; readonly dueMs: number }[] = [];
   private rejection: string | undefined;
 
   constructor(
@@ -70,12 +73,13 @@ export class TargetWatch implements WatchPosition, ServiceListener {
   }
 
   /**
-   * An ACK means that the client has accepted a list, and grpc-java still starts calls with the old one afterwards. It
-   * has switched by the time it acknowledges the next response.
+   * An ACK means only that the client has accepted a list. gRPC switches to it on other threads, and starts calls with
+   * the old one until then. So the client gets some time, and another ACK must then show that it is still running.
    */
   confirm(revision: number): boolean {
     if (this.confirmed >= revision) return true;
-    this.host.requestConfirmation();
+    const list = this.unconfirmed.find((each) => each.revision >= revision);
+    if (list && list.dueMs <= performance.now()) this.host.requestConfirmation();
     return false;
   }
 
@@ -96,6 +100,7 @@ export class TargetWatch implements WatchPosition, ServiceListener {
     this.inFlight = undefined;
     this.checked = -1;
     this.acknowledged = this.confirmed = 0;
+    this.unconfirmed = [];
   }
 
   /** Records that the stream has compared these endpoints with the client's, and sent them if they differed. */
@@ -106,8 +111,11 @@ export class TargetWatch implements WatchPosition, ServiceListener {
 
   /** Called for the ACK of any endpoints response on the stream. */
   onAck(): void {
-    this.confirmed = this.acknowledged;
+    const now = performance.now();
+    this.confirmed = this.unconfirmed.findLast(({ dueMs }) => dueMs <= now)?.revision ?? this.confirmed;
+    this.unconfirmed = this.unconfirmed.filter(({ dueMs }) => dueMs > now);
     if (this.inFlight === undefined) return;
+    this.unconfirmed.push({ revision: this.inFlight, dueMs: now + limits.xdsSwitchMs });
     this.acknowledged = this.inFlight;
     this.inFlight = this.rejection = undefined;
     this.host.call.replica.subscribers.acknowledge(this.subscriber, this.acknowledged);

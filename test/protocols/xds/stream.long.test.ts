@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { status } from '@grpc/grpc-js';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { limits } from '../../../src/base/limits.js';
 import { typeUrls } from '../../../src/protocols/xds/resources.js';
 import { Listener } from '../../../src/wire/proto/gen/xds.js';
 import { frame } from '../../fuzz/wire/grpc.js';
@@ -100,6 +101,33 @@ describe('a drain', () => {
     expect(await subscribers()).toMatchObject([{ name: expect.stringMatching(/^xds:shop-7:/), current: true }]);
     expect(await native.registry.drain(first, { waitMs: 30 })).toMatchObject({ subscribers: 1, acknowledged: 0 });
     client.answer(second);
+    expect(await draining).toMatchObject({ subscribers: 1, acknowledged: 1 });
+  });
+
+  it('gives a client time to switch, even if it acknowledges another list first', async () => {
+    const { client, native, add } = await subscribed();
+    const draining = native.registry.drain(first);
+    const list = await client.next();
+    const ackedAtMs = performance.now();
+    client.answer(list);
+    add(3);
+    await client.accept();
+    // On a slow host, the last ACK may have been late enough, and no further response arrives.
+    client.accept().catch(() => {});
+    expect(await draining).toMatchObject({ subscribers: 1, acknowledged: 1 });
+    expect(performance.now() - ackedAtMs).toBeGreaterThanOrEqual(limits.xdsSwitchMs);
+  });
+
+  it('finishes while the list keeps changing', async () => {
+    const { client, native, add } = await subscribed();
+    let isDraining = true;
+    const draining = native.registry.drain(first).finally(() => {
+      isDraining = false;
+    });
+    for (let port = 1; isDraining; port++) {
+      add(3, { port });
+      await client.accept();
+    }
     expect(await draining).toMatchObject({ subscribers: 1, acknowledged: 1 });
   });
 
