@@ -1,12 +1,16 @@
 export type Command = readonly string[];
 
-/** How `npm run verify -- all` runs a task. */
+/** How `npm run verify -- all` and `soak` run a task. */
 export interface Settings {
   /** Names of prerequisites in verify/prerequisites.ts. */
   readonly needs?: readonly string[];
   readonly options?: readonly string[];
-  /** The task is CPU-bound and has no deadlines, so it runs at the lowest priority beside the others. */
-  readonly background?: boolean;
+  /** Defaults to `all`. */
+  readonly tier?: 'all' | 'soak';
+  /** Files and directories that the task depends on, if its code does not name them (see verify/inputs.ts). */
+  readonly reads?: readonly string[];
+  /** The task runs other tasks. It takes the lock itself, and builds in its own worktree. */
+  readonly isRunner?: boolean;
 }
 
 export interface Task extends Settings {

@@ -8,6 +8,9 @@ const ts = (file) => ['node', '--import', 'tsx', file];
 const vitest = (config) => ['node', 'node_modules/vitest/vitest.mjs', 'run', '--config', config];
 const withoutNetwork = (command) => ['unshare', '--net', ...command];
 const deploymentImages = [['npm', 'run', 'archive', '--silent'], ts('test/deploy/prepare.ts')];
+const adapters = (...protocols) => protocols.map((protocol) => `src/protocols/${protocol}`);
+/** For the tasks with a protocol's own clients. */
+const suiteOf = (protocol, ...others) => [`test/protocols/${protocol}`, ...adapters(protocol, ...others)];
 const languageExample = (name, needs) => [
   `A service that registers, discovers its peers and rejects a bad canary; --secure adds TLS and authentication (needs ${needs})`,
   [...ts('test/clients/main.ts'), name],
@@ -16,44 +19,68 @@ const languageExample = (name, needs) => [
 const tasks = {
   verify: {
     all: [
-      'Installs the prerequisites, runs the tasks below that have not yet passed, and prints one table (hours; needs root, Debian and micromamba)',
-      ts('tools/verify/main.ts'),
+      'Runs the tasks below, except those of soak, on HEAD in a worktree, and prints one table; --affected RANGE selects tasks (90 min; needs root, Debian and micromamba)',
+      { isRunner: true },
+      [...ts('tools/verify/main.ts'), 'all'],
+    ],
+    soak: [
+      'The same for mutants, planted, fuzz and etcd-fuzz (2 h)',
+      { isRunner: true },
+      [...ts('tools/verify/main.ts'), 'soak'],
     ],
     mutants: [
-      'The simulator or a unit test detects every mutant (1 to 2 h)',
-      { background: true },
+      'The simulator or a unit test detects every mutant (1 h)',
+      { tier: 'soak', reads: ['src', 'test'] },
       [...ts('test/sim/main.ts'), '--mutants'],
     ],
-    planted: ['The chaos tests detect every planted bug (6 min)', [...ts('test/chaos/main.ts'), '--planted']],
+    planted: [
+      'The chaos tests detect every planted bug (6 min)',
+      { tier: 'soak', reads: adapters('consul', 'etcd', 'eureka', 'zookeeper') },
+      [...ts('test/chaos/main.ts'), '--planted'],
+    ],
+    fuzz: [
+      'Fuzzes real members from a fresh seed (15 min)',
+      { tier: 'soak', reads: ['src/protocols'] },
+      [...ts('test/fuzz/main.ts'), '--minutes', '15'],
+    ],
     compat: [
       'Compatibility with every release (5 min; needs a full clone)',
-      { needs: ['full-clone'] },
+      { needs: ['full-clone'], reads: ['src/protocols', 'clients'] },
       ts('test/compat/main.ts'),
     ],
     install: [
       "Both npm packages and the archive, installed in every supported way, and Go and Java code from the .proto files (10 min; needs a registry, Go, Java, Maven and Debian's protobuf-compiler and libarchive-tools)",
-      { needs: ['go', 'java', 'protoc', 'bsdtar'] },
+      { needs: ['go', 'java', 'protoc', 'bsdtar'], reads: ['src/console', 'clients', 'demo', 'deploy', ...adapters('etcd')] },
       vitest('test/install/vitest.config.ts'),
     ],
     deploy: [
       'docs/operations/deploy.md on hosts in network namespaces; parts: systemd, slow-links, container, compose, kubernetes (15 min; needs root)',
-      { needs: ['root', 'iproute2', 'podman', 'compose', 'kubernetes'] },
+      {
+        needs: ['root', 'iproute2', 'podman', 'compose', 'kubernetes'],
+        reads: ['src/console', 'deploy', ...adapters('dns', 'etcd', 'nacos', 'xds')],
+      },
       ...deploymentImages,
       withoutNetwork(vitest('test/deploy/vitest.config.ts')),
     ],
     manifests: [
       'The Helm chart and the sidecar on a real control plane, and the alert rules; parts: chart, rollout, pods, alerts; --update regenerates deploy/kubernetes (10 min; needs root, helm, promtool and Kubernetes)',
-      { needs: ['root', 'iproute2', 'kubernetes', 'helm', 'promtool'] },
+      {
+        needs: ['root', 'iproute2', 'kubernetes', 'helm', 'promtool'],
+        reads: ['deploy', 'src/cli/kubernetes', ...adapters('consul', 'dns', 'etcd', 'nacos', 'xds')],
+      },
       withoutNetwork(vitest('test/deploy/manifests/vitest.config.ts')),
     ],
     identity: [
       'Logins with real issuers, through a killed leader; parts: kubernetes, keycloak (5 min; needs root, Kubernetes, Keycloak and Chromium)',
-      { needs: ['root', 'iproute2', 'kubernetes', 'java', 'keycloak', 'chromium'] },
+      { needs: ['root', 'iproute2', 'kubernetes', 'java', 'keycloak', 'chromium'], reads: ['src/console'] },
       withoutNetwork(vitest('test/identity/vitest.config.ts')),
     ],
     'kubernetes-sync': [
       '`quorate kubernetes sync` on a real control plane with kube-proxy and CoreDNS; parts: objects, traffic (6 min; needs root, helm, Kubernetes, CoreDNS and nftables)',
-      { needs: ['root', 'iproute2', 'nftables', 'kubernetes', 'helm', 'coredns'] },
+      {
+        needs: ['root', 'iproute2', 'nftables', 'kubernetes', 'helm', 'coredns'],
+        reads: ['deploy/helm', 'src/cli/kubernetes', ...adapters('consul', 'dns', 'eureka', 'nacos')],
+      },
       withoutNetwork(vitest('test/kubernetes/vitest.config.ts')),
     ],
     offsite: [
@@ -68,17 +95,17 @@ const tasks = {
     ],
     console: [
       'Screenshots and accessibility checks of every view; --to DIR, --only NAMES, --readme (3 min; needs Chromium)',
-      { needs: ['chromium'] },
+      { needs: ['chromium'], reads: ['src/console', 'test/console'] },
       ts('test/console/pictures/main.ts'),
     ],
     disk: [
       'A member on a small file system that writes or another program fill up (2 min; needs root)',
-      { needs: ['root'] },
+      { needs: ['root'], reads: adapters('consul', 'etcd', 'eureka', 'zookeeper') },
       ['unshare', '--mount', ...vitest('test/disk/vitest.config.ts')],
     ],
     dns: [
       'HAProxy, nginx and BIND find instances by DNS (1 min)',
-      { needs: ['dns-programs'] },
+      { needs: ['dns-programs'], reads: suiteOf('dns') },
       vitest('test/protocols/dns/programs/vitest.config.ts'),
     ],
     files: [
@@ -88,23 +115,26 @@ const tasks = {
     ],
     drills: [
       'Failed requests of every kind of consumer, including Envoy and Spring, during deployments and crashes, clients after a restore, and the release and discovery drills with the Python, Go and Java libraries; parts: discovery, libraries, restore (20 min; needs Linux, Envoy, Prometheus, Python, Go, Java 17, Maven and a full clone)',
-      { needs: ['go', 'java', 'python', 'envoy', 'promtool', 'full-clone'] },
+      { needs: ['go', 'java', 'python', 'envoy', 'promtool', 'full-clone'], reads: ['src/protocols', 'clients'] },
       vitest('test/drills/vitest.config.ts'),
     ],
     envoy: [
       "Requests through a real Envoy, and every xDS resource against Envoy's API definitions (2 min; needs Go and Envoy)",
-      { needs: ['go', 'python', 'envoy'] },
+      { needs: ['go', 'python', 'envoy'], reads: suiteOf('xds') },
       ts('test/protocols/xds/envoy/main.ts'),
       vitest('test/protocols/xds/envoy/vitest.config.ts'),
     ],
     xds: [
       'Load balancing, drains and failover with unmodified gRPC xDS clients, without and with authentication and TLS; parts: go, java, python, node; -t PATTERN selects tests (10 min; needs Linux, Go 1.26, Java 17, Maven and Python 3.10)',
-      { needs: ['iproute2', 'go', 'java', 'python'] },
+      {
+        needs: ['iproute2', 'go', 'java', 'python'],
+        reads: [...suiteOf('xds'), 'docs/guides/go.md', 'docs/guides/java.md', 'docs/guides/python.md'],
+      },
       ts('test/protocols/xds/clients/main.ts'),
     ],
     languages: [
       'Linters and the conformance scenario for the Python, Go and Java libraries, without and with TLS and authentication; parts: python, go, java (10 min; needs Python 3.10, Go 1.26, Java 17 and Maven)',
-      { needs: ['go', 'java', 'python'] },
+      { needs: ['go', 'java', 'python'], reads: ['clients'] },
       [...ts('test/clients/main.ts'), '--lint', '--both'],
     ],
     spring: [
@@ -114,68 +144,71 @@ const tasks = {
     ],
     consul: [
       "Consul's clients, and programs written for it; test/protocols/consul/tools/install.mjs installs those (5 min)",
-      { needs: ['go', 'java', 'python', 'python-consul', 'postgresql', 'consul', 'consul-tools'] },
+      {
+        needs: ['go', 'java', 'python', 'python-consul', 'postgresql', 'consul', 'consul-tools'],
+        reads: suiteOf('consul'),
+      },
       ts('test/protocols/consul/clients/main.ts'),
       vitest('test/protocols/consul/tools/vitest.config.ts'),
     ],
     'consul-compare': [
       'The same requests to Quorate and to a real Consul, which test/protocols/consul/judge/build.mjs builds with Go; two hosts need root',
-      { needs: ['root', 'iproute2', 'go', 'consul'] },
+      { needs: ['root', 'iproute2', 'go', 'consul'], reads: suiteOf('consul') },
       ts('test/protocols/consul/compare/main.ts'),
     ],
     agent: [
       "`quorate agent` beside Consul's client agents on two hosts, with a killed host and a killed server (2 min; needs root and Consul)",
-      { needs: ['root', 'iproute2', 'go', 'consul'] },
+      { needs: ['root', 'iproute2', 'go', 'consul'], reads: suiteOf('consul', 'dns') },
       ts('test/protocols/consul/compare/agents/main.ts'),
     ],
     'etcd-compare': [
       'The same etcdctl commands on Quorate and on etcd 3.7.4 (2 min; needs Go)',
-      { needs: ['go', 'etcd'] },
+      { needs: ['go', 'etcd'], reads: suiteOf('etcd') },
       ts('test/protocols/etcd/commands/main.ts'),
     ],
     'etcd-fuzz': [
       'The same with 100,000 random requests (15 min; needs Go)',
-      { needs: ['go', 'etcd'] },
+      { needs: ['go', 'etcd'], tier: 'soak', reads: suiteOf('etcd') },
       ts('test/protocols/etcd/fuzz/main.ts'),
     ],
     'etcd-auth': [
       'The same with users and permissions (needs Go)',
-      { needs: ['go', 'etcd'] },
+      { needs: ['go', 'etcd'], reads: suiteOf('etcd') },
       ts('test/protocols/etcd/auth/main.ts'),
     ],
     'etcd-record': [
       "Records etcd's responses for npm test, after the requests or etcd's version change; --check only compares (1 min; needs Go)",
-      { needs: ['go', 'etcd', 'debian-etcd'], options: ['--check'] },
+      { needs: ['go', 'etcd', 'debian-etcd'], options: ['--check'], reads: suiteOf('etcd') },
       ts('test/protocols/etcd/record.ts'),
     ],
     kubernetes: [
       'A Kubernetes API server while the leader is killed; --etcd runs it on etcd (1 min)',
-      { needs: ['kubernetes'] },
+      { needs: ['kubernetes'], reads: [...suiteOf('etcd'), 'examples/kubernetes'] },
       ts('test/protocols/etcd/applications/kubernetes.ts'),
     ],
     patroni: [
       'The same for Patroni (1 min)',
-      { needs: ['postgresql', 'python', 'patroni'] },
+      { needs: ['postgresql', 'python', 'patroni'], reads: [...suiteOf('etcd'), 'examples/patroni'] },
       ts('test/protocols/etcd/applications/patroni.ts'),
     ],
     eureka: [
       "Netflix's and Spring Cloud's clients, and a real Eureka (3 min; needs Java 17 and Maven)",
-      { needs: ['java'] },
+      { needs: ['java'], reads: suiteOf('eureka') },
       vitest('test/protocols/eureka/vitest.config.ts'),
     ],
     apollo: [
       "Apollo's Java, Go and Rust clients through an import, a canary release, killed members and a restore (3 min; needs Java 17, Maven, Go 1.24 and Rust)",
-      { needs: ['go', 'java', 'rust'] },
+      { needs: ['go', 'java', 'rust'], reads: suiteOf('apollo') },
       vitest('test/protocols/apollo/vitest.config.ts'),
     ],
     nacos: [
       "Nacos' SDKs and frameworks, with authentication off and on; parts: java32, java25, java20, java14, go, python, rust08, rust05, node, spring, dubbo, tls; --auth off|on (10 min; needs Java 17, Maven, Go 1.24, Python 3.10 and Rust)",
-      { needs: ['go', 'java', 'python', 'rust'] },
+      { needs: ['go', 'java', 'python', 'rust'], reads: suiteOf('nacos', 'consul', 'eureka') },
       ts('test/protocols/nacos/clients/main.ts'),
     ],
     zookeeper: [
       "kazoo, zkCli, Curator, Kafka, Spring Cloud, Dubbo, and a real ZooKeeper (7 min; needs Maven and Debian's zookeeper and python3-{kazoo,pure-sasl,pytest,mock,objgraph,gevent})",
-      { needs: ['java', 'zookeeper'] },
+      { needs: ['java', 'zookeeper'], reads: suiteOf('zookeeper', 'apollo', 'consul', 'etcd', 'nacos') },
       vitest('test/protocols/zookeeper/vitest.config.ts'),
     ],
   },

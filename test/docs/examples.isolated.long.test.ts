@@ -15,6 +15,7 @@ import { routeNames } from '../../src/wire/http/routes.js';
 import { FakeTerminal } from '../cli/fake-terminal.js';
 import { helpExamples } from '../cli/help-examples.js';
 import { TestCluster } from '../support/cluster.js';
+import { allPages } from './manual.js';
 import { Page } from './page.js';
 import { callsIn } from './shell.js';
 import { UserProject } from './user-project.js';
@@ -158,7 +159,7 @@ it('the CLI accepts every example in its help', async () => {
     expect(await parseOnly(line), line.join(' ')).toEqual([0]);
 });
 
-it.each(Page.all())('the CLI accepts every command line in $file', async (page) => {
+it.each(allPages())('the CLI accepts every command line in $file', async (page) => {
   const code = [...page.blocks('sh'), ...page.blocks('console')].join('\n');
   for (const [name, ...line] of await callsIn(code))
     if (name === 'quorate') expect(await parseOnly(line), line.join(' ')).toEqual([0]);

@@ -1,5 +1,5 @@
 /** Extracts code blocks from documentation pages. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -26,14 +26,6 @@ export class Page {
         .replace(/[^\p{L}\p{N}\- _]/gu, '')
         .replaceAll(' ', '-'),
     );
-  }
-
-  /** README.md and all pages of docs/. */
-  static all(): Page[] {
-    const names = readdirSync(path.join(root, 'docs'), { recursive: true, encoding: 'utf8' }).filter((name) =>
-      name.endsWith('.md'),
-    );
-    return ['README.md', ...names.map((name) => `docs/${name}`)].map((file) => new Page(file));
   }
 
   /** Returns the code blocks in a language, optionally only those between `heading` and the next heading. */

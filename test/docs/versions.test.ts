@@ -1,5 +1,6 @@
 /** The manual describes today's product. Only the upgrade page and the changelog speak of earlier versions. */
 import { expect, it } from 'vitest';
+import { allPages } from './manual.js';
 import { Page } from './page.js';
 
 const changelog = new Page('CHANGELOG.md');
@@ -11,7 +12,7 @@ const version = new RegExp(`(?<![\\w.])(?:${versions.join('|').replaceAll('.', '
 
 const exempt = /^docs\/(?:operations\/upgrade\.md|guides\/)/;
 
-it.each(Page.all().filter(({ file }) => !exempt.test(file)))('$file names no version of Quorate', ({ text }) => {
+it.each(allPages().filter(({ file }) => !exempt.test(file)))('$file names no version of Quorate', ({ text }) => {
   expect(text.split('\n').filter((line) => version.test(line))).toEqual([]);
 });
 

@@ -10,20 +10,17 @@ export interface Execution {
   readonly log: string;
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
-  /** Runs the command at the lowest priority. */
-  readonly background?: boolean;
 }
 
 const graceMs = 10_000;
 
 /** Returns the reason for a failure, or undefined if the command succeeded. */
 export async function execute(command: Command, execution: Execution): Promise<string | undefined> {
-  const { cwd, log, signal, timeoutMs, background } = execution;
+  const { cwd, log, signal, timeoutMs } = execution;
   if (signal.aborted) return 'interrupted';
-  const [program = '', ...args] = background ? ['nice', '-n', '19', ...command] : command;
+  const [program = '', ...args] = command;
   const output = openSync(log, 'a');
   writeSync(output, `$ ${command.join(' ')}\n`);
-  // Not detached: Linux can schedule each session as a group, and the priority would then have no effect.
   const child = spawn(program, args, { cwd, stdio: ['ignore', output, output] });
   closeSync(output);
 

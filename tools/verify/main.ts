@@ -1,45 +1,86 @@
-/** `npm run verify -- all`: runs the verify tasks and prints one table of their results. */
+/** `npm run verify -- all` and `soak`: runs a tier's tasks on HEAD, and prints one table of their results. */
 import path from 'node:path';
 import { Argument, Command } from 'commander';
-import { tasksOf } from '../tasks.mjs';
+import { takeLock } from '../lock.mjs';
+import { type Task, tasksOf } from '../tasks.mjs';
+import { Inputs } from './inputs.js';
 import { prerequisite } from './prerequisites.js';
+import { type Range, Repository } from './repository.js';
 import { Results } from './results.js';
-import { type Job, Runner } from './runner.js';
-import { sourceOf } from './source.js';
-import { tableOf } from './table.js';
+import { type Job, runJobs } from './runner.js';
+import { rowOf, tableOf } from './table.js';
 
-const checkout = path.join(import.meta.dirname, '../..');
-const jobs = tasksOf('verify')
-  .filter(({ name }) => name !== 'all')
-  .map(
-    ({ name, needs = [], options = [], background }): Job => ({
-      name,
-      command: [process.execPath, 'tools/run.mjs', 'verify', name, ...options],
-      needs: needs.map(prerequisite),
-      background,
-    }),
-  );
-const names = jobs.map(({ name }) => name);
+const [tier = 'all', ...words] = process.argv.slice(2);
+const tasks = tasksOf('verify').filter((task) => !task.isRunner && (task.tier ?? 'all') === tier);
 
-const program = new Command('npm run verify -- all')
-  .description('Runs the tasks that have not passed on this source code. Exits with 0 only if every task has passed.')
-  .addArgument(new Argument('[tasks...]', 'run only these tasks, even if they have passed').choices(names))
+const program: Command = new Command(`npm run verify -- ${tier}`)
+  .description(
+    'Checks out HEAD in a worktree, and runs the tasks that have not passed on it. Exits with 0 only if every task in the table has passed.',
+  )
+  .addArgument(
+    new Argument('[tasks...]', 'run only these tasks, even if they have passed').choices(tasks.map(({ name }) => name)),
+  )
+  .option('--affected <range>', 'only the tasks that these commits affect, such as main..HEAD or HEAD~3')
   .option('--results <directory>', 'the directory for results and logs', 'verify-results')
-  .option('--report', 'only print the table')
+  .option('--report', 'run nothing, and only print the table')
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
-  .parse();
-const options = program.opts<{ results: string; report?: true }>();
-const results = new Results(path.resolve(options.results));
+  .parse(words, { from: 'user' });
+const options = program.opts<{ affected?: string; results: string; report?: true }>();
 
-if (!options.report) {
+const repository = new Repository(path.join(import.meta.dirname, '../..'));
+const { commit, range } = pin();
+const records = { repository, inputs: new Inputs(repository), results: new Results(path.resolve(options.results)) };
+const named = [...new Set(program.args)].flatMap((wanted) => tasks.filter(({ name }) => name === wanted));
+const listed = range ? [...new Set([...affectedBy(range), ...named])] : tasks;
+const uncommitted = repository.hasUncommittedChanges;
+
+if (!options.report) await run();
+const rows = listed.map((task) => rowOf(task, commit, records));
+console.log(rows.length > 0 ? tableOf(rows, commit) : `${options.affected} affects no task.`);
+if (uncommitted) console.log('Uncommitted changes were not verified.');
+process.exitCode = rows.every(({ status }) => status === 'passed') ? 0 : 1;
+
+function pin(): { commit: string; range?: Range } {
+  try {
+    const commit = repository.resolve('HEAD');
+    return options.affected === undefined ? { commit } : { commit, range: repository.resolveRange(options.affected) };
+  } catch (error) {
+    program.error(`error: ${(error as Error).message}`);
+  }
+}
+
+function affectedBy(range: Range): Task[] {
+  return tasks.filter((task) => {
+    const change = records.inputs.changeAffecting(task, range);
+    if (change !== undefined) console.error(`${task.name} is affected by ${change}`);
+    return change !== undefined;
+  });
+}
+
+function due(): Task[] {
+  return named.length > 0 ? named : listed.filter((task) => rowOf(task, commit, records).status !== 'passed');
+}
+
+async function run(): Promise<void> {
+  if (due().length === 0) return;
+  await takeLock(`verify ${tier}`);
+  const started = performance.now();
   const interrupt = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interrupt.abort());
+  const { results } = records;
   const report = (line: string) => console.error(`${new Date().toTimeString().slice(0, 8)} ${line}`);
+  report(`verifying ${commit.slice(0, 8)}${uncommitted ? ', without the uncommitted changes' : ''}`);
   report(`the logs are in ${results.directory}`);
-  const runner = new Runner({ checkout, results, signal: interrupt.signal, report });
-  const named = [...new Set(program.args)].flatMap((wanted) => jobs.filter(({ name }) => name === wanted));
-  await (named.length > 0 ? runner.run(named) : runner.resume(jobs));
+  const timeoutMs = (tier === 'soak' ? 4 : 1) * 3_600_000;
+  // The previous holder of the lock may have run some of the tasks.
+  await runJobs(due().map(jobOf), { repository, commit, results, signal: interrupt.signal, report, timeoutMs });
+  report(`took ${((performance.now() - started) / 60_000).toFixed(1)} min`);
 }
-const { text, allPassed } = tableOf(names, results, sourceOf(checkout));
-console.log(text);
-process.exitCode = allPassed ? 0 : 1;
+
+function jobOf({ name, needs = [], options = [] }: Task): Job {
+  return {
+    name,
+    command: [process.execPath, 'tools/run.mjs', 'verify', name, ...options],
+    needs: ['packages', ...needs].map(prerequisite),
+  };
+}

@@ -29,9 +29,10 @@ function virtualEnvironment(python: string, prefix: string, ...requirements: str
   ];
 }
 
-const build = (...args: string[]): Recipe => ({ install: [['node', ...args]], background: true });
+const build = (...args: string[]): Recipe => ({ install: [['node', ...args]] });
 
 const recipes: Record<string, Recipe> = {
+  packages: { install: [['npm', 'ci', '--include=dev', '--prefer-offline', '--no-audit', '--no-fund']] },
   root: { check: ['unshare', '--net', '--mount', 'true'] },
   'full-clone': { check: shell('test "$(git rev-parse --is-shallow-repository)" = false') },
 

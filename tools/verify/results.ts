@@ -7,8 +7,7 @@ const schema = z.object({
   status: z.enum(['passed', 'failed', 'skipped']),
   note: z.string(),
   seconds: z.number(),
-  commit: z.string(),
-  tree: z.string(),
+  commit: z.string().regex(/^[0-9a-f]{40,}$/),
 });
 
 export type Result = z.infer<typeof schema>;

@@ -1,0 +1,1 @@
+export function takeLock(job: string): Promise<void>;

@@ -1,0 +1,121 @@
+/**
+ * Decides whether a change affects a task. A file affects every task, unless it is in one of the areas below. There, it
+ * affects only the tasks that read it: those that declare it in `reads`, and those whose code leads to it, through
+ * imports or any other string literal that is a path.
+ */
+import path from 'node:path';
+import type { Task } from '../tasks.mjs';
+import type { Range, Repository } from './repository.js';
+
+export type Reader = Pick<Task, 'commands' | 'reads'>;
+
+/** The code whose string literals are followed. */
+const testCode = ['test', 'bench', 'demo', 'examples'];
+const areas = [
+  ...testCode,
+  ...['.ci', '.github', 'clients', 'deploy', 'docs', 'tools/reference', 'tools/verify'],
+  ...['src/console', 'src/cli/kubernetes'],
+  ...['apollo', 'consul', 'dns', 'etcd', 'eureka', 'nacos', 'xds', 'zookeeper'].map((name) => `src/protocols/${name}`),
+];
+const literal = '[\'"`][A-Za-z0-9_./-]+[\'"`]';
+
+const isWithin = (file: string, place: string) => file === place || file.startsWith(`${place}/`);
+const isPage = (file: string) => file.endsWith('.md');
+const isVitestFile = (file: string) => file.endsWith('.test.ts');
+
+export class Inputs {
+  private readonly trees = new Map<string, Tree>();
+
+  constructor(private readonly repository: Repository) {}
+
+  /** Returns a file that differs between two commits and affects the task, or undefined if there is none. */
+  changeAffecting(task: Reader, range: Range): string | undefined {
+    const changed = this.changedIn(range);
+    if (changed.length === 0) return undefined;
+    // A file that was deleted is an input only of the earlier commit.
+    const read = new Set([range.from, range.to].flatMap((commit) => [...this.treeOf(commit).filesReadBy(task)]));
+    return changed.find((file) => {
+      if (isPage(file)) return read.has(file) && this.examplesIn(file, range.from) !== this.examplesIn(file, range.to);
+      return read.has(file) || !areas.some((area) => isWithin(file, area));
+    });
+  }
+
+  private changedIn({ from, to }: Range): string[] {
+    const [before, after] = [this.treeOf(from).versions, this.treeOf(to).versions];
+    return [...new Set([...before.keys(), ...after.keys()])].filter((file) => before.get(file) !== after.get(file));
+  }
+
+  /** Tasks run a page's code blocks, and find them by their headings. The prose does not matter. */
+  private examplesIn(page: string, commit: string): string {
+    if (!this.treeOf(commit).versions.has(page)) return '';
+    const text = this.repository.git('show', `${commit}:${page}`);
+    let heading = '';
+    let examples = '';
+    for (const [part] of text.matchAll(/^ *```[\s\S]*?^ *```$|^#+ .*/gm))
+      if (part.startsWith('#')) heading = part;
+      else examples += `${heading}\n${part}\n`;
+    return examples;
+  }
+
+  private treeOf(commit: string): Tree {
+    const tree = this.trees.get(commit) ?? new Tree(this.repository, commit);
+    this.trees.set(commit, tree);
+    return tree;
+  }
+}
+
+/** The files of one commit, and the paths that each of them names. */
+class Tree {
+  /** Each file's mode and hash. */
+  readonly versions = new Map<string, string>();
+  /** Maps each directory to all files below it, and each file to itself. */
+  private readonly contents = new Map<string, string[]>();
+  private readonly literals = new Map<string, string[]>();
+  private readonly named = new Map<string, string[]>();
+
+  constructor(repository: Repository, commit: string) {
+    for (const [, version = '', file = ''] of repository.git('ls-tree', '-rz', commit).matchAll(/(.+?)\t([^\0]+)\0/g)) {
+      this.versions.set(file, version);
+      for (let place = file; place !== '.'; place = path.posix.dirname(place)) append(this.contents, place, file);
+    }
+    const sources = testCode.flatMap((directory) => [`${directory}/*.ts`, `${directory}/*.mjs`]);
+    const found = repository.grep(literal, commit, sources);
+    for (const { file, match } of found) append(this.literals, file, match.slice(1, -1));
+  }
+
+  filesReadBy({ commands, reads = [] }: Reader): Set<string> {
+    const scripts = commands.flat().filter((word) => testCode.some((area) => word.startsWith(`${area}/`)));
+    const files = new Set([...scripts.map(path.posix.dirname), ...reads].flatMap((place) => this.filesIn(place)));
+    // The loop also visits the files that it adds.
+    for (const file of files)
+      for (const named of this.filesNamedIn(file)) files.add(named);
+    return files;
+  }
+
+  /** Leaves out the files of `npm test`, which lie beside a task's own, unless `place` is one or holds them all. */
+  private filesIn(place: string): string[] {
+    const files = this.contents.get(place) ?? [];
+    return place === 'test' ? files : files.filter((file) => file === place || !isVitestFile(file));
+  }
+
+  private filesNamedIn(file: string): string[] {
+    const named = this.named.get(file) ?? (this.literals.get(file) ?? []).flatMap((text) => this.filesNamedBy(text, file));
+    this.named.set(file, named);
+    return named;
+  }
+
+  private filesNamedBy(text: string, file: string): string[] {
+    const candidates = [path.posix.join(path.posix.dirname(file), text), text]
+      .map((place) => place.replace(/\/$/, ''))
+      .flatMap((place) => [place, place.replace(/\.js$/, '.ts')]);
+    // A word such as 'test' is rarely a path, and a parent directory is only the start of one.
+    const isSpecific = (place: string) => (place.includes('/') || isPage(place)) && !isWithin(file, place);
+    return candidates.filter(isSpecific).flatMap((place) => this.filesIn(place));
+  }
+}
+
+function append(map: Map<string, string[]>, key: string, value: string): void {
+  const values = map.get(key);
+  if (values) values.push(value);
+  else map.set(key, [value]);
+}
