@@ -29,6 +29,8 @@ export default defineConfig({
     expect: { poll: { timeout: 60_000 } },
     // Reloading all modules for each file would take as long as most tests.
     isolate: false,
+    // Later runs reuse the compiled modules.
+    experimental: { fsModuleCache: true },
     // Code that runs only in child processes, such as real members, is not counted.
     coverage: {
       include: ['src/**/*.ts'],

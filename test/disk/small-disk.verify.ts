@@ -39,7 +39,7 @@ afterEach(async () => {
 
 async function start(sizeMiB: number, settings = '', names: readonly [string, ...string[]] = ['n3']): Promise<void> {
   small = names;
-  cluster = await TestCluster.prepare({ timers: 'patient', settings });
+  cluster = await TestCluster.prepare({ settings });
   disk = cluster.dataDirectory(names[0]);
   for (const directory of names.map((name) => cluster.dataDirectory(name))) {
     await mkdir(directory, { recursive: true });

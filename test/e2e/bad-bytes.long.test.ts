@@ -24,7 +24,7 @@ let backgroundLoad: BackgroundLoad;
 const cleanups: Cleanups = [];
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ timers: 'patient' });
+  cluster = await TestCluster.start();
   callers = callersOf(cluster);
   term = await termOf(callers);
 });

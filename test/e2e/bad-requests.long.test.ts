@@ -21,7 +21,7 @@ let callers: Callers;
 let term: number;
 let protocols: ApiClient[];
 beforeAll(async () => {
-  cluster = await TestCluster.start({ timers: 'patient' });
+  cluster = await TestCluster.start();
   callers = callersOf(cluster);
   term = await termOf(callers);
   protocols = cluster.endpoints.map((address) => new ApiClient(Number(address.split(':')[1])));

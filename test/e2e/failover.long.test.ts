@@ -8,7 +8,7 @@ import { writeWhile } from './write-while.js';
 describe('with fifty concurrent writers, when the leader', () => {
   let cluster: TestCluster;
   beforeEach(async () => {
-    cluster = await TestCluster.start();
+    cluster = await TestCluster.start({ timers: 'default' });
   });
   afterEach(() => cluster.stop());
 

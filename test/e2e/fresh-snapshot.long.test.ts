@@ -6,7 +6,7 @@ import { TestCluster } from '../support/cluster.js';
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await TestCluster.start({ timers: 'patient' });
+  cluster = await TestCluster.start();
 });
 afterAll(() => cluster.stop());
 

@@ -14,7 +14,7 @@ const instance = { namespace: 'prod', service: 'compute', id: 'a', address: '127
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await TestCluster.prepare({ timers: 'patient' });
+  cluster = await TestCluster.prepare();
   for (const name of ['n1', 'n2']) cluster.boot(name);
   await cluster.leader();
   cluster.boot('n3', { preload: new URL('../support/long-turns.mjs', import.meta.url) });

@@ -15,7 +15,7 @@ let cluster: TestCluster | undefined;
 afterEach(() => cluster?.stop());
 
 async function startWithData(members: number): Promise<TestCluster> {
-  cluster = await TestCluster.start({ members });
+  cluster = await TestCluster.start({ members, timers: 'quick' });
   await cluster.client().config.put('test/x', '1');
   return cluster;
 }

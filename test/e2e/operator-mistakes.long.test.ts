@@ -20,7 +20,7 @@ let follower: string;
 let term: number;
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ tls: true, timers: 'patient' });
+  cluster = await TestCluster.start({ tls: true });
   leader = await cluster.leader();
   [follower = ''] = cluster.others(leader);
   ({ term } = await cluster.pinned(leader).cluster.status());

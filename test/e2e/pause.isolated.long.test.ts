@@ -5,7 +5,7 @@ import { until } from '../support/until.js';
 describe('a paused leader', () => {
   let cluster: TestCluster;
   beforeEach(async () => {
-    cluster = await TestCluster.start();
+    cluster = await TestCluster.start({ timers: 'default' });
   });
   afterEach(() => cluster.stop());
 
@@ -46,7 +46,7 @@ describe('a paused leader', () => {
 
 describe('without a quorum', () => {
   it('requests time out with NO_QUORUM and are never applied, while serializable reads continue', async () => {
-    const cluster = await TestCluster.start();
+    const cluster = await TestCluster.start({ timers: 'default' });
     try {
       const [alone, ...others] = cluster.members.map(({ name }) => name) as [string, ...string[]];
       const { revision } = await cluster.client().config.put('test/x', '1');

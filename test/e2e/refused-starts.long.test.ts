@@ -92,7 +92,7 @@ describe('a member refuses a data directory', () => {
   let cluster: TestCluster;
   let term: number;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ timers: 'patient' });
+    cluster = await TestCluster.start();
     await cluster.client().config.put('kept/doc', 'x');
     term = await termOf(callersOf(cluster));
   });

@@ -38,7 +38,7 @@ test('a killed leader ends no session, moves no lock, and loses or reorders no w
 });
 
 test("Solr's status page is green, also with a learner, and mntr follows a follower's death", async () => {
-  const cluster = await TestCluster.start({ timers: 'patient' });
+  const cluster = await TestCluster.start();
   onTestFinished(() => cluster.stop());
   const voters = cluster.endpoints;
   const leader = await cluster.leader();

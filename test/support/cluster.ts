@@ -30,14 +30,13 @@ const slowSyncs = new URL('slow-syncs.mjs', import.meta.url).href;
 
 export type TestMember = MemberAddresses;
 
-/**
- * Raft timer presets: fast for most tests, the defaults for benchmarks, and slow for tests in which host load must not
- * trigger an election.
- */
 const raftSettings = {
-  quick: 'raft: { heartbeat: 100ms, election: 500ms }',
-  default: '',
+  /** A busy host triggers no election. A killed leader is still replaced at once, because its peers see it exit. */
   patient: 'raft: { election: 4s }',
+  /** The product's timers, for benchmarks and for tests of failover. */
+  default: '',
+  /** For a sole member, which cannot lose an election, and for tests that wait for many election timeouts. */
+  quick: 'raft: { heartbeat: 100ms, election: 500ms }',
 } as const;
 
 export interface TestClusterOptions {
@@ -52,7 +51,7 @@ export interface TestClusterOptions {
   /** Extra lines for the settings file, such as `retention: { log: 1MiB }`. */
   readonly settings?: string;
   readonly logLevel?: string;
-  /** Defaults to `quick`, so that tests do not wait long for elections. */
+  /** Defaults to `patient`, or to `quick` for one member. */
   readonly timers?: keyof typeof raftSettings;
   /** Enables the DNS listener on every member. */
   readonly dns?: boolean;
@@ -116,7 +115,7 @@ export class TestCluster {
     host = '127.0.0.1',
     cluster: clusterName = 'test',
     settings = '',
-    timers = 'quick',
+    timers = count === 1 ? 'quick' : 'patient',
     dns = false,
     nacos = false,
     xds = false,

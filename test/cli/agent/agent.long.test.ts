@@ -40,7 +40,7 @@ function untilCheck(agent: TestAgent, id: string, status: string, output = '', h
 describe('with three members', () => {
   beforeAll(async () => {
     // A member that ran one of these checks would fail it.
-    cluster = await TestCluster.start({ settings: 'checks: { deny: [0.0.0.0/0, "::/0"] }' });
+    cluster = await TestCluster.start({ timers: 'default', settings: 'checks: { deny: [0.0.0.0/0, "::/0"] }' });
   });
   afterAll(() => cluster.stop());
 

@@ -26,7 +26,7 @@ async function expectAllAt(address = ''): Promise<void> {
 
 beforeAll(async () => {
   // Only n1 has the setting.
-  cluster = await TestCluster.prepare({ timers: 'patient', settings: `retention: { log: 1MiB }\n${setting}` });
+  cluster = await TestCluster.prepare({ settings: `retention: { log: 1MiB }\n${setting}` });
   cluster.boot('n1');
   await until('n1 has read its settings', () => sendFourLetterWord(addressOf('n1'), 'ruok').catch(() => undefined));
   await writeFile(cluster.settingsPath, (await readFile(cluster.settingsPath, 'utf8')).replace(setting, ''));

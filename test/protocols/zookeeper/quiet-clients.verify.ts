@@ -23,7 +23,7 @@ async function openHolder(lock: string, watched: string, timeoutMs: number): Pro
 const isHeld = async (lock: string) => (await rival.code('exists', lock)) === 'ok';
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ timers: 'patient' });
+  cluster = await TestCluster.start();
   leader = await cluster.leader();
   follower = cluster.others(leader)[0] ?? '';
   rival = await Client.openWithRetry(cluster.member(leader).client, { timeoutMs: 300_000 });
