@@ -13,7 +13,11 @@ concurrency:
 
 jobs:
   verify:
-    name: All verify tasks and planted bugs
+    name: verify -- ${{ matrix.tier }}
+    strategy:
+      fail-fast: false
+      matrix:
+        tier: [all, soak]
     runs-on: ubuntu-latest
     timeout-minutes: 330
     # The tasks install Debian's packages, and create network namespaces, mounts and containers.
@@ -36,13 +40,13 @@ jobs:
           generate-run-shell: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: npm ci
-      - run: npm run verify -- all
+      - run: npm run verify -- ${{ matrix.tier }}
         # Leaves time to publish the results.
         timeout-minutes: 300
       - if: ${{ !cancelled() }}
-        run: npm run --silent verify -- all --report >> "$GITHUB_STEP_SUMMARY"
+        run: npm run --silent verify -- ${{ matrix.tier }} --report >> "$GITHUB_STEP_SUMMARY"
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v7
         with:
-          name: verify-results
+          name: verify-results-${{ matrix.tier }}
           path: verify-results
