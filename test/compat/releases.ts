@@ -13,6 +13,7 @@ export const releases: readonly Release[] = [
   { version: '0.1.0', commit: 'c747e0b0b7a98af7eec3ac536ce24d8e3034b408', level: 1, isRecorded: true },
   { version: '0.2.0', commit: '0d4a47452424a20324ea1f0db1f3ef98d6af1ba7', level: 9 },
   { version: '0.3.0', commit: 'ac54a0311ab8d90df17d4b78a3092f22f90a221e', level: 14 },
+  { version: '0.4.0', commit: '4018d556137d8e145c582aa1e3678b16283ce675', level: 17 },
 ];
 
 /** Whether `release` is `version` or a later one. */

@@ -7,7 +7,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { index, term } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
-import { boundsAt } from '../../../src/core/machine/bounds.js';
+import { boundsAt, LEASE_EXTENSION, MAX_SHARERS } from '../../../src/core/machine/bounds.js';
 import type { Entry } from '../../../src/core/raft/types.js';
 import { releases } from '../../compat/releases.js';
 import { type Replayed, replay } from './replay.js';
@@ -66,6 +66,11 @@ test.each(levels)('the limits of feature level %i are unchanged', (level) => {
   expect(KNOWN_LEVEL).toBeGreaterThanOrEqual(level);
 });
 
+test('the limits of shared instances and lease extensions are unchanged', () => {
+  expect(MAX_SHARERS).toBe(255);
+  expect(LEASE_EXTENSION).toEqual({ reconnectMs: 30_000, maxTtls: 9, maxMs: 300_000 });
+});
+
 test('no feature is added to a released level, or moved from one', () => {
   const featuresOf = (level: number) => Object.entries(since).flatMap(([name, at]) => (at === level ? [name] : []));
   expect(Array.from({ length: frozen }, (_, i) => `${i + 1}: ${featuresOf(i + 1).join(' ')}`)).toEqual([
@@ -83,5 +88,8 @@ test('no feature is added to a released level, or moved from one', () => {
     '12: agents',
     '13: quotas serviceRouting readReplicas',
     '14: logout webhooks sasl importedZxids releaseTargets lockoutCheck zookeeperDiscovery',
+    '15: instanceConditions sharedInstances minDrainTime agentLeave protectedZnodes',
+    '16: releaseEvidence',
+    '17: requestFingerprints messageIds tenantHistory quotaCeilings graveyard timelines issuers ssoUsers directories leaseExtension stepAside fairEviction tokenExpiry provenance origins weightOverrides proposalRejection chatBots nacosServices',
   ]);
 });
