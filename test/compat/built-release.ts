@@ -7,6 +7,7 @@ import { run, runOrThrow } from './processes.js';
 import { type Release, releaseOf } from './releases.js';
 
 const root = path.join(import.meta.dirname, '../..');
+export const cache = path.join(process.env.XDG_CACHE_HOME || path.join(homedir(), '.cache'), 'quorate-compat');
 
 /**
  * Returns the path of the release's `quorate` command, a script to run with `process.execPath`.
@@ -18,23 +19,32 @@ export async function releasedCommand(version: string): Promise<string> {
 
 /** Returns a `node_modules` directory that contains the release as `quorate`, and its dependencies. Do not modify it. */
 export async function releasedModules(release: Release): Promise<string> {
-  const cache = path.join(process.env.XDG_CACHE_HOME || path.join(homedir(), '.cache'), 'quorate-compat');
-  const modules = path.join(cache, release.commit, 'node_modules');
-  if (existsSync(modules)) return modules;
+  return cached(release, 'node_modules', (checkout) => build(release, checkout));
+}
+
+/** Returns the release's `clients` directory, with the sources of its other libraries. Do not modify it. */
+export async function releasedLibraries(release: Release): Promise<string> {
+  return cached(release, 'clients', (checkout) => extract(release, checkout, 'clients'));
+}
+
+/** @param create creates the directory `name` in an empty directory */
+async function cached(release: Release, name: string, create: (checkout: string) => Promise<void>): Promise<string> {
+  const target = path.join(cache, release.commit, name);
+  if (existsSync(target)) return target;
 
   await assertInHistory(release);
-  mkdirSync(path.dirname(modules), { recursive: true });
+  mkdirSync(path.dirname(target), { recursive: true });
   const checkout = mkdtempSync(path.join(cache, 'build-'));
   try {
-    await build(release, checkout);
+    await create(checkout);
     // The rename is atomic, so concurrent builds never see a partial result. The first one to finish wins.
-    renameSync(path.join(checkout, 'node_modules'), modules);
+    renameSync(path.join(checkout, name), target);
   } catch (error) {
-    if (!existsSync(modules)) throw error;
+    if (!existsSync(target)) throw error;
   } finally {
     rmSync(checkout, { recursive: true, force: true });
   }
-  return modules;
+  return target;
 }
 
 async function assertInHistory({ version, commit }: Release): Promise<void> {
@@ -46,10 +56,14 @@ async function assertInHistory({ version, commit }: Release): Promise<void> {
   );
 }
 
-async function build({ commit }: Release, checkout: string): Promise<void> {
+async function extract({ commit }: Release, checkout: string, ...paths: string[]): Promise<void> {
   const sources = path.join(checkout, 'sources.tar');
-  await runOrThrow(['git', 'archive', '--output', sources, commit], { cwd: root });
+  await runOrThrow(['git', 'archive', '--output', sources, commit, ...paths], { cwd: root });
   await runOrThrow(['tar', 'xf', sources], { cwd: checkout });
+}
+
+async function build(release: Release, checkout: string): Promise<void> {
+  await extract(release, checkout);
   await npm(['ci', '--include=dev'], checkout);
   await npm(['run', 'build'], checkout);
   const packed = await npm(['pack'], checkout);

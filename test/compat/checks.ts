@@ -14,6 +14,8 @@ export interface Count {
 
 /** The checks of one group. */
 export class Checks {
+  hasFailed = false;
+
   constructor(
     private readonly group: string,
     private readonly count: Count,
@@ -40,6 +42,7 @@ export class Checks {
 
   fail(name: string, cause: unknown): void {
     this.count.failed++;
+    this.hasFailed = true;
     const reason = messageOf(cause).replaceAll(/\s*\n\s*/g, ' ');
     console.log(`FAIL ${this.group}: ${name}: ${reason.slice(0, maxReasonLength)}`);
   }

@@ -8,6 +8,8 @@ export interface Play {
   readonly short: boolean;
   /** If true, members of this version use TLS, but still accept plain text clients on loopback. */
   readonly tls: boolean;
+  /** If true, the working directory is kept after the run. */
+  readonly keep: boolean;
 }
 
 /** A group of checks on one subject. */

@@ -14,6 +14,7 @@ import { cli } from './groups/cli.js';
 import { client } from './groups/client.js';
 import { data } from './groups/data.js';
 import { publicInterface } from './groups/interface.js';
+import { libraries } from './groups/libraries.js';
 import { masterKey } from './groups/master-key.js';
 import { poisoned } from './groups/poisoned.js';
 import { protocol, protoFilesStay } from './groups/protocol.js';
@@ -36,16 +37,17 @@ interface Entry {
 
 /** The longest first, so that the workers finish together. */
 const groups: Readonly<Record<string, Entry>> = {
-  rolling: { play: rolling },
-  state: { play: state, only: 'live' },
-  interface: { play: publicInterface, only: 'live' },
+  rolling: { play: rolling, short: 'newest' },
+  state: { play: state, only: 'live', short: 'newest' },
+  interface: { play: publicInterface, only: 'live', short: 'newest' },
   client: { play: client, short: 'newest' },
   cli: { play: cli, only: 'recorded', short: 'none' },
+  libraries: { play: libraries, only: 'live', short: 'newest' },
   data: { play: data, only: 'recorded' },
   protocol: { play: protocol, only: 'recorded' },
   poisoned: { play: poisoned, only: 'live' },
   'master-key': { play: masterKey, only: 'live' },
-  quota: { play: quota, only: 'live' },
+  quota: { play: quota, only: 'live', short: 'newest' },
   settings: { play: settingsFiles },
   proto: { play: protoFilesStay },
 };
@@ -75,22 +77,24 @@ const count: Count = { passed: 0, failed: 0 };
 const work = mkdtempSync(path.join(tmpdir(), 'quorate-compat-'));
 for (const signal of ['SIGINT', 'SIGTERM'] as const)
   process.once(signal, () => void end().then(() => process.exit(130)));
-for (const name of ['QUORATE_ENDPOINTS', 'QUORATE_NAMESPACE']) delete process.env[name];
+for (const name of ['QUORATE_ENDPOINTS', 'QUORATE_NAMESPACE', 'QUORATE_CONTEXT', 'QUORATE_CONTEXTS_FILE'])
+  delete process.env[name];
 process.env.NO_COLOR = '1';
 
-const ports = await takeRecordedPorts();
+const names = positionals.length > 0 ? positionals : Object.keys(groups);
+const ports = names.some((name) => groups[name]?.only === 'recorded') ? await takeRecordedPorts() : undefined;
 try {
-  await play(positionals.length > 0 ? positionals : Object.keys(groups));
+  await play();
 } finally {
   await end();
-  ports.close();
+  ports?.close();
 }
 if (count.failed > 0) console.log('see test/compat/README.md for the compatibility policy');
 console.log(`compat: ${count.passed} passed, ${count.failed} failed`);
 if (values.report !== undefined) writeFileSync(values.report, JSON.stringify(count));
 process.exit(count.failed > 0 || count.passed === 0 ? 1 : 0);
 
-async function play(names: readonly string[]): Promise<void> {
+async function play(): Promise<void> {
   const checkout = await checksOf('setup').check('this checkout is installed', () => installCheckout(work));
   if (!checkout) return;
   const pairs: Versions[] = [];
@@ -109,7 +113,7 @@ async function play(names: readonly string[]): Promise<void> {
       const checks = checksOf(`${versions.release.version} ${name}`);
       const begin = performance.now();
       try {
-        await entry.play({ versions, checks, short: values.short, tls: values.tls });
+        await entry.play({ versions, checks, short: values.short, tls: values.tls, keep: values.keep });
       } catch (error) {
         checks.fail('the rest of the group was skipped', error);
       }

@@ -2,7 +2,6 @@
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { releasedModules } from './built-release.js';
-import { npm, unpackInto } from './npm.js';
 import { OldMethods } from './raw.js';
 import type { Release } from './releases.js';
 
@@ -42,10 +41,13 @@ export async function installRelease(parent: string, release: Release, checkout:
   return { release, work, old, new: checkout, methods: new OldMethods(path.join(old.packageDirectory, 'proto')) };
 }
 
-/** Packs and unpacks this checkout, with only its declared dependencies and the compiler available. */
-export async function installCheckout(parent: string): Promise<Installed> {
+/**
+ * Copies the published files of this checkout, with only its declared dependencies and the compiler available.
+ * `npm pack`, which test/install covers, needs 20 s of CPU time to match dist against its .npmignore.
+ */
+export function installCheckout(parent: string): Installed {
   const directory = path.join(parent, 'new');
-  const { dependencies }: { dependencies: Record<string, string> } = JSON.parse(
+  const { dependencies, files }: { dependencies: Record<string, string>; files: string[] } = JSON.parse(
     readFileSync(path.join(root, 'package.json'), 'utf8'),
   );
   for (const name of [...Object.keys(dependencies), ...programDependencies]) {
@@ -53,7 +55,10 @@ export async function installCheckout(parent: string): Promise<Installed> {
     mkdirSync(path.dirname(link), { recursive: true });
     symlinkSync(path.join(root, 'node_modules', name), link);
   }
-  await unpackInto(directory, await npm(['pack', root], directory));
+  const shipped = readFileSync(path.join(root, 'dist/.npmignore'), 'utf8').match(/(?<=^!\/).+/gm) ?? [];
+  const published = files.flatMap((file) => (file === 'dist' ? shipped.map((each) => `dist/${each}`) : file));
+  for (const file of ['package.json', ...published])
+    cpSync(path.join(root, file), path.join(directory, 'node_modules/quorate', file), { recursive: true });
   return installedIn(directory);
 }
 

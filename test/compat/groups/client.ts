@@ -12,6 +12,7 @@ import { run } from '../processes.js';
 import { isAtLeast } from '../releases.js';
 import { Session } from '../scenario/session.js';
 import { createMasterKey } from '../scenario/write.js';
+import { expectSteps } from '../steps.js';
 import type { Version } from '../versions.js';
 
 /** Each program has its own tsconfig file. It runs with the clients and servers of its release and later ones. */
@@ -19,7 +20,11 @@ const programs = [
   { name: 'surface', file: 'surface.js', since: '0.1.0' },
   { name: 'features', file: 'features.mjs', since: '0.2.0' },
   { name: 'tenants', file: 'tenants.mjs', since: '0.3.0' },
+  { name: 'identity', file: 'identity.mjs', since: '0.4.0' },
 ];
+
+/** The programs that have run with this version on both sides, where the release makes no difference. */
+const ranWithoutRelease = new Set<string>();
 
 export async function client(play: Play): Promise<void> {
   const { checks, versions } = play;
@@ -52,12 +57,16 @@ async function against(play: Play, server: Version, clients: readonly Version[])
   await createMasterKey(new Session(play.versions.new.command, cluster, 'n1'));
   await cluster.up(server);
   for (const { name, file } of programs.filter(({ since }) => isAtLeast(play.versions.release, since)))
-    for (const version of clients)
+    for (const version of clients) {
+      if (version === server) {
+        if (ranWithoutRelease.has(name)) continue;
+        ranWithoutRelease.add(name);
+      }
       await runProgram(play, file, version, cluster.endpoints, `${name}: ${version} client, ${server} server`);
+    }
   await cluster.down();
 }
 
-/** Runs a program and reports each of its steps as a separate check. */
 async function runProgram(
   { versions, checks }: Play,
   file: string,
@@ -74,17 +83,5 @@ async function runProgram(
     `${path.parse(file).name}-${version}`,
     String(sparePort),
   ];
-  const { code, output, errors } = await run(command, { cwd: versions[version].directory });
-  const lines = output.trim().split('\n');
-  for (const line of lines) {
-    if (line.startsWith('ok ')) checks.pass(`${title}: ${line.slice(3)}`);
-    else if (line.startsWith('FAIL ')) checks.fail(title, line.slice(5));
-  }
-  await checks.check(`${title}: the program completes all its steps and exits`, () =>
-    expectEqual(
-      /^end \d+$/.test(lines.at(-1) ?? ''),
-      true,
-      `exit code ${code} after "${lines.at(-1)}", ${errors.slice(-300)}: whether it completed`,
-    ),
-  );
+  await expectSteps(checks, title, await run(command, { cwd: versions[version].directory }));
 }

@@ -4,35 +4,51 @@ import * as z from 'zod';
 import { expectEqual } from '../checks.js';
 import { completions } from '../cli/output.js';
 import type { Play } from '../group.js';
-import { MixedCluster, membersOnFreePorts } from '../mixed-cluster.js';
+import { MixedCluster } from '../mixed-cluster.js';
+import { loadObservation, saveObservation } from '../observations.js';
 import { runOrThrow } from '../processes.js';
 import { metricsOf } from '../protocol/metrics.js';
 import { request } from '../protocol/request.js';
 import { expectRecorded } from '../recorded.js';
-import { readRecords } from '../scenario/read.js';
-import { callTheRest } from '../scenario/rest.js';
-import { resumeSteps } from '../scenario/resume.js';
+import { isAtLeast, type Release } from '../releases.js';
 import { Session } from '../scenario/session.js';
+import { scenarioMembers, stagesOf } from '../scenario/stages.js';
 import { expectSameShapes } from '../scenario/transcripts.js';
-import { createMasterKey, writeRecords } from '../scenario/write.js';
+import { createMasterKey } from '../scenario/write.js';
 import type { Version, Versions } from '../versions.js';
 
 const openApiPath = '/api/v1/openapi.json';
 const OpenApi = z.object({ paths: z.record(z.string(), z.record(z.string(), z.unknown())) });
 
-export async function publicInterface({ versions, checks }: Play): Promise<void> {
-  const before = await observe(versions, 'old');
-  const after = await observe(versions, 'new');
+type Observed = Awaited<ReturnType<typeof observe>>;
+
+/** The transcript of a release's stages is a prefix of that of a later release, so this version runs them only once. */
+let newest: { readonly release: Release; readonly observed: Promise<Observed> } | undefined;
+
+export async function publicInterface({ versions, checks, keep }: Play): Promise<void> {
+  const { release } = versions;
+  if (!newest || !isAtLeast(newest.release, release.version)) newest = { release, observed: observe(versions, 'new') };
+  // A kept run must leave the release's data directory.
+  const known = keep ? undefined : loadObservation<Observed>(release);
+  const [before, after] = await Promise.all([known ?? observe(versions, 'old'), newest.observed]);
   await checks.check('the scenario calls every route in the OpenAPI document of the release', () => {
-    const uncalled = before.routes.filter((route) => !before.session.requests.some((sent) => matches(route, sent)));
+    const uncalled = before.routes.filter((route) => !before.requests.some((sent) => matches(route, sent)));
     expectEqual(uncalled, [], 'routes to add to the scenario');
   });
-  await expectSameShapes(checks, 'response', before.session, after.session);
-  for (const [part, promised] of Object.entries(before.listings))
+  await expectSameShapes(checks, 'response', before, after);
+  const lastStage = stagesOf(release).at(-1)?.since ?? '';
+  const listingsOf = ({ listings, metrics }: Observed): typeof listings => ({
+    ...listings,
+    metric: metrics.get(lastStage) ?? {},
+  });
+  const kept = listingsOf(after);
+  for (const [part, promised] of Object.entries(listingsOf(before)))
     for (const [item, expected] of Object.entries(promised)) {
       const name = `${part}: ${item}`;
-      await checks.check(name, () => expectRecorded(name, after.listings[part]?.[item], expected));
+      await checks.check(name, () => expectRecorded(name, kept[part]?.[item], expected));
     }
+  // An observation that caused a failure may itself be at fault.
+  if (!known && !checks.hasFailed) saveObservation(release, before);
 }
 
 async function observe(versions: Versions, version: Version) {
@@ -40,21 +56,22 @@ async function observe(versions: Versions, version: Version) {
   const cluster = new MixedCluster(
     versions,
     path.join(versions.work, `interface-${version}`),
-    await membersOnFreePorts(1),
+    await scenarioMembers(versions.release, 1),
   );
   const session = new Session(command, cluster, 'n1');
   await createMasterKey(session);
   await cluster.up(version);
-  for (const step of [writeRecords, readRecords, ...Object.values(resumeSteps(versions.release)), callTheRest])
-    await step(session);
-  const metrics = await request(session.address, { method: 'GET', path: '/metrics' });
+  const metrics = new Map<string, Record<string, unknown>>();
+  for (const { since, write, read, steps, rest } of stagesOf(versions.release)) {
+    for (const step of [write, read, ...Object.values(steps), rest]) await step(session);
+    metrics.set(since, metricsOf(await request(session.address, { method: 'GET', path: '/metrics' })));
+  }
   const openApi = await request(session.address, { method: 'GET', path: openApiPath });
   session.requests.push(`GET ${openApiPath}`);
   await cluster.down();
 
   const exitCodes = await runOrThrow([...command, 'exit-codes']);
   const listings: Record<string, Record<string, unknown>> = {
-    metric: metricsOf(metrics),
     'flags of': completions(await runOrThrow([...command, 'completion', 'bash'])),
     'exit code': Object.fromEntries([...exitCodes.matchAll(/^ *(\d+) /gm)].map(([, code]) => [code, true])),
     'client library': JSON.parse(await runOrThrow([process.execPath, 'programs/exports.mjs'], { cwd: directory })),
@@ -63,7 +80,7 @@ async function observe(versions: Versions, version: Version) {
   const routes = Object.entries(paths).flatMap(([template, methods]) =>
     Object.keys(methods).map((method) => `${method.toUpperCase()} ${template}`),
   );
-  return { session, listings, routes };
+  return { transcript: session.transcript, requests: session.requests, metrics, listings, routes };
 }
 
 /** Keys and schema patterns may contain slashes; other path parameters may not. */

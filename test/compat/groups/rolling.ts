@@ -2,11 +2,11 @@
 import path from 'node:path';
 import { type Checks, eventually, expectEqual } from '../checks.js';
 import type { Play } from '../group.js';
-import { MixedCluster, membersOnFreePorts } from '../mixed-cluster.js';
+import { MixedCluster } from '../mixed-cluster.js';
 import { Raw } from '../raw.js';
-import { resumeSteps } from '../scenario/resume.js';
 import { Session } from '../scenario/session.js';
-import { createMasterKey, writeRecords } from '../scenario/write.js';
+import { resumeSteps, scenarioMembers, writeRecords } from '../scenario/stages.js';
+import { createMasterKey } from '../scenario/write.js';
 import type { Version } from '../versions.js';
 import { ClientLoad, expectUnharmed } from './client-load.js';
 import { EtcdLoad } from './etcd-load.js';
@@ -15,7 +15,7 @@ import { EtcdLoad } from './etcd-load.js';
 const keptLog = '1MiB';
 
 export async function rolling({ versions, checks }: Play): Promise<void> {
-  const members = await membersOnFreePorts();
+  const members = await scenarioMembers(versions.release, 3);
   const settings = { retention: { compaction: 'off', log: keptLog } };
   const cluster = new MixedCluster(versions, path.join(versions.work, 'rolling'), members, settings);
   const session = versions.release.isRecorded ? undefined : new Session(versions.new.command, cluster, 'n1');
@@ -122,9 +122,9 @@ class Upgrade {
       }
     });
     await this.checks.check(`${what}: leases and drains work through every member`, async () => {
-      for (const [i, raw] of raws.entries()) {
+      const drainThrough = async (raw: Raw, i: number) => {
         const other = raws[(i + 1) % raws.length] ?? raw;
-        const instance = { namespace: 'across', service: id, id: `i${i}` };
+        const instance = { namespace: 'across', service: `${id}-${i}`, id: 'i1' };
         const { lease } = await raw.callWithRetry<{ lease: string }>('quorate.v1.RegistryService/Register', {
           instance: { ...instance, address: '127.0.0.1', port: 9 },
           ttl_ms: 60_000,
@@ -142,7 +142,9 @@ class Upgrade {
           return true;
         });
         await raw.call('quorate.v1.RegistryService/Deregister', { ...instance, lease });
-      }
+      };
+      // Each drain mostly waits.
+      await Promise.all(raws.map(drainThrough));
     });
   }
 }

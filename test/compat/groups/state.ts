@@ -3,17 +3,17 @@ import { cpSync } from 'node:fs';
 import path from 'node:path';
 import { type Dump, dump } from '../dump.js';
 import type { Play } from '../group.js';
-import { MixedCluster, membersOnFreePorts } from '../mixed-cluster.js';
-import { readRecords } from '../scenario/read.js';
-import { enableAuth, expectAuthEnforced, resumeSteps, runAsRoot } from '../scenario/resume.js';
+import { MixedCluster } from '../mixed-cluster.js';
+import { enableAuth, expectAuthEnforced, runAsRoot } from '../scenario/resume.js';
 import { Session } from '../scenario/session.js';
+import { readRecords, resumeSteps, scenarioMembers, writeRecords } from '../scenario/stages.js';
 import { expectRestoredValues, expectSameValues } from '../scenario/transcripts.js';
-import { createMasterKey, writeRecords } from '../scenario/write.js';
+import { createMasterKey } from '../scenario/write.js';
 import type { Version } from '../versions.js';
 import { expectDump } from './expect-dump.js';
 
 export async function state({ versions, checks }: Play): Promise<void> {
-  const members = await membersOnFreePorts(1);
+  const members = await scenarioMembers(versions.release, 1);
   const original = new MixedCluster(versions, path.join(versions.work, 'original'), members);
   const restored = new MixedCluster(versions, path.join(versions.work, 'restored'), members);
   const values = new Map<string, string>();

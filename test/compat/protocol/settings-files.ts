@@ -125,6 +125,21 @@ prometheus: {enabled: false}
 console: {enabled: false}
 `,
   },
+  {
+    release: '0.4.0',
+    title: 'every added key',
+    ...{ member: 'n1', host: '127.0.0.1', data: 'data/n1' },
+    text: (ports) => `cluster: ${certifiedCluster}
+${plainMember(ports)}http: {url: "https://quorate.example.com"}
+issuers: {allow: [127.0.0.0/8], deny: [127.0.0.9], ports: [443, 8000-8999], serviceAccount: /no/such/account}
+releases:
+  prometheus: {url: "http://127.0.0.1:${ports[2]}", user: quorate, credentialsFile: password, tenant: shop}
+apollo: {enabled: true, namespace: prod}
+audit: {mode: false}
+disk: {reserve: false, warning: false}
+retention: {compaction: false, deletedDocuments: false}
+`,
+  },
 ];
 
 export async function settingsFiles({ versions, checks }: Play): Promise<void> {
@@ -136,6 +151,7 @@ export async function settingsFiles({ versions, checks }: Play): Promise<void> {
     const ports = await otherPorts(7);
     await certify(path.join(directory, 'certs'), certifiedCluster, [member]);
     writeFileSync(path.join(directory, 'cluster.yml'), text(ports, await freeNacosPort()));
+    writeFileSync(path.join(directory, 'password'), 'for Prometheus', { mode: 0o600 });
     await checks.check(`cluster.yml: ${title}`, async () => {
       const child = launch([...versions.new.command, 'member', '--name', member], { cwd: directory });
       const output = collect(child.stdout);

@@ -66,9 +66,20 @@ const consulPaths = [
 const eurekaPaths = ['apps/', 'apps/BILLING', 'apps/BILLING/b1', 'instances/b1', 'vips/billing'];
 const znodes = ['/app', '/app/job-0000000000', '/app/owner', '/read-only', '/container', '/ttl'];
 
-export async function readRecords(session: Session): Promise<void> {
+/** Lists that also contain the records of later stages. */
+const lists = ['namespaces', 'changes', 'documents', 'releases', 'proposals?all=true', 'users', 'services', 'keys'];
+
+export async function readLists(session: Session): Promise<void> {
+  for (const path of lists) await session.http(`GET /api/v1/${path}`);
+}
+
+export async function read030(session: Session): Promise<void> {
+  for (const path of nativePathsSince030) await session.http(`GET /api/v1/${path}`);
+  await readLists(session);
+}
+
+export async function read020(session: Session): Promise<void> {
   for (const path of nativePaths) await session.http(`GET /api/v1/${path}`);
-  if (session.has('0.3.0')) for (const path of nativePathsSince030) await session.http(`GET /api/v1/${path}`);
   for (const path of consulPaths) await session.http(`GET /v1/${path}`);
   for (const path of eurekaPaths) await session.http(`GET /eureka/${path}`);
   await session.cli('token list --for ann --json');

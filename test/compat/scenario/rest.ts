@@ -27,8 +27,7 @@ const commandLines = [
   'cluster upgrade --json',
 ];
 
-export async function callTheRest(session: Session): Promise<void> {
-  if (session.has('0.3.0')) await callAdditionsOf030(session);
+export async function rest020(session: Session): Promise<void> {
   for (const line of commandLines) await session.cli(line);
   await session.cli('config put prod/web/bad.json {} --content-type application/json', { code: 4 });
   await session.cli('user delete nobody', { code: 3 });
@@ -57,7 +56,7 @@ export async function callTheRest(session: Session): Promise<void> {
   await session.http('DELETE /eureka/apps/BILLING/b1');
 }
 
-async function callAdditionsOf030(session: Session): Promise<void> {
+export async function rest030(session: Session): Promise<void> {
   await session.http('PUT /api/v1/key', { key: 'raw/a', value: { text: 'x' } });
   for (const line of [
     'kv put raw/b x',

@@ -6,17 +6,12 @@ import { Mode } from '../../protocols/zookeeper/calls.js';
 import { Client } from '../../protocols/zookeeper/client.js';
 import { expectEqual } from '../checks.js';
 import { expectContains } from '../difference.js';
-import { isAtLeast, type Release } from '../releases.js';
 import type { Session } from './session.js';
 import { json, password, secret } from './write.js';
 
-type Steps = Readonly<Record<string, (session: Session) => Promise<void>>>;
+export type Steps = Readonly<Record<string, (session: Session) => Promise<void>>>;
 
-export function resumeSteps(release: Release): Steps {
-  return isAtLeast(release, '0.3.0') ? { ...stepsSince030, ...steps } : steps;
-}
-
-const stepsSince030: Steps = {
+export const steps030: Steps = {
   async 'a quota rejects one more document'(session) {
     const rejected = await session.http('PUT /api/v1/documents/small/second', json({}), { status: 429 });
     expectContains(rejected, { reason: 'QUOTA_EXCEEDED' });
@@ -24,7 +19,7 @@ const stepsSince030: Steps = {
 
   async 'a webhook adds to its backlog'(session) {
     await session.http('PUT /api/v1/documents/hooked/second', json({}));
-    expectContains(await session.http('GET /api/v1/webhooks'), { webhooks: [{ backlog: 2 }] });
+    expectContains(await session.http('GET /api/v1/webhooks/chat'), { backlog: 2 });
   },
 
   async 'a put without routing keeps the traffic split'(session) {
@@ -41,7 +36,7 @@ const stepsSince030: Steps = {
   },
 };
 
-const steps: Steps = {
+export const steps020: Steps = {
   async 'a schema rejects an invalid document'(session) {
     const rejected = await session.http('PUT /api/v1/documents/prod/web/bad.json', json({ limit: 'x' }), {
       status: 412,

@@ -1,12 +1,13 @@
 /** Sends HTTP requests and runs command lines against one member, and keeps a transcript of the results. */
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expectEqual } from '../checks.js';
 import { wordsOf } from '../cli/command-line.js';
 import type { MixedCluster } from '../mixed-cluster.js';
 import { run } from '../processes.js';
 import { request } from '../protocol/request.js';
-import { isAtLeast } from '../releases.js';
+import type { Raw } from '../raw.js';
+import type { Release } from '../releases.js';
 
 interface HttpOptions {
   readonly status?: number;
@@ -28,7 +29,7 @@ export class Session {
   constructor(
     private readonly command: readonly string[],
     private readonly cluster: MixedCluster,
-    member: string,
+    private readonly member: string,
     readonly values = new Map<string, string>(),
   ) {
     this.address = cluster.address(member);
@@ -55,8 +56,10 @@ export class Session {
   }
 
   /** Returns standard output, parsed if it is JSON. Throws if the exit code is not the expected one. */
-  async cli(line: string, { code = 0 } = {}): Promise<unknown> {
-    const options = { cwd: this.cluster.directory, env: { QUORATE_ENDPOINTS: this.address } };
+  async cli(line: string, { code = 0, endpoints = this.address } = {}): Promise<unknown> {
+    const cwd = this.cluster.directory;
+    // XDG_CONFIG_HOME keeps the scenario's contexts out of the user's own file.
+    const options = { cwd, env: { QUORATE_ENDPOINTS: endpoints, XDG_CONFIG_HOME: cwd } };
     const ran = await run([...this.command, ...wordsOf(this.fill(line))], options);
     expectEqual(ran.code, code, `quorate ${line}: ${(ran.errors || ran.output).slice(-200)}: exit code`);
     const parsed = parse(ran.output);
@@ -65,14 +68,27 @@ export class Session {
     return parsed;
   }
 
-  /** Whether the release under test has the features of `version`. */
-  has(version: string): boolean {
-    return isAtLeast(this.cluster.versions.release, version);
+  /** The release under test. */
+  get release(): Release {
+    return this.cluster.versions.release;
+  }
+
+  /** A gRPC client for the member. */
+  get raw(): Raw {
+    return this.cluster.raw(this.member);
+  }
+
+  get nacosAddress(): string {
+    const address = this.cluster.members.find(({ name }) => name === this.member)?.nacos;
+    if (address === undefined) throw new Error(`${this.member} has no Nacos address: use scenarioMembers()`);
+    return address;
   }
 
   /** Writes a file to the directory in which command lines run. */
   writeFile(name: string, text: string): void {
-    writeFileSync(join(this.cluster.directory, name), text, { mode: 0o600 });
+    const file = join(this.cluster.directory, name);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text, { mode: 0o600 });
   }
 
   /** Adds a result to the transcript. */

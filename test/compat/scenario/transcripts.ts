@@ -4,33 +4,35 @@ import { isRecord, typeOf } from '../difference.js';
 import { expectRecorded } from '../recorded.js';
 import type { Session } from './session.js';
 
+type Noted = Pick<Session, 'transcript'>;
+
 /** Fields that change while the stored data does not. */
 const volatile = new Set(['remainingMs', 'lastRenewalTimestamp']);
-/** The cluster's revision, and an instance's history, which is read from old revisions. */
-const changedByRestore = new Set(['.body.revision', '.body.compactedRevision', '.body.history']);
+/** The cluster's revision, the next version numbers, and an instance's history, which is read from old revisions. */
+const changedByRestore = new Set(['.body.revision', '.body.compactedRevision', '.body.nextVersion', '.body.history']);
 /** Fields whose values programs branch on. */
 const stable = new Set(['type', 'reason', 'code', 'state', 'status', 'Status', 'kind', 'health']);
 
 /** For two sessions that read the same data: values must be equal. */
-export function expectSameValues(checks: Checks, what: string, before: Session, after: Session): Promise<void> {
+export function expectSameValues(checks: Checks, what: string, before: Noted, after: Noted): Promise<void> {
   return compare(checks, what, before, after, (field) => !volatile.has(field));
 }
 
 /** For a session that reads the same data after a restore, which skips ahead and compacts the cluster's revision. */
-export function expectRestoredValues(checks: Checks, what: string, before: Session, after: Session): Promise<void> {
+export function expectRestoredValues(checks: Checks, what: string, before: Noted, after: Noted): Promise<void> {
   return compare(checks, what, before, after, (field) => !volatile.has(field), changedByRestore);
 }
 
 /** For two runs of the scenario, whose ids and times differ: fields must keep their types. */
-export function expectSameShapes(checks: Checks, what: string, before: Session, after: Session): Promise<void> {
+export function expectSameShapes(checks: Checks, what: string, before: Noted, after: Noted): Promise<void> {
   return compare(checks, what, before, after, (field) => stable.has(field));
 }
 
 async function compare(
   checks: Checks,
   what: string,
-  before: Session,
-  after: Session,
+  before: Noted,
+  after: Noted,
   keepsValue: (field: string) => boolean,
   changedPaths?: ReadonlySet<string>,
 ): Promise<void> {

@@ -16,11 +16,13 @@ export function json(value: object) {
   return { value: { text: JSON.stringify(value) }, contentType: 'application/json' };
 }
 
-/** The members need the master key `k1`: see createMasterKey(). */
-export async function writeRecords(session: Session): Promise<void> {
+export async function write020(session: Session): Promise<void> {
   for (const write of [documents, secrets, releases, proposals, users, services, etcd, consul, eureka, zooKeeper])
     await write(session);
-  if (session.has('0.3.0')) for (const write of [webhooks, quotas, routing, springLayers, sasl]) await write(session);
+}
+
+export async function write030(session: Session): Promise<void> {
+  for (const write of [webhooks, quotas, routing, springLayers, sasl]) await write(session);
 }
 
 /** Call it before the members start, so that they all load the key. */

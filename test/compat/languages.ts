@@ -1,0 +1,75 @@
+/** Builds the programs in programs/libraries against a version of the Python, Go or Java library. */
+import { createHash } from 'node:crypto';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { cache } from './built-release.js';
+import { runOrThrow } from './processes.js';
+
+export interface Program {
+  readonly command: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+interface Language {
+  /** The commands that it needs, with their Debian packages. */
+  readonly tools: Readonly<Record<string, string>>;
+  /** @param directory an empty directory for the result */
+  build(library: string, directory: string): Promise<Program>;
+}
+
+const programs = path.join(import.meta.dirname, 'programs/libraries');
+/** These options make a short-lived JVM cheaper. */
+const lightJvm = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
+
+/** By the name of the library's directory in `clients`. */
+export const languages: Readonly<Record<string, Language>> = {
+  python: {
+    tools: { python3: 'python3' },
+    build: async (library) => ({
+      command: ['python3', '-B', path.join(programs, 'surface.py')],
+      env: { PYTHONPATH: path.join(library, 'src') },
+    }),
+  },
+  go: {
+    tools: { go: 'golang' },
+    async build(library, cwd) {
+      cpSync(path.join(programs, 'surface.go'), path.join(cwd, 'main.go'));
+      const dependency = `require quorate/client v0.0.0\nreplace quorate/client => ${JSON.stringify(library)}`;
+      writeFileSync(path.join(cwd, 'go.mod'), `module surface\ngo 1.23\n${dependency}\n`);
+      await runOrThrow(['go', 'build', '-mod=mod', '-buildvcs=false', '-o', 'surface'], { cwd });
+      return { command: [path.join(cwd, 'surface')] };
+    },
+  },
+  java: {
+    tools: { javac: 'default-jdk-headless', mvn: 'maven' },
+    async build(library, directory) {
+      const root = path.join(library, 'src/main/java');
+      const sources = readdirSync(root, { recursive: true, encoding: 'utf8' })
+        .filter((file) => file.endsWith('.java') && file !== 'module-info.java')
+        .map((file) => path.join(root, file));
+      const classpath = ['-cp', [directory, ...(await jarsOf(library, directory))].join(path.delimiter)];
+      const options = [...lightJvm.map((option) => `-J${option}`), '-encoding', 'UTF-8', '--release', '17'];
+      const program = path.join(programs, 'Surface.java');
+      await runOrThrow(['javac', ...options, ...classpath, '-d', directory, ...sources, program]);
+      return { command: ['java', ...lightJvm, ...classpath, 'Surface'] };
+    },
+  },
+};
+
+/** Returns the library's dependencies. Maven is slow to start, so it runs only for a pom.xml that it has not seen. */
+async function jarsOf(library: string, cwd: string): Promise<string[]> {
+  const pom = readFileSync(path.join(library, 'pom.xml'), 'utf8');
+  if (!pom.includes('<dependency>')) return [];
+  const read = (file: string) => readFileSync(file, 'utf8').split(path.delimiter).filter(Boolean);
+  const known = path.join(cache, `classpath-${createHash('sha256').update(pom).digest('hex')}`);
+  const jars = existsSync(known) ? read(known) : [];
+  if (jars.length > 0 && jars.every((jar) => existsSync(jar))) return jars;
+
+  writeFileSync(path.join(cwd, 'pom.xml'), pom);
+  const goal = ['dependency:build-classpath', '-DincludeScope=compile', '-Dmdep.outputFile=classpath'];
+  const env = { MAVEN_OPTS: process.env.MAVEN_OPTS ?? lightJvm.join(' ') };
+  await runOrThrow(['mvn', '-q', '-B', ...goal], { cwd, env });
+  mkdirSync(cache, { recursive: true });
+  cpSync(path.join(cwd, 'classpath'), known);
+  return read(path.join(cwd, 'classpath'));
+}
