@@ -11,6 +11,33 @@ test('the SBOM is valid, and every bundled component has a license text', () => 
   expectAuditable(root, 'quorate');
 });
 
+test('the serial number is a version 5 UUID that changes with the content, and only with it', async () => {
+  const { sbomOf } = await import(packageFile('tools/sbom.mjs'));
+  const product = { name: 'quorate', version: '1.0.0', license: 'MIT' };
+  const library = (version: string) => ({ name: 'a', version, license: 'MIT', purl: `pkg:npm/a@${version}` });
+  const serialNumbers = () =>
+    [
+      sbomOf(product, { server: [library('1.0.0')] }),
+      sbomOf(product, { server: [library('1.0.1')] }),
+      sbomOf(product, { server: [], console: [library('1.0.0')] }),
+      sbomOf({ ...product, version: '1.0.1' }, { server: [library('1.0.0')] }),
+      sbomOf({ ...product, name: 'quorate-client' }, { server: [library('1.0.0')] }),
+    ].map((text) => JSON.parse(text).serialNumber);
+  const first = serialNumbers();
+  for (const each of first)
+    expect(each).toMatch(/^urn:uuid:[\da-f]{8}-[\da-f]{4}-5[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
+  expect(new Set(first).size).toBe(first.length);
+  expect(serialNumbers()).toEqual(first);
+});
+
+// A scanner silently skips a component whose purl it does not recognize.
+test('every component but the native libraries has an npm purl', () => {
+  const others = readSbom(root).components.filter(
+    ({ group, name, version, purl }) => purl !== `pkg:npm/${group ? `%40${group.slice(1)}/` : ''}${name}@${version}`,
+  );
+  expect(others.map(({ name }) => name)).toEqual(['leveldb', 'snappy']);
+});
+
 test('the schema rejects an unknown license', () => {
   const components = [{ type: 'library', name: 'a', licenses: [{ license: { id: 'MTI' } }] }];
   expect(schemaErrors({ ...readSbom(root), components }).join()).toContain('license/id');

@@ -7,6 +7,7 @@ import { packageFile } from '../../src/base/package.js';
 
 interface Component {
   readonly 'bom-ref': string;
+  readonly purl: string;
   readonly group?: string;
   readonly name: string;
   readonly version: string;
@@ -14,6 +15,7 @@ interface Component {
 }
 
 export interface Sbom {
+  readonly serialNumber: string;
   readonly metadata: { readonly component: Component };
   readonly components: readonly Component[];
   readonly dependencies: readonly { readonly ref: string; readonly dependsOn: readonly string[] }[];
@@ -53,6 +55,8 @@ export function componentsIn({ components }: Sbom, part: string): Set<string> {
 export function expectAuditable(directory: string, name: keyof typeof notices): void {
   const sbom = readSbom(directory);
   expect(schemaErrors(sbom)).toEqual([]);
+  // The schema makes the serial number optional, but actions/attest recognizes CycloneDX by these three fields.
+  expect(sbom).toMatchObject({ bomFormat: 'CycloneDX', specVersion: '1.6', serialNumber: expect.any(String) });
   expect(sbom.metadata.component).toMatchObject({ name, version: JSON.parse(read(directory, 'package.json')).version });
   const referenced = new Set(sbom.dependencies.flatMap(({ dependsOn }) => dependsOn));
   expect([...referenced].sort()).toEqual(sbom.components.map((component) => component['bom-ref']));
