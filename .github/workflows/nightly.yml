@@ -50,3 +50,25 @@ jobs:
         with:
           name: verify-results-${{ matrix.tier }}
           path: verify-results
+
+  vulnerabilities:
+    name: Known vulnerabilities in the SBOM
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+          generate-run-shell: false
+      # Not OSV-Scanner's own action, which succeeds if it finds no packages to scan.
+      - run: micromamba create --yes --prefix "$RUNNER_TEMP/osv" --channel conda-forge osv-scanner=2
+      # Also builds the SBOM.
+      - run: npm ci
+      # The scanner recognizes CycloneDX by the extension .cdx.json.
+      - name: Scan
+        run: |
+          "$RUNNER_TEMP/osv/bin/osv-scanner" scan source --lockfile dist/sbom.cdx.json
