@@ -14,10 +14,11 @@ import { parseSource, resolveImport, sourceFiles } from './support/source-files.
 
 interface Manifest {
   readonly files: readonly string[];
+  readonly allowScripts?: Readonly<Record<string, boolean>>;
   readonly dependencies: Readonly<Record<string, string>>;
 }
 interface Lock {
-  readonly packages: Readonly<Record<string, { readonly version: string }>>;
+  readonly packages: Readonly<Record<string, { readonly version: string; readonly hasInstallScript?: boolean }>>;
 }
 const read = <T>(file: string): T => JSON.parse(readFileSync(new URL(`../${file}`, import.meta.url), 'utf8')) as T;
 
@@ -32,6 +33,14 @@ test.each(['level', 'classic-level'])('%s is installed once, in the version that
 // A minor release may change what we use: src/client/grpc is built on the `experimental` API of grpc-js, and src/wire/proto extends protobufjs's reader.
 test.each(['@grpc/grpc-js', 'protobufjs'])('%s accepts patch releases only', (name) => {
   expect(read<Manifest>('package.json').dependencies[name]).toMatch(/^~\d+\.\d+\.\d+$/);
+});
+
+// npm 12 skips, with a warning, any install script that is not listed.
+test('every install script is allowed or denied', () => {
+  const withScripts = Object.entries(read<Lock>('package-lock.json').packages)
+    .filter(([, { hasInstallScript }]) => hasInstallScript)
+    .map(([place]) => place.split('node_modules/').at(-1));
+  expect(Object.keys(read<Manifest>('package.json').allowScripts ?? {})).toEqual(expect.arrayContaining(withScripts));
 });
 
 test('the package has what its README links to', () => {

@@ -10,7 +10,7 @@ const { packages } = JSON.parse(readFileSync(path.join(root, 'package-lock.json'
 const folder = `quorate-${manifest.version}`;
 const archive = path.resolve(process.argv[2] ?? path.join(root, 'quorate.tar.gz'));
 
-const own = ['package.json', 'LICENSE', 'proto', 'deploy', 'docs', 'cluster.yml'];
+const own = ['package.json', 'LICENSE', 'bin', 'proto', 'deploy', 'docs', 'cluster.yml'];
 const built = shippedFiles().map((file) => `dist/${file}`);
 // Nested packages are included with their parents.
 const needed = Object.entries(packages)
