@@ -2,7 +2,17 @@
  * npm's `prepare` script, which bin/quorate.cjs also runs: builds `dist`. npm installs no build tools when it links or
  * packs a checkout, so they are installed first.
  */
-import { copyFileSync, existsSync, lstatSync, mkdirSync, realpathSync, rmSync, unlinkSync } from 'node:fs';
+import {
+  copyFileSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  unlinkSync,
+} from 'node:fs';
 import path from 'node:path';
 import { manifest, npm, root } from './project.mjs';
 
@@ -32,17 +42,27 @@ function linkedDestination() {
   return isLink && realpathSync(destination) === realpathSync(root) ? destination : undefined;
 }
 
+/**
+ * Replaces the dependencies that were lost with the destination. The first npm may still be unpacking there, which would
+ * make `npm ci` fail as it empties node_modules, so they are installed in a directory of their own and then moved.
+ */
+function reinstallDependencies(destination) {
+  const staging = mkdtempSync(path.join(destination, '.staging-'));
+  for (const file of ['package.json', 'package-lock.json'])
+    copyFileSync(path.join(root, file), path.join(staging, file));
+  npm([...cleanInstall, '--omit=dev', '--include=optional'], staging);
+  const modules = path.join(destination, 'node_modules');
+  if (existsSync(modules)) renameSync(modules, path.join(staging, 'incomplete'));
+  renameSync(path.join(staging, 'node_modules'), modules);
+  rmSync(staging, { recursive: true });
+}
+
 const destination = linkedDestination();
 if (destination) {
   unlinkSync(destination);
-  mkdirSync(destination);
+  mkdirSync(destination, { recursive: true });
 }
 if (destination || (!isOwnInstall && !existsSync(path.join(root, 'node_modules/esbuild'))))
   npm([...cleanInstall, '--include=dev', '--include=optional'], root);
-if (destination) {
-  for (const file of ['package.json', 'package-lock.json'])
-    copyFileSync(path.join(root, file), path.join(destination, file));
-  npm([...cleanInstall, '--omit=dev', '--include=optional'], destination);
-  rmSync(path.join(destination, 'package-lock.json'));
-}
 await import('./build.mjs');
+if (destination) reinstallDependencies(destination);
