@@ -1,45 +1,27 @@
-/** Installs Quorate outside the checkout in each supported way, then runs a cluster and the README's example. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+/** Installs each artifact outside the checkout, then runs a cluster and the README's example. */
+import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, expect, inject, onTestFinished, test } from 'vitest';
 import { collect, hasEnded, launch, runOrThrow, stop } from '../compat/processes.js';
 import { Page, root } from '../docs/page.js';
 import { until } from '../support/until.js';
 import { InstalledCluster } from './cluster.js';
 import { expectAuditable } from './sbom.js';
 import { installedSize } from './size.js';
+import { clientInstallCommand, installCommands, User } from './user.js';
 
-const work = mkdtempSync(path.join(tmpdir(), 'quorate-install-'));
+const { work } = inject('fixtures');
 const sizes: string[] = [];
+
+afterAll(() => console.log(['Installed sizes, with dependencies:', ...sizes].join('\n  ')));
+
 /** A git URL installs the last commit, without uncommitted changes. */
-const sources = { 'npm pack': '', 'a git URL': `git+${pathToFileURL(path.resolve(root))}` };
-let clientTarball = '';
-
-const npm = (cwd: string, ...args: string[]) => runOrThrow(['npm', ...args, '--no-audit', '--no-fund'], { cwd });
-const tarballIn = (output: string) => path.join(work, output.trim().split('\n').at(-1) ?? '');
-
-beforeAll(async () => {
-  // `npm run` exports its settings, which would point the installations below at the checkout.
-  delete process.env.npm_config_local_prefix;
-  sources['npm pack'] = tarballIn(await npm(work, 'pack', root));
-  const script = path.join(root, 'tools/client-package.mjs');
-  clientTarball = tarballIn(await runOrThrow([process.execPath, script], { cwd: work }));
-});
-
-afterAll(() => {
-  rmSync(work, { recursive: true, force: true });
-  console.log(['Installed sizes, with dependencies:', ...sizes].join('\n  '));
-});
-
-async function projectWith(label: string, spec: string): Promise<string> {
-  const project = mkdtempSync(path.join(work, 'project-'));
-  writeFileSync(path.join(project, 'package.json'), '{ "private": true, "type": "module" }');
-  await npm(project, 'install', spec);
-  sizes.push(`${label}: ${installedSize(path.join(project, 'node_modules'))}`);
-  return project;
+async function userWith(label: string, command: string): Promise<User> {
+  const user = new User(12, root);
+  await user.run(command);
+  sizes.push(`${label}: ${installedSize(path.join(user.project, 'node_modules'))}`);
+  return user;
 }
 
 async function startCluster(command: string): Promise<InstalledCluster> {
@@ -106,8 +88,9 @@ async function expectLibraryToWork(project: string, name: string, cluster: Insta
 }
 
 /** Jest has its own CommonJS loader, and runs tests in a separate realm. */
-async function expectJestToPass(project: string, name: string, cluster: InstalledCluster): Promise<void> {
-  await npm(project, 'install', '--save-dev', 'jest@30');
+async function expectJestToPass(user: User, name: string, cluster: InstalledCluster): Promise<void> {
+  const { project } = user;
+  await user.run('npm install --save-dev jest@30');
   const source = readFileSync(new URL('jest-suite.cjs', import.meta.url), 'utf8');
   writeFileSync(path.join(project, 'client.test.cjs'), source.replaceAll("require('quorate", `require('${name}`));
   const env = { QUORATE_ENDPOINTS: cluster.endpoints };
@@ -147,34 +130,35 @@ async function expectDemosToRun(project: string): Promise<void> {
   });
 }
 
-for (const source of ['npm pack', 'a git URL'] as const) {
-  test(`quorate from ${source}, as a library`, async () => {
-    const project = await projectWith(`quorate from ${source}`, sources[source]);
+for (const source of ['A tarball', 'A git URL'] as const) {
+  test(`${source}, as a library`, async () => {
+    const user = await userWith(source, installCommands(source).project);
+    const { project } = user;
     expectAuditable(path.join(project, 'node_modules/quorate'), 'quorate');
-    const cluster = await startCluster(path.join(project, 'node_modules/.bin/quorate'));
+    const cluster = await startCluster(user.projectCommand);
     await expectLibraryToWork(project, 'quorate', cluster);
-    await expectJestToPass(project, 'quorate', cluster);
+    await expectJestToPass(user, 'quorate', cluster);
     await expectServerToWork(cluster);
     await cluster.stop();
     await expectTestingGuideToRun(project);
-    if (source === 'npm pack') await expectDemosToRun(project);
+    if (source === 'A tarball') await expectDemosToRun(project);
   });
 
-  test(`quorate from ${source}, globally`, async () => {
-    const prefix = mkdtempSync(path.join(work, 'global-'));
-    await npm(work, 'install', '--global', '--prefix', prefix, sources[source]);
-    sizes.push(`quorate from ${source}, global: ${installedSize(path.join(prefix, 'lib/node_modules'))}`);
-    const cluster = await startCluster(path.join(prefix, 'bin/quorate'));
+  test(`${source}, globally`, async () => {
+    // With npm 10 and a git URL, tools/prepare.mjs has to repair the installation.
+    const user = new User(10, root);
+    const { prefix } = user;
+    await user.run(installCommands(source).global);
+    sizes.push(`${source}, global: ${installedSize(path.join(prefix, 'lib/node_modules'))}`);
+    const cluster = await startCluster(user.globalCommand);
     await expectExampleToRun(path.join(prefix, 'lib'), 'quorate', cluster);
     await expectServerToWork(cluster);
   });
 }
 
-test.each([
-  ['quorate-client', ''],
-  ['quorate', 'quorate@file:'],
-])('the client package, imported as %s', async (name, alias) => {
-  const project = await projectWith(`quorate-client as ${name}`, alias + clientTarball);
+test.each(['quorate-client', 'quorate'])('the client package, imported as %s', async (name) => {
+  const user = await userWith(`quorate-client as ${name}`, clientInstallCommand(name));
+  const { project } = user;
   const { dependencies, exports } = JSON.parse(
     readFileSync(path.join(project, 'node_modules', name, 'package.json'), 'utf8'),
   );
@@ -185,7 +169,7 @@ test.each([
   expect(licenses.match(/^\S+(?= \d+\.\d+\.\d+ \()/gm)).toEqual(['smol-toml', 'yaml']);
   const cluster = await startCluster(path.join(root, 'dist/bin/quorate.cjs'));
   await expectLibraryToWork(project, name, cluster);
-  await expectJestToPass(project, name, cluster);
+  await expectJestToPass(user, name, cluster);
 });
 
 test.each(['tar', 'bsdtar'])('the archive, built with %s', async (tar) => {

@@ -4,7 +4,8 @@ import { defineConfig } from 'vitest/config';
 export default defineConfig({
   test: {
     include: ['test/install/*.verify.ts'],
-    fileParallelism: false,
+    globalSetup: ['test/install/setup.ts'],
+    maxWorkers: 2,
     reporters: ['verbose'],
     testTimeout: 900_000,
     hookTimeout: 900_000,
