@@ -44,12 +44,12 @@ const tasks = {
       [...ts('test/fuzz/main.ts'), '--minutes', '15'],
     ],
     compat: [
-      'Compatibility with every release (5 min; needs a full clone)',
-      { needs: ['full-clone'], reads: ['src/protocols', 'clients'] },
+      'Compatibility with every release (5 min; needs a full clone, Python, Go, Java and Maven)',
+      { needs: ['full-clone', 'go', 'java', 'python'], reads: ['src/protocols', 'clients'] },
       ts('test/compat/main.ts'),
     ],
     install: [
-      "Both npm packages and the archive, installed in every supported way, and Go and Java code from the .proto files (10 min; needs a registry, Go, Java, Maven and Debian's protobuf-compiler and libarchive-tools)",
+      "Both npm packages and the archive, installed in every documented way with npm 10, 11 and 12, and Go and Java code from the .proto files (10 min; needs a registry, Go, Java, Maven and Debian's protobuf-compiler and libarchive-tools)",
       { needs: ['go', 'java', 'protoc', 'bsdtar'], reads: ['src/console', 'clients', 'demo', 'deploy', ...adapters('etcd')] },
       vitest('test/install/vitest.config.ts'),
     ],

@@ -45,13 +45,13 @@ export class Inputs {
     return [...new Set([...before.keys(), ...after.keys()])].filter((file) => before.get(file) !== after.get(file));
   }
 
-  /** Tasks run a page's code blocks, and find them by their headings. The prose does not matter. */
+  /** Tasks run a page's code blocks and npm commands, and find them by their headings. The prose does not matter. */
   private examplesIn(page: string, commit: string): string {
     if (!this.treeOf(commit).versions.has(page)) return '';
     const text = this.repository.git('show', `${commit}:${page}`);
     let heading = '';
     let examples = '';
-    for (const [part] of text.matchAll(/^ *```[\s\S]*?^ *```$|^#+ .*/gm))
+    for (const [part] of text.matchAll(/^ *```[\s\S]*?^ *```$|`npm .+?`|^#+ .*/gm))
       if (part.startsWith('#')) heading = part;
       else examples += `${heading}\n${part}\n`;
     return examples;
