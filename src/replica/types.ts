@@ -9,6 +9,7 @@ import type { Outcome } from '../core/machine/types.js';
 import type { ZnodeEvent } from '../core/model/znode.js';
 import type { FollowerStatus, Role } from '../core/raft/types.js';
 import type { Snapshot } from '../storage/store.js';
+import type { IsAbandoned } from './membership/changes.js';
 import type { Alarm } from './monitor/alarms.js';
 import type { DiskStatus } from './monitor/disk-thresholds.js';
 import type { Space } from './monitor/quota.js';
@@ -242,12 +243,12 @@ export interface Replica {
    * the change takes effect; an added member is a learner at that point. Rejects with MEMBER_NOT_FOUND, MEMBER_EXISTS,
    * MEMBER_NOT_READY, QUORUM_AT_RISK, TOO_MANY_MEMBERS, CHANGE_IN_PROGRESS or NO_QUORUM.
    */
-  changeMembership(change: MemberChange, deadlineMs: number): Promise<MemberId>;
+  changeMembership(change: MemberChange, deadlineMs: number, isAbandoned?: IsAbandoned): Promise<MemberId>;
   /**
    * Raises the cluster's feature level to the highest that any member supports, and resolves with it. Can be called on
    * any member. Rejects with LEVEL_NOT_KNOWN, which names the blocking members, or with NO_QUORUM.
    */
-  raiseLevel(deadlineMs: number): Promise<number>;
+  raiseLevel(deadlineMs: number, isAbandoned?: IsAbandoned): Promise<number>;
   /**
    * Opens a Raft snapshot that includes everything applied so far. Rejects with MEMBER_STARTING if nothing is applied
    * yet.

@@ -25,10 +25,8 @@ async function untilVoters(...names: string[]): Promise<void> {
 }
 
 describe('under load', () => {
-  it('the cluster grows from 1 to 3 to 5 members and shrinks to 3, despite a kill, without failures or data loss', {
-    timeout: 60_000,
-  }, async () => {
-    cluster = await TestCluster.start({ members: 1 });
+  it('the cluster grows from 1 to 3 to 5 members and shrinks to 3, despite a kill, without failures or data loss', async () => {
+    cluster = await TestCluster.start({ members: 1, timers: 'patient' });
     const first = new Workload([cluster.client('n1')], 8, 'first');
     const loads = [first];
     await until('writes flow', () => first.acknowledged > 100);
@@ -84,7 +82,8 @@ describe('members', () => {
   });
 
   it('are not removed if that would lose the quorum, but dead ones are', async () => {
-    cluster = await TestCluster.start();
+    // The rejection takes an election timeout, which is long enough for the client to try the second member too.
+    cluster = await TestCluster.start({ timers: 'patient' });
     const leader = await cluster.leader();
     const [dead, healthy] = cluster.others(leader) as [string, string];
     await cluster.kill(dead);

@@ -14,6 +14,9 @@ export interface Applied {
   readonly level: number;
 }
 
+/** Returns true once the caller has stopped waiting. */
+export type IsAbandoned = () => boolean;
+
 interface Pending {
   /**
    * The tokens of each attempt to send this change to the current leader, newest last. Only a rejection of the newest
@@ -22,6 +25,7 @@ interface Pending {
   tokens: number[];
   readonly change: Change;
   readonly deadline: number;
+  readonly isAbandoned: IsAbandoned | undefined;
   readonly startedAt: number;
   /** Undefined if the request should be sent as soon as there is a leader. */
   sentAt: number | undefined;
@@ -63,7 +67,13 @@ export class Changes {
   }
 
   /** @param resultOf returns the caller's result once the change has taken effect, and undefined until then */
-  add<T>(change: Change, resultOf: (applied: Applied) => T | undefined, deadline: number, now: number): Promise<T> {
+  add<T>(
+    change: Change,
+    resultOf: (applied: Applied) => T | undefined,
+    deadline: number,
+    now: number,
+    isAbandoned?: IsAbandoned,
+  ): Promise<T> {
     return new Promise((resolve, reject) => {
       const trySettle = (applied: Applied): boolean => {
         const result = resultOf(applied);
@@ -71,12 +81,13 @@ export class Changes {
         return result !== undefined;
       };
       const fields = { sentAt: undefined, hasResponse: false, index: undefined, last: undefined, startedAt: now };
-      this.pending.push({ tokens: [], change, deadline, trySettle, reject, ...fields });
+      this.pending.push({ tokens: [], change, deadline, isAbandoned, trySettle, reject, ...fields });
     });
   }
 
   /** Returns the requests that should be sent now. */
   due(now: number): readonly { readonly token: number; readonly change: Change }[] {
+    this.dropAbandoned();
     const due = this.pending.filter(({ sentAt, hasResponse, index }) => {
       // Resend an unanswered request too, because it may have been lost.
       const pauseMs = hasResponse ? this.electionMs / 4 : this.electionMs;
@@ -141,6 +152,19 @@ export class Changes {
 
   failAll(error: QuorateError): void {
     this.settle(this.pending, ({ reject }) => reject(error));
+  }
+
+  /**
+   * Stops retrying rejected changes that nobody waits for. A client sends a slow request to a second member, and cancels
+   * that copy when the first is rejected. The copy must not take effect after the client has reported the rejection.
+   */
+  private dropAbandoned(): void {
+    for (const pending of this.pending) {
+      const { hasResponse, last, isAbandoned, reject } = pending;
+      if (!hasResponse || last?.refused === undefined || !isAbandoned?.()) continue;
+      const error = new QuorateError(reasonOf[last.refused] ?? 'CANCELLED', last.why);
+      this.settle([pending], () => reject(error));
+    }
   }
 
   private settle(which: readonly Pending[], how: (pending: Pending) => void): void {

@@ -20,7 +20,7 @@ import {
   encodeRequest,
   encodeResponse,
 } from './change-request.js';
-import { type Applied, Changes } from './changes.js';
+import { type Applied, Changes, type IsAbandoned } from './changes.js';
 import { Members } from './members.js';
 import { Upgrade } from './upgrade.js';
 
@@ -70,15 +70,21 @@ export class Peers {
   }
 
   /** Requests a membership change. Resolves once it is applied on this member. */
-  add(change: MemberChange, deadline: number, now: number): Promise<MemberId> {
-    return this.changes.add(change, ({ membership }) => changedMember(change, membership), deadline, now);
+  add(change: MemberChange, deadline: number, now: number, isAbandoned?: IsAbandoned): Promise<MemberId> {
+    return this.changes.add(change, ({ membership }) => changedMember(change, membership), deadline, now, isAbandoned);
   }
 
   /** Requests an upgrade to the highest feature level that any member supports. */
-  raiseLevel(raft: Raft, machine: StateMachine, deadline: number, now: number): Promise<number> {
+  raiseLevel(
+    raft: Raft,
+    machine: StateMachine,
+    deadline: number,
+    now: number,
+    isAbandoned?: IsAbandoned,
+  ): Promise<number> {
     const target = Math.max(machine.level, this.upgrade.highest(raft));
     const resultOf = ({ level }: Applied): number | undefined => (level >= target ? level : undefined);
-    return this.changes.add({ kind: 'raiseLevel', level: target }, resultOf, deadline, now);
+    return this.changes.add({ kind: 'raiseLevel', level: target }, resultOf, deadline, now, isAbandoned);
   }
 
   /** Sends the due change requests to the leader, which may be this member. */

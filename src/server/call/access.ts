@@ -215,7 +215,8 @@ export abstract class Access implements Suspendable {
   /** Changes the cluster's membership and audits the outcome (see Replica.changeMembership). */
   changeMembership(change: MemberChange): Promise<MemberId> {
     const what = actionOfMemberChange(change, this.replica.members);
-    return this.audited(this.calls.replica.changeMembership(change, this.waitUntil), () => what);
+    const changed = this.calls.replica.changeMembership(change, this.waitUntil, () => this.over);
+    return this.audited(changed, () => what);
   }
 
   /** Transfers leadership and audits the outcome (see Replica.transferLeadership). */
@@ -228,7 +229,8 @@ export abstract class Access implements Suspendable {
 
   /** Raises the cluster's feature level and audits the outcome (see Replica.raiseLevel). */
   raiseLevel(): Promise<number> {
-    return this.audited(this.calls.replica.raiseLevel(this.waitUntil), (level) => ({
+    const raised = this.calls.replica.raiseLevel(this.waitUntil, () => this.over);
+    return this.audited(raised, (level) => ({
       action: 'cluster upgrade',
       detail: level === undefined ? undefined : `to level ${level}`,
     }));

@@ -9,9 +9,9 @@ const promote = { kind: 'promote' as const, id };
 const notReady: ChangeResponse = { index: 0, refused: 'notCaughtUp', why: 'it lacks 5 entries' };
 const membership = { voters: [id], outgoing: [], learners: [] };
 
-function waiting() {
+function waiting(isAbandoned = () => false) {
   const changes = new Changes(timeoutMs);
-  const promoted = changes.add(promote, () => id, 60_000, 0);
+  const promoted = changes.add(promote, () => id, 60_000, 0, isAbandoned);
   /** Returns the token of the only request that is due at `now`. */
   const ask = (now: number): number => {
     const [question, ...others] = changes.due(now);
@@ -48,4 +48,21 @@ test('retries a temporarily rejected change soon', async () => {
   expect(changes.due(timeoutMs / 4 - 1)).toEqual([]);
   changes.onResponse(ask(timeoutMs / 4), notReady, timeoutMs);
   await expect(promoted).rejects.toMatchObject({ reason: 'MEMBER_NOT_READY', message: notReady.why });
+});
+
+test('does not retry a rejected change after its caller has gone', async () => {
+  let hasGone = false;
+  const { changes, promoted, ask } = waiting(() => hasGone);
+  changes.onResponse(ask(0), notReady, 1);
+  hasGone = true;
+  expect(changes.due(timeoutMs / 4)).toEqual([]);
+  await expect(promoted).rejects.toMatchObject({ reason: 'MEMBER_NOT_READY', message: notReady.why });
+});
+
+test('follows an accepted change to its end after its caller has gone, for the audit log', async () => {
+  const { changes, promoted, ask } = waiting(() => true);
+  changes.onResponse(ask(0), { index: 7, refused: undefined, why: '' }, 1);
+  expect(changes.due(2)).toEqual([]);
+  changes.onApplied({ index: index(7), membership, level: 1 });
+  expect(await promoted).toBe(id);
 });
