@@ -1,3 +1,4 @@
+import path from 'node:path';
 import { configDefaults, defineConfig } from 'vitest/config';
 
 // A file's suffix chooses how it runs (see docs/internals/testing.md).
@@ -19,10 +20,15 @@ const project = (name: string, include: string[], exclude: string[], options = {
 export default defineConfig({
   test: {
     globalSetup: 'test/support/build.ts',
-    // A developer's current context must not point the tests' commands at a real cluster.
-    env: { QUORATE_CONTEXT: '', QUORATE_CONTEXTS_FILE: 'no-such-directory/contexts.yaml' },
-    // Tuned for two cores: tests spend a third of their time waiting.
-    maxWorkers: 3,
+    env: {
+      // A developer's current context must not point the tests' commands at a real cluster.
+      QUORATE_CONTEXT: '',
+      QUORATE_CONTEXTS_FILE: 'no-such-directory/contexts.yaml',
+      // The tests start about a thousand members, and each would compile the same code. Node.js 20 ignores this.
+      NODE_COMPILE_CACHE: path.resolve('node_modules/.cache/node'),
+    },
+    // Tuned for two cores: tests spend half of their time waiting.
+    maxWorkers: 4,
     // The timeouts only catch hangs. They are generous because a busy host is many times slower.
     testTimeout: 120_000,
     hookTimeout: 120_000,
@@ -41,8 +47,8 @@ export default defineConfig({
       project('quick', [all], [long, isolated]),
       project('quick-isolated', [isolated], [], { isolate: true }),
       project('long', [long], [isolatedLong, drills]),
-      project('long-isolated', [isolatedLong], [], { isolate: true, sequence: { groupOrder: 1 } }),
-      project('long-drills', [drills], [], { maxWorkers: 1, sequence: { groupOrder: 2 } }),
+      project('long-isolated', [isolatedLong], [], { isolate: true }),
+      project('long-drills', [drills], [], { maxWorkers: 1, sequence: { groupOrder: 1 } }),
     ],
   },
 });

@@ -50,7 +50,10 @@ const tasks = {
     ],
     install: [
       "Both npm packages and the archive, installed in every documented way with npm 10, 11 and 12, and Go and Java code from the .proto files (10 min; needs a registry, Go, Java, Maven and Debian's protobuf-compiler and libarchive-tools)",
-      { needs: ['go', 'java', 'protoc', 'bsdtar'], reads: ['src/console', 'clients', 'demo', 'deploy', ...adapters('etcd')] },
+      {
+        needs: ['go', 'java', 'protoc', 'bsdtar'],
+        reads: ['src/console', 'clients', 'demo', 'deploy', ...adapters('etcd')],
+      },
       vitest('test/install/vitest.config.ts'),
     ],
     deploy: [

@@ -137,8 +137,8 @@ const countsStale = (values.only ?? 'stale') === 'stale';
 if (chosen.length === 0 && !countsStale)
   throw new Error(`--only must be one of ${loads.map(({ op }) => op).join(', ')}, stale`);
 
-// Setting `limits` makes members run unbundled, so that the profile shows file names.
-const cluster = await TestCluster.prepare({ timers: 'default', ...(values.profile && { limits: {} }) });
+// Setting `faults` makes members run unbundled, so that the profile shows file names.
+const cluster = await TestCluster.prepare({ timers: 'default', ...(values.profile && { faults: [] }) });
 if (values.profile) {
   process.env.NODE_OPTIONS = `--import ${new URL('../profile/agent.mjs', import.meta.url)}`;
   process.env.QUORATE_PROFILE = cluster.directory;

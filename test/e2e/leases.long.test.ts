@@ -1,4 +1,6 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { QuorateClient } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
 import { expectNoStalls } from '../support/stalls.js';
 import { until } from '../support/until.js';
@@ -8,12 +10,14 @@ const instance = (id: string) => ({ namespace: 'prod', service: 'compute', id, a
 
 describe('leases', () => {
   let cluster: TestCluster;
+  let reader: QuorateClient;
   beforeAll(async () => {
     cluster = await TestCluster.start();
+    reader = cluster.client();
   });
   afterAll(() => cluster.stop());
 
-  const ids = async () => (await cluster.client().registry.listInstances('prod', 'compute')).map(({ id }) => id);
+  const ids = async () => (await reader.registry.listInstances('prod', 'compute')).map(({ id }) => id);
 
   it('expire between TTL and TTL + 3 s after their owner stops, and not while it runs', async () => {
     const client = cluster.client();
@@ -115,6 +119,8 @@ describe('leases', () => {
         const start = performance.now();
         await client.config.put('prod/during', 'x');
         times.push(performance.now() - start);
+        // Any stall of 2 s still catches a write.
+        await delay(20);
       }
       await watching;
       expectNoStalls(times, 2_000);

@@ -54,7 +54,7 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  await Promise.all([admin, ...clients].map((client) => client.close()));
+  await Promise.all([admin, ...clients].map((client) => client?.close()));
   await cluster.stop();
 });
 
@@ -117,9 +117,7 @@ it('a read replica gets its share of both, and drains and adoption see its clien
   await expectNothingLost();
 });
 
-it('the voter takes over from a killed replica, which is one again after its restart', {
-  timeout: 60_000,
-}, async () => {
+it('the voter takes over from a killed replica, which is one again after its restart', async () => {
   await cluster.kill('r1');
   await untilCheckers('n1');
   cluster.boot('r1');

@@ -1,7 +1,9 @@
 /** The core of `quorate/testing`, with what Quorate's own tests add: TLS, joining members and fault injection. */
+import { readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { present } from '../../src/base/assert.js';
 import type { limits } from '../../src/base/limits.js';
 import { replaceFile } from '../../src/base/system/replace-file.js';
 import { CertificateFolder } from '../../src/cli/pki/folder.js';
@@ -16,6 +18,7 @@ import {
   writeSettingsFile,
 } from '../../src/testing/layout.js';
 import { MemberProcesses } from '../../src/testing/member-processes.js';
+import { dist, withImports } from '../../tools/shipped.mjs';
 import { freePorts } from './ports.js';
 import { until } from './until.js';
 
@@ -27,6 +30,17 @@ const limitOverrides = new URL('limits.mjs', import.meta.url).href;
 const wallClock = new URL('wall-clock.mjs', import.meta.url).href;
 const injectedFaults = new URL('injected-faults.mjs', import.meta.url).href;
 const slowSyncs = new URL('slow-syncs.mjs', import.meta.url).href;
+
+let limitsChunk: string | undefined;
+
+/** Returns the file that exports the limits. The bundle is preferred, because it starts in half the CPU time. */
+function limitsFile(isBundled: boolean): string {
+  if (!isBundled) return path.join(dist, 'base/limits.js');
+  limitsChunk ??= withImports(['bin/quorate.cjs'])
+    .map((chunk) => path.join(dist, chunk))
+    .find((chunk) => /module\.exports=\{[^}]*,\s*limits[,}]/.test(readFileSync(chunk, 'utf8')));
+  return present(limitsChunk, 'a chunk of the bundle exports the limits');
+}
 
 export type TestMember = MemberAddresses;
 
@@ -233,7 +247,7 @@ export class TestCluster {
     const { client, peer } = this.member(name);
     const joining = this.joins(name) ? ['--join', this.endpoints.join(','), '--client', client, '--peer', peer] : [];
     const args = [
-      this.limits || this.faults ? unbundledMain : main,
+      this.faults ? unbundledMain : main,
       'member',
       '--name',
       name,
@@ -253,7 +267,9 @@ export class TestCluster {
       ? { QUORATE_FAULTS: JSON.stringify({ file: this.faultsPath, methods: this.faults }) }
       : {};
     const syncs = this.slowSyncs ? { QUORATE_SYNC_MS: this.syncMsPath } : {};
-    const bounds = this.limits ? { QUORATE_LIMITS: JSON.stringify(this.limits) } : {};
+    const bounds = this.limits
+      ? { QUORATE_LIMITS: JSON.stringify({ file: limitsFile(!this.faults), values: this.limits }) }
+      : {};
     const line = [process.execPath, ...imports, ...args, ...flags];
     const limit = this.openFiles === undefined ? [] : ['sh', '-c', `ulimit -n ${this.openFiles}; exec "$@"`, 'sh'];
     this.processes.start(name, [...limit, ...line], { env: { ...detour, ...bounds, ...syncs, ...faults } });

@@ -8,7 +8,12 @@ export async function expectEqualStates(cluster: TestCluster, deadlineMs?: numbe
   const states = await until(
     'all members have applied the same index',
     async () => {
-      const found = await Promise.all(clients.map((client) => client.cluster.status({ withStateHash: true })));
+      const statuses = Promise.all(clients.map((client) => client.cluster.status({ withStateHash: true })));
+      const found = await statuses.catch((error) => {
+        // The member that a test has just started may not be listening yet.
+        if (error.reason !== 'UNREACHABLE') throw error;
+      });
+      if (!found) return undefined;
       const indexes = new Set(found.map(({ stateHashIndex }) => stateHashIndex));
       return indexes.size === 1 && found.every(({ appliedIndex }) => indexes.has(appliedIndex)) ? found : undefined;
     },

@@ -1,4 +1,10 @@
-/** Preload script (node --import) that overrides the built-in limits with the JSON in QUORATE_LIMITS. */
-import { limits } from '../../dist/base/limits.js';
+/**
+ * Preload script (node --import) that overrides the built-in limits. QUORATE_LIMITS has the new values, and the file that
+ * exports the limits: a chunk of the bundle, or the unbundled module.
+ */
+import { createRequire } from 'node:module';
+import { pathToFileURL } from 'node:url';
 
-Object.assign(limits, JSON.parse(process.env.QUORATE_LIMITS ?? '{}'));
+const { file, values } = JSON.parse(process.env.QUORATE_LIMITS);
+const { limits } = file.endsWith('.cjs') ? createRequire(file)(file) : await import(pathToFileURL(file));
+Object.assign(limits, values);

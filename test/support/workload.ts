@@ -9,10 +9,10 @@ import { QuorateError } from '../../src/base/errors.js';
 import type { QuorateClient } from '../../src/client/index.js';
 
 /**
- * Pause between a writer's rounds. It limits the load to a few hundred requests per second, leaving CPU time for the
- * members and other tests.
+ * Pause between a writer's rounds. Four writers then send about a hundred requests per second, which leaves CPU time for
+ * the members and other tests.
  */
-const restMs = 10;
+const restMs = 40;
 
 export class Workload {
   private running = true;

@@ -87,8 +87,7 @@ class Tree {
     const scripts = commands.flat().filter((word) => testCode.some((area) => word.startsWith(`${area}/`)));
     const files = new Set([...scripts.map(path.posix.dirname), ...reads].flatMap((place) => this.filesIn(place)));
     // The loop also visits the files that it adds.
-    for (const file of files)
-      for (const named of this.filesNamedIn(file)) files.add(named);
+    for (const file of files) for (const named of this.filesNamedIn(file)) files.add(named);
     return files;
   }
 
@@ -99,7 +98,8 @@ class Tree {
   }
 
   private filesNamedIn(file: string): string[] {
-    const named = this.named.get(file) ?? (this.literals.get(file) ?? []).flatMap((text) => this.filesNamedBy(text, file));
+    const named =
+      this.named.get(file) ?? (this.literals.get(file) ?? []).flatMap((text) => this.filesNamedBy(text, file));
     this.named.set(file, named);
     return named;
   }

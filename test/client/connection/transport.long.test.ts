@@ -213,7 +213,7 @@ describe.each([
     link.unblock();
     await until('a call succeeds', () => call(transport).catch(() => undefined));
     // The time limit is below the interval of grpc-js's own pings.
-  }, 50_000);
+  });
 
   it("presents its certificate and verifies the server's issuer and address", async () => {
     const [ca, other] = await Promise.all([authority(), authority()]);

@@ -242,9 +242,7 @@ describe('watches of the npm client etcd3', () => {
   });
   afterEach(() => cluster?.stop());
 
-  test('neither lose nor duplicate events when the leader they are connected to is killed', {
-    timeout: 90_000,
-  }, async () => {
+  test('neither lose nor duplicate events when the leader they are connected to is killed', async () => {
     if (!cluster) throw new Error('there is no cluster');
     const leader = await cluster.leader();
     const leaderId = (await connect([cluster.member(leader).client]).maintenance.status()).header.member_id;
