@@ -27,6 +27,18 @@ const installedPackages: Plugin = {
   },
 };
 
+/** Importing node:http also loads the WebSocket client, which nearly doubles a small program's startup time. */
+const requiredHttp: Plugin = {
+  name: 'required-http',
+  setup(bundler) {
+    bundler.onResolve({ filter: /^node:http$/ }, () => ({ path: 'http', namespace: 'required' }));
+    bundler.onLoad({ filter: /^http$/, namespace: 'required' }, () => ({
+      contents: `import { createRequire } from 'node:module';
+        export const { createServer, get, request } = createRequire(import.meta.url)('node:http');`,
+    }));
+  },
+};
+
 export class Site {
   readonly admin: QuorateClient;
   private readonly compiled = new Map<string, Promise<string>>();
@@ -116,7 +128,7 @@ export class Site {
       bundle: true,
       platform: 'node',
       format: 'esm',
-      plugins: [installedPackages],
+      plugins: [requiredHttp, installedPackages],
     });
     return outfile;
   }

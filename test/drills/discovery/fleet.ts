@@ -17,6 +17,9 @@ export interface Host {
 
 /** Enough requests to reach every instance twice. */
 const sampleSize = 10;
+const pauseMs = 200;
+/** The pace of a consumer that only waits for those with longer caches. Its requests are still judged. */
+const waitingPauseMs = 1_000;
 
 export class Fleet {
   private readonly hosts: Host[] = [];
@@ -68,6 +71,10 @@ export class Fleet {
 
   async terminate({ child, ids }: Host): Promise<void> {
     child.kill('SIGTERM');
+    await this.observe((caller) => {
+      const drains = this.drainsFor(caller).filter(({ id }) => ids.includes(id));
+      return drains.length < ids.length ? Infinity : Math.max(...drains.map(({ closesAtMs }) => closesAtMs));
+    });
     await this.site.until(`${ids} have stopped`, () => hasEnded(child));
     assert.equal(this.drains.filter(({ id }) => ids.includes(id)).length, ids.length * this.callers.length);
   }
@@ -79,7 +86,7 @@ export class Fleet {
   /** Starts the requests, and waits until every consumer has had a response. */
   async startTraffic(): Promise<void> {
     const { service, callers } = this;
-    for (const caller of callers) caller.send({ service, isCalling: true });
+    for (const caller of callers) caller.send({ service, pauseMs });
     for (const { name, outcomes } of callers) {
       await this.site.until(`${name} calls ${service}`, () => outcomes(service).length > 0);
       const error = outcomes(service)[0]?.error;
@@ -88,16 +95,20 @@ export class Fleet {
   }
 
   async stop(): Promise<void> {
-    for (const caller of this.callers) caller.send({ service: this.service, isCalling: false });
+    for (const caller of this.callers) caller.send({ service: this.service });
     await Promise.all(this.hosts.map((host) => this.kill(host)));
   }
 
   /** Waits until every consumer has finished a sample of requests that started after its given time. */
   async observe(afterMs: (caller: Caller) => number): Promise<void> {
-    for (const caller of this.callers) {
-      const hasSample = () => (caller.outcomes(this.service).at(-sampleSize)?.startMs ?? 0) > afterMs(caller);
-      await this.site.until(`${caller.name} has sent enough requests`, hasSample);
-    }
+    const { site, service, callers } = this;
+    const sample = async (caller: Caller) => {
+      const hasSample = () => (caller.outcomes(service).at(-sampleSize)?.startMs ?? 0) > afterMs(caller);
+      await site.until(`${caller.name} has sent enough requests`, hasSample);
+      caller.send({ service, pauseMs: waitingPauseMs });
+    };
+    await Promise.all(callers.map(sample));
+    for (const caller of callers) caller.send({ service, pauseMs });
   }
 
   drainsFor({ namespace }: Caller): Drained[] {

@@ -16,7 +16,8 @@ export interface ConsumerInput extends Login {
 
 export interface ConsumerCommand {
   readonly service: string;
-  readonly isCalling: boolean;
+  /** The time between requests. Without one, the requests end. */
+  readonly pauseMs?: number;
 }
 
 export interface Outcome {
@@ -30,21 +31,20 @@ export interface Outcome {
 /** Sends one request, and returns the response. */
 export type Send = () => Promise<string>;
 
-const pauseMs = 200;
-
 export const settings = input<ConsumerInput>();
 export const endpoints = settings.members.map(({ client }) => client);
 
 /** Calls the services that the drill names, and reports every outcome. */
 export function consume(open: (service: string) => Send | Promise<Send>): void {
-  const calling = new Set<string>();
+  const pauses = new Map<string, number | undefined>();
   const outcomes: Outcome[] = [];
   setInterval(() => report(outcomes.splice(0)), 500);
-  process.on('message', async ({ service, isCalling }: ConsumerCommand) => {
-    if (!isCalling) return void calling.delete(service);
-    calling.add(service);
+  process.on('message', async ({ service, pauseMs }: ConsumerCommand) => {
+    const isOpen = pauses.has(service);
+    pauses.set(service, pauseMs);
+    if (isOpen || !pauseMs) return;
     const send = await open(service);
-    while (calling.has(service)) {
+    for (let waitMs: number | undefined = pauseMs; waitMs; waitMs = pauses.get(service)) {
       const startMs = Date.now();
       // After a stall on a busy host, timers run before the updates that have arrived are read.
       await setImmediate();
@@ -54,7 +54,7 @@ export function consume(open: (service: string) => Send | Promise<Send>): void {
       );
       outcomes.push({ service, startMs, ...result });
       // Waking for all services at once saves CPU time.
-      await delay(pauseMs - (Date.now() % pauseMs));
+      await delay(waitMs - (Date.now() % waitMs));
     }
   });
 }

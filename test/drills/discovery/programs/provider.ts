@@ -31,6 +31,8 @@ export interface Drained {
   readonly id: string;
   readonly atMs: number;
   readonly tookMs: number;
+  /** When the instance stops listening and deregisters. */
+  readonly closesAtMs: number;
   /** Whether Quorate reported the drain as successful. */
   readonly isComplete: boolean;
 }
@@ -85,7 +87,8 @@ process.once('SIGTERM', async () => {
       const startMs = Date.now();
       const { missing, silentMembers, remainingMs } = await registration.drain();
       const isComplete = missing.length + silentMembers.length === 0 && !remainingMs;
-      report<Drained>({ namespace, id, atMs: Date.now(), tookMs: Date.now() - startMs, isComplete });
+      const atMs = Date.now();
+      report<Drained>({ namespace, id, atMs, tookMs: atMs - startMs, closesAtMs: atMs + inFlightMs, isComplete });
       await delay(inFlightMs);
       server.close();
       await registration.close();
