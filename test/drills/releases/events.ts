@@ -5,7 +5,8 @@ import type { CanaryOptions, Release } from '../../../src/client/index.js';
 import type { Verdict } from '../drill.js';
 import { type Fleet, stepMs } from './fleet.js';
 
-export const badValues = ['rejects', 'crashes', 'crash-loops', 'hangs', 'DOWN', 'check', 'errors', 'slow'] as const;
+/** Columns start in this order. Those with held releases take longest, so they are first. */
+export const badValues = ['hangs', 'DOWN', 'check', 'crash-loops', 'errors', 'slow', 'crashes', 'rejects'] as const;
 
 /** A release that has not advanced after this long is held. */
 const heldMs = 3 * stepMs;

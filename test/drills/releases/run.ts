@@ -1,6 +1,6 @@
 import { Serial } from '../../../src/base/async/serial.js';
 import { startPrometheus } from '../../support/prometheus.js';
-import { type Column, runDrill, type Verdict } from '../drill.js';
+import { type Column, type Report, runDrill, type Verdict } from '../drill.js';
 import { Site } from '../site.js';
 import { type Consumer, control } from './consumers.js';
 import {
@@ -13,6 +13,8 @@ import {
 } from './events.js';
 import { Fleet, type Surroundings } from './fleet.js';
 
+const grants = ['config read default/*', 'service register default/*', 'node write app-*'];
+
 /** Runs every event against these consumers and the control, prints the table, and returns the problems. */
 export async function runReleaseDrill(consumers: readonly Consumer[]): Promise<readonly string[]> {
   const { url, scrape } = await startPrometheus();
@@ -21,27 +23,26 @@ export async function runReleaseDrill(consumers: readonly Consumer[]): Promise<r
     consul: { mounts: [{ prefix: 'config/', namespace: 'default' }] },
     releases: { prometheus: { url } },
   };
-  const { table, problems } = await Site.with({ members: 3, listeners: ['nacos'], settings }, async (site) => {
-    const login = await site.addUser('apps', [
-      'config read default/*',
-      'service register default/*',
-      'node write app-*',
-    ]);
-    return runDrill([...consumers, control], columnsOf({ site, login, scrape }));
-  });
+  const withSite = (use: (around: Surroundings) => Promise<Report>) =>
+    Site.with({ members: 3, listeners: ['nacos'], settings }, async (site) =>
+      use({ site, login: await site.addUser('apps', grants), scrape }),
+    );
+  const { table, problems } = await withSite((steady) =>
+    withSite((failing) => runDrill([...consumers, control], columnsOf(steady, failing))),
+  );
   console.log(`The time until a good value was promoted, or a bad one was rolled back:\n\n${table}`);
   return problems;
 }
 
-function columnsOf(around: Surroundings): Column<Consumer>[] {
-  const { site } = around;
+/** @param failing the cluster that loses its leader, which would disturb the releases of the other columns */
+function columnsOf(steady: Surroundings, failing: Surroundings): Column<Consumer>[] {
   // Starting hundreds of processes at once would make the first ones miss their checks.
   const starts = new Serial();
-  const finished: Promise<unknown>[] = [];
   const column = (
     name: string,
     size: number,
     run: (fleet: Fleet, all: Fleet[]) => Promise<Verdict>,
+    around = steady,
   ): Column<Consumer> => ({
     name,
     async run(rows) {
@@ -52,24 +53,20 @@ function columnsOf(around: Surroundings): Column<Consumer>[] {
         await started;
         return [fleet.consumer, await run(fleet, fleets).finally(() => fleet.stop())] as const;
       });
-      if (name !== 'failover') finished.push(Promise.allSettled(cells));
       return new Map(await Promise.all(cells));
     },
   });
   let killed: Promise<unknown> | undefined;
   const killLeader = (all: Fleet[]) => {
-    killed ??= site
+    killed ??= failing.site
       .until('every release has a canary', () => all.every((fleet) => fleet.loaded('good').length > 0))
-      .then(() => site.cluster.killLeader());
+      .then(() => failing.site.cluster.killLeader());
     return killed;
   };
   return [
     column('deployment', 2, releaseDuringDeployment),
     column('scale-in', 3, releaseDuringScaleIn),
     ...badValues.map((mode) => column(mode, 2, (fleet) => releaseBad(fleet, mode))),
-    column('failover', 2, async (fleet, all) => {
-      await Promise.all(finished);
-      return releaseGood(fleet, {}, () => killLeader(all));
-    }),
+    column('failover', 2, (fleet, all) => releaseGood(fleet, {}, () => killLeader(all)), failing),
   ];
 }
