@@ -1,5 +1,5 @@
 /** Both drills with the unmodified programs of the Python, Go and Java guides. */
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { removeDirectory, temporaryDirectory } from '../../src/testing/cleanup.js';
 import { freePort } from '../../src/testing/index.js';
 import { Greeter } from '../clients/greeter.js';
@@ -9,10 +9,12 @@ import { runDiscoveryDrill } from './discovery/run.js';
 import { runReleaseDrill } from './releases/run.js';
 
 const directory = temporaryDirectory();
-const installed = new Map<string, Launch>();
+let installed: [string, Launch][];
 
 beforeAll(async () => {
-  for (const [name, language] of Object.entries(languages)) installed.set(name, await language.install(directory));
+  installed = await Promise.all(
+    Object.entries(languages).map(async ([name, { install }]) => [name, await install(directory)]),
+  );
 }, 900_000);
 afterAll(() => removeDirectory(directory));
 
@@ -40,14 +42,13 @@ function callerOf([name, launch]: [string, Launch]): Consumer {
 }
 
 it('planned changes fail no request, and failures end soon after a crash', async () => {
-  expect(await runDiscoveryDrill([...installed].map(callerOf), 3)).toEqual([]);
+  expect(await runDiscoveryDrill(installed.map(callerOf), 3)).toEqual([]);
 });
 
-// One language at a time, because each needs more than 40 processes.
-describe.each(Object.keys(languages))('%s', (name) => {
-  it('no bad value gets past its canary, and every good one is promoted', async () => {
-    const notApplicable = { DOWN: 'The library reports no status of its own.' };
-    const { command } = installed.get(name) ?? {};
-    expect(await runReleaseDrill([{ name, reads: 'guide', registers: 'guide', command, notApplicable }])).toEqual([]);
-  });
+it('no bad value gets past its canary, and every good one is promoted', async () => {
+  const notApplicable = { DOWN: 'The library reports no status of its own.' };
+  const rows = installed.map(
+    ([name, { command }]) => ({ name, reads: 'guide', registers: 'guide', command, notApplicable }) as const,
+  );
+  expect(await runReleaseDrill(rows)).toEqual([]);
 });

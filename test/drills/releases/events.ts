@@ -5,8 +5,7 @@ import type { CanaryOptions, Release } from '../../../src/client/index.js';
 import type { Verdict } from '../drill.js';
 import { type Fleet, stepMs } from './fleet.js';
 
-/** Columns start in this order. Those with held releases take longest, so they are first. */
-export const badValues = ['hangs', 'DOWN', 'check', 'crash-loops', 'errors', 'slow', 'crashes', 'rejects'] as const;
+export type BadValue = 'rejects' | 'crashes' | 'crash-loops' | 'hangs' | 'DOWN' | 'check' | 'errors' | 'slow';
 
 /** A release that has not advanced after this long is held. */
 const heldMs = 3 * stepMs;
@@ -21,7 +20,7 @@ export function conditionsFor({ consumer }: Fleet, event: string): string[] {
   return event === 'errors' && consumer.reads !== 'client' ? [`${perCall('errors_total')} < 0.05`] : [];
 }
 
-export async function releaseBad(fleet: Fleet, mode: (typeof badValues)[number]): Promise<Verdict> {
+export async function releaseBad(fleet: Fleet, mode: BadValue): Promise<Verdict> {
   fleet.restarts = mode === 'crash-loops';
   const begun = await begin(fleet, mode, { conditions: conditionsFor(fleet, mode) });
   const seen = await follow(fleet, begun, heldMs);

@@ -4,7 +4,7 @@ import { type Column, type Report, runDrill, type Verdict } from '../drill.js';
 import { Site } from '../site.js';
 import { type Consumer, control } from './consumers.js';
 import {
-  badValues,
+  type BadValue,
   conditionsFor,
   releaseBad,
   releaseDuringDeployment,
@@ -63,10 +63,13 @@ function columnsOf(steady: Surroundings, failing: Surroundings): Column<Consumer
       .then(() => failing.site.cluster.killLeader());
     return killed;
   };
+  const bad = (...modes: BadValue[]) => modes.map((mode) => column(mode, 2, (fleet) => releaseBad(fleet, mode)));
+  // Columns start in this order, so the longest are first. A held release is watched for three steps' time.
   return [
     column('deployment', 2, releaseDuringDeployment),
+    ...bad('hangs', 'DOWN', 'check', 'crash-loops'),
     column('scale-in', 3, releaseDuringScaleIn),
-    ...badValues.map((mode) => column(mode, 2, (fleet) => releaseBad(fleet, mode))),
     column('failover', 2, (fleet, all) => releaseGood(fleet, {}, () => killLeader(all)), failing),
+    ...bad('crashes', 'errors', 'slow', 'rejects'),
   ];
 }
