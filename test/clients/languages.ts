@@ -17,11 +17,15 @@ export interface Language {
   lint?(directory: string): Promise<void>;
 }
 
+/** These options make short runs, and many small JVMs side by side, cheaper. */
+const jvmOptions = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData'];
+
 /** Copies a directory of the checkout, and returns the copy with a function that runs a command in it. */
 async function copyOf(source: string, parent: string) {
   const cwd = await mkdtemp(path.join(parent, `${path.basename(source)}-`));
   await cp(packageFile(source), cwd, { recursive: true, filter: (file) => path.basename(file) !== 'target' });
-  return { cwd, run: (...command: string[]) => runOrThrow(command, { cwd }) };
+  const env = { MAVEN_OPTS: process.env.MAVEN_OPTS ?? jvmOptions.join(' ') };
+  return { cwd, run: (...command: string[]) => runOrThrow(command, { cwd, env }) };
 }
 
 export const languages = {
@@ -39,7 +43,7 @@ export const languages = {
     async lint(directory) {
       const { run } = await copyOf('clients/python', directory);
       await run('python3', '-m', 'venv', '.venv');
-      await run('.venv/bin/pip', 'install', '--quiet', 'ruff==0.17.8', 'mypy==2.5.0');
+      await run('.venv/bin/pip', 'install', '--quiet', '--no-compile', 'ruff==0.17.8', 'mypy==2.5.0');
       await run('.venv/bin/ruff', 'check', 'src');
       await run('.venv/bin/ruff', 'format', '--check', 'src');
       await run('.venv/bin/mypy', 'src', packageFile('examples/python/greeter.py'));
@@ -70,10 +74,7 @@ export const languages = {
       ];
       await library.run('mvn', '-q', '-B', 'install');
       await run('mvn', '-q', '-B', 'package');
-      // These options make many small JVMs cheaper to run side by side.
-      return {
-        command: ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-jar', path.join(cwd, 'target/greeter.jar')],
-      };
+      return { command: ['java', ...jvmOptions, '-jar', path.join(cwd, 'target/greeter.jar')] };
     },
     async lint(directory) {
       const { run } = await copyOf('clients/java', directory);
@@ -83,10 +84,7 @@ export const languages = {
 } satisfies Record<string, Language>;
 
 /** Needs no package registry. */
-export const pythonFromSource: Language = {
-  exitCode: 0,
-  install: async () => ({
-    command: ['python3', '-B', packageFile('examples/python/greeter.py')],
-    env: { PYTHONPATH: packageFile('clients/python/src') },
-  }),
+export const pythonFromSource: Launch = {
+  command: ['python3', '-B', packageFile('examples/python/greeter.py')],
+  env: { PYTHONPATH: packageFile('clients/python/src') },
 };

@@ -5,13 +5,30 @@
  *   npm run verify -- languages [NAME...]            lints, and runs without and with --secure; by default, all languages
  */
 import { parseArgs } from 'node:util';
+import { errorMessage } from '../../src/base/thrown.js';
 import { removeDirectory, temporaryDirectory } from '../../src/testing/cleanup.js';
-import { languages } from './languages.js';
-import { runScenario } from './scenario.js';
+import { type Language, languages } from './languages.js';
+import { runFaults, runScenario } from './scenario.js';
 
 const interrupted = new AbortController();
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interrupted.abort());
+for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => interrupted.abort());
+const { signal } = interrupted;
 
+/** Prefixes a job's output and its error with a title, because jobs run concurrently. */
+function titled<T>(title: string, job: (report: (line: string) => void) => Promise<T>): Promise<T> {
+  return job((line) => console.log(`  ok  ${title}: ${line}`)).catch((error) => {
+    throw new Error(`${title}: ${errorMessage(error)}`);
+  });
+}
+
+/** Lets every job end and clean up, also after another has failed. */
+async function allOf<T>(jobs: readonly Promise<T>[]): Promise<T[]> {
+  const failures = (await Promise.allSettled(jobs)).flatMap((job) => (job.status === 'rejected' ? [job.reason] : []));
+  if (failures.length > 0) throw new Error(failures.map(errorMessage).join('\n'));
+  return Promise.all(jobs);
+}
+
+const directory = temporaryDirectory();
 try {
   const { values, positionals } = parseArgs({
     options: {
@@ -23,24 +40,31 @@ try {
   });
   const unknown = positionals.find((name) => !Object.hasOwn(languages, name));
   if (unknown !== undefined) throw new Error(`unknown language "${unknown}"; use ${Object.keys(languages).join(', ')}`);
-  for (const [name, language] of Object.entries(languages)) {
-    if (positionals.length > 0 && !positionals.includes(name)) continue;
-    if (values.lint) {
-      const directory = temporaryDirectory();
-      await language.lint(directory).finally(() => removeDirectory(directory));
-      console.log(`clients/${name} passes its linters`);
-    }
-    for (const secure of values.both ? [false, true] : [values.secure === true]) {
-      console.log(`clients/${name}${secure ? ', with TLS and authentication' : ''}`);
-      await runScenario(language, {
-        secure,
-        faults: values.both && !secure,
-        signal: interrupted.signal,
-        report: (line) => console.log(`  ok  ${line}`),
-      });
-    }
-  }
+  const chosen = Object.entries<Language>(languages).filter(
+    ([name]) => positionals.length === 0 || positionals.includes(name),
+  );
+  // Builds keep the CPU busy, so they all end before the scenarios start. Those mostly wait, and run side by side.
+  const installed = await allOf(
+    chosen.map(([name, { lint, install, exitCode }]) =>
+      titled(name, async (report) => {
+        if (values.lint && lint) await lint(directory).then(() => report('the library passes its linters'));
+        return { name, exitCode, launch: await install(directory) };
+      }),
+    ),
+  );
+  const scenarios = installed.map(async ({ name, launch, exitCode }) => {
+    for (const secure of values.both ? [false, true] : [values.secure === true])
+      await titled(secure ? `${name} with TLS and authentication` : name, (report) =>
+        runScenario(launch, exitCode, { secure, signal, report }),
+      );
+  });
+  const faults = (values.both ? installed : []).map(({ name, launch }) =>
+    titled(`${name} with faults`, (report) => runFaults(launch, { signal, report })),
+  );
+  await allOf([...scenarios, ...faults]);
 } catch (error) {
-  if (!interrupted.signal.aborted) console.error(`error: ${error instanceof Error ? error.message : error}`);
+  if (!signal.aborted) console.error(`error: ${errorMessage(error)}`);
   process.exitCode = 1;
+} finally {
+  await removeDirectory(directory);
 }

@@ -9,10 +9,10 @@ import { connectWith } from '../../src/client/client.js';
 import { connect, type QuorateClient } from '../../src/client/index.js';
 import { freePort, until } from '../../src/testing/index.js';
 import { hasEnded, stop } from '../compat/processes.js';
-import { TestCluster } from '../support/cluster.js';
+import { TestCluster, type TestClusterOptions } from '../support/cluster.js';
 import { checkFaults } from './faults.js';
 import { Greeter } from './greeter.js';
-import type { Language } from './languages.js';
+import type { Launch } from './languages.js';
 
 const service = 'demo/greeter';
 const document = 'demo/greeter.json';
@@ -25,42 +25,82 @@ export const grants = ['service register demo/greeter', 'service read demo/*', '
 export interface ScenarioOptions {
   /** Enables TLS and authentication. */
   readonly secure?: boolean;
-  /** Adds the steps in `faults.ts`. They need plain HTTP. */
-  readonly faults?: boolean;
   /** Receives a line for each step that passes. */
   readonly report?: (line: string) => void;
   readonly signal?: AbortSignal;
 }
 
+interface Stage {
+  readonly cluster: TestCluster;
+  readonly admin: QuorateClient;
+  start(port?: number, env?: NodeJS.ProcessEnv): Promise<Greeter>;
+}
+
+const root = { user: 'root', password: 'only an example' };
+const loginOf = ({ tls }: TestCluster) => ({ tls, timeoutMs: waitMs, ...(tls ? root : { anonymous: true }) });
+const tokenFileOf = ({ directory }: TestCluster) => path.join(directory, 'greeter.token');
+
 /** @throws if a step fails; the message includes the logs of the program's processes */
-export async function runScenario(language: Language, options: ScenarioOptions = {}): Promise<void> {
-  const { secure = false, report = () => {}, signal } = options;
-  const cluster = await TestCluster.start({ tls: secure, timers: 'default' });
+async function withStage(
+  launch: Launch,
+  options: TestClusterOptions,
+  signal: AbortSignal | undefined,
+  steps: (stage: Stage) => Promise<void>,
+): Promise<void> {
+  signal?.throwIfAborted();
+  const cluster = await TestCluster.start(options);
   const { directory, endpoints, tls } = cluster;
-  const root = secure ? { user: 'root', password: 'only an example' } : undefined;
-  const login = { tls, timeoutMs: waitMs, ...(root ?? { anonymous: true }) };
-  const admin = connect({ ...login, endpoints });
+  const admin = connect({ ...loginOf(cluster), endpoints });
   const started: Greeter[] = [];
+  const env = {
+    QUORATE_ENDPOINTS: endpoints.join(),
+    ...(tls && { QUORATE_CACERT: path.join(directory, 'certs/ca.crt'), QUORATE_TOKEN_FILE: tokenFileOf(cluster) }),
+  };
+  const start: Stage['start'] = async (port, overrides) => {
+    const greeter = new Greeter(launch, port ?? (await freePort()), directory, { ...env, ...overrides });
+    started.push(greeter);
+    signal?.throwIfAborted();
+    return greeter;
+  };
   // Stopping the processes makes the current step fail.
   const stopAll = () => Promise.all([admin.close(), ...started.map(({ child }) => stop(child, 'SIGKILL'))]);
   signal?.addEventListener('abort', stopAll);
   try {
-    const launch = await language.install(directory);
-    const tokenFile = path.join(directory, 'greeter.token');
-    const env = {
-      QUORATE_ENDPOINTS: endpoints.join(),
-      ...(secure && { QUORATE_CACERT: path.join(directory, 'certs/ca.crt'), QUORATE_TOKEN_FILE: tokenFile }),
-    };
-    const start = async (port?: number, overrides: NodeJS.ProcessEnv = {}) => {
-      const greeter = new Greeter(launch, port ?? (await freePort()), directory, { ...env, ...overrides });
-      started.push(greeter);
-      signal?.throwIfAborted();
-      return greeter;
-    };
+    await steps({ cluster, admin, start });
+  } catch (error) {
+    const logs = started.map(
+      ({ id, log }) =>
+        `--- ${id}\n${log()
+          .replace(/^.*"GET \/.*\n/gm, '')
+          .slice(-2_000)}`,
+    );
+    throw new Error([error instanceof Error ? error.message : error, ...logs].join('\n'), { cause: error });
+  } finally {
+    signal?.removeEventListener('abort', stopAll);
+    await stopAll();
+    await cluster.stop();
+  }
+}
+
+/** Runs the steps in `faults.ts`, which need plain HTTP and only one member. */
+export function runFaults(
+  launch: Launch,
+  { report = () => {}, signal }: Omit<ScenarioOptions, 'secure'>,
+): Promise<void> {
+  return withStage(launch, { members: 1 }, signal, ({ cluster: { endpoints, directory }, admin, start }) =>
+    checkFaults({ admin, member: endpoints[0] ?? '', directory, start, report }),
+  );
+}
+
+/** @param exitCode the program's exit code after a clean shutdown on SIGTERM */
+export function runScenario(launch: Launch, exitCode: number, options: ScenarioOptions = {}): Promise<void> {
+  const { secure = false, report = () => {}, signal } = options;
+  return withStage(launch, { tls: secure, timers: 'default' }, signal, async ({ cluster, admin, start }) => {
+    const [{ directory }, login, tokenFile] = [cluster, loginOf(cluster), tokenFileOf(cluster)];
     const issueToken = async (name: string) =>
       replaceFile(tokenFile, `${(await admin.auth.createToken(name, { user: 'greeter' })).secret}\n`);
 
-    if (root) {
+    if (secure) {
       await cluster.client().auth.enable(root.user, root.password, { timeoutMs: waitMs });
       await admin.auth.addRole('greeter', grants);
       await admin.auth.addUser('greeter', { roles: ['greeter'] });
@@ -71,7 +111,6 @@ export async function runScenario(language: Language, options: ScenarioOptions =
       report('a greeter with a wrong token fails at startup');
       await issueToken('first');
     }
-    if (options.faults) await checkFaults({ admin, member: endpoints[0] ?? '', directory, start, report });
 
     await admin.config.put(document, { message: 'Hello' });
     const [first, second, third] = [await start(), await start(), await start()];
@@ -108,7 +147,7 @@ export async function runScenario(language: Language, options: ScenarioOptions =
     report('a greeter logs that it was removed, and registers again');
 
     await checkShutdown(admin, first, third);
-    assert.equal(third.child.exitCode, language.exitCode);
+    assert.equal(third.child.exitCode, exitCode);
     report('on SIGTERM, a greeter drains without a failed request, deregisters and leaves the consumer list');
 
     await publish(admin, [first, second], 'Cached');
@@ -133,19 +172,7 @@ export async function runScenario(language: Language, options: ScenarioOptions =
     await expectRegistered(rebuilt, [first, restarted]);
     await expectPeers([first, restarted]);
     report('both converge on a cluster that was rebuilt empty and reuses version numbers');
-  } catch (error) {
-    const logs = started.map(
-      ({ id, log }) =>
-        `--- ${id}\n${log()
-          .replace(/^.*"GET \/.*\n/gm, '')
-          .slice(-2_000)}`,
-    );
-    throw new Error([error instanceof Error ? error.message : error, ...logs].join('\n'), { cause: error });
-  } finally {
-    signal?.removeEventListener('abort', stopAll);
-    await stopAll();
-    await cluster.stop();
-  }
+  });
 }
 
 async function checkReleases(admin: QuorateClient, all: readonly Greeter[], report: (line: string) => void) {
