@@ -92,7 +92,7 @@ const tasks = {
       vitest('test/member/backup/vitest.config.ts'),
     ],
     git: [
-      "The Git drill, and the guide's workflow against actionlint (2 min; needs actionlint)",
+      "The Git drill, and the guide's workflow against actionlint (1 min; needs actionlint)",
       { needs: ['actionlint'] },
       vitest('test/drills/git/vitest.config.ts'),
     ],
@@ -117,7 +117,7 @@ const tasks = {
       vitest('test/cli/sync/programs/vitest.config.ts'),
     ],
     drills: [
-      'Failed requests of every kind of consumer, including Envoy and Spring, during deployments and crashes, clients after a restore, and the release and discovery drills with the Python, Go and Java libraries; parts: discovery, libraries, restore (20 min; needs Linux, Envoy, Prometheus, Python, Go, Java 17, Maven and a full clone)',
+      'Failed requests of every kind of consumer, including Envoy and Spring, during deployments and crashes, clients after a restore, and the release and discovery drills with the Python, Go and Java libraries; parts: discovery, libraries, restore (7 min; needs Linux, Envoy, Prometheus, Python, Go, Java 17, Maven and a full clone)',
       { needs: ['go', 'java', 'python', 'envoy', 'promtool', 'full-clone'], reads: ['src/protocols', 'clients'] },
       vitest('test/drills/vitest.config.ts'),
     ],
@@ -136,7 +136,7 @@ const tasks = {
       ts('test/protocols/xds/clients/main.ts'),
     ],
     languages: [
-      'Linters and the conformance scenario for the Python, Go and Java libraries, without and with TLS and authentication; parts: python, go, java (10 min; needs Python 3.10, Go 1.26, Java 17 and Maven)',
+      'Linters and the conformance scenario for the Python, Go and Java libraries, without and with TLS and authentication; parts: python, go, java (4 min; needs Python 3.10, Go 1.26, Java 17 and Maven)',
       { needs: ['go', 'java', 'python'], reads: ['clients'] },
       [...ts('test/clients/main.ts'), '--lint', '--both'],
     ],
