@@ -1,31 +1,61 @@
 /** Builds and runs the Maven projects of the verify tasks. */
 import type { ChildProcess } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { type Build, buildOnce, directoryOf } from './cached-build.js';
 import { Programs } from './programs.js';
 import { missingTool, runTool } from './tool.js';
 import { until } from './until.js';
 
 export type Properties = Readonly<Record<string, string | number | boolean>>;
 
-export const lightJvm = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx256m'];
+/** JVM flags that favor startup time over throughput. */
+export const quickStart = [
+  '-XX:TieredStopAtLevel=1',
+  '-XX:+UseSerialGC',
+  '-XX:+UnlockDiagnosticVMOptions',
+  '-XX:-BytecodeVerificationRemote',
+];
+export const lightJvm = [...quickStart, '-Xmx256m'];
 const startMs = 300_000;
 
 export const missingJava = missingTool('mvn', 'maven');
 if (missingJava) console.warn(missingJava);
 
-export async function buildProject(project: string): Promise<void> {
-  const args = [
-    '-q',
-    '-B',
-    '-f',
-    project,
-    'compile',
-    'dependency:build-classpath',
-    '-Dmdep.outputFile=target/classpath',
-  ];
-  const { code, output } = await runTool('mvn', args, { MAVEN_OPTS: lightJvm.join(' '), ...process.env });
-  if (code !== 0) throw new Error(output);
+const listJars = ['dependency:build-classpath', '-Dmdep.outputFile=classpath'];
+
+/** Returns the build that compiles a project, and the one that lists its jars. Without overrides, one does both. */
+function buildsOf(project: string, overrides: readonly string[]): [classes: Build, jars: Build] {
+  const classes = { project, inputs: ['pom.xml', 'src'], settings: ['compile', ...listJars] };
+  const jars = { project, inputs: ['pom.xml'], settings: [...listJars, ...overrides] };
+  return [classes, overrides.length > 0 ? jars : classes];
+}
+
+const jarsIn = (directory: string) => readFileSync(path.join(directory, 'classpath'), 'utf8').split(path.delimiter);
+
+/**
+ * Builds a project unless it is cached, and saves its complete class path in the project's `target/classpath`.
+ * @param overrides Maven properties, as `-Dname=value`, that select other dependencies for run time
+ */
+export async function buildProject(project: string, ...overrides: string[]): Promise<void> {
+  for (const build of new Set(buildsOf(project, overrides))) {
+    const cached = directoryOf(build);
+    // The jars are in Maven's repository, which may have been deleted.
+    if (existsSync(cached) && !jarsIn(cached).every(existsSync)) rmSync(cached, { recursive: true, force: true });
+    await buildOnce(build, async (directory) => {
+      const environment = { MAVEN_OPTS: lightJvm.join(' '), ...process.env };
+      const { code, output } = await runTool('mvn', ['-q', '-B', '-f', directory, ...build.settings], environment);
+      if (code !== 0) throw new Error(output);
+    });
+  }
+  mkdirSync(path.join(project, 'target'), { recursive: true });
+  writeFileSync(path.join(project, 'target', 'classpath'), classpathOf(project, ...overrides));
+}
+
+/** Returns the class path that `buildProject()` has built with the same arguments. */
+export function classpathOf(project: string, ...overrides: string[]): string {
+  const [classes, jars] = buildsOf(project, overrides);
+  return [path.join(directoryOf(classes), 'target', 'classes'), ...jarsIn(directoryOf(jars))].join(path.delimiter);
 }
 
 export class JavaPrograms extends Programs {
@@ -42,10 +72,6 @@ export class JavaPrograms extends Programs {
   }
 
   run(project: string, main: string, properties: Properties): ChildProcess {
-    const classes = [
-      path.join(project, 'target/classes'),
-      readFileSync(path.join(project, 'target/classpath'), 'utf8'),
-    ];
     const file = path.join(this.directory, `${main}-${++this.runs}`);
     writeFileSync(
       file,
@@ -58,7 +84,7 @@ export class JavaPrograms extends Programs {
       `-Djava.io.tmpdir=${this.directory}`,
       `@${file}`,
       '-cp',
-      classes.join(path.delimiter),
+      classpathOf(project),
       main,
     ]);
   }

@@ -13,7 +13,7 @@ export interface Login {
   readonly password: string;
 }
 
-export interface DeploymentOptions extends Pick<TestClusterOptions, 'tls'> {
+export interface DeploymentOptions extends Pick<TestClusterOptions, 'tls' | 'limits'> {
   /** Enables authentication, and creates the programs' user with these grants. */
   readonly grants?: readonly string[] | undefined;
 }
@@ -41,8 +41,8 @@ export class Deployment {
     readonly login: Login | undefined,
   ) {}
 
-  static async start({ grants, tls = false }: DeploymentOptions = {}): Promise<Deployment> {
-    const cluster = await TestCluster.prepare({ nacos: true, timers: 'default', tls });
+  static async start({ grants, ...more }: DeploymentOptions = {}): Promise<Deployment> {
+    const cluster = await TestCluster.prepare({ nacos: true, timers: 'default', ...more });
     try {
       for (const { name } of cluster.members) boot(cluster, name);
       await cluster.leader();
@@ -105,11 +105,12 @@ export class Deployment {
 
   /**
    * Kills and restarts each member in turn. SDKs pick their server at random, so this is what ensures that every client
-   * loses its member. It also kills a leader.
+   * loses its member. It also kills a leader. Rust's SDK moves to the next server of its list and then needs up to a
+   * minute to listen again, so the kills go backwards instead of following it.
    * @param whileDown runs right after each kill
    */
   async killEachMember(whileDown: (name: string) => Promise<void>): Promise<void> {
-    for (const { name } of this.cluster.members) {
+    for (const { name } of this.cluster.members.toReversed()) {
       await this.cluster.kill(name);
       await whileDown(name);
       boot(this.cluster, name);

@@ -25,7 +25,8 @@ try {
   const vitest = await startVitest('test', [...new Set(selected.map(([, { file }]) => `${file}.verify.ts`))], {
     config: path.join(import.meta.dirname, 'vitest.config.ts'),
     run: true,
-    provide: { parts: selected.map(([name]) => name), auth },
+    project: auth,
+    provide: { parts: selected.map(([name]) => name) },
   });
   await vitest.close();
   if (process.exitCode) console.error(`the programs' logs are in ${path.join(import.meta.dirname, '*.log')}`);

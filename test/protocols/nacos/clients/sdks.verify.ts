@@ -26,7 +26,8 @@ const md5 = (text: string) => createHash('md5').update(text).digest('hex');
 const healthyPorts = (hosts: Hosts | undefined) =>
   hosts?.flatMap(({ port, healthy }) => (healthy ? [port] : [])).sort((a, b) => a - b);
 
-inEachMode('SDKs', { grants }, (deployment, auth) => {
+// HTTP clients poll a list at the interval that the server names, and many steps wait for them.
+inEachMode('SDKs', { grants, limits: { nacosListPollMs: 2_000 } }, (deployment, auth) => {
   const drivers = new Map<string, Driver>();
   const driverOf = (name: string) => present(drivers.get(name), 'the driver was started');
   const config = () => deployment().root.config;
@@ -304,9 +305,8 @@ inEachMode('SDKs', { grants }, (deployment, auth) => {
     await expect.poll(() => nativePorts('shared')).toEqual(ports);
     await expect.poll(() => everyone(sharedService)).toEqual(everyone(() => ports));
 
-    const providers = await Promise.all(
-      moving.filter(({ features }) => features.includes('grpc')).map(startBusyProvider),
-    );
+    const providers: Awaited<ReturnType<typeof startBusyProvider>>[] = [];
+    for (const sdk of moving) if (sdk.features.includes('grpc')) providers.push(await startBusyProvider(sdk));
     const view = registry().view('default', 'shared', { subscriber: false });
     await view.ready();
     const nativeLists: number[][] = [];
@@ -320,9 +320,11 @@ inEachMode('SDKs', { grants }, (deployment, auth) => {
     view.onChange(record);
     const before = new Map([...drivers].map(([name, driver]) => [name, driver.pushed('shared').length - 1]));
 
+    let recoveredAt = 0;
     await deployment().killEachMember(async (member) => {
       const killedAt = performance.now();
       await config().put('default/shared', `without ${member}`);
+      recoveredAt = performance.now();
       await expect
         .poll(() => providers.filter(({ servedAt }) => servedAt < killedAt).map(({ name }) => name))
         .toEqual([]);
@@ -331,8 +333,9 @@ inEachMode('SDKs', { grants }, (deployment, auth) => {
         .poll(() => everyone(sharedDocument), { timeout: 90_000 })
         .toEqual(everyone(() => `without ${member}`));
     });
-    // An instance that was not taken over by a new connection would disappear only when its old lease expires.
-    await delay(limits.nacosLeaseMs + 10_000);
+    // An instance that was not taken over by a new connection would disappear only when its old lease expires. That
+    // lease's time has been running since the cluster had a leader again.
+    await delay(Math.max(0, recoveredAt + limits.nacosLeaseMs + 10_000 - performance.now()));
 
     record();
     view.close();
