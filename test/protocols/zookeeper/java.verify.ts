@@ -1,21 +1,22 @@
 /** Tests zkCli, Curator's recipes and a Kafka broker against three members. */
 import type { ChildProcess } from 'node:child_process';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { TestCluster } from '../../support/cluster.js';
 import { quorate } from '../../support/command.js';
+import { buildProject, classpathOf, missingJava } from '../../support/java.js';
 import { freePorts } from '../../support/ports.js';
 import { Programs } from '../../support/programs.js';
-import { missingTool, runTool } from '../../support/tool.js';
+import { runTool } from '../../support/tool.js';
 import { until } from '../../support/until.js';
 import { Client } from './client.js';
 import { lightJava, missingZooKeeper, RealZooKeeper } from './real-zookeeper.js';
 
 const project = path.join(import.meta.dirname, 'java');
 const timeoutMs = 300_000;
-const missing = missingZooKeeper ?? missingTool('mvn', 'maven');
-if (missing) console.warn(missing);
+const missing = missingZooKeeper ?? missingJava;
+if (missingZooKeeper) console.warn(missingZooKeeper);
 
 let java: string[];
 let cluster: TestCluster;
@@ -47,11 +48,8 @@ async function startKafka(broker: string, endpoints: readonly string[]): Promise
 
 describe.skipIf(missing)('Java', () => {
   beforeAll(async () => {
-    const goals = ['compile', 'dependency:build-classpath', '-Dmdep.outputFile=target/classpath'];
-    const environment = { MAVEN_OPTS: lightJava.join(' '), ...process.env };
-    const { code, output } = await runTool('mvn', ['-q', '-B', '-f', project, ...goals], environment);
-    if (code !== 0) throw new Error(output);
-    java = [...lightJava, '-cp', `${project}/target/classes:${await readFile(`${project}/target/classpath`)}`];
+    await buildProject(project);
+    java = [...lightJava, '-cp', classpathOf(project)];
   });
   beforeEach(async () => {
     programs = new Programs();

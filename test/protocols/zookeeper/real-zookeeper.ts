@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { quickStart } from '../../support/java.js';
 import { freePorts } from '../../support/ports.js';
 import { Programs } from '../../support/programs.js';
 import { until } from '../../support/until.js';
@@ -12,8 +13,7 @@ export const zookeeperJar = '/usr/share/java/zookeeper.jar';
 export const missingZooKeeper = existsSync(zookeeperJar)
   ? undefined
   : 'NOT TRIED WITH ZooKeeper: it is not installed (Debian: zookeeper)';
-/** JVM flags that favor startup time over throughput. */
-export const lightJava = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx512m'];
+export const lightJava = [...quickStart, '-Xmx512m'];
 
 const properties = ['-Dzookeeper.extendedTypesEnabled=true', '-Dznode.container.checkIntervalMs=3600000'];
 const settings = [

@@ -3,6 +3,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { logInWithSasl } from '../../../src/cli/import/zookeeper/sasl-login.js';
+import { runOrThrow } from '../../compat/processes.js';
 import { TestCluster } from '../../support/cluster.js';
 import { quorate } from '../../support/command.js';
 import { Programs } from '../../support/programs.js';
@@ -35,7 +36,8 @@ function jaasFlag(section: 'Client' | 'Server', options: string): string {
 
 function javaArguments(servers: readonly string[], user: string, secret: string, logins = 1): string[] {
   const jaas = jaasFlag('Client', `username="${user}" password="${secret}"`);
-  return [...lightJava, jaas, '-cp', zookeeperJar, source, servers.join(), '/session', String(logins)];
+  const classpath = [cluster.directory, zookeeperJar].join(path.delimiter);
+  return [...lightJava, jaas, '-cp', classpath, 'verify.SaslSession', servers.join(), '/session', String(logins)];
 }
 
 function transcriptOf(output: string): string[] {
@@ -63,6 +65,15 @@ const failedOnce = ['state SyncConnected', 'state AuthFailed'];
 describe.skipIf(missingZooKeeper)('SASL', () => {
   beforeAll(async () => {
     cluster = await TestCluster.start({ timers: 'default' });
+    await runOrThrow([
+      'javac',
+      ...lightJava.map((flag) => `-J${flag}`),
+      '-cp',
+      zookeeperJar,
+      '-d',
+      cluster.directory,
+      source,
+    ]);
   });
   afterAll(async () => {
     await programs.endAll();
