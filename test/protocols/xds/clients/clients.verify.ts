@@ -1,7 +1,7 @@
 /** One scenario for the xDS clients of all languages. main.ts starts it. */
 import assert from 'node:assert/strict';
 import { Server, ServerCredentials, type sendUnaryData, status } from '@grpc/grpc-js';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, onTestFinished, test } from 'vitest';
 import { policyNames } from '../../../../src/base/registry/balancing-policy.js';
 import type { Provider } from '../../../client/grpc/providers.js';
 import { runOrThrow } from '../../../compat/processes.js';
@@ -13,13 +13,20 @@ import { type Language, languagesNamed } from './languages.js';
 import { Service } from './service.js';
 import { type Route, Site } from './site.js';
 
+declare module 'vitest' {
+  interface ProvidedContext {
+    /** Whether the clusters have TLS and authentication. */
+    secure: boolean;
+  }
+}
+
 /** Enough calls that random picks stay within the tolerances, which are at least four standard deviations. */
 const sample = 2_000;
 
 for (const language of languagesNamed(process.env.XDS_CLIENTS?.match(/\S+/g) ?? [])) {
-  describe(`${language.name}, open`, () => scenario(language, false));
-  describe(`${language.name}, ${language.lacks.includes('tls') ? '' : 'TLS and '}authentication`, () =>
-    scenario(language, true));
+  const secure = inject('secure');
+  const mode = secure ? `${language.lacks.includes('tls') ? '' : 'TLS and '}authentication` : 'open';
+  describe(`${language.name}, ${mode}`, () => scenario(language, secure));
 }
 
 const namesIn = (counts: Counts) => Object.keys(counts).sort();

@@ -1,15 +1,15 @@
 /** How to build and start each language's driver, and what its gRPC library supports. */
-import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { runOrThrow } from '../../../compat/processes.js';
-import { buildProject, lightJvm } from '../../../support/java.js';
+import { buildProject, classpathOf, lightJvm } from '../../../support/java.js';
+import { installRequirements, pythonOf } from '../../../support/virtual-environment.js';
 
 export interface Language {
   /** The value for `quorate xds bootstrap --client`. */
   readonly name: 'go' | 'java' | 'python' | 'node';
   readonly lacks: readonly ('tls' | 'address list' | 'least_request' | 'pick_first' | 'outlier detection')[];
-  /** Downloads and compiles. The results are cached in directories that git ignores. */
+  /** Downloads and compiles. The results are cached. */
   build(): Promise<unknown>;
   /** @param directory the cluster's directory */
   driver(directory: string): readonly string[];
@@ -18,20 +18,21 @@ export interface Language {
 }
 
 const here = (file: string) => path.join(import.meta.dirname, file);
-const python = here('python/.venv/bin/python');
+const python = () => pythonOf(here('python'));
+/** Linking is faster without debug information. */
+const goBuild = ['go', 'build', '-buildvcs=false', '-ldflags=-s -w', '-o'];
 
 /** Java ignores the bootstrap file's CA, and needs a trust store. */
 export const trustStore = { file: 'trust.p12', password: 'changeit' };
 
 function java(directory: string): string[] {
-  const classes = [here('java/target/classes'), readFileSync(here('java/target/classpath'), 'utf8')];
   return [
     'java',
     ...lightJvm,
     `-Djavax.net.ssl.trustStore=${path.join(directory, trustStore.file)}`,
     `-Djavax.net.ssl.trustStorePassword=${trustStore.password}`,
     '-cp',
-    classes.join(path.delimiter),
+    classpathOf(here('java')),
   ];
 }
 
@@ -50,13 +51,13 @@ export const languages: readonly Language[] = [
   {
     name: 'go',
     lacks: ['address list'],
-    build: () => runOrThrow(['go', 'build', '-buildvcs=false', '-o', 'target/driver'], { cwd: here('go') }),
+    build: () => runOrThrow([...goBuild, 'target/driver'], { cwd: here('go') }),
     driver: () => [here('go/target/driver')],
     async example(code, directory) {
       const [imports, statements] = partsOf(code);
       const program = `package main\nimport ("context"; "fmt"; "log")\n${imports}\nfunc main() {\nctx := context.Background()${statements}}`;
       const binary = path.join(directory, 'example');
-      await runOrThrow(['go', 'build', '-o', binary, await saved(directory, 'example.go', program)], {
+      await runOrThrow([...goBuild, binary, await saved(directory, 'example.go', program)], {
         cwd: here('go'),
       });
       return [binary];
@@ -76,12 +77,9 @@ export const languages: readonly Language[] = [
   {
     name: 'python',
     lacks: ['least_request'],
-    async build() {
-      await runOrThrow(['python3', '-m', 'venv', here('python/.venv')]);
-      await runOrThrow([python, '-m', 'pip', 'install', '--quiet', '-r', here('python/requirements.txt')]);
-    },
-    driver: () => [python, here('python/driver.py')],
-    example: async (code, directory) => [python, await saved(directory, 'example.py', code)],
+    build: () => installRequirements(here('python')),
+    driver: () => [python(), here('python/driver.py')],
+    example: async (code, directory) => [python(), await saved(directory, 'example.py', code)],
   },
   {
     name: 'node',

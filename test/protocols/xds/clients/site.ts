@@ -7,13 +7,14 @@ import { connectWith } from '../../../../src/client/client.js';
 import { connect, type QuorateClient } from '../../../../src/client/index.js';
 import { runOrThrow } from '../../../compat/processes.js';
 import { TestCluster } from '../../../support/cluster.js';
+import { freePort } from '../../../support/ports.js';
 import { until } from '../../../support/until.js';
 import { Driver } from './driver.js';
 import { type Language, trustStore } from './languages.js';
 
 const cli = [process.execPath, path.join(import.meta.dirname, '../../../../dist/cli/main.js')];
-/** The `hosts` file maps this name to the members' xDS addresses. The network namespace makes the port free. */
-const shared = { host: 'members.test', port: 7501, ipOf: (index: number) => `127.0.0.${11 + index}` };
+/** The `hosts` file maps this name to the members' xDS addresses. */
+const shared = { host: 'members.test', port: await freePort(), ipOf: (index: number) => `127.0.0.${11 + index}` };
 const root = { user: 'root', password: 'only for this test' };
 
 /** How a client finds the members: by their shared name, by a list of addresses, or through `quorate run --xds`. */

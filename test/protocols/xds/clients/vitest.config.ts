@@ -4,6 +4,12 @@ import { defineConfig } from 'vitest/config';
 export default defineConfig({
   test: {
     include: ['test/protocols/xds/clients/*.verify.ts'],
+    // A scenario keeps about one core busy, so the two modes run side by side.
+    projects: [false, true].map((secure) => ({
+      extends: true,
+      test: { name: secure ? 'secure' : 'open', provide: { secure } },
+    })),
+    maxWorkers: 2,
     reporters: 'verbose',
     hideSkippedTests: true,
     testTimeout: 300_000,
