@@ -49,6 +49,11 @@ const setups = [
 ] as const;
 type SetupKind = (typeof setups)[number];
 
+interface Run {
+  readonly kind: SetupKind;
+  readonly areas: readonly string[];
+}
+
 process.exitCode = await main();
 
 async function main(): Promise<number> {
@@ -86,16 +91,39 @@ async function compareAll(kinds: readonly SetupKind[]): Promise<number> {
   if (wanted.some((area) => !known.includes(area))) return cannotRun(`--only takes ${known.join(', ')}`);
   if (wanted.includes('random')) console.log(`seed ${values.seed}`);
 
+  const runs = plans.map(({ kind, areas }) => ({ kind, areas: areas.filter((area) => wanted.includes(area)) }));
   const results: Comparison[] = [];
-  for (const { kind, areas } of plans) {
-    const chosen = areas.filter((area) => wanted.includes(area));
-    if (chosen.length === 0) continue;
-    const result = await compare(kind, chosen);
-    console.log(`${kind.name}: ${result.calls} calls, ${result.differences.length} unexpected differences`);
-    results.push(result);
-  }
-  listExpected(results, results.length === setups.length && values.only === undefined);
+  const lanes = lanesOf(runs).map(async (lane) => {
+    for (const { kind, areas } of lane.filter(({ areas }) => areas.length > 0)) {
+      const result = await compare(kind, areas);
+      console.log(
+        `${kind.name} (${areas.join(', ')}): ${result.calls} calls, ${result.differences.length} unexpected differences`,
+      );
+      results.push(result);
+    }
+  });
+  // Every lane must stop its servers before a failure ends this process.
+  await Promise.allSettled(lanes);
+  await Promise.all(lanes);
+  listExpected(results, kinds.length === setups.length && values.only === undefined);
   return results.some(({ differences }) => differences.length > 0) ? 1 : 0;
+}
+
+/**
+ * Divides the runs into lanes, which proceed side by side, each run on servers of its own. The `agent` script waits up
+ * to 90 s for Consul, so only `blocking` follows it, which needs a node that has been changed. The setups with two hosts
+ * take turns on this process's network.
+ */
+function lanesOf(runs: readonly Run[]): (readonly Run[])[] {
+  if (values.url !== undefined || values.trace) return [runs];
+  const firstLane = ['agent', 'blocking'];
+  const onOneHost = (selects: (area: string) => boolean) =>
+    runs.filter(({ kind }) => kind.hosts === 1).map(({ kind, areas }) => ({ kind, areas: areas.filter(selects) }));
+  return [
+    onOneHost((area) => firstLane.includes(area)),
+    onOneHost((area) => !firstLane.includes(area)),
+    runs.filter(({ kind }) => kind.hosts === 2),
+  ];
 }
 
 async function areasOf({ name }: SetupKind): Promise<string[]> {
