@@ -4,13 +4,11 @@
  *
  * Usage: npm run verify -- agent
  */
-import { Hosts } from '../../../../support/hosts.js';
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
 import { missingConsul } from '../../judge/agent.js';
 import { canIsolate, isIsolated, rerunIsolated } from '../isolation.js';
-import { hostAddresses, type Outcome, runScenario } from './scenario.js';
-import { type System, startConsul, startQuorate } from './systems.js';
-
-const serverAddress = '10.0.0.200';
+import type { Outcome } from './scenario.js';
 
 process.exitCode = await main();
 
@@ -23,8 +21,7 @@ async function main(): Promise<number> {
 }
 
 async function compare(): Promise<number> {
-  const consul = await run(startConsul);
-  const quorate = await run(startQuorate);
+  const [consul, quorate] = await Promise.all([run('consul'), run('quorate')]);
   let differences = 0;
   for (const [name, value] of consul.observed) {
     const [expected, actual] = [value, quorate.observed.get(name)].map((each) => JSON.stringify(each));
@@ -41,15 +38,18 @@ async function compare(): Promise<number> {
   return differences > 0 ? 1 : 0;
 }
 
-async function run(start: (host: string) => Promise<System>): Promise<Outcome> {
-  const network = Hosts.make(Object.values(hostAddresses));
-  let system: System | undefined;
-  try {
-    network.enter(serverAddress);
-    system = await start(serverAddress);
-    return await runScenario(system, network);
-  } finally {
-    await system?.stop();
-    await network.remove();
-  }
+/** Each system gets a network namespace of its own, so that both can use the same addresses at the same time. */
+async function run(system: 'consul' | 'quorate'): Promise<Outcome> {
+  const child = fork(new URL('side-main.ts', import.meta.url), [system], {
+    execPath: 'unshare',
+    execArgv: ['--net', process.execPath, ...process.execArgv],
+    serialization: 'advanced',
+  });
+  let outcome: Outcome | undefined;
+  child.once('message', (message: Outcome) => {
+    outcome = message;
+  });
+  const [code] = await once(child, 'close');
+  if (code !== 0 || !outcome) throw new Error(`the scenario failed with ${system}`);
+  return outcome;
 }

@@ -60,7 +60,12 @@ class Host {
   /** Waits for fresh results, because Consul's agent restarts its checks as critical. */
   async untilChecked(): Promise<void> {
     for (const target of ['agent/checks', `health/node/${this.node}`])
-      await eventually('its checks have run', async () => !(await this.checks(target)).join().includes('critical'));
+      await eventually(
+        'its checks have run',
+        async () => !(await this.checks(target)).join().includes('critical'),
+      ).catch(async (cause) => {
+        throw new Error(`${target} returns ${(await this.request(`GET ${target}`)).text}`, { cause });
+      });
   }
 
   killAgent(): Promise<void> {

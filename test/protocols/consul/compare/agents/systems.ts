@@ -64,7 +64,12 @@ export async function startConsul(host: string): Promise<System> {
   await leader();
   return {
     agentLine: async (node, address, definitions) => [
-      ...(await lineOf(node, { bind_addr: address, enable_local_script_checks: true })),
+      // By default, DNS answers may come from a server that lags behind the HTTP responses before them.
+      ...(await lineOf(node, {
+        bind_addr: address,
+        enable_local_script_checks: true,
+        dns_config: { allow_stale: false },
+      })),
       `-config-dir=${definitions}`,
     ],
     killLeader: async () => kill(await leader()),
