@@ -146,7 +146,7 @@ const tasks = {
       ts('test/server/config/worker/spring/main.ts'),
     ],
     consul: [
-      "Consul's clients, and programs written for it; test/protocols/consul/tools/install.mjs installs those (5 min)",
+      "Consul's clients, and programs written for it; test/protocols/consul/tools/install.mjs installs those (3 min)",
       {
         needs: ['go', 'java', 'python', 'python-consul', 'postgresql', 'consul', 'consul-tools'],
         reads: suiteOf('consul'),
@@ -160,7 +160,7 @@ const tasks = {
       ts('test/protocols/consul/compare/main.ts'),
     ],
     agent: [
-      "`quorate agent` beside Consul's client agents on two hosts, with a killed host and a killed server (2 min; needs root and Consul)",
+      "`quorate agent` beside Consul's client agents on two hosts, with a killed host and a killed server (1 min; needs root and Consul)",
       { needs: ['root', 'iproute2', 'go', 'consul'], reads: suiteOf('consul', 'dns') },
       ts('test/protocols/consul/compare/agents/main.ts'),
     ],
@@ -195,7 +195,7 @@ const tasks = {
       ts('test/protocols/etcd/applications/patroni.ts'),
     ],
     eureka: [
-      "Netflix's and Spring Cloud's clients, and a real Eureka (3 min; needs Java 17 and Maven)",
+      "Netflix's and Spring Cloud's clients, and a real Eureka (2 min; needs Java 17 and Maven)",
       { needs: ['java'], reads: suiteOf('eureka') },
       vitest('test/protocols/eureka/vitest.config.ts'),
     ],
