@@ -200,7 +200,7 @@ const tasks = {
       vitest('test/protocols/eureka/vitest.config.ts'),
     ],
     apollo: [
-      "Apollo's Java, Go and Rust clients through an import, a canary release, killed members and a restore (3 min; needs Java 17, Maven, Go 1.24 and Rust)",
+      "Apollo's Java, Go and Rust clients through an import, a canary release, killed members and a restore (2 min; needs Java 17, Maven, Go 1.24 and Rust)",
       { needs: ['go', 'java', 'rust'], reads: suiteOf('apollo') },
       vitest('test/protocols/apollo/vitest.config.ts'),
     ],

@@ -66,7 +66,11 @@ it("Rust's client follows changes after a restore, when revisions no longer fit 
   await cluster.leader();
   const { config } = cluster.client();
   expect((await config.put(application, 'limit=2')).revision).toBeGreaterThan(2 ** 21);
-  const allHave = startReaders(cluster, cargoProgram('apollo-reader'), ['/apollo/pro', '/apollo/pro/', '']);
+  const allHave = startReaders(cluster, cargoProgram(here('rust'), 'apollo-reader'), [
+    '/apollo/pro',
+    '/apollo/pro/',
+    '',
+  ]);
   await allHave('2');
   // The client skips the read after its first notification, so a change must not come before its second poll.
   await expect.poll(async () => (await config.consumers(application)).current).toBe(1);

@@ -5,7 +5,8 @@ export default defineConfig({
   test: {
     include: ['test/protocols/apollo/*.verify.ts'],
     globalSetup: 'test/support/build.ts',
-    fileParallelism: false,
+    // The files mostly wait for the clients' retries.
+    maxWorkers: 2,
     reporters: 'verbose',
     // Each test builds on the previous one.
     bail: 1,
