@@ -211,16 +211,6 @@ inEachMode('SDKs', { grants, limits: { nacosListPollMs: 2_000 } }, (deployment, 
     );
   });
 
-  it('native, Consul and Eureka clients see those instances', async () => {
-    const [address] = deployment().cluster.endpoints;
-    const get = async (target: string) =>
-      JSON.parse(await deployment().http(address, target, { headers: { accept: 'application/json' } }));
-    const byPort = (await instances('shared')).toSorted((a, b) => a.port - b.port);
-    expect(byPort).toMatchObject(sdks.map(({ name: app }) => ({ port: portOf(app), weight: 250, metadata: { app } })));
-    expect(await get('/v1/health/service/shared?passing')).toHaveLength(sdks.length);
-    expect((await get('/eureka/apps/SHARED')).application.instance).toHaveLength(sdks.length);
-  });
-
   it("all see a Consul client's instance, and a drain waits until the gRPC clients have dropped it", async () => {
     const [address] = deployment().cluster.endpoints;
     const body = JSON.stringify({ ID: 'c', Name: 'shared', Address: '127.0.0.1', Port: 2_000 });
@@ -235,6 +225,17 @@ inEachMode('SDKs', { grants, limits: { nacosListPollMs: 2_000 } }, (deployment, 
     expect(await registry().drain(instance)).toMatchObject({ subscribers, acknowledged: subscribers, missing: [] });
     await expect.poll(() => everyone(sharedService)).toEqual(everyone(() => allPorts));
     await registry().deregister(instance);
+  });
+
+  // After the drain, which would otherwise wait out the cache time of these readers.
+  it('native, Consul and Eureka clients see those instances', async () => {
+    const [address] = deployment().cluster.endpoints;
+    const get = async (target: string) =>
+      JSON.parse(await deployment().http(address, target, { headers: { accept: 'application/json' } }));
+    const byPort = (await instances('shared')).toSorted((a, b) => a.port - b.port);
+    expect(byPort).toMatchObject(sdks.map(({ name: app }) => ({ port: portOf(app), weight: 250, metadata: { app } })));
+    expect(await get('/v1/health/service/shared?passing')).toHaveLength(sdks.length);
+    expect((await get('/eureka/apps/SHARED')).application.instance).toHaveLength(sdks.length);
   });
 
   step(
