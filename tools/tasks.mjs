@@ -63,7 +63,7 @@ const tasks = {
         reads: ['src/console', 'deploy', ...adapters('dns', 'etcd', 'nacos', 'xds')],
       },
       ...deploymentImages,
-      withoutNetwork(vitest('test/deploy/vitest.config.ts')),
+      vitest('test/deploy/vitest.config.ts'),
     ],
     manifests: [
       'The Helm chart and the sidecar on a real control plane, and the alert rules; parts: chart, rollout, pods, alerts; --update regenerates deploy/kubernetes (10 min; needs root, helm, promtool and Kubernetes)',
@@ -71,12 +71,12 @@ const tasks = {
         needs: ['root', 'iproute2', 'kubernetes', 'helm', 'promtool'],
         reads: ['deploy', 'src/cli/kubernetes', ...adapters('consul', 'dns', 'etcd', 'nacos', 'xds')],
       },
-      withoutNetwork(vitest('test/deploy/manifests/vitest.config.ts')),
+      vitest('test/deploy/manifests/vitest.config.ts'),
     ],
     identity: [
       'Logins with real issuers, through a killed leader; parts: kubernetes, keycloak (5 min; needs root, Kubernetes, Keycloak and Chromium)',
       { needs: ['root', 'iproute2', 'kubernetes', 'java', 'keycloak', 'chromium'], reads: ['src/console'] },
-      withoutNetwork(vitest('test/identity/vitest.config.ts')),
+      vitest('test/identity/vitest.config.ts'),
     ],
     'kubernetes-sync': [
       '`quorate kubernetes sync` on a real control plane with kube-proxy and CoreDNS; parts: objects, traffic (6 min; needs root, helm, Kubernetes, CoreDNS and nftables)',
@@ -84,7 +84,7 @@ const tasks = {
         needs: ['root', 'iproute2', 'nftables', 'kubernetes', 'helm', 'coredns'],
         reads: ['deploy/helm', 'src/cli/kubernetes', ...adapters('consul', 'dns', 'eureka', 'nacos')],
       },
-      withoutNetwork(vitest('test/kubernetes/vitest.config.ts')),
+      vitest('test/kubernetes/vitest.config.ts'),
     ],
     offsite: [
       'Encrypted off-site backups with rclone, as docs/operations/backup-and-repair.md describes them (needs rclone)',

@@ -34,7 +34,6 @@ describe.skipIf(missing)('with Docker Compose', () => {
   beforeAll(async () => {
     desk = new Desk();
     await desk.type('ip link set lo up');
-    await desk.buildImage();
     programs.start('podman', ['system', 'service', '--time=0', `unix://${desk.file('podman.sock')}`], {
       env: { ...process.env, ...podmanEnvironment },
     });

@@ -28,7 +28,6 @@ function commandsFor(name: string): string {
 
 beforeAll(async () => {
   machines.enter(programs);
-  await desk.buildImage();
   await desk.type('quorate certs ca --cluster shop');
   members = new Members(desk.ca);
   for (const [position, host] of all.entries()) {
@@ -39,7 +38,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await members?.close();
   await podman('rm', '--force', '--ignore', '--time=0', ...names);
-  await podman('volume', 'prune', '--force');
+  await podman('volume', 'rm', '--force', ...names);
   await machines.remove();
   desk.remove();
 });

@@ -77,6 +77,8 @@ export class ControlPlane {
   }
 
   async stop(): Promise<void> {
+    // A graceful shutdown would wait for open watches.
+    this.apiServer?.kill('SIGKILL');
     await this.programs.endAll();
     await this.store?.stop();
     this.store = undefined;

@@ -57,7 +57,6 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
     desk = new Desk();
     node = new FakeNode(machines, desk.directory);
     machines.enter(programs);
-    await desk.buildImage();
     await controlPlane.start(desk);
     await node.start();
   });

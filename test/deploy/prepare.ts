@@ -1,11 +1,12 @@
 /**
- * Builds and caches the images of the test hosts. This is the only step that needs the network, to download Debian
- * packages.
+ * Builds and caches the images of the test hosts, and builds Quorate's image from the archive. This is the only step
+ * that needs the network, to download Debian packages.
  */
 import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { canCreateHosts } from '../support/hosts.js';
 import { missingTool } from '../support/tool.js';
+import { Desk } from './desk.js';
 import { cache, images, podman, podmanEnvironment, succeed } from './podman.js';
 
 const tools = { podman: 'podman', runc: 'runc', catatonit: 'catatonit', debootstrap: 'debootstrap', dpipe: 'vde2' };
@@ -82,3 +83,5 @@ await podman('rm', '--all', '--force', '--time=0');
 await podman('volume', 'prune', '--force');
 await podman('network', 'prune', '--force');
 if (!(await podman('images')).includes(images.machine)) await makeImages();
+const desk = new Desk();
+await desk.buildImage().finally(() => desk.remove());

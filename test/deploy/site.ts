@@ -33,8 +33,7 @@ export class Site {
   /** Deploys the cluster of the section "Install with systemd". */
   async deploy(): Promise<Members> {
     this.machines.enter(programs);
-    await this.openDesk();
-    await this.boot(hosts(1, 2, 3));
+    await Promise.all([this.openDesk(), this.boot(hosts(1, 2, 3))]);
     await this.follow('Install with systemd');
     this.members = new Members(await this.type('cat certs/ca.crt'));
     return this.members;
@@ -42,7 +41,7 @@ export class Site {
 
   /** Boots new hosts without Quorate installed. */
   async boot(addresses: readonly string[]): Promise<void> {
-    for (const host of addresses) {
+    const bootOne = async (host: string) => {
       // systemd needs SYS_ADMIN to create the mount namespaces that sandbox its units.
       await this.create(host, ['--systemd=always', '--cap-add=SYS_ADMIN'], ['/lib/systemd/systemd']);
       await this.on(
@@ -52,7 +51,8 @@ export class Site {
         echo Environment=LD_PRELOAD=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1) FAKETIME=${clocks[host] ?? '+0'} FAKETIME_DONT_FAKE_MONOTONIC=1 >> clock.conf
         timeout 60 sh -c 'until systemctl is-active --quiet ssh; do sleep 0.2; done'`,
       );
-    }
+    };
+    await Promise.all(addresses.map(bootOne));
   }
 
   private async openDesk(): Promise<void> {

@@ -73,7 +73,7 @@ test("a new certificate is installed without a restart, and another member's is 
 });
 
 test('after a power outage, the first host starts alone and the cluster recovers with the others', async () => {
-  for (const host of three) await site.powerOff(host);
+  await Promise.all(three.map((host) => site.powerOff(host)));
   for (const host of three) {
     await site.powerOn(host);
     await until(

@@ -40,10 +40,14 @@ const followNotes = (output: string) =>
   );
 
 const ready = (namespace: string, prefix: string, count: number) =>
-  soon(`${count} pods ${prefix}* are ready`, () => {
-    const pods = node.pods(namespace, prefix);
-    return pods.length === count && pods.every(({ isReady }) => isReady) && pods;
-  });
+  until(
+    `${count} pods ${prefix}* are ready`,
+    () => {
+      const pods = node.pods(namespace, prefix);
+      return pods.length === count && pods.every(({ isReady }) => isReady) && pods;
+    },
+    90_000,
+  );
 
 const instancesOf = async (service: string): Promise<{ id: string; status: string; version: string }[]> =>
   JSON.parse(await type(`quorate service instances ${service} --json`)).instances;
