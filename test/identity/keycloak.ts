@@ -59,7 +59,7 @@ export class Keycloak {
       ...process.env,
       KC_BOOTSTRAP_ADMIN_USERNAME: admin.username,
       KC_BOOTSTRAP_ADMIN_PASSWORD: admin.password,
-      JAVA_OPTS_APPEND: '-XX:TieredStopAtLevel=1',
+      JAVA_OPTS_APPEND: '-XX:TieredStopAtLevel=1 -XX:-UseG1GC -XX:+UseSerialGC -Xms256m',
     };
     const server = this.programs.start('unshare', ['--mount', 'sh', '-ec', withoutDbus, 'sh', ...line], { env });
     await until(
@@ -72,6 +72,7 @@ export class Keycloak {
     await this.manage('POST', '', {
       realm: 'shop',
       enabled: true,
+      oauth2DevicePollingInterval: 1,
       groups: [{ name: 'web' }, { name: 'ops' }],
       users: [userOf('ann', '/web'), userOf('bob', '/web', '/ops'), userOf('eve')],
       clients: [
