@@ -8,7 +8,8 @@ export default defineConfig({
   test: {
     include: ['test/protocols/dns/programs/*.verify.ts'],
     globalSetup: 'test/support/build.ts',
-    fileParallelism: false,
+    // The files mostly wait for their programs' DNS caches.
+    maxWorkers: 3,
     // Debian installs servers in sbin, which is not on an ordinary user's PATH.
     env: { PATH: `${process.env.PATH}:/usr/local/sbin:/usr/sbin` },
     testTimeout: 120_000,
