@@ -11,6 +11,7 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
 import { type MergeRules, mergeRules } from '../../../../../src/base/documents/merge-rules.js';
+import { buildProject } from '../../../../support/java.js';
 import { missingTool, runTool } from '../../../../support/tool.js';
 import { layersOf } from '../generated-layers.js';
 import { mergeResult, partsOf } from '../jobs.js';
@@ -70,15 +71,7 @@ async function run(tool: string, args: string[]): Promise<string> {
 }
 
 async function askSpring(input: string): Promise<string[]> {
-  await run('mvn', [
-    '-q',
-    '-B',
-    '-f',
-    project,
-    'compile',
-    'dependency:build-classpath',
-    '-Dmdep.outputFile=target/classpath',
-  ]);
+  await buildProject(project);
   const classes = [path.join(project, 'target/classes'), readFileSync(path.join(project, 'target/classpath'), 'utf8')];
   const output = await run('java', [
     '-XX:TieredStopAtLevel=1',

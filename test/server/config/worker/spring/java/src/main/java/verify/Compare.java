@@ -32,10 +32,10 @@ public final class Compare {
   private static final String UNBINDABLE = "(cannot be bound)";
 
   public static void main(String[] args) throws IOException {
-    for (String line : Files.readAllLines(Path.of(args[0]))) {
-      String[] fields = line.split("\t");
-      System.out.println("= " + compare(fields[0], fields[1], fields[2].split(",")));
-    }
+    Files.readAllLines(Path.of(args[0])).parallelStream()
+        .map(line -> line.split("\t"))
+        .map(fields -> "= " + compare(fields[0], fields[1], fields[2].split(",")))
+        .forEachOrdered(System.out::println);
   }
 
   private static String compare(String layers, String merged, String[] profiles) {
