@@ -24,9 +24,13 @@ interface EtcdOptions {
   readonly flags?: (url: string) => readonly string[];
 }
 
+/** Even an up-to-date build takes Go a second to check. */
+let pinned: string | undefined;
+
 /** Starts the pinned etcd version. `EtcdCluster.start` uses the installed one by default. */
 export function startPinnedEtcd(members: number, flags: readonly string[] = []): Promise<Store> {
-  return EtcdCluster.start(members, { program: buildEtcd(), flags: () => flags });
+  pinned ??= buildEtcd();
+  return EtcdCluster.start(members, { program: pinned, flags: () => flags });
 }
 
 export class EtcdCluster implements Store {

@@ -11,7 +11,7 @@ import { gatewayResponses } from './gateway-responses.js';
 import { invalidRequestResponses } from './invalid-requests.js';
 import { startQuorate } from './quorate-cluster.js';
 import { isRecorded, recorded, type Transcript, record as write } from './recorded.js';
-import { type Store, withStore } from './store.js';
+import { allFinished, type Store, withStore } from './store.js';
 
 const { values } = parseArgs({ options: { check: { type: 'boolean' } } });
 const record = values.check ? check : write;
@@ -22,12 +22,15 @@ record('gateway', await withStore(startPinnedEtcd(1), gatewayResponses));
 record('refusals', await withStore(startPinnedEtcd(1), invalidRequestResponses));
 await besideOurs(async (etcd, ours) => (await fuzz(etcd, ours, { ...recordedRun, record })).problems);
 // Output differs between etcdctl versions, and the tests use the installed one.
-for (const etcdctl of [buildEtcdctl(), ...(missing ? [] : ['etcdctl'])])
-  await besideOurs(async (etcd, ours) => {
+await allFinished([buildEtcdctl(), ...(missing ? [] : ['etcdctl'])].map(recordCommands));
+
+function recordCommands(etcdctl: string): Promise<void> {
+  return besideOurs(async (etcd, ours) => {
     const { transcript, differences } = await compareCommands(etcd, ours, { etcdctl, whole: false });
     record(recordingOf(etcdctl), transcript);
     return differences;
   });
+}
 
 function check(name: string, transcript: Transcript<unknown>): void {
   const saved = isRecorded(name) ? recorded(name) : [];

@@ -18,6 +18,12 @@ export async function withStore<T>(starting: Promise<Store>, use: (store: Store)
   return use(store).finally(() => store.stop());
 }
 
+/** Like `Promise.all`, but fails only when all runs have ended, so that each can stop its stores. */
+export async function allFinished<T>(runs: readonly Promise<T>[]): Promise<T[]> {
+  await Promise.allSettled(runs);
+  return Promise.all(runs);
+}
+
 /** Returns the pid of the leader. */
 export function leaderPid({ endpoints, pids }: Store): Promise<number> {
   return until('a member leads', async () => pids[(await Promise.all(endpoints.map(leads))).indexOf(true)]);

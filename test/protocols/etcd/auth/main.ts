@@ -15,6 +15,7 @@ import { TestCluster } from '../../../support/cluster.js';
 import { buildEtcd } from '../../../support/etcd-programs.js';
 import { freePorts } from '../../../support/ports.js';
 import { EtcdCluster } from '../etcd-cluster.js';
+import { allFinished } from '../store.js';
 import { play } from './play.js';
 import { expected, readScenarios, record, type Scenario } from './script.js';
 
@@ -27,14 +28,10 @@ await certificates.createAuthority('test');
 const { cert, key } = await certificates.addMember('n1');
 const trusted = certificates.file('ca.crt');
 let unexpected = 0;
+const waiting = [...scenarios];
 try {
-  for (const scenario of scenarios) {
-    if (values.record) record(scenario, await atEtcd(scenario));
-    else {
-      compare(scenario, 'etcd', await atEtcd(scenario));
-      compare(scenario, 'quorate', await atQuorate(scenario));
-    }
-  }
+  // Each store spends much of its short life waiting for its first election.
+  await allFinished(Array.from({ length: 3 }, playWaiting));
 } finally {
   await rm(directory, { recursive: true, force: true });
 }
@@ -43,6 +40,16 @@ console.log(
   `${scenarios.length} scenarios, ${steps.length} steps: ${steps.filter(({ here }) => here).length} expected differences, ${unexpected} unexpected`,
 );
 process.exitCode = unexpected > 0 || steps.length === 0 ? 1 : 0;
+
+async function playWaiting(): Promise<void> {
+  for (let scenario = waiting.shift(); scenario; scenario = waiting.shift()) {
+    if (values.record) record(scenario, await atEtcd(scenario));
+    else {
+      compare(scenario, 'etcd', await atEtcd(scenario));
+      compare(scenario, 'quorate', await atQuorate(scenario));
+    }
+  }
+}
 
 function compare(scenario: Scenario, store: 'etcd' | 'quorate', played: readonly string[]): void {
   for (const [at, line] of expected(scenario, store).entries()) {
