@@ -8,7 +8,7 @@ import type { Site } from './site.js';
 
 export class DataPath {
   readonly programs = new Programs();
-  private readonly resolver = new Resolver({ timeout: 10_000, tries: 1 });
+  private nameServer = '';
 
   /** @param site A started site, which has checked that the network namespace is ours. kube-proxy changes its firewall. */
   async start({ desk }: Site): Promise<void> {
@@ -21,7 +21,7 @@ export class DataPath {
       }
     }`;
     writeFileSync(desk.file('Corefile'), corefile);
-    this.resolver.setServers([`127.0.0.1:${port}`]);
+    this.nameServer = `127.0.0.1:${port}`;
     this.programs.start('coredns', ['-conf', 'Corefile'], { cwd: desk.directory });
     const flags = [
       ...['--kubeconfig=kubeconfig', '--proxy-mode=nftables', `--hostname-override=${node.name}`],
@@ -35,6 +35,9 @@ export class DataPath {
 
   /** Looks up a Service by its usual name. */
   resolve(service: string): Promise<string[]> {
-    return this.resolver.resolve4(`${service}.${kubernetesNamespace}.svc.cluster.local`);
+    // After a few fast responses, c-ares ignores the timeout and allows as little as 250 ms. A new resolver does not.
+    const resolver = new Resolver({ timeout: 10_000, tries: 1 });
+    resolver.setServers([this.nameServer]);
+    return resolver.resolve4(`${service}.${kubernetesNamespace}.svc.cluster.local`);
   }
 }
