@@ -10,6 +10,8 @@ const windows = [
   { width: 1280, height: 800 },
 ];
 const themes = ['dark', 'light'] as const;
+const finishAnimations = `for (const animation of document.getAnimations())
+  if (Number.isFinite(animation.effect.getComputedTiming().endTime)) animation.finish()`;
 
 export class Camera {
   findings = 0;
@@ -26,17 +28,26 @@ export class Camera {
   async take(page: Page, view: string): Promise<void> {
     if (this.only.length > 0 && !this.only.includes(view)) return;
     const files: string[] = [];
+    // Playwright's screenshots have no option for fast compression.
+    const session = await page.context().newCDPSession(page);
     await page.mouse.move(0, 0);
     for (const window of windows) {
       await page.setViewportSize(window);
       for (const colorScheme of themes) {
         const file = `${view}-${window.width}-${colorScheme}.png`;
         await page.emulateMedia({ colorScheme });
-        await page.screenshot({ path: path.join(this.directory, file), caret: 'initial', animations: 'disabled' });
-        for (const finding of await findingsOf(page)) this.report(`${file}: ${finding}`);
+        await page.evaluate(finishAnimations);
+        // Chromium draws and encodes outside the page's thread, on which axe runs.
+        const [{ data }, findings] = await Promise.all([
+          session.send('Page.captureScreenshot', { optimizeForSpeed: true }),
+          findingsOf(page),
+        ]);
+        await writeFile(path.join(this.directory, file), data, 'base64');
+        for (const finding of findings) this.report(`${file}: ${finding}`);
         files.push(file);
       }
     }
+    await session.detach();
     this.taken.set(view, files);
     console.log(view);
   }
