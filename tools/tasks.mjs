@@ -66,7 +66,7 @@ const tasks = {
       vitest('test/deploy/vitest.config.ts'),
     ],
     manifests: [
-      'The Helm chart and the sidecar on a real control plane, and the alert rules; parts: chart, rollout, pods, alerts; --update regenerates deploy/kubernetes (10 min; needs root, helm, promtool and Kubernetes)',
+      'The Helm chart and the sidecar on a real control plane, and the alert rules; parts: chart, rollout, pods, alerts; --update regenerates deploy/kubernetes (5 min; needs root, helm, promtool and Kubernetes)',
       {
         needs: ['root', 'iproute2', 'kubernetes', 'helm', 'promtool'],
         reads: ['deploy', 'src/cli/kubernetes', ...adapters('consul', 'dns', 'etcd', 'nacos', 'xds')],
@@ -74,12 +74,12 @@ const tasks = {
       vitest('test/deploy/manifests/vitest.config.ts'),
     ],
     identity: [
-      'Logins with real issuers, through a killed leader; parts: kubernetes, keycloak (5 min; needs root, Kubernetes, Keycloak and Chromium)',
+      'Logins with real issuers, through a killed leader; parts: kubernetes, keycloak (3 min; needs root, Kubernetes, Keycloak and Chromium)',
       { needs: ['root', 'iproute2', 'kubernetes', 'java', 'keycloak', 'chromium'], reads: ['src/console'] },
       vitest('test/identity/vitest.config.ts'),
     ],
     'kubernetes-sync': [
-      '`quorate kubernetes sync` on a real control plane with kube-proxy and CoreDNS; parts: objects, traffic (6 min; needs root, helm, Kubernetes, CoreDNS and nftables)',
+      '`quorate kubernetes sync` on a real control plane with kube-proxy and CoreDNS; parts: objects, traffic (3 min; needs root, helm, Kubernetes, CoreDNS and nftables)',
       {
         needs: ['root', 'iproute2', 'nftables', 'kubernetes', 'helm', 'coredns'],
         reads: ['deploy/helm', 'src/cli/kubernetes', ...adapters('consul', 'dns', 'eureka', 'nacos')],
@@ -107,7 +107,7 @@ const tasks = {
       ['unshare', '--mount', ...vitest('test/disk/vitest.config.ts')],
     ],
     dns: [
-      'HAProxy, nginx and BIND find instances by DNS (1 min)',
+      'HAProxy, nginx and BIND find instances by DNS (15 s)',
       { needs: ['dns-programs'], reads: suiteOf('dns') },
       vitest('test/protocols/dns/programs/vitest.config.ts'),
     ],
