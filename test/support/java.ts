@@ -1,6 +1,6 @@
 /** Builds and runs the Maven projects of the verify tasks. */
 import type { ChildProcess } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { type Build, buildOnce, directoryOf } from './cached-build.js';
 import { Programs } from './programs.js';
@@ -34,7 +34,7 @@ function buildsOf(project: string, overrides: readonly string[]): [classes: Buil
 const jarsIn = (directory: string) => readFileSync(path.join(directory, 'classpath'), 'utf8').split(path.delimiter);
 
 /**
- * Builds a project unless it is cached, and saves its complete class path in the project's `target/classpath`.
+ * Builds a project unless it is cached.
  * @param overrides Maven properties, as `-Dname=value`, that select other dependencies for run time
  */
 export async function buildProject(project: string, ...overrides: string[]): Promise<void> {
@@ -48,8 +48,6 @@ export async function buildProject(project: string, ...overrides: string[]): Pro
       if (code !== 0) throw new Error(output);
     });
   }
-  mkdirSync(path.join(project, 'target'), { recursive: true });
-  writeFileSync(path.join(project, 'target', 'classpath'), classpathOf(project, ...overrides));
 }
 
 /** Returns the class path that `buildProject()` has built with the same arguments. */

@@ -11,7 +11,7 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
 import { type MergeRules, mergeRules } from '../../../../../src/base/documents/merge-rules.js';
-import { buildProject } from '../../../../support/java.js';
+import { buildProject, classpathOf, quickStart } from '../../../../support/java.js';
 import { missingTool, runTool } from '../../../../support/tool.js';
 import { layersOf } from '../generated-layers.js';
 import { mergeResult, partsOf } from '../jobs.js';
@@ -72,15 +72,7 @@ async function run(tool: string, args: string[]): Promise<string> {
 
 async function askSpring(input: string): Promise<string[]> {
   await buildProject(project);
-  const classes = [path.join(project, 'target/classes'), readFileSync(path.join(project, 'target/classpath'), 'utf8')];
-  const output = await run('java', [
-    '-XX:TieredStopAtLevel=1',
-    '-XX:+UseSerialGC',
-    '-cp',
-    classes.join(path.delimiter),
-    'verify.Compare',
-    input,
-  ]);
+  const output = await run('java', [...quickStart, '-cp', classpathOf(project), 'verify.Compare', input]);
   return Array.from(output.matchAll(/^= (.*)$/gm), ([, verdict = '']) => verdict);
 }
 
