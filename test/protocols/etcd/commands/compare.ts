@@ -20,6 +20,8 @@ export interface CompareOptions {
   readonly etcdctl: string;
   /** Includes the slow commands. */
   readonly whole: boolean;
+  /** A file in this directory. Defaults to script.txt. */
+  readonly script?: string;
   readonly print?: (line: string) => void;
 }
 
@@ -72,15 +74,16 @@ function recordedSide(etcdctl: string): Side {
   return async ({ words }, at) => responseAt(transcript, at, words.join(' '));
 }
 
-async function runScript(sides: readonly Side[], { whole, print }: CompareOptions): Promise<Comparison> {
-  const script = parseScript(await readFile(new URL('script.txt', import.meta.url), 'utf8'));
+async function runScript(sides: readonly Side[], options: CompareOptions): Promise<Comparison> {
+  const { whole, script: file = 'script.txt', print } = options;
+  const script = parseScript(await readFile(new URL(file, import.meta.url), 'utf8'));
   const transcript: Transcript<string[]> = [];
   const differences: string[] = [];
   for (const [at, command] of script.filter(({ slow }) => whole || !slow).entries()) {
     const [etcd, ours] = await outputsOf(sides, command, at);
     transcript.push([command.words.join(' '), etcd]);
     if (isDeepStrictEqual(etcd, ours) || documented(command) !== undefined) continue;
-    const difference = describe(command, etcd, ours);
+    const difference = describe(file, command, etcd, ours);
     differences.push(difference);
     print?.(difference);
   }
@@ -96,10 +99,10 @@ async function outputsOf(sides: readonly Side[], command: Command, at: number): 
   }
 }
 
-function describe({ line, words }: Command, etcd: readonly string[], ours: readonly string[]): string {
+function describe(file: string, { line, words }: Command, etcd: readonly string[], ours: readonly string[]): string {
   const lines = [
     ...etcd.filter((text) => !ours.includes(text)).map((text) => `  etcd: ${text}`),
     ...ours.filter((text) => !etcd.includes(text)).map((text) => `  ours: ${text}`),
   ];
-  return `line ${line}: etcdctl ${words.join(' ')}\n${lines.join('\n') || '  the order differs'}`;
+  return `${file}:${line}: etcdctl ${words.join(' ')}\n${lines.join('\n') || '  the order differs'}`;
 }

@@ -9,7 +9,7 @@ import { parseArgs } from 'node:util';
 import { buildEtcdctl, canBuildEtcd } from '../../../support/etcd-programs.js';
 import { startPinnedEtcd } from '../etcd-cluster.js';
 import { startQuorate } from '../quorate-cluster.js';
-import { withStore } from '../store.js';
+import { allFinished, withStore } from '../store.js';
 import { type Comparison, compareCommands, missingRecording } from './compare.js';
 
 const { values } = parseArgs({
@@ -32,12 +32,18 @@ if (missing === undefined) {
   process.exitCode = 2;
 }
 
-function besideEtcd(members: number): Promise<Comparison> {
+async function besideEtcd(members: number): Promise<Comparison> {
   const options = { etcdctl: buildEtcdctl(), whole: !values.short, print: console.log };
   const startOther = values.against === 'etcd' ? startPinnedEtcd : startQuorate;
-  return withStore(startPinnedEtcd(members), (etcd) =>
-    withStore(startOther(members), (other) => compareCommands(etcd, other, options)),
-  );
+  const compare = (script: string) =>
+    withStore(startPinnedEtcd(members), (etcd) =>
+      withStore(startOther(members), (other) => compareCommands(etcd, other, { ...options, script })),
+    );
+  const results = await allFinished((values.short ? ['script.txt'] : ['check-perf.txt', 'script.txt']).map(compare));
+  return {
+    transcript: results.flatMap(({ transcript }) => transcript),
+    differences: results.flatMap(({ differences }) => differences),
+  };
 }
 
 function besideRecording(): Promise<Comparison> {

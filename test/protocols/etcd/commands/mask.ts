@@ -46,6 +46,8 @@ export function maskedLines(
 function maskLine(line: string, words: readonly string[]): string[] {
   if (line.startsWith('{') || line.startsWith('[')) return maskJson(line, inAnyOrder.has(words[0] ?? ''));
   const [, name, value] = /^"(\w+)" : ?(.*)$/.exec(line) ?? [];
+  // The remaining TTL, which is also masked in the other output formats.
+  if (name === 'TTL' && words[1] === 'timetolive') return [`TTL: ${presence(value)}`];
   if (name !== undefined) return [`${name}: ${masked.has(name) ? presence(value ?? '') : maskText(value ?? '')}`];
   if (words[0] === 'endpoint' && words[1] === 'status' && line.includes(', ')) return [maskStatus(line, words)];
   if (words[0] === 'endpoint' && words[1] === 'hashkv') return [maskColumns(line, [1])];

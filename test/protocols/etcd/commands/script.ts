@@ -1,7 +1,7 @@
 /** Parses the etcdctl script. script.txt describes the syntax. */
 
 export interface Command {
-  /** The one-based line number in script.txt. */
+  /** The one-based line number in its script. */
   readonly line: number;
   readonly words: readonly string[];
   readonly stdin: string;
