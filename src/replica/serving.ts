@@ -21,7 +21,6 @@ import { createFaults } from './faults-setup.js';
 import { ConsistencyCheck } from './integrity/consistency-check.js';
 import { corruptAlarms } from './integrity/corrupt-alarm.js';
 import { Loop } from './loop.js';
-import type { IsAbandoned } from './membership/changes.js';
 import { FirstContact } from './membership/first-contact.js';
 import { Peers } from './membership/peers.js';
 import { catchingUpError, RecoveryWatch } from './membership/recovery-watch.js';
@@ -405,14 +404,14 @@ export abstract class ServingReplica implements Replica {
     return transferred;
   }
 
-  changeMembership(change: MemberChange, deadlineMs: number, isAbandoned?: IsAbandoned): Promise<MemberId> {
+  changeMembership(change: MemberChange, deadlineMs: number, isAbandoned?: () => boolean): Promise<MemberId> {
     if (this.stopped) return Promise.reject(stoppingError());
     const changed = this.peers.add(change, deadlineMs, this.now(), isAbandoned);
     this.schedule();
     return changed;
   }
 
-  raiseLevel(deadlineMs: number, isAbandoned?: IsAbandoned): Promise<number> {
+  raiseLevel(deadlineMs: number, isAbandoned?: () => boolean): Promise<number> {
     if (this.stopped) return Promise.reject(stoppingError());
     const raised = this.peers.raiseLevel(this.raft, this.machine, deadlineMs, this.now(), isAbandoned);
     this.schedule();

@@ -9,7 +9,6 @@ import type { Outcome } from '../core/machine/types.js';
 import type { ZnodeEvent } from '../core/model/znode.js';
 import type { FollowerStatus, Role } from '../core/raft/types.js';
 import type { Snapshot } from '../storage/store.js';
-import type { IsAbandoned } from './membership/changes.js';
 import type { Alarm } from './monitor/alarms.js';
 import type { DiskStatus } from './monitor/disk-thresholds.js';
 import type { Space } from './monitor/quota.js';
@@ -242,13 +241,14 @@ export interface Replica {
    * Changes the membership. Can be called on any member, and is idempotent. Resolves with the affected member's ID once
    * the change takes effect; an added member is a learner at that point. Rejects with MEMBER_NOT_FOUND, MEMBER_EXISTS,
    * MEMBER_NOT_READY, QUORUM_AT_RISK, TOO_MANY_MEMBERS, CHANGE_IN_PROGRESS or NO_QUORUM.
+   * @param isAbandoned returns true once the caller has stopped waiting, which ends the retries of a rejected change
    */
-  changeMembership(change: MemberChange, deadlineMs: number, isAbandoned?: IsAbandoned): Promise<MemberId>;
+  changeMembership(change: MemberChange, deadlineMs: number, isAbandoned?: () => boolean): Promise<MemberId>;
   /**
    * Raises the cluster's feature level to the highest that any member supports, and resolves with it. Can be called on
    * any member. Rejects with LEVEL_NOT_KNOWN, which names the blocking members, or with NO_QUORUM.
    */
-  raiseLevel(deadlineMs: number, isAbandoned?: IsAbandoned): Promise<number>;
+  raiseLevel(deadlineMs: number, isAbandoned?: () => boolean): Promise<number>;
   /**
    * Opens a Raft snapshot that includes everything applied so far. Rejects with MEMBER_STARTING if nothing is applied
    * yet.

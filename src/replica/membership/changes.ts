@@ -14,9 +14,6 @@ export interface Applied {
   readonly level: number;
 }
 
-/** Returns true once the caller has stopped waiting. */
-export type IsAbandoned = () => boolean;
-
 interface Pending {
   /**
    * The tokens of each attempt to send this change to the current leader, newest last. Only a rejection of the newest
@@ -25,7 +22,8 @@ interface Pending {
   tokens: number[];
   readonly change: Change;
   readonly deadline: number;
-  readonly isAbandoned: IsAbandoned | undefined;
+  /** Returns true once the caller has stopped waiting. */
+  readonly isAbandoned: (() => boolean) | undefined;
   readonly startedAt: number;
   /** Undefined if the request should be sent as soon as there is a leader. */
   sentAt: number | undefined;
@@ -72,7 +70,7 @@ export class Changes {
     resultOf: (applied: Applied) => T | undefined,
     deadline: number,
     now: number,
-    isAbandoned?: IsAbandoned,
+    isAbandoned?: () => boolean,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
       const trySettle = (applied: Applied): boolean => {

@@ -20,7 +20,7 @@ import {
   encodeRequest,
   encodeResponse,
 } from './change-request.js';
-import { type Applied, Changes, type IsAbandoned } from './changes.js';
+import { type Applied, Changes } from './changes.js';
 import { Members } from './members.js';
 import { Upgrade } from './upgrade.js';
 
@@ -70,7 +70,7 @@ export class Peers {
   }
 
   /** Requests a membership change. Resolves once it is applied on this member. */
-  add(change: MemberChange, deadline: number, now: number, isAbandoned?: IsAbandoned): Promise<MemberId> {
+  add(change: MemberChange, deadline: number, now: number, isAbandoned?: () => boolean): Promise<MemberId> {
     return this.changes.add(change, ({ membership }) => changedMember(change, membership), deadline, now, isAbandoned);
   }
 
@@ -80,7 +80,7 @@ export class Peers {
     machine: StateMachine,
     deadline: number,
     now: number,
-    isAbandoned?: IsAbandoned,
+    isAbandoned?: () => boolean,
   ): Promise<number> {
     const target = Math.max(machine.level, this.upgrade.highest(raft));
     const resultOf = ({ level }: Applied): number | undefined => (level >= target ? level : undefined);
