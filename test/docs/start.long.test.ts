@@ -13,7 +13,7 @@ async function openShell({ onTestFinished }: TestContext, environment: NodeJS.Pr
   const home = await mkdtemp(path.join(tmpdir(), 'quorate-reader-'));
   const clone = path.join(home, 'quorate');
   await mkdir(clone);
-  for (const name of ['package.json', 'dist']) await symlink(path.join(root, name), path.join(clone, name));
+  for (const name of ['package.json', 'bin', 'dist']) await symlink(path.join(root, name), path.join(clone, name));
   const reader = new Reader(clone, {
     PATH: [path.dirname(process.execPath), process.env.PATH].join(path.delimiter),
     HOME: home,
