@@ -5,6 +5,7 @@ import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import type { ConfigClient } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
 import { type RunningCommand, start } from '../support/command.js';
+import { freePorts } from '../support/ports.js';
 import { until } from '../support/until.js';
 
 /** Logs when it serves. After SIGTERM it keeps its port for a moment. "fatal" also breaks every later start. */
@@ -30,9 +31,11 @@ function events(name: string): string[] {
 
 async function runInstances(name: string, count: number, launcher = '"$0" server.mjs; true'): Promise<void> {
   await config.put(`prod/${name}/phase`, 'one');
-  const options = `--service prod/${name} --port auto --address 127.0.0.1 --env prod/${name} --restart`.split(' ');
-  for (let n = 0; n < count; n++)
-    started.push(start(cluster, 'run', ...options, '--', 'sh', '-c', launcher, process.execPath));
+  const options = `--service prod/${name} --address 127.0.0.1 --env prod/${name} --restart`.split(' ');
+  for (const port of await freePorts(count))
+    started.push(
+      start(cluster, 'run', ...options, '--port', String(port), '--', 'sh', '-c', launcher, process.execPath),
+    );
   await until('all are registered', () => started.every(({ errors }) => errors.includes('registered at')));
 }
 

@@ -23,6 +23,8 @@ createServer((socket) => socket.on('error', () => {}).end()).listen(process.env.
 let cluster: TestCluster;
 let config: ConfigClient;
 let nowhere: string[];
+/** Reserved for the programs. Another test could take a port from `--port auto` before its program listens. */
+let ports: number[];
 const started: RunningCommand[] = [];
 const at = (file: string) => path.join(cluster.directory, file);
 const read = (file: string) => (existsSync(at(file)) ? readFileSync(at(file), 'utf8') : undefined);
@@ -41,7 +43,7 @@ function begin(...words: string[]): RunningCommand {
 }
 
 function run(name: string, ...options: string[]): RunningCommand {
-  const instance = ['--service', `prod/${name}`, '--port', 'auto', '--address', '127.0.0.1'];
+  const instance = ['--service', `prod/${name}`, '--port', String(ports.pop()), '--address', '127.0.0.1'];
   const files = ['--sync', `prod/${name}`, '--sync-dir', name];
   return begin('run', ...instance, ...files, ...options, '--', process.execPath, 'program.mjs', `${name}/a`);
 }
@@ -50,6 +52,7 @@ beforeAll(async () => {
   cluster = await TestCluster.start({ members: 1 });
   config = cluster.client().config;
   nowhere = ['--endpoints', `127.0.0.1:${(await freePorts(1))[0]}`, '--timeout', '300ms'];
+  ports = await freePorts(10);
   writeFileSync(at('program.mjs'), program);
 });
 afterEach(async () => {
