@@ -111,12 +111,12 @@ async function compareAll(kinds: readonly SetupKind[]): Promise<number> {
 
 /**
  * Divides the runs into lanes, which proceed side by side, each run on servers of its own. The `agent` script waits up
- * to 90 s for Consul, so only `blocking` follows it, which needs a node that has been changed. The setups with two hosts
- * take turns on this process's network.
+ * to 90 s for Consul, so only `blocking` and `health` follow it, which need the node that it has changed. The setups with
+ * two hosts take turns on this process's network.
  */
 function lanesOf(runs: readonly Run[]): (readonly Run[])[] {
   if (values.url !== undefined || values.trace) return [runs];
-  const firstLane = ['agent', 'blocking'];
+  const firstLane = ['agent', 'blocking', 'health'];
   const onOneHost = (selects: (area: string) => boolean) =>
     runs.filter(({ kind }) => kind.hosts === 1).map(({ kind, areas }) => ({ kind, areas: areas.filter(selects) }));
   return [
