@@ -24,7 +24,7 @@ export const watchLimits = {
    */
   watchHeldRevisions: 1_000,
   watchHeldBytes: 256 * KiB,
-  watchHoldMs: 50,
+  watchHoldMs: 100,
   /**
    * Maximum message size of an etcd watch with `fragment`, except for a single event. etcd uses its request limit plus
    * 512 KiB.
