@@ -10,6 +10,7 @@ it.runIf(canRun)(
   'no bad value gets past its canary, and every good one is promoted',
   { timeout: 900_000 },
   async () => {
-    expect(await runReleaseDrill(consumers)).toEqual([]);
+    const problems = await runReleaseDrill(consumers);
+    expect(problems, problems.join('; ')).toEqual([]);
   },
 );

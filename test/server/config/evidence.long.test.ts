@@ -16,6 +16,13 @@ describe('a canary', () => {
     expect(await analyzeFor(20)).toMatchObject({ state: 'FOR_ALL' });
   });
 
+  it('with fast checks is not healthy before its first report of errors is due', async () => {
+    const { release } = await pollingFleet({ checkTimes: { intervalMs: 1_000, timeoutMs: 1_000 } });
+    const { analyzeFor } = await release();
+    expect((await analyzeFor(20)).judgement).toMatchObject({ unverified: true, canaries: [{ health: 'unknown' }] });
+    expect((await analyzeFor(10)).judgement).toMatchObject({ unverified: false, canaries: [{ health: 'healthy' }] });
+  });
+
   it.each([
     ['its instance', undefined],
     ['its service, under the instance ID', (id: string) => ({ name: id, service: 'prod/web' })],

@@ -11,17 +11,24 @@ export const name = 'prod/limit';
 interface FleetOptions extends Partial<ApiOptions> {
   readonly size?: number;
   readonly isChecked?: boolean;
+  readonly checkTimes?: { readonly intervalMs: number; readonly timeoutMs: number };
   readonly identityOf?: (id: string) => object;
 }
 
-export async function pollingFleet({ size = 4, isChecked = true, identityOf, ...options }: FleetOptions = {}) {
+export async function pollingFleet({
+  size = 4,
+  isChecked = true,
+  checkTimes,
+  identityOf,
+  ...options
+}: FleetOptions = {}) {
   const api = await startAnalysisApi(undefined, options);
   const { replica } = api;
   const { config, registry } = api.client();
   await config.put(name, 'old');
   const start = async (id: string, health: 'PASSING' | 'FAILING' = 'PASSING') => {
     const ref = { namespace: 'prod', service: 'web', id };
-    const checks = isChecked ? [{ kind: 'tcp' } as const] : [];
+    const checks = isChecked ? [{ kind: 'tcp', ...checkTimes } as const] : [];
     await registry.grant({ ...ref, address: '127.0.0.1', port: 1, checks }, { ttlMs: 3_600_000 });
     const lease = present(replica.machine.leaseOf(instanceKey('prod', 'web', id)), 'it is registered');
     const target = { namespace: 'prod', service: 'web', instance: id };

@@ -2,6 +2,7 @@
  * Collects the input for canary analysis. Finding no failure proves nothing: a canary is healthy only once it has had
  * the release for long enough that one of its health signals would have failed.
  */
+import { limits } from '../../../base/limits.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { Canary, Counts, Evidence } from '../../../core/model/canary-analysis.js';
 import { currentStep, isBaking, type Release, stepStart } from '../../../core/model/release.js';
@@ -97,7 +98,9 @@ function judgeCanaries(
     if (refusal !== undefined) return 'rejected';
     if (health.kind === 'failing' || metrics.fault !== '') return 'failing';
     if (!observations.hasRunFor(name, Math.max(detectionMs || servicesMs, metrics.delayMs))) return 'unknown';
-    if (detectionMs > 0 || calls > 0 || metrics.isSignal) return 'healthy';
+    // However fast its checks are, a canary's first counts of errors arrive only after `reportEveryMs`.
+    if (detectionMs > 0 || calls > 0 || metrics.isSignal)
+      return observations.hasRunFor(name, limits.minStepMs) ? 'healthy' : 'unknown';
     return hasSignal || metrics.hold !== '' ? 'unknown' : 'unverified';
   };
   return canaries
