@@ -22,6 +22,8 @@ export interface CheckLoopOptions {
   readonly limiter: ProbeLimiter;
   readonly owner: OwnerPath;
   readonly isPassing: () => boolean;
+  /** Replaces the check's interval. It is called after the probe's result has been reported. */
+  readonly intervalMs?: () => number;
   /** Catches exceptions in a probe. An exception fails only that probe, and is reported under the name in `subject`. */
   readonly boundary: Boundary;
   readonly subject: string;
@@ -118,13 +120,15 @@ export class CheckLoop {
   }
 
   private onDone(begin: number, result: ProbeResult): void {
-    const { check, clock, onResult, boundary, subject } = this.options;
+    const { check, clock, onResult, intervalMs, boundary, subject } = this.options;
     const tookMs = clock.now() - begin;
     this.wasSlow = tookMs >= slowProbeMs;
-    const pause = check.intervalMs * (1 - jitter * clock.random()) - tookMs;
+    const isReported = boundary.attempt(subject, () => onResult(result));
+    if (isReported && result !== crashed) boundary.clear(subject);
+    if (this.stopped) return;
+    const pause = (intervalMs?.() ?? check.intervalMs) * (1 - jitter * clock.random()) - tookMs;
     this.cancel = clock.after(Math.max(0, pause), this.wait);
     this.leave?.();
     this.leave = undefined;
-    if (boundary.attempt(subject, () => onResult(result)) && result !== crashed) boundary.clear(subject);
   }
 }

@@ -201,6 +201,7 @@ export class HealthChecks implements CheckCatalogListener {
       : new CheckedInstance({
           ...common,
           known: verdictOf(instance),
+          hurriesAtStart: true,
           report: (verdict, reason, done) => this.report(subject.instance, verdict, reason, done),
         });
     subject.checked.start();

@@ -15,6 +15,8 @@ export interface CheckRuntime {
   readonly clock: Clock;
   /** Skips the random delay before the first probe of a check whose health is known. */
   readonly probesAtStart?: boolean;
+  /** Probes a new instance more often than its interval, until it passes. */
+  readonly hurriesAtStart?: boolean;
   readonly limiter: ProbeLimiter;
   readonly boundary: Boundary;
   readonly openProbe: (check: AnyCheck, owner: OwnerPath) => Probe;
@@ -34,11 +36,20 @@ export interface LastProbe {
 }
 
 const recentProbes = 24;
+/**
+ * A starting instance is probed this often at first, and later at this share of the time that it has been starting. A
+ * success is confirmed sooner still.
+ */
+const startingMs = 500;
+const startingShare = 0.05;
+const confirmingMs = 100;
 
 export class RunningCheck<Kind extends AnyCheck = AnyCheck> {
   tally: ThresholdCounter;
   last: LastProbe | undefined;
   private readonly loop: CheckLoop;
+  /** Set from the registration until the check passes. */
+  private startingSince: number | undefined;
 
   /**
    * @param subject identifies the check in log messages
@@ -53,6 +64,7 @@ export class RunningCheck<Kind extends AnyCheck = AnyCheck> {
   ) {
     const { clock, limiter, owner, boundary, openProbe, onUnable } = runtime;
     this.tally = new ThresholdCounter(check, known);
+    this.startingSince = known === 'unknown' ? clock.now() : undefined;
     this.loop = new CheckLoop({
       check,
       probe: openProbe(check, owner),
@@ -60,6 +72,7 @@ export class RunningCheck<Kind extends AnyCheck = AnyCheck> {
       limiter,
       owner,
       isPassing: () => this.tally.verdict === 'passing' || this.tally.verdict === 'warning',
+      intervalMs: () => this.intervalMs(),
       boundary,
       subject,
       onResult: (result) => {
@@ -79,11 +92,21 @@ export class RunningCheck<Kind extends AnyCheck = AnyCheck> {
   /** Restarts the count of consecutive results from a health verdict that this member's probes did not produce. */
   reset(verdict: Verdict): void {
     this.tally = new ThresholdCounter(this.check, verdict);
-    if (verdict === 'unknown') this.loop.probeNow();
+    if (verdict !== 'unknown') return;
+    this.startingSince = this.runtime.clock.now();
+    this.loop.probeNow();
   }
 
   stop(): void {
     this.loop.stop();
+  }
+
+  private intervalMs(): number {
+    const { runtime, check, last } = this;
+    if (this.tally.verdict === 'passing') this.startingSince = undefined;
+    if (!runtime.hurriesAtStart || this.startingSince === undefined) return check.intervalMs;
+    const waitMs = Math.max(startingMs, (runtime.clock.now() - this.startingSince) * startingShare);
+    return waitMs >= check.intervalMs ? check.intervalMs : last?.passed ? confirmingMs : waitMs;
   }
 
   private count(result: ProbeResult): void {

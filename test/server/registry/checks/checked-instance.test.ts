@@ -45,10 +45,11 @@ function probe(i = 0): FakeProbe {
 }
 
 /** Starts checking an instance whose stored health is `known`. Reports take effect immediately. */
-function begin(known: Verdict, checks: readonly Check[] = [check]): CheckedInstance {
+function begin(known: Verdict, checks: readonly Check[] = [check], hurriesAtStart = false): CheckedInstance {
   const instance = new CheckedInstance({
     checks,
     known,
+    hurriesAtStart,
     clock,
     limiter: limiter,
     boundary: replica.faults.boundary('health-checks'),
@@ -82,6 +83,26 @@ describe('a health-checked instance', () => {
     probe().state = 'down';
     clock.advance(1);
     expect(reports).toEqual(['1 failing: tcp check on port 5000: connection refused']);
+  });
+
+  it.each([300, 6_000, 60_000])('that is ready %i ms after its start passes within a twentieth of that', (warmUpMs) => {
+    begin('unknown', [{ ...check, intervalMs: 10_000 }], true);
+    probe().state = 'down';
+    clock.advance(warmUpMs);
+    probe().state = 'up';
+    clock.advance(Math.max(500, warmUpMs / 20) + 110);
+    expect(reports.at(-1)).toMatch(/passing$/);
+    const { length } = probe().startTimes;
+    probe().state = 'down';
+    clock.advance(60_000);
+    expect(probe().startTimes.length - length).toBeLessThan(8);
+  });
+
+  it('that never starts is probed at its interval in the end', () => {
+    begin('unknown', [{ ...check, intervalMs: 10_000 }], true);
+    probe().state = 'down';
+    clock.advance(1_200_000);
+    expect(probe().startTimes.length).toBeLessThan(200);
   });
 
   it('is not reported while it keeps passing', () => {
