@@ -194,7 +194,7 @@ test('a service that is drained through the native API stops passing until it re
   const instance = { namespace: 'default', service: 'web', id: 'web_at_localhost' };
   await consul.api.client.call(registryService.setStatus, { ...instance, status: 2 });
   expect(await statusOf('web')).toEqual(['_status:web critical']);
-  expect((await consul.get('health/service/web?passing')).json).toEqual([]);
+  for (const query of ['?passing', '']) expect((await consul.get(`health/service/web${query}`)).json).toEqual([]);
   await add({ Name: 'web' });
   expect((await consul.get('health/service/web?passing')).json).toHaveLength(1);
 });

@@ -90,6 +90,8 @@ function onService(request: ConsulRequest): void {
   const filter = filterIn(request);
   serveServices(request, name, (located) =>
     jsonList(matchingInstances(request, located), ({ node, service }) => {
+      // Spring Cloud Consul calls every listed instance by default, so its caches would outlast the drain.
+      if (service.isDraining) return undefined;
       const checks = checksFor(node, service);
       if (onlyPassing && !isPassing(checks)) return undefined;
       const item = { Node: nodeJson(node, datacenter), Service: serviceJson(service), Checks: checks.map(checkJson) };

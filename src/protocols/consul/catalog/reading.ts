@@ -50,7 +50,7 @@ function membersOf({ call }: ConsulRequest): readonly Located[] {
       const node = nodeOfRecord({ name, address: host, meta: { 'quorate-member': 'true' } }, 1, 1);
       const agent = { node: name, id: membersService, name: membersService };
       const own = { agent, weights: undefined, port, meta: {}, checks: [], createIndex: 1, modifyIndex: 1 };
-      return { node, service: { key: '' as Key, nodeAddress: host, ...own } };
+      return { node, service: { key: '' as Key, nodeAddress: host, isDraining: false, ...own } };
     });
 }
 

@@ -32,6 +32,7 @@ export interface ServiceView {
   readonly nodeAddress: string;
   readonly port: number;
   readonly meta: Readonly<Record<string, string>>;
+  readonly isDraining: boolean;
   readonly checks: readonly CheckView[];
   readonly createIndex: number;
   readonly modifyIndex: number;
@@ -87,6 +88,7 @@ function buildView(version: KeyVersion): ServiceView {
     nodeAddress: address,
     port,
     meta,
+    isDraining: instance.status === InstanceStatus.DRAINING,
     checks: [...(maintenance ? [maintenance] : []), ...checks].map((check) => ({ ...check, ...of })).sort(byId),
     createIndex,
     modifyIndex,

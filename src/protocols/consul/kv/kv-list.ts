@@ -1,5 +1,5 @@
 /** `GET /v1/kv/PREFIX` with `?recurse` or `?keys`: lists the raw keys and the mounted documents under a prefix. */
-import type { Key } from '../../../base/ids.js';
+import { type Key, keyOfText, NO_LEASE } from '../../../base/ids.js';
 import { namesBelow, need, type RequiredPermission } from '../../../core/model/grant.js';
 import type { ReadFilter } from '../../../core/model/read-filter.js';
 import type { KeyRange } from '../../../replica/watch/types.js';
@@ -51,6 +51,10 @@ export function serveList(request: ConsulRequest, format: ListFormat): void {
       const mounted = yield* tree.steps(readable, revision);
       for (const item of mounted.items) entries.push({ key: item.key, text: format.entryOf(item) });
       index = Math.max(index, mounted.index);
+      if (isInMount && entries.length === 0 && mounted.hasHistory && format.hasValues && request.has('index')) {
+        const folder = emptyFolder(name, index);
+        entries.push({ key: folder.key, text: format.entryOf(folder) });
+      }
     }
     if (entries.length === 0) return { index, ...format.empty };
     if (trees.length > 0) entries.sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -79,6 +83,16 @@ export function toListBelow(request: ConsulRequest, prefix: string): RequiredPer
   );
   const options = mountAt(request, prefix) ? mounted : [raw, ...mounted];
   return options.find((permission) => request.call.permissions.allows(permission)) ?? options[0] ?? raw;
+}
+
+/**
+ * Stands for a prefix whose last document is gone, as in Consul's UI. Spring Cloud Consul ignores a 404 while it watches,
+ * and so would keep an aborted release.
+ */
+function emptyFolder(name: string, index: number): Item {
+  const key = keyOfText(name.endsWith('/') ? name : `${name}/`);
+  const unlocked = { flags: '0', lockIndex: 0, session: undefined, lease: NO_LEASE };
+  return { key, value: new Uint8Array(), createIndex: index, modifyIndex: index, ...unlocked };
 }
 
 function spanOf({ key, end }: KeyRange): Span {

@@ -25,6 +25,8 @@ export interface MountedEntries {
   readonly items: Item[];
   /** The blocking index. It never decreases for one host, although a rollback returns it to an older version. */
   readonly index: number;
+  /** Whether a document has ever been published or released here. */
+  readonly hasHistory: boolean;
 }
 
 const historyPage = { keysOnly: true, pageKeys: 1_000, pageBytes: limits.pageBytes };
@@ -106,7 +108,7 @@ export class MountedDocuments {
         ...unlocked,
       });
     }
-    return { items, index: this.isTree ? index : (items[0]?.modifyIndex ?? index) };
+    return { items, index: this.isTree ? index : (items[0]?.modifyIndex ?? index), hasHistory: keys.length > 0 };
   }
 
   /** Lists the history, because it also has deleted documents and those that exist only in a release. */

@@ -225,3 +225,18 @@ it('hides raw keys that come later, and forgets the mount once no member has it'
   await until('the record is deleted', () => records() === 0);
   await until('the mount is rejected', () => raised.alarms[0]?.message.includes('is rejected'));
 });
+
+it.each(['shop/', 'shop.yml'])(
+  'tells a blocking query that %s has been emptied with a folder, not a 404',
+  async (name) => {
+    const { consul, config } = await mounted();
+    const release = await config.release(`prod/${name}${name.endsWith('/') ? 'limit' : ''}`, '2', everyone);
+    const list = `kv/config/${name}?recurse`;
+    const before = await consul.get(list);
+    const [after] = await Promise.all([consul.get(`${list}&index=${indexOf(before)}`), config.releases.abort(release)]);
+    expect([entriesOf(before).length, indexOf(after) > indexOf(before)]).toEqual([1, true]);
+    expect(after.json).toMatchObject([{ Key: `config/${name.replace('/', '')}/`, Value: null }]);
+    for (const path of [list, 'kv/config/never/?recurse&index=1&wait=1ms'])
+      expect((await consul.get(path)).status).toBe(404);
+  },
+);

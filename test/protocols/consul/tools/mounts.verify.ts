@@ -65,16 +65,26 @@ test.skipIf(isMissing('spring-cloud-consul'))(
       'spring.cloud.consul.host': consulHost,
       'spring.cloud.consul.port': consulPort,
       'spring.cloud.consul.config.acl-token': token,
+      'spring.cloud.consul.config.profile-separator': '-',
       'spring.cloud.consul.config.watch.wait-time': 1,
       'spring.cloud.consul.discovery.register': false,
     });
     const file = await fixture.write('provider.properties', properties.map((each) => `${each.join('=')}\n`).join(''));
     fixture.programs.start(tool('spring-cloud-consul'), [`--spring.config.location=file:${file}`]);
-    await followsReleases(() =>
+    const greeting = () =>
       fetch(`http://127.0.0.1:${port}/greeting`).then(
         (response) => response.text(),
         () => undefined,
-      ),
-    );
+      );
+    const shows = (text: string) => until(`it shows ${text}`, async () => (await greeting()) === text, 150_000, 200);
+    await shows('hello');
+    // The abort empties the prefix of the application's first override.
+    const { config } = fixture.client;
+    const override = 'prod/provider-dev/greeting';
+    await until('its host is a consumer', async () => (await config.consumers(override)).total > 0);
+    const release = await config.release(override, 'override', { steps: [{ count: 1 }], manual: true });
+    await shows('override');
+    await config.releases.abort(release);
+    await followsReleases(greeting);
   },
 );

@@ -3,7 +3,9 @@
  * enabled.
  */
 import type { ChildProcess } from 'node:child_process';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { freePort } from '../../../support/ports.js';
 import { until } from '../../../support/until.js';
 import { isMissing, ToolFixture, tool } from './fixture.js';
@@ -41,7 +43,6 @@ describe.skipIf(isMissing('spring-cloud-consul'))('Spring Cloud Consul with auth
       'spring.cloud.consul.discovery.acl-token': token,
       'spring.cloud.consul.discovery.hostname': '127.0.0.1',
       'spring.cloud.consul.discovery.health-check-interval': '1s',
-      'spring.cloud.consul.discovery.query-passing': true,
     });
     const file = await stage.write(`${name}.properties`, properties.map((each) => `${each.join('=')}\n`).join(''));
     const process = stage.programs.start(tool('spring-cloud-consul'), [`--spring.config.location=file:${file}`]);
@@ -90,6 +91,21 @@ describe.skipIf(isMissing('spring-cloud-consul'))('Spring Cloud Consul with auth
     await callReturns('hello');
     await stage.call('PUT', 'kv/config/provider/greeting', 'good morning');
     await callReturns('good morning');
+  });
+
+  test('without query-passing, the consumer stops calling an instance before its drain ends', async () => {
+    const port = await freePort();
+    const server = createServer((_, response) => response.end('second')).listen(port, '127.0.0.1');
+    onTestFinished(() => void server.close().closeAllConnections());
+    await once(server, 'listening');
+    const { registry } = stage.client;
+    const second = { namespace: 'default', service: 'provider', id: 'second' };
+    await registry.putService('default', 'provider', { minDrainMs: 3_000 });
+    await stage.register({ name: 'provider', id: 'second', port });
+    await callReturns('second');
+    await registry.drain(second);
+    for (let call = 0; call < 6; call++) expect(await consumer.get('call')).toBe('good morning');
+    await registry.deregister(second);
   });
 
   test('both keep working after the leader was killed', async () => {
