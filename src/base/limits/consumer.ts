@@ -26,6 +26,11 @@ export const consumerLimits = {
   maxPollerTtlMs: 600_000,
   /** The same for a reader of a Consul mount. Spring Cloud Consul waits 55 s on each of its prefixes in turn. */
   consulPollerTtlMs: 300_000,
+  /** Maximum documents and services that one process follows over HTTP. */
+  documentsPerProcess: 256,
+  servicesPerProcess: 1_000,
+  /** A process counts as disconnected if its next poll does not arrive within this time. */
+  processGapMs: 3_000,
   /** Memory for the polling consumers of one member. Each takes about 2 KiB. */
   pollerBytes: 20 * MiB,
   /**

@@ -115,7 +115,7 @@ export function analysisResultKey({ namespace, id }: Release): Key {
   return `${ANALYSIS_ROOT}${releasePath(namespace, id)}` as Key;
 }
 
-const minCalls = 20;
+export const minCalls = 20;
 const minErrors = 5;
 
 export function isRejected({ chosen }: Evidence, { acceptRefusals }: AnalysisSettings): boolean {

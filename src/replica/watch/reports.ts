@@ -4,11 +4,28 @@
  */
 import { limits } from '../../base/limits.js';
 import type { ConsumerInstance } from '../../core/model/consumer.js';
-import type { HeldBack, ReportRequest } from '../../wire/proto/gen/quorate.js';
+import type { HeldBack } from '../../wire/proto/gen/quorate.js';
 
 export interface CallCounts {
   readonly calls: number;
   readonly errors: number;
+}
+
+/** Why a process ends. It is `orderly` only after a termination signal or a normal return. */
+export interface Exit {
+  readonly cause: 'orderly' | 'crash' | 'unknown';
+  readonly reason: string;
+}
+
+/** A report from a stream or a poll. The fields are those of `Reports`. */
+export interface Report extends CallCounts {
+  readonly revision: number;
+  readonly heldBack: readonly HeldBack[];
+  readonly tookMs: number;
+  readonly instances: readonly ConsumerInstance[];
+  readonly leaving: boolean;
+  readonly exit?: Exit | undefined;
+  readonly isAutomatic: boolean;
 }
 
 interface Period extends CallCounts {
@@ -30,14 +47,23 @@ export class Reports {
   instances: readonly ConsumerInstance[] = [];
   /** True if the consumer is closing its watch deliberately. */
   leaving = false;
+  /** Set once the whole process is ending. */
+  exit: Exit | undefined;
+  /** True if the client library counts requests by itself, and the program has not asked for it. */
+  isAutomatic = false;
   private periods: Period[] = [];
 
   /** @param resumedAfter the consumer's revision when its watch moved to this member */
   constructor(private readonly resumedAfter = 0) {}
 
-  add(report: ReportRequest, nowMs: number): void {
-    this.leaving ||= report.leaving;
-    if (report.calls > 0) this.count(report, nowMs);
+  add(report: Report, nowMs: number): void {
+    // A process can still crash during an orderly shutdown.
+    if (this.exit?.cause !== 'crash') this.exit = report.exit ?? this.exit;
+    this.leaving = (this.leaving || report.leaving) && this.exit?.cause !== 'crash';
+    if (report.calls > 0) {
+      this.isAutomatic = report.isAutomatic;
+      this.count(report, nowMs);
+    }
     // Ignore a report that arrived out of order.
     if (report.revision < this.revision) return;
     this.revision = report.revision;

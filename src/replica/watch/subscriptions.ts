@@ -2,8 +2,7 @@
 import { FairMap } from '../../base/collections/fair-map.js';
 import { limits } from '../../base/limits.js';
 import type { Consumer, ConsumerInstance } from '../../core/model/consumer.js';
-import type { ReportRequest } from '../../wire/proto/gen/quorate.js';
-import type { Reports } from './reports.js';
+import type { Report, Reports } from './reports.js';
 
 /** The services that a subscriber watches. */
 export interface Followed {
@@ -66,7 +65,7 @@ export class Subscriptions implements Iterable<Subscription> {
   /** The newest subscription for each name and user. */
   private readonly named = new Map<string, Subscription>();
   /**
-   * Change counters for service and document subscriptions. They increase on each new watch and each consumer report.
+   * Change counters for service and document subscriptions. They increase on each new watch and on its progress.
    */
   readonly changes = { services: 0, documents: 0 };
 
@@ -104,16 +103,21 @@ export class Subscriptions implements Iterable<Subscription> {
    * Records a consumer's report. Returns false if the user has no such open watch on this member. A report that the
    * consumer is leaving is accepted after the watch has ended, because the end of the stream may arrive first.
    */
-  report(report: ReportRequest, user: string | undefined): boolean {
-    const subscription = this.named.get(keyOf(report.subscriber, user));
-    if (!subscription || (subscription.end && !report.leaving)) return false;
+  report(name: string, user: string | undefined, report: Report): boolean {
+    const subscription = this.named.get(keyOf(name, user));
+    if (!subscription || (subscription.end && !report.leaving && !report.exit)) return false;
     const { subject } = subscription;
     if (subject.kind !== 'documents' || !subject.reports) return false;
-    // Do not count a report that only updates request counts as a change, because it alters nothing that the console
-    // shows.
-    if (report.calls === 0 || report.revision !== subject.reports.revision) this.changes[subject.kind]++;
-    subject.reports.add(report, this.now());
+    this.record(subject.reports, report);
     return true;
+  }
+
+  record(reports: Reports, report: Report): void {
+    // Request counts are not a change, because they alter nothing that the console shows.
+    const shown = () => JSON.stringify([reports.revision, reports.heldBack, reports.leaving]);
+    const before = shown();
+    reports.add(report, this.now());
+    if (shown() !== before) this.changes.documents++;
   }
 
   [Symbol.iterator](): Iterator<Subscription> {

@@ -15,6 +15,7 @@ import {
   checkNotNegative,
   checkSubscriber,
 } from '../../../core/model/validate.js';
+import type { Exit } from '../../../replica/watch/reports.js';
 import type { Access, Member } from '../../../server/call/access.js';
 import type { Call } from '../../../server/call/call.js';
 import { headerOf } from '../../../server/call/header.js';
@@ -24,6 +25,7 @@ import { listedStates } from '../../../server/config/polling/latest-polls.js';
 import { AdoptionChanges } from '../../../server/peer-query/adoption-changes.js';
 import { PeerQuerier } from '../../../server/peer-query/peer-querier.js';
 import { mayHaveClients } from '../../../server/peer-query/unresponsive-members.js';
+import { ExitCause } from '../../../wire/proto/gen/quorate/v1/ExitCause.js';
 import type {
   ConsumersRequest,
   ConsumersResponseIn,
@@ -33,16 +35,25 @@ import type {
 } from '../../../wire/proto/gen/quorate.js';
 
 const anyConfigRead = need.some({ kind: 'config', verb: 'read', ...allNames });
+const exitCauses: Partial<Record<number, Exit['cause']>> = {
+  [ExitCause.EXIT_ORDERLY]: 'orderly',
+  [ExitCause.EXIT_CRASH]: 'crash',
+  [ExitCause.EXIT_UNKNOWN]: 'unknown',
+};
 
 export function onReport(request: ReportRequest, call: UnaryCall<ReportResponseIn>): void {
   checkReport(request);
   call.require(anyConfigRead);
-  const known = call.replica.subscribers.all.report(request, call.caller.userName);
+  const cause = exitCauses[request.exitCause];
+  const exit = cause && { cause, reason: request.exitReason || 'no reason given' };
+  const report = { ...request, exit, isAutomatic: request.automatic };
+  const known = call.replica.subscribers.all.report(request.subscriber, call.caller.userName, report);
   call.reply({ header: headerOf(call.replica, call.revision), known });
 }
 
-function checkReport({ subscriber, revision, heldBack, calls, errors, instances }: ReportRequest): void {
+function checkReport({ subscriber, revision, heldBack, calls, errors, instances, exitReason }: ReportRequest): void {
   checkSubscriber(subscriber);
+  checkLabel(exitReason, 'exit_reason');
   checkNotNegative(revision, 'revision');
   checkLimit(errors, 'errors', 0, calls);
   checkInstances(instances);

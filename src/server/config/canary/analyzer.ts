@@ -28,6 +28,7 @@ import { collectEvidence } from './evidence.js';
 import type { MetricSource } from './metrics/prometheus.js';
 import { Observations } from './observations.js';
 import { groupsOf, isComplete, selectStep } from './plan.js';
+import { withoutSparseCounts } from './quiet-services.js';
 
 export interface CanaryAnalyzerOptions {
   readonly replica: Pick<Replica, 'machine' | 'submit' | 'leadsSinceMs' | 'faults'>;
@@ -97,7 +98,7 @@ export class CanaryAnalyzer {
     const step = currentStep(release);
     const last = replica.machine.releases.analysisResultOf(release);
     const found = await consumers.followers(namespace, id, pinned && step);
-    const examined = await examineAll(replica, release, found.followers);
+    const examined = await examineAll(replica, release, withoutSparseCounts(found.followers));
     const { evidence, isObserved, mayGrow } = await collectEvidence(replica, {
       release,
       consumers: examined,

@@ -165,7 +165,8 @@ function afterDisconnect(
   listed: readonly Listed[],
   end?: InstanceEnd,
 ): ConsumerHealth | undefined {
-  const { live, brokenMs, restarts = 0, processes, has, enteredAt } = consumer;
+  const { live, brokenMs, crash, restarts = 0, processes, has, enteredAt } = consumer;
+  if (crash !== undefined && (has || enteredAt === undefined)) return failing(`crashed: ${crash}`);
   if (live && restarts >= limits.crashLoopRestarts * (processes?.length || 1)) return failing('keeps restarting');
   if (brokenMs === undefined) return undefined;
   // It was selected, but ended before the release reached it.

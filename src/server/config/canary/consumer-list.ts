@@ -5,7 +5,7 @@
 import { limits } from '../../../base/limits.js';
 import { type Consumer, type ConsumerInstance, consumerName, readinessMsOf } from '../../../core/model/consumer.js';
 import { inAudience, pinnedRanks, type Release, type Step } from '../../../core/model/release.js';
-import { type CallCounts, sumOfCounts } from '../../../replica/watch/reports.js';
+import { type CallCounts, type Exit, sumOfCounts } from '../../../replica/watch/reports.js';
 import {
   type Documents,
   isDocumentSubscription,
@@ -91,6 +91,12 @@ export interface ReleaseConsumer extends Pick<Consumer, 'name' | 'service' | 'in
   readonly readinessMs?: number;
   /** How often it has recently restarted without shutting down in order. */
   readonly restarts?: number;
+  /** How one of its processes crashed, by that process's own report. */
+  readonly crash?: string;
+  /** How many of its processes have ended without a known cause. */
+  readonly unexplainedExits?: number;
+  /** True if its requests were counted by default (see Reports). */
+  readonly isAutomatic?: boolean;
   /** Services that it seems to belong to, although its instance is unknown. */
   readonly services?: readonly string[];
 }
@@ -115,12 +121,13 @@ interface Details {
 }
 
 /** One watch, as reported by the member that serves or served it. */
-export interface WatchRow extends Omit<ReleaseConsumer, 'live' | 'brokenMs'> {
+export interface WatchRow extends Omit<ReleaseConsumer, 'live' | 'brokenMs' | 'crash' | 'unexplainedExits'> {
   /** The watch's name, which stays the same when it reconnects to another member. */
   readonly watch: string;
   /** Time since the watch ended on this member. */
   readonly endedMs?: number;
   readonly leaving: boolean;
+  readonly exit?: Exit;
   /** Set if the row stands for a polling consumer. */
   readonly poll?: PollStamp;
 }
@@ -168,7 +175,7 @@ export function localCandidates(subscriptions: Subscriptions, { namespace, keys,
   const rows: LocalRow[] = [];
   for (const subscription of [...subscriptions].filter(isDocumentSubscription)) {
     const { consumer, selects, reports } = subscription.subject;
-    if (!consumer || subscription.subject.namespace !== namespace || reports?.leaving) continue;
+    if (!consumer || subscription.subject.namespace !== namespace || reports?.leaving || reports?.exit) continue;
     if (!keys.some(selects) || !inAudience(step.who, consumer)) continue;
     const rank = rankOf(salt, consumer, step.by, true);
     if (rank === undefined) continue;
@@ -256,51 +263,66 @@ function rowOf(
     refusal: heldBack.find((held) => release.versions.some(({ key }) => key === held.key))?.reason,
     endedMs: end && Math.round(nowMs - end.atMs),
     leaving: reports?.leaving ?? false,
+    exit: reports?.exit,
+    isAutomatic: reports?.isAutomatic || undefined,
     ...(reports?.countsFrom(has ? entered : 0, nowMs) ?? noCalls),
   };
 }
 
 /**
- * Merges watches into consumers. A watch that was closed gracefully is ignored, unless it rejected the release first.
+ * Merges watches into consumers. A consumer whose watches were all closed gracefully is left out, unless it rejected the
+ * release first.
  */
 export function mergeWatches(rows: readonly WatchRow[]): ReleaseConsumer[] {
   const newestFirst = latestPolls(rows).sort((a, b) => (a.endedMs ?? -1) - (b.endedMs ?? -1));
+  // An exit is final, although a member that served the process earlier may notice later that it is gone.
+  const exited = new Set(rows.flatMap(({ watch, exit }) => (exit ? watch : [])));
   const seen = new Set<string>();
-  const byConsumer = new Map<string, [WatchRow, ...WatchRow[]]>();
+  const byConsumer = new Map<string, WatchRow[]>();
   for (const row of newestFirst) {
-    if (seen.has(row.watch)) continue;
+    if (seen.has(row.watch) || (exited.has(row.watch) && !row.exit)) continue;
     seen.add(row.watch);
-    if (row.leaving && row.refusal === undefined) continue;
     // Processes that share a name can fall into different groups (canary or control) if their other attributes differ.
     const key = `${row.place} ${row.enteredAt !== undefined} ${row.name}`;
     if (!byConsumer.get(key)?.push(row)) byConsumer.set(key, [row]);
   }
-  return [...byConsumer.values()].map(mergeConsumer);
+  return [...byConsumer.values()].flatMap((each) => mergeConsumer(each) ?? []);
 }
 
 /**
  * Merges one consumer's watches into a single row.
- * @param rows newest first
+ * @param all newest first
  */
-function mergeConsumer(rows: readonly [WatchRow, ...WatchRow[]]): ReleaseConsumer {
+function mergeConsumer(all: readonly WatchRow[]): ReleaseConsumer | undefined {
+  const rows = all.filter(({ leaving, refusal }) => !leaving || refusal !== undefined);
+  if (!rows[0]) return undefined;
   const { name, service, instance, place, enteredAt, readinessMs } = rows[0];
   const instances = rows.flatMap((row) => row.instances ?? []);
+  const has = rows.some((row) => row.has);
+  const live = rows.some(({ endedMs }) => endedMs === undefined);
+  // A canary answers only for what happened with the release, and the others only for a while once they are back.
+  const counted = all.filter((row) => (has ? row.has : !live || (row.endedMs ?? 0) < limits.crashLoopMs));
+  const broken = counted.filter(({ leaving, endedMs }) => !leaving && endedMs !== undefined);
   return {
     name,
     service,
     instance,
-    has: rows.some(({ has }) => has),
-    live: rows.some(({ endedMs }) => endedMs === undefined),
+    has,
+    live,
     // Use the oldest broken watch: a crash-looping process has been failing since then.
-    brokenMs: rows.findLast(({ leaving, endedMs }) => !leaving && endedMs !== undefined)?.endedMs,
+    brokenMs: broken.at(-1)?.endedMs,
+    crash: counted.find(({ exit }) => exit?.cause === 'crash')?.exit?.reason,
+    unexplainedExits: broken.length + counted.filter(({ exit }) => exit?.cause === 'unknown').length,
     refusal: rows.find(({ refusal }) => refusal !== undefined)?.refusal,
     isUnconfirmed: rows.some(({ isUnconfirmed }) => isUnconfirmed) || undefined,
     isPassive: rows.every(({ isPassive }) => isPassive) || undefined,
     isPolling: rows.every(({ poll }) => poll) || undefined,
+    isAutomatic: all.every(({ calls, before, isAutomatic }) => isAutomatic || calls + (before?.calls ?? 0) === 0),
     readinessMs,
-    restarts: restartsOf(rows),
+    restarts: restartsOf(counted),
     services: [...new Set(rows.flatMap(({ services }) => services ?? []))],
-    ...sumOfCounts(rows),
+    // A server may replace its workers before they have sent more than their last report.
+    ...sumOfCounts(counted),
     place,
     enteredAt,
     processes: [...new Set(rows.flatMap(({ processes }) => processes ?? []))],

@@ -48,11 +48,15 @@ export async function collectEvidence(host: MachineHost, round: Round): Promise<
   const metrics = await checkMetrics(round.prometheus, release, { canaries, control });
 
   const { machine } = host;
-  const judged = judgeCanaries(machine, canaries, observations, metrics);
+  const stepMs = release.steps[currentStep(release)]?.forMs ?? 0;
+  const onProbation = new Set(canaries.flatMap(({ name }) => (observations.isOnProbation(name, stepMs) ? name : [])));
+  const judged = judgeCanaries(machine, canaries, observations, metrics, onProbation);
   const count = (wanted: Canary['health']) => judged.filter(({ health }) => health === wanted).length;
   const awaited = selected - canaries.length + count('unknown');
   const isObserved = !isAFifth(awaited, selected);
-  const waiting = isObserved ? '' : `no result from ${awaited} of ${selected} canaries yet`;
+  const [unexplained] = onProbation;
+  const cause = unexplained === undefined ? '' : `: a process of ${unexplained} has ended for an unknown reason`;
+  const waiting = isObserved ? '' : `no result from ${awaited} of ${selected} canaries yet${cause}`;
   const blind = count('unverified') > 0 ? `no health signal from ${count('unverified')} of ${selected} canaries` : '';
   // A condition that compares the groups has verified the earlier steps, but cannot apply to one that covers everybody.
   const hasReachedAll = currentStep(release) > 0 && control.length === 0;
@@ -90,6 +94,7 @@ function judgeCanaries(
   canaries: readonly ExaminedConsumer[],
   observations: Observations,
   metrics: MetricFindings,
+  onProbation: ReadonlySet<string>,
 ): Canary[] {
   // The failure of a canary without a known instance shows only in its service.
   const unlinked = new Set(canaries.flatMap(({ instances, services }) => (instances.length === 0 ? services : [])));
@@ -97,6 +102,7 @@ function judgeCanaries(
   const healthOf = ({ name, refusal, health, detectionMs, hasSignal, calls }: ExaminedConsumer): Canary['health'] => {
     if (refusal !== undefined) return 'rejected';
     if (health.kind === 'failing' || metrics.fault !== '') return 'failing';
+    if (onProbation.has(name)) return 'unknown';
     if (!observations.hasRunFor(name, Math.max(detectionMs || servicesMs, metrics.delayMs))) return 'unknown';
     // However fast its checks are, a canary's first counts of errors arrive only after `reportEveryMs`.
     if (detectionMs > 0 || calls > 0 || metrics.isSignal)

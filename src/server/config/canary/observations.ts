@@ -12,12 +12,15 @@ interface Observation {
   readonly since: number | undefined;
   readonly wasInterrupted: boolean;
   readonly isCanary: boolean;
+  /** True once one of its processes has had the release and ended without a known cause. */
+  readonly isUnexplained: boolean;
 }
 
 const maxLoneExits = 3;
 
 export class Observations {
   private known = new Map<string, Observation>();
+  private readonly everSeen = new Set<string>();
   private clock = 0;
   /** How often all canaries have shut down in order since any other consumer came or went. */
   private loneExits = 0;
@@ -34,8 +37,21 @@ export class Observations {
     const ordered = consumers.toSorted((a, b) => Number(a.has) - Number(b.has));
     this.known = new Map(ordered.map((each) => [each.name, observe(each, before.get(each.name), clock)]));
     const gone = [...before].flatMap(([name, each]) => (this.known.has(name) ? [] : each));
-    if (gone.some(({ isCanary }) => !isCanary) || consumers.some(({ name }) => !before.has(name))) this.loneExits = 0;
+    // A former canary that comes back was restarted, which is no sign of a deployment.
+    const hasNewcomer = consumers.some(({ name }) => !this.everSeen.has(name));
+    if (this.everSeen.size > limits.consumersPerRelease * 2) this.everSeen.clear();
+    for (const { name } of consumers) this.everSeen.add(name);
+    if (gone.some(({ isCanary }) => !isCanary) || hasNewcomer) this.loneExits = 0;
     else if (gone.length > 0 && !consumers.some(({ has }) => has)) this.loneExits++;
+  }
+
+  /**
+   * Whether a process of the canary has ended without a known cause, and the canary has not run for a whole step since.
+   * If the release caused that exit, it gets the time to do so again.
+   */
+  isOnProbation(name: string, stepMs: number): boolean {
+    const durationMs = Math.min(stepMs, limits.signalDelayMs);
+    return this.known.get(name)?.isUnexplained === true && !this.hasRunFor(name, durationMs);
   }
 
   /** Whether the canary has been running with the release for this long. A crash loop never gets there. */
@@ -46,12 +62,13 @@ export class Observations {
 }
 
 function observe(consumer: ExaminedConsumer, last: Observation | undefined, clock: number): Observation {
-  const { has, health, awaited, instances, restarts = 0 } = consumer;
+  const { has, health, awaited, instances, restarts = 0, unexplainedExits = 0 } = consumer;
   const changes = instances.map((each) => [each.createRevision, each.healthChangedAtMs, each.statusChangedAtMs]);
-  const fingerprint = `${restarts} ${changes}`;
+  const fingerprint = `${restarts} ${unexplainedExits} ${changes}`;
   const isRunning = has && health.kind === 'running' && awaited === '';
   const wasRunning = last?.since !== undefined;
   if (isRunning && wasRunning && last.fingerprint === fingerprint) return last;
   const wasInterrupted = wasRunning || last?.wasInterrupted === true;
-  return { fingerprint, since: isRunning ? clock : undefined, wasInterrupted, isCanary: has };
+  const isUnexplained = has && unexplainedExits > 0;
+  return { fingerprint, since: isRunning ? clock : undefined, wasInterrupted, isCanary: has, isUnexplained };
 }
