@@ -1,17 +1,19 @@
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Waiting } from '../../replica/types.js';
-import { staleRead } from '../call/call.js';
+import { type Call, staleRead } from '../call/call.js';
 import type { Waiter } from '../call/wake-queue.js';
 import type { HttpCall } from './http-call.js';
+
+type Waitable = Pick<Call<never>, 'over' | 'readAt' | 'endsAtStop' | 'wait'>;
 
 /**
  * The loop of a long poll: read, then respond or wait, and read again when woken. A protocol supplies the read and the
  * subscription, and starts the first read itself, with the consistency that the request asks for.
  */
-export abstract class LongPoll implements Waiter, Waiting {
+export abstract class LongPoll<Request extends Waitable = HttpCall> implements Waiter, Waiting {
   private timer: NodeJS.Timeout | undefined;
 
-  constructor(readonly call: HttpCall) {}
+  constructor(readonly call: Request) {}
 
   /** Responds, or subscribes to changes and calls `wait`. An exception becomes the error response. */
   protected abstract read(machine: StateMachine): void;

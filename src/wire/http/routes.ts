@@ -30,6 +30,7 @@ import { Host, HostedInstance } from './hosts.js';
 import { Issuer, issuerSettings, issuerUrl, JwtTest } from './issuers.js';
 import { ifRevision, KeyDetails, KeyValue } from './keys.js';
 import { Change, Hit, Namespace } from './overview.js';
+import { polling, Updates } from './processes.js';
 import { Proposal, proposing } from './proposals.js';
 import { Quota, QuotaAmounts, quotaName, Usage, unsetLimits, usageParams } from './quotas.js';
 import {
@@ -44,9 +45,9 @@ import {
 } from './releases.js';
 import { SecretsStatus } from './secrets.js';
 import {
+  BalancedEndpoint,
   Check,
   Drain,
-  Endpoint,
   Instance,
   InstanceDetails,
   RetryPolicy,
@@ -152,15 +153,7 @@ export const routes = {
       wait,
       ...readParams,
     },
-    ServiceName.extend({
-      instances: z.array(
-        Endpoint.extend({
-          usable: z.boolean(),
-          share: z.number().optional().describe("The fraction of the caller's requests."),
-          standby: z.boolean().optional().describe('Use this instance only while the others are unreachable.'),
-        }),
-      ),
-    }),
+    ServiceName.extend({ instances: z.array(BalancedEndpoint.partial({ share: true, standby: true })) }),
   ),
   'GET /services/{namespace}/{service}/settings': route('Get the settings of a service', readParams, Settings),
   'PUT /services/{namespace}/{service}/settings': route(
@@ -229,6 +222,17 @@ export const routes = {
     'Get the progress of a drain; waits up to half a second for it to finish',
     readParams,
     Drain,
+  ),
+
+  'POST /processes/{id}/poll': route(
+    'Follow documents and services, and report what the process has applied, its request counts and its exit',
+    polling,
+    Updates,
+  ),
+  'POST /processes/{id}/wake': route(
+    'End the open poll of a process, or else its next one, so that it can send another',
+    {},
+    z.object({ known: z.boolean().describe('False if this member does not serve the process.') }),
   ),
 
   'GET /hosts': route(

@@ -103,6 +103,12 @@ export const Endpoint = z.object({
   health: Health,
 });
 
+export const BalancedEndpoint = Endpoint.extend({
+  usable: z.boolean(),
+  share: z.number().describe("The fraction of the caller's requests."),
+  standby: z.boolean().describe('Use this instance only while the others are unreachable.'),
+});
+
 export const registering = {
   address: z.string().describe('An IP address or host name that consumers can reach.'),
   port: uint32.optional(),

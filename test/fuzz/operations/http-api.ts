@@ -64,6 +64,21 @@ export const httpApiOperations: readonly Operation[] = [
   }),
   call('PUT /services/{namespace}/{service}/instances/{id}/weight', { ...instance, body: { weight: 5 } }, ofInstance),
   call('DELETE /services/{namespace}/{service}/instances/{id}/weight', { ...instance, body: {} }, ofInstance),
+  call(
+    'POST /processes/{id}/poll',
+    {
+      id: 'process-$n',
+      body: {
+        consumer: 'worker',
+        zone: 'a',
+        documents: [{ name: 'ns-$n/app.json', tag: '1-1', pending: false, rejected: 'why', using: 1 }],
+        services: [{ name: 'default/native-$n', tag: 'a' }],
+        ...{ calls: 2, errors: 1, exit: { cause: 'crash', reason: 'why' }, leaving: false, waitMs: 10 },
+      },
+    },
+    { needs: [native.put, native.register], blocks: true },
+  ),
+  call('POST /processes/{id}/wake', { id: 'process-$n', body: {} }),
   call('GET /hosts', { query: { q: '127' } }),
   call('GET /host', { query: { address: '127.0.0.1' } }),
   call('POST /services/{namespace}/{service}/instances/{id}/renew', { ...instance, body: owned }, ofInstance),

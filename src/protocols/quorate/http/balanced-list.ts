@@ -1,25 +1,27 @@
 /** Computes load balancing for HTTP clients, so that they need not implement the rules of base/registry/traffic.ts. */
 import { defaultPolicy, isPolicyName } from '../../../base/registry/balancing-policy.js';
 import { newestPerAddress, preferred, splitByVersion, trafficShares } from '../../../base/registry/traffic.js';
+import { isUsable } from '../../../core/model/instance.js';
+import { healthName, statusName } from '../../../core/model/instance-status.js';
 import type { ResolvedSettings } from '../../../core/model/service-settings.js';
 import { rowOf } from '../../../server/registry/instance-row.js';
 import type { Instance } from '../../../wire/proto/gen/quorate.js';
 
-export interface BalancedInstance {
-  readonly instance: Instance;
-  readonly share: number;
-  readonly standby: boolean;
+export function endpointOf(instance: Instance): object {
+  const { id, address, port, ports, weight, zone, version, metadata, status, health } = instance;
+  const names = { status: statusName(status), health: healthName(health), usable: isUsable(instance) };
+  return { id, address, port, ports, weight, zone, version, metadata, ...names };
 }
 
-/** Returns the instances that get the requests of a caller in `zone`. Instances without a main port get none. */
-export function balancedList(
+/** Yields the instances that get the requests of a caller in `zone`. Instances without a main port get none. */
+export function* balancedList(
   instances: readonly Instance[],
   { policy, routing }: ResolvedSettings,
   zone: string,
-): BalancedInstance[] {
+): Generator<object> {
   const { chosen } = preferred(instances.map((instance) => ({ ...rowOf(instance), instance })));
   const newest = newestPerAddress(chosen, ({ address, port }) => (port === 0 ? undefined : `${address}:${port}`));
   const groups = splitByVersion([...newest.values()], routing?.split ?? []);
   const shares = trafficShares(groups, zone, isPolicyName(policy) ? policy : defaultPolicy);
-  return shares.map(({ instance: { instance }, share, standby }) => ({ instance, share, standby }));
+  for (const { instance: row, share, standby } of shares) yield { ...endpointOf(row.instance), share, standby };
 }

@@ -20,6 +20,7 @@ import { keyRoutes } from './keys.js';
 import { overviewRoutes } from './overview.js';
 import { onDocument } from './plain-document.js';
 import { onService } from './plain-service.js';
+import { processRoutes } from './processes/routes.js';
 import { proposalRoutes } from './proposals.js';
 import { quotaRoutes } from './quotas.js';
 import { releaseRoutes } from './releases.js';
@@ -52,6 +53,7 @@ export function serveHttpApi(
     ...eventRoutes(new EventFeed(calls, index, survey)),
     ...serviceRoutes(index),
     ...instanceRoutes(calls, index),
+    ...processRoutes(calls),
     ...hostRoutes(index),
     ...configRuleRoutes,
     ...documentRoutes,

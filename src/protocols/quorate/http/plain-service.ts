@@ -5,7 +5,6 @@ import { prefixRange } from '../../../base/ranges.js';
 import { instanceShare, withShare } from '../../../base/registry/instance-checksum.js';
 import { need } from '../../../core/model/grant.js';
 import { isUsable } from '../../../core/model/instance.js';
-import { healthName, statusName } from '../../../core/model/instance-status.js';
 import { instancePath, servicePrefix, settingsKey } from '../../../core/model/registry-keys.js';
 import { checkLabel, checkNamespace, checkServiceName, invalidField } from '../../../core/model/validate.js';
 import type { HttpCall } from '../../../server/http/http-call.js';
@@ -14,7 +13,7 @@ import { noteReader } from '../../../server/registry/note-reader.js';
 import { readInstance } from '../../../server/registry/stored-instance.js';
 import type { Instance } from '../../../wire/proto/gen/quorate.js';
 import { serviceSettings } from '../service.js';
-import { balancedList } from './balanced-list.js';
+import { balancedList, endpointOf } from './balanced-list.js';
 import { ConditionalRead, checkQuery, flagOf } from './conditional-read.js';
 
 /**
@@ -53,11 +52,7 @@ function readBalanced(call: HttpCall, namespace: string, service: string, zone: 
       prefix,
       (version) => void all.push(readInstance(version)),
       () => {
-        const instances = balancedList(all, settings, zone).map(({ instance, ...rest }) => ({
-          ...shapeOf(instance),
-          ...rest,
-        }));
-        const body = JSON.stringify({ namespace, service, instances });
+        const body = JSON.stringify({ namespace, service, instances: [...balancedList(all, settings, zone)] });
         found({ tag: hash('sha256', body).slice(0, 24), headers: { 'content-type': 'application/json' }, body });
       },
     );
@@ -75,7 +70,7 @@ function readList(call: HttpCall, namespace: string, service: string, onlyUsable
       (version) => {
         const instance = readInstance(version);
         if (onlyUsable && !isUsable(instance)) return;
-        instances.push(JSON.stringify(shapeOf(instance)));
+        instances.push(JSON.stringify(endpointOf(instance)));
         checksum = withShare(checksum, instanceShare(instancePath(version.key), version.modRevision));
       },
       () => {
@@ -91,10 +86,4 @@ function readList(call: HttpCall, namespace: string, service: string, onlyUsable
       },
     );
   }).run();
-}
-
-function shapeOf(instance: Instance): object {
-  const { id, address, port, ports, weight, zone, version, metadata, status, health } = instance;
-  const names = { status: statusName(status), health: healthName(health), usable: isUsable(instance) };
-  return { id, address, port, ports, weight, zone, version, metadata, ...names };
 }

@@ -68,7 +68,8 @@ function versionOf(tag = ''): number | undefined {
   return /^(?:0|[1-9]\d{0,9})$/.test(tag) ? Number(tag) : undefined;
 }
 
-function consumerOf(identity: string): Consumer {
+/** @throws QuorateError INVALID_FIELD, INVALID_NAME */
+export function consumerOf(identity: string): Consumer {
   const given = identity.startsWith('{') ? parseJson(identity) : { name: identity };
   if (given === undefined) throw invalidField('consumer', 'must be a name or a JSON object');
   const { data, error } = Identity.safeParse(given, { error: issueMessage });

@@ -26,6 +26,7 @@ const finds = ['service read prod/web'];
 const manages = ['service manage prod/web'];
 const registers = ['service register prod/web'];
 const withOtherLease = { variant: 'with a lease', fails: /LEASE_MISMATCH/ };
+const process = { id: 'p', consumer: 'w' };
 const lists = { lists: true } as const;
 
 export const httpRows: readonly Row[] = [
@@ -108,6 +109,14 @@ export const httpRows: readonly Row[] = [
   row('POST /proposals/{id}/approve', approves, { id: '1' }, noProposal),
   row('POST /proposals/{id}/reject', approves, { id: '1' }, noProposal),
   row('POST /proposals/{id}/withdraw', writes, { id: '1' }, noProposal),
+  row(
+    'POST /processes/{id}/poll',
+    reads,
+    { ...process, documents: [{ name: 'prod/web/a' }] },
+    { variant: 'a document' },
+  ),
+  row('POST /processes/{id}/poll', finds, { ...process, services: [{ name: 'prod/web' }] }, { variant: 'a service' }),
+  row('POST /processes/{id}/wake', 'a name', { id: 'p' }),
   row('GET /subscribers/services', finds, {}, lists),
   row('GET /subscribers/services/{namespace}/{service}', finds, service),
   row('GET /consumers/{namespace}/{key...}', reads, document),
