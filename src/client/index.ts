@@ -107,6 +107,7 @@ export type {
 export type { ConfigSelection } from './config/config-watch.js';
 export type { ForAllOption } from './config/consumer.js';
 export { ConfigDocument, type DocumentName, type Layer } from './config/document.js';
+export type { CloseOptions } from './config/exit.js';
 export type { DocumentSource, LayerOptions, Merged, Origin, SourceOptions } from './config/layers.js';
 export type { NamespaceSettings } from './config/namespace-settings.js';
 export type { ListProposalsOptions, Proposal, ProposalClient, ProposeOptions } from './config/proposals.js';
@@ -122,6 +123,7 @@ export type {
   ReleaseMove,
   ReleaseRef,
 } from './config/releases.js';
+export type { RequestCounter } from './config/request-counter.js';
 export type { ConfigSchema, PutSchemaOptions, SchemaClient, SchemaSummary } from './config/schemas.js';
 export type { SearchOptions } from './config/search.js';
 export type { MasterKeyStatus, SecretsClient, SecretsStatus } from './config/secrets.js';

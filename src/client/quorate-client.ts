@@ -9,6 +9,7 @@ import { IssuersClient } from './auth/issuers.js';
 import { BulkWriter } from './bulk/bulk-writer.js';
 import type { BulkOptions } from './bulk/options.js';
 import { ConfigClient } from './config/config.js';
+import { type CloseOptions, exitOf } from './config/exit.js';
 import { SecretsClient } from './config/secrets.js';
 import type { Connection } from './connection/connection.js';
 import { RegistryClient } from './registry/registry.js';
@@ -57,7 +58,8 @@ export class QuorateClient {
    * Deregisters this client's instances, waiting at most two seconds. Then closes all requests, watches, timers and
    * connections so that the process can exit. Never rejects.
    */
-  close(): Promise<void> {
+  close(options?: CloseOptions): Promise<void> {
+    this.connection.consumer.exit ??= exitOf(options?.cause);
     this.closing ??= this.shutDown();
     return this.closing;
   }

@@ -159,6 +159,39 @@ describe('quorate run', () => {
     await until('what it has started is gone', () => !alive(Number(pid)));
   });
 
+  it('gives the child processes --stop-timeout to finish their requests', async () => {
+    const child = (onTerm: string) =>
+      `process.on('SIGTERM', () => ${onTerm}); console.log('pid', process.pid); setInterval(() => {}, 1000)`;
+    const stopped = async (service: string, timeout: string, onTerm: string) => {
+      const shell = ['sh', '-c', '"$0" -e "$1" & wait', process.execPath, child(onTerm)];
+      const run = running(cluster, service, '--stop-timeout', timeout, '--', ...shell);
+      const pid = Number(await until('the child runs', () => /pid (\d+)/.exec(run.output)?.[1]));
+      run.signal('SIGTERM');
+      const { output } = await run.ended();
+      return [output.includes('finished'), alive(pid)];
+    };
+    const finishesLater = "setTimeout(() => { console.log('finished'); process.exit(); }, 2000)";
+    const results = [stopped('patient', '1m', finishesLater), stopped('hasty', '100ms', finishesLater)];
+    expect(await Promise.all(results)).toEqual([
+      [true, false],
+      [false, false],
+    ]);
+  });
+
+  it('warns if the program was signaled too, and exited before it was drained', async () => {
+    await cluster.client().registry.putService('default', 'early', { minDrainMs: 60_000 });
+    const idle = "console.log('pid', process.pid); setInterval(() => {}, 1000)";
+    const run = running(cluster, 'early', '--', process.execPath, '-e', idle);
+    const pid = Number(await until('the program runs', () => /pid (\d+)/.exec(run.output)?.[1]));
+    const has = (wanted: string) => async () =>
+      (await cluster.client().registry.listInstances('default', 'early')).some(({ status }) => status === wanted);
+    await until('it is registered', has('UP'));
+    run.signal('SIGTERM');
+    await until('it is draining', has('DRAINING'));
+    process.kill(pid, 'SIGTERM');
+    expect((await run.ended()).errors).toContain('KillMode=mixed');
+  });
+
   it('starts the program while the cluster is unreachable, and registers it later', async () => {
     const late = await TestCluster.prepare({ members: 1 });
     try {

@@ -20,7 +20,7 @@ import {
 } from '../run/configuration-options.js';
 import { inheritedCredentials } from '../run/inherited.js';
 import { freePort, ownAddress } from '../run/own-address.js';
-import { killAfterMs, Program, shellExitCode } from '../run/program.js';
+import { Program, shellExitCode } from '../run/program.js';
 import { ProgramToken } from '../run/program-token.js';
 import { Reloader } from '../run/reloader.js';
 import { type RunEvent, type RunOptions, runRegistered } from '../run/runner.js';
@@ -39,6 +39,7 @@ interface Options extends InstanceOptions, ConfigurationOptions {
   readonly ttl: number;
   readonly startWithin?: number;
   readonly drainWait?: number;
+  readonly stopTimeout: number;
   readonly xds?: boolean;
 }
 
@@ -69,6 +70,14 @@ export function runCommand(terminal: Terminal): Command {
       '--drain-wait <duration>',
       'the longest wait on shutdown for consumers to stop sending requests (default: 15s, or as long as their caches last)',
       duration,
+    )
+    .addOption(
+      durationOption(
+        '--stop-timeout <duration>',
+        'how long the program has to finish its requests before a restart, and its child processes at shutdown',
+        60_000,
+        '1m',
+      ),
     );
   addCheckOptions(command, 'health check to pass before registration, which the cluster then keeps running');
   return addConfigurationOptions(command)
@@ -83,8 +92,9 @@ connections.
 On SIGTERM or Ctrl-C, the instance is first drained (consumers confirm that they have stopped calling it) and
 deregistered. Only then does the program receive the signal. A second signal skips the wait. All later signals,
 and all other kinds of signal, are forwarded immediately. Processes that the program leaves behind receive the
-signal too, and are killed after 10 s. The exit code is the program's, or 128 plus the number of the signal that
-ended it. Quorate's own messages go to standard error.
+signal too, and are killed after --stop-timeout. The exit code is the program's, or 128 plus the number of the
+signal that ended it. Quorate's own messages go to standard error. Under systemd, set KillMode=mixed, so that only
+this command receives SIGTERM.
 
 Canary releases select the program by its name, zone, version and metadata, which it receives in
 QUORATE_CONSUMER.
@@ -143,19 +153,19 @@ async function run(file: string, arguments_: string[], options: Options, self: C
   const relay = options.xds ? new XdsRelay(settings, onTrouble) : undefined;
   let credentials = inheritedCredentials(settings, terminal.environment);
   let xdsVariables: NodeJS.ProcessEnv | undefined;
-  const start = () =>
-    new Program(file, arguments_, {
-      // The program gets this command's cluster and credentials below, and must not mix them with others.
-      ...withoutConnectionVariables(terminal.environment),
-      ...configuration.variables(),
-      PORT: String(instance.port),
-      QUORATE_ENDPOINTS: endpoints.map((endpoint) => (tls ? `https://${endpoint}` : endpoint)).join(','),
-      ...tlsEnvironment,
-      ...credentials,
-      ...xdsVariables,
-      QUORATE_INSTANCE: name,
-      [consumerVariable]: JSON.stringify(consumer),
-    });
+  const start = () => new Program(file, arguments_, variables(), options.stopTimeout);
+  const variables = (): NodeJS.ProcessEnv => ({
+    // The program gets this command's cluster and credentials below, and must not mix them with others.
+    ...withoutConnectionVariables(terminal.environment),
+    ...configuration.variables(),
+    PORT: String(instance.port),
+    QUORATE_ENDPOINTS: endpoints.map((endpoint) => (tls ? `https://${endpoint}` : endpoint)).join(','),
+    ...tlsEnvironment,
+    ...credentials,
+    ...xdsVariables,
+    QUORATE_INSTANCE: name,
+    [consumerVariable]: JSON.stringify(consumer),
+  });
   const runOptions: RunOptions = {
     client,
     instance,
@@ -166,18 +176,21 @@ async function run(file: string, arguments_: string[], options: Options, self: C
     report,
   };
   const ending = new AbortController();
-  const end = () => {
+  const end = (reason = 'the program did not start') => {
     ending.abort();
-    void configuration.stopFollowing(!signals.ended.aborted);
+    void configuration.stopFollowing(signals.ended.aborted ? { cause: 'orderly' } : { cause: 'crash', reason });
   };
-  signals.ended.addEventListener('abort', end);
+  signals.ended.addEventListener('abort', () => end());
   try {
     if (token) credentials = await token.start(credentials, onTrouble);
     xdsVariables = await relay?.start({ id: `${service}.${namespace}:${id}`, zone: instance.zone }, token?.secret);
     await configuration.load(signals.ended, options.startWithin);
     if (signals.ended.aborted) throw new ProgramExit(shellExitCode(null, signals.terminationSignal ?? null));
     program = new Supervisor(start, signals.ended);
-    program.exited.then(end, end);
+    program.exited.then(
+      (code) => end(`the program exited with status ${code}`),
+      () => end(),
+    );
     const reloader = new Reloader(program, runOptions, options.reloadTimeout, ending.signal);
     configuration.reloader = reloader;
     const onRegistered = (registration: Registration) => {
@@ -186,7 +199,7 @@ async function run(file: string, arguments_: string[], options: Options, self: C
     throw new ProgramExit(await runRegistered(program, signals, { ...runOptions, onRegistered }));
   } finally {
     end();
-    await program?.stop(killAfterMs);
+    await program?.stop();
     await configuration.close();
     await relay?.close();
     await token?.close();

@@ -3,6 +3,7 @@
 import { timeoutSignal } from '../../base/async/timers.js';
 import { formatDuration } from '../../base/text/duration.js';
 import { type BindingScope, type Documents, scopeName } from '../../client/binding/document-tree.js';
+import type { ProcessExit } from '../../client/config/exit.js';
 import type { Connection } from '../../client/connection/connection.js';
 import { CommandError } from '../exit-codes.js';
 import { SyncDirectory } from '../sync/directory.js';
@@ -55,13 +56,12 @@ export class Configuration {
     return env ? variablesOf(env.sync.documents?.values() ?? [], env.scope, this.options) : {};
   }
 
-  /** @param crashed true if the program exited without being asked to */
-  async stopFollowing(crashed: boolean): Promise<void> {
-    await Promise.all(this.syncs.map((sync) => sync.close(crashed)));
+  async stopFollowing(exit?: ProcessExit): Promise<void> {
+    await Promise.all(this.syncs.map((sync) => sync.close(exit)));
   }
 
   async close(): Promise<void> {
-    await this.stopFollowing(false);
+    await this.stopFollowing();
     await this.directory?.unlock();
   }
 

@@ -10,7 +10,7 @@ import { CommandError } from '../exit-codes.js';
 const notFound = 127;
 const notExecutable = 126;
 
-/** How long the program has to exit after SIGTERM before it is killed. */
+/** How long processes that serve no requests have to exit after SIGTERM before they are killed. */
 export const killAfterMs = 10_000;
 
 export class Program {
@@ -30,8 +30,14 @@ export class Program {
   /**
    * Starts the program with this process's stdio. It runs in its own session, so that Ctrl-C reaches only `quorate
    * run`, which drains the instance first. Not on Windows, where a detached program would lose its console.
+   * @param stopMs how long its processes may take to finish their requests after a termination signal
    */
-  constructor(file: string, arguments_: readonly string[], environment: NodeJS.ProcessEnv) {
+  constructor(
+    file: string,
+    arguments_: readonly string[],
+    environment: NodeJS.ProcessEnv,
+    private readonly stopMs: number,
+  ) {
     this.child = startProgram(file, arguments_, { stdio: 'inherit', detached: platform.hasSignals, env: environment });
     this.tree = new ProcessTree(this.child.pid);
     this.exited = new Promise((resolve, reject) => {
@@ -46,7 +52,7 @@ export class Program {
     });
     // A shell does not forward the termination signal to its children.
     this.ended = this.exited.then(
-      () => this.tree.stop(this.terminationSignal ?? 'SIGTERM', killAfterMs),
+      () => this.tree.stop(this.terminationSignal ?? 'SIGTERM', this.terminationSignal ? stopMs : killAfterMs),
       () => {},
     );
   }
@@ -65,7 +71,7 @@ export class Program {
   }
 
   /** Sends SIGTERM, and waits for the whole process tree. Kills whatever is still running after `graceMs`. */
-  async stop(graceMs: number): Promise<void> {
+  async stop(graceMs = this.stopMs): Promise<void> {
     this.signal('SIGTERM');
     const killing = setTimeout(() => this.tree.signal('SIGKILL'), graceMs);
     await this.ended;

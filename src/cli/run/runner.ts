@@ -77,6 +77,11 @@ export async function runRegistered(
         exited.catch(() => {}),
       ]);
     const { replaced } = registration;
+    if (signals.ended.aborted && !program.running && !replaced)
+      options.report(
+        'trouble',
+        'the program exited before it was drained, so requests may have failed; send the signal only to quorate run, as KillMode=mixed does in a systemd unit',
+      );
     if (!signals.ended.aborted && !replaced) await reportCrash(registration, await exited.catch(() => 1));
     await registration.close({ timeoutMs: deregisterMs });
     if (!replaced) options.report('deregistered', 'deregistered');

@@ -1,5 +1,5 @@
 /** The program of `quorate run` across restarts. The end of a process that is being replaced is not an exit. */
-import { killAfterMs, type Program } from './program.js';
+import type { Program } from './program.js';
 
 export class Supervisor {
   /** Like Program.exited, for the last process. */
@@ -29,7 +29,7 @@ export class Supervisor {
     this.current.signal(signal);
   }
 
-  stop(graceMs: number): Promise<void> {
+  stop(graceMs?: number): Promise<void> {
     this.end();
     return this.current.stop(graceMs);
   }
@@ -38,7 +38,7 @@ export class Supervisor {
   async replace(): Promise<Program> {
     if (!this.ending) {
       this.replacing = true;
-      await this.current.stop(killAfterMs);
+      await this.current.stop();
     }
     if (this.ending) throw new Error('the program is shutting down');
     this.current = this.launch();

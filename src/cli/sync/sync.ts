@@ -11,6 +11,7 @@ import { changesTo, Publications, publicationsOf, type ValidationResult } from '
 import { rejectedDocumentsOf } from '../../client/binding/rejected-documents.js';
 import { ConfigSource } from '../../client/config/config-watch.js';
 import { type ConfigDocument, checkHasValue } from '../../client/config/document.js';
+import type { ProcessExit } from '../../client/config/exit.js';
 import type { Connection } from '../../client/connection/connection.js';
 import type { ConfigEvent } from '../../client/watch/events.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
@@ -142,14 +143,14 @@ export class Sync {
 
   /**
    * Stops following, kills a running check, and waits for a running reload.
-   * @param crashed true to omit the report of a clean shutdown, so that canary analysis counts a failure
+   * @param exit why the process ends, if it does
    */
-  async close(crashed = false): Promise<void> {
+  async close(exit?: ProcessExit): Promise<void> {
     if (!this.stopping.signal.aborted) {
       this.stopping.abort();
       this.idleTimer?.cancel();
       this.retry?.cancel();
-      if (crashed && this.rejection === undefined) this.source.reporter.onLost();
+      this.source.reporter.exit = exit;
       this.source.close();
       this.secrets.references?.close();
     }

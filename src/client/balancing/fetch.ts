@@ -44,7 +44,7 @@ export async function fetchFrom(
     try {
       const response = await send(`${scheme}://${picked.authority}${path}`, init, timeoutMs);
       if (isLast || !isIdempotent || !retryableStatuses.has(response.status)) {
-        picked.done();
+        picked.done(response.status >= 500 ? 'error' : 'ok');
         return response;
       }
       picked.done('failed');

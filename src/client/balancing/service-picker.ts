@@ -50,8 +50,9 @@ export interface Picked {
    *
    * Pass `failed` if the instance did not respond. It is then ejected for one second, doubling with each consecutive
    * failure up to 30 s. Requests that were already in flight at the ejection do not count as further failures.
+   * Pass `error` if it responded with a server error. Canary analysis counts both as errors of this program.
    */
-  done(outcome?: 'ok' | 'failed'): void;
+  done(outcome?: 'ok' | 'error' | 'failed'): void;
 }
 
 /** The initial and maximum time for which a failed instance is ejected, in milliseconds. */
@@ -144,7 +145,7 @@ class ServiceTargets {
   private tryAgainMs = Number.POSITIVE_INFINITY;
 
   constructor(
-    source: ServiceSource,
+    private readonly source: ServiceSource,
     private readonly name: string,
     private readonly options: ServicePickerOptions,
   ) {
@@ -205,6 +206,7 @@ class ServiceTargets {
         if (ended) return;
         ended = true;
         slot.inFlight--;
+        this.source.countRequest?.(outcome !== 'ok');
         // Ignore the outcome of requests that were already in flight when the instance was ejected.
         if (pick <= (this.failures.get(slot.name)?.pick ?? 0)) return;
         if (outcome === 'failed') this.onFailed(slot.name);

@@ -15,6 +15,8 @@ export interface ServiceSource {
   getService(namespace: string, service: string, options?: ReadOptions): Promise<BalancingSettings>;
   /** The interval for polling service settings, in milliseconds. Older members do not push them. */
   readonly settingsMs: number;
+  /** Counts a request to an instance for canary analysis. */
+  countRequest?(hasFailed: boolean): void;
 }
 
 /** How long to wait for the service settings before starting with the default policy, in milliseconds. */

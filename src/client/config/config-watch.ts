@@ -104,6 +104,7 @@ export class ConfigSource implements WatchSource<ConfigEvent> {
     this.stopListening = this.connection.consumer.onChange((changed) =>
       changed === 'facts' ? this.follower.renew() : this.reporter.sendSoon(),
     );
+    this.connection.consumer.counters.add(this.reporter);
     this.follower.start({ ...sink, onEvent: (event) => sink.onEvent(this.noted(event)) }, afterRevision);
   }
 

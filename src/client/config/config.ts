@@ -64,6 +64,7 @@ import { ProposalClient } from './proposals.js';
 import { type Purged, type PurgeOptions, purge } from './purge.js';
 import { PolicyClient } from './release-policies.js';
 import { type BegunRelease, type CanaryOptions, ReleaseClient } from './releases.js';
+import { type RequestCounter, requestCounter } from './request-counter.js';
 import { SchemaClient } from './schemas.js';
 import { type SearchOptions, search } from './search.js';
 
@@ -453,6 +454,14 @@ export class ConfigClient {
   view(selection: ConfigSelection, options?: ViewOptions): ConfigView {
     const { log } = this.connection.ring;
     return new LiveView(new ConfigSource(this.connection, selection), configViewModel, log, options?.signal);
+  }
+
+  /**
+   * Returns middleware that counts an HTTP server's requests, and those with a status of 500 or more, for canary
+   * analysis. Pass it to `server.on('request', …)`, or to `app.use` in Express.
+   */
+  requestCounter(): RequestCounter {
+    return requestCounter((hasFailed) => this.connection.consumer.countRequest(hasFailed));
   }
 
   /**

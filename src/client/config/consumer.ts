@@ -8,6 +8,7 @@ import { invalidArgument } from '../checks.js';
 import type { ConnectOptions, ConsumerOptions } from '../options.js';
 import type { InstanceData } from '../registry/instance.js';
 import type { ConfigDocument } from './document.js';
+import { monitorExceptions, type ProcessExit } from './exit.js';
 
 export const consumerVariable = 'QUORATE_CONSUMER';
 const consumerFields = ['name', 'service', 'instance', 'zone', 'version', 'labels'];
@@ -23,6 +24,10 @@ export interface ForAllOption {
 export class ConsumerIdentity {
   /** The releases received by any read or watch of this client. */
   readonly holds = new HeldReleases();
+  /** Set when the client is closed. */
+  exit: ProcessExit | undefined;
+  /** The open watches that report request counts. */
+  readonly counters = new Set<{ countAutomatically(hasFailed: boolean): void }>();
   private facts: ConsumerOptions | undefined;
   private readonly isExplicit: boolean;
   private registration: { readonly state: string } | undefined;
@@ -42,6 +47,7 @@ export class ConsumerIdentity {
   /** Returns the consumer identity for a request, or undefined to read the stable version. */
   message(namespace: string, options: ForAllOption | undefined): ConsumerIn | undefined {
     if (!this.facts || (options?.stable ?? options?.forAll)) return undefined;
+    monitorExceptions();
     this.clientId ??= randomBytes(8).toString('hex');
     return { ...this.facts, clientId: this.clientId, holds: this.holds.of(namespace) };
   }
@@ -69,6 +75,11 @@ export class ConsumerIdentity {
     if (JSON.stringify(facts) === JSON.stringify(this.facts)) return;
     this.facts = facts;
     this.notify('facts');
+  }
+
+  /** Counts a request that a picker or middleware has seen. */
+  countRequest(hasFailed: boolean): void {
+    for (const counter of this.counters) counter.countAutomatically(hasFailed);
   }
 
   onClosed(registration: object): void {

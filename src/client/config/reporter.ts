@@ -6,6 +6,7 @@
 import { setLongTimeout, type Timer } from '../../base/async/timers.js';
 import { limits } from '../../base/limits.js';
 import { errorMessage } from '../../base/thrown.js';
+import { ExitCause } from '../../wire/proto/gen/quorate/v1/ExitCause.js';
 import {
   configService,
   type HeldBack,
@@ -17,15 +18,19 @@ import type { Connection } from '../connection/connection.js';
 import type { Endpoint } from '../connection/endpoint.js';
 import { reasonOf } from '../errors.js';
 import type { Feedback } from '../watch/resumable-watch.js';
+import type { ProcessExit } from './exit.js';
 
 const procedure = { method: configService.report, convert: ({ known }: ReportResponse): boolean => known };
 const unpaced: ReportPace = { spreadMs: 0, everyMs: 0 };
 /** The largest count that fits into the uint32 fields of a report. */
 const maxCount = 2 ** 32 - 1;
+const causes = { orderly: ExitCause.EXIT_ORDERLY, crash: ExitCause.EXIT_CRASH, unknown: ExitCause.EXIT_UNKNOWN };
 
 export class Reporter implements Feedback {
   /** True if the watch request told the member to expect reports from this consumer. */
   isOn = false;
+  /** Why the process ends, in place of what the client was closed with. */
+  exit: ProcessExit | undefined;
   /**
    * Canary analysis queries the members at slightly different times. Without an overlap, it could find the end of the old
    * stream but not the new one, which looks like a crash.
@@ -43,6 +48,8 @@ export class Reporter implements Feedback {
   private heldBack: HeldBack[] = [];
   private calls = 0;
   private errors = 0;
+  /** True once the program has counted requests itself. Its own definition of an error then applies. */
+  private isCountedByProgram = false;
   /** The application's request and error counts from before the last config change was applied. */
   private earlier: { readonly calls: number; readonly errors: number } | undefined;
   private soon: Timer | undefined;
@@ -89,16 +96,26 @@ export class Reporter implements Feedback {
   }
 
   count(calls: number, errors: number): void {
-    if (this.pace.everyMs === 0 || !this.endpoint) return;
-    this.calls = Math.min(this.calls + calls, maxCount);
-    this.errors = Math.min(this.errors + errors, maxCount);
-    this.sendCountsLater();
+    this.isCountedByProgram = true;
+    this.add(calls, errors);
   }
 
-  /** Reports a clean shutdown, best effort. Without it, canary analysis treats the end of the watch as a crash. */
+  countAutomatically(hasFailed: boolean): void {
+    if (!this.isCountedByProgram) this.add(1, Number(hasFailed));
+  }
+
+  /** Reports how the watch ends, best effort. Without it, canary analysis treats the end of the watch as a crash. */
   leave(previous?: Endpoint): void {
+    const { consumer } = this.connection;
+    consumer.counters.delete(this);
     if (!this.endpoint) return;
-    const request = procedure.method.request.encode({ ...this.takeReport(), leaving: true });
+    const exit = this.exit ?? consumer.exit;
+    const ending = {
+      leaving: exit?.cause !== 'crash',
+      exitCause: exit && causes[exit.cause],
+      exitReason: exit?.reason,
+    };
+    const request = procedure.method.request.encode({ ...this.takeReport(), ...ending });
     const deadline = Date.now() + this.connection.ring.tuning.closeMs;
     for (const endpoint of [this.endpoint, previous])
       endpoint?.sendFinal(procedure.method, request, this.connection.identity.metadata, deadline);
@@ -109,6 +126,13 @@ export class Reporter implements Feedback {
     if (this.soon || !this.endpoint) return;
     const { tuning, random } = this.connection.ring;
     this.soon = setLongTimeout(() => this.send(), tuning.acknowledgeMs + random() * this.pace.spreadMs).unref();
+  }
+
+  private add(calls: number, errors: number): void {
+    if (this.pace.everyMs === 0 || !this.endpoint) return;
+    this.calls = Math.min(this.calls + calls, maxCount);
+    this.errors = Math.min(this.errors + errors, maxCount);
+    this.sendCountsLater();
   }
 
   private sendCountsLater(): void {
@@ -144,7 +168,8 @@ export class Reporter implements Feedback {
     const revision =
       appliedRevision >= this.latestRevision ? Math.max(appliedRevision, this.resumedAfter) : appliedRevision;
     const { instances } = this.connection.consumer;
-    return { subscriber, revision, heldBack, calls, errors, instances, tookMs: Math.min(this.tookMs, maxCount) };
+    const counts = { calls, errors, automatic: calls > 0 && !this.isCountedByProgram };
+    return { subscriber, revision, heldBack, ...counts, instances, tookMs: Math.min(this.tookMs, maxCount) };
   }
 
   private stopTimers(): void {

@@ -295,6 +295,11 @@ export class RegistryClient {
     return new Watch(registryFollower(this.connection, options, options.subscriber), options);
   }
 
+  /** Counts a request to an instance for canary analysis. @internal */
+  countRequest(hasFailed: boolean): void {
+    this.connection.consumer.countRequest(hasFailed);
+  }
+
   /** The interval for polling service settings, in milliseconds. @internal */
   get settingsMs(): number {
     return this.connection.ring.tuning.settingsMs;

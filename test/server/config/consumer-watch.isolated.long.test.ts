@@ -122,7 +122,10 @@ describe('a watch with consumer attributes', () => {
 describe('the consumer list', () => {
   const reporting = (zone: string, subscriber = zone) => watch(zone, { subscriber, reports: true });
   const report = (fields: ReportRequestIn, user?: string) =>
-    replica.subscribers.all.report(ReportRequest.decode(ReportRequest.encode(fields)), user);
+    replica.subscribers.all.report(fields.subscriber ?? '', user, {
+      ...ReportRequest.decode(ReportRequest.encode(fields)),
+      isAutomatic: false,
+    });
   const followers = (id: number) =>
     mergeWatches(
       localWatches(replica.subscribers.all, present(replica.machine.releases.get('prod', id), 'it is kept')),

@@ -111,8 +111,12 @@ async function syncFiles(from: DocumentName, to: string, options: Options, self:
         `the sync into ${directory.path} failed`,
         error instanceof CommandError ? error.exitCode : CommandExit.FAILED,
       );
+  } catch (error) {
+    // The sync's own failure says nothing about the program that reads the files.
+    await sync.close({ cause: 'unknown' });
+    throw error;
   } finally {
-    await sync.close();
+    await sync.close({ cause: 'orderly' });
     await new QuorateClient(connection).close();
     await directory.unlock();
   }
