@@ -17,6 +17,7 @@ export function serviceCommands(): Command {
       weight: async () => (await import('./weight.js')).weightCommand,
       health: async () => (await import('./health.js')).healthCommand,
       set: async () => (await import('./set.js')).setCommand,
+      wait: async () => (await import('./wait.js')).waitCommand,
       drain: async () => (await import('./drain.js')).drainCommand,
     },
   );

@@ -1,0 +1,70 @@
+import { Argument, type Command, Option } from 'commander';
+import { pause } from '../../../base/async/timers.js';
+import { conditionOf } from '../../../base/registry/condition.js';
+import { formatDuration } from '../../../base/text/duration.js';
+import type { Instance } from '../../../client/registry/instance.js';
+import { callCommand } from '../../call.js';
+import { CommandError, CommandExit } from '../../exit-codes.js';
+import { unhealthyReason } from '../../instance-format.js';
+import { count, duration, type InstanceName, type ServiceName, serviceOrInstance } from '../../parse.js';
+import { withClient } from '../../session.js';
+import { counted, escapeControls } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+
+interface Options {
+  readonly count?: number;
+  readonly wait: number;
+}
+
+const pollMs = 200;
+
+export function waitCommand(terminal: Terminal): Command {
+  return callCommand('wait', 'wait until an instance, or enough instances of a service, can get traffic')
+    .addArgument(new Argument('<name>', 'namespace/service, or namespace/service/id').argParser(serviceOrInstance))
+    .option('--count <number>', 'for a service: how many instances to wait for (default: 1)', count)
+    .addOption(new Option('--wait <duration>', 'the longest wait').argParser(duration).default(120_000, '2m'))
+    .addHelpText(
+      'after',
+      `
+An instance counts once it is registered, is UP and passes its health checks. Run this between the steps of a
+rolling restart. Exit code 1 means that the wait ended first.
+
+Examples:
+  ssh web-1 systemctl restart web && quorate service wait prod/web/web-1
+  quorate service wait prod/web --count 3 --wait 5m`,
+    )
+    .action((name: ServiceName | InstanceName, options: Options, command: Command) => {
+      const { namespace, service } = name;
+      const id = 'id' in name ? name.id : undefined;
+      const full = [namespace, service, ...(id ? [id] : [])].join('/');
+      if (options.count === 0 || (id && options.count !== undefined))
+        throw new CommandError('--count needs a service, and must be at least 1', CommandExit.USAGE);
+      const wanted = options.count ?? 1;
+      return withClient(command, terminal, async ({ client, printResult }) => {
+        for (const endMs = performance.now() + options.wait; ; await pause(pollMs)) {
+          const listed = await client.registry.listInstances(namespace, service);
+          const instances = listed.filter((each) => (id ?? each.id) === each.id);
+          const usable = instances.filter(isServing).map((each) => each.id);
+          if (usable.length >= wanted)
+            return printResult({ namespace, service, usable }, () =>
+              id ? `${full}: usable` : `${full}: ${counted(usable.length, 'usable instance')}`,
+            );
+          if (performance.now() < endMs) continue;
+          const shortfall = id ? 'is not usable' : `has ${usable.length} of ${counted(wanted, 'usable instance')}`;
+          throw new CommandError(`${full} ${shortfall} after ${formatDuration(options.wait)}: ${causeOf(instances)}`);
+        }
+      });
+    });
+}
+
+/** An instance that only self-preservation keeps in service is no evidence. */
+function isServing(instance: Instance): boolean {
+  return conditionOf(instance) === 'serving';
+}
+
+function causeOf(instances: readonly Instance[]): string {
+  const unusable = instances.find((each) => !isServing(each));
+  if (!unusable) return instances.length === 0 ? 'it is not registered' : 'no other instance is registered';
+  const { id, status, health } = unusable;
+  return escapeControls([`${id} is ${status} and ${health}`, unhealthyReason(unusable)].filter(Boolean).join(': '));
+}
