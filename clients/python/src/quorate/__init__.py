@@ -2,8 +2,9 @@
 
 from ._client import Client
 from ._document import Document
-from ._registration import Instance
+from ._errors import QuorateError
+from ._instance import Instance
+from ._middleware import ASGIMiddleware, WSGIMiddleware
 from ._service import Service
-from ._transport import QuorateError
 
-__all__ = ["Client", "Document", "Instance", "QuorateError", "Service"]
+__all__ = ["ASGIMiddleware", "Client", "Document", "Instance", "QuorateError", "Service", "WSGIMiddleware"]

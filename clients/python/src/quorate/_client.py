@@ -1,29 +1,46 @@
+import asyncio
 import json
+import math
 import os
+import signal
 import socket
 import ssl
+import sys
 import threading
+import time
 from collections.abc import Callable, Sequence
 from http.server import BaseHTTPRequestHandler
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import TypeVar
 
+from . import _lifecycle
 from ._document import Document
-from ._registration import Instance, Registration
+from ._errors import QuorateError
+from ._instance import Instance
+from ._lifecycle import ORDERLY, UNKNOWN, exit_after
+from ._members import Members
+from ._process import Exit, Process
+from ._registration import Registration
 from ._server import Server, ShutdownSignals
 from ._service import Service
-from ._transport import QuorateError, Transport
 
 T = TypeVar("T")
 
 DEFAULT_ENDPOINTS = "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103"
+# How long the last poll may take. This covers one unresponsive member.
+LEAVE_SECONDS = 5
+# A child that runs another program or ends within this time never contacts the cluster.
+FORK_SECONDS = 0.25
 
 
 class Client:
-    """A thread-safe client. Create it after any fork, and close it or use it in a `with` block.
+    """A thread-safe client. Close it or use it in a `with` block. Its watches continue in a forked child.
 
-    `instance` describes this process; omit it in a program that does not register. The other arguments default to
-    QUORATE_ENDPOINTS, QUORATE_TOKEN or QUORATE_TOKEN_FILE, and QUORATE_CACERT.
+    `instance` describes this process; omit it in a program that is not part of a service. The next arguments default
+    to QUORATE_ENDPOINTS, QUORATE_TOKEN or QUORATE_TOKEN_FILE, and QUORATE_CACERT.
+
+    SIGTERM reaches the program only once the instance is drained. If you pass `handle_signals=False`, call `drain`
+    before the server stops listening.
     """
 
     def __init__(
@@ -34,6 +51,7 @@ class Client:
         token: str = "",
         token_file: str | os.PathLike[str] = "",
         tls: ssl.SSLContext | None = None,
+        handle_signals: bool = True,
     ) -> None:
         if endpoints is None:
             endpoints = os.environ.get("QUORATE_ENDPOINTS") or DEFAULT_ENDPOINTS
@@ -45,43 +63,51 @@ class Client:
             raise ValueError("specify a token or a token file, not both")
         if tls is None and (ca := os.environ.get("QUORATE_CACERT")):
             tls = ssl.create_default_context(cafile=ca)
-        self._transport = Transport(endpoints, token, os.fspath(token_file), tls)
+        members = Members(endpoints, token, os.fspath(token_file), tls)
+        zone = instance.zone if instance else os.environ.get("QUORATE_ZONE", "")
+        self._process = Process(members, _consumer_of(instance), zone, _lifecycle.watch_multiprocessing)
         self._instance = instance
-        self._lock = threading.Lock()
-        self._registration: Registration | None = None
-        self._documents: list[Document[Any]] = []
+        self._handles_signals = handle_signals
         self._services: dict[str, Service] = {}
         self._is_closed = False
+        self._reset()
+        _lifecycle.add(self)
 
-    def serve(self, handler: type[BaseHTTPRequestHandler]) -> None:
-        """Serves HTTP and registers the instance. After SIGTERM or SIGINT, closes the client and stops the server.
+    def serve(self, handler: type[BaseHTTPRequestHandler], *, grace: float = 60) -> None:
+        """Serves HTTP, registers the instance and counts its requests. Call it in the main thread.
 
-        It listens on QUORATE_LISTEN, or else on the instance's address. Call it in the main thread.
+        It listens on QUORATE_LISTEN, or else on the instance's address. After SIGTERM or SIGINT, it drains the
+        instance, gives requests in progress `grace` seconds to finish, and closes the client.
         """
-        server = Server(os.environ.get("QUORATE_LISTEN") or self._require_instance().authority, handler)
+        server = Server(os.environ.get("QUORATE_LISTEN") or self._require_instance().authority, handler, self.count)
         try:
             with ShutdownSignals() as signals:
                 self.register()
                 signals.wait()
         finally:
-            self.close()
-            server.stop()
+            exit = exit_after(sys.exc_info()[1], UNKNOWN)
+            self._drain(exit, None)
+            server.stop(grace)
+            self._close(exit, None)
 
     def register(self) -> None:
-        """Keeps the instance registered until the client is closed.
+        """Keeps the instance registered until it is drained or the client is closed.
 
         Raises QuorateError if the cluster rejects the instance. If no member responds, it retries in the background.
         """
-        self._assert_open()
-        self._registration = self._registration or Registration(self._transport, self._require_instance())
+        self._await_registration(self._start_registration())
+
+    async def aregister(self) -> None:
+        """Like `register`, but does not block the event loop."""
+        await asyncio.to_thread(self._await_registration, self._start_registration())
 
     def service(self, name: str) -> Service:
-        """Returns the service "namespace/name". It is watched from the first call until the client is closed."""
+        """Returns the service "namespace/name", without blocking. It is watched until the client is closed."""
         with self._lock:
             if name not in self._services:
-                self._assert_open()
-                zone = self._instance.zone if self._instance else os.environ.get("QUORATE_ZONE", "")
-                self._services[name] = Service(self._transport, name, zone)
+                service = Service(self._process, name)
+                self._process.add(service)
+                self._services[name] = service
             return self._services[name]
 
     def watch(
@@ -92,32 +118,113 @@ class Client:
         `parse` converts each version, or raises an exception to reject it. `cache_file` keeps the last valid version,
         for a start without the cluster. Raises QuorateError if there is no valid value within 30 s.
         """
-        self._assert_open()
-        cache = Path(cache_file).absolute() if cache_file else None
-        document = Document(self._transport, name, parse, _consumer_of(self._instance), cache)
-        self._documents.append(document)
+        document = Document(self._process, name, parse, Path(cache_file).absolute() if cache_file else None)
+        document._await_first_value()
         return document
 
-    def close(self) -> None:
-        """Drains and deregisters the instance, and then stops all watches. Keep serving until this returns."""
-        if self._registration:
-            self._registration.close()
-        with self._lock:
-            self._is_closed = True
-        for document in self._documents:
-            document.close()
-        for service in self._services.values():
-            service._close()
+    async def awatch(
+        self, name: str, parse: Callable[[bytes], T], *, cache_file: str | os.PathLike[str] | None = None
+    ) -> Document[T]:
+        """Like `watch`, but does not block the event loop."""
+        return await asyncio.to_thread(lambda: self.watch(name, parse, cache_file=cache_file))
+
+    def count(self, calls: int = 1, errors: int = 0) -> None:
+        """Counts requests and how many of them failed, for canary analysis. Servers and middleware do this for you."""
+        if not (isinstance(calls, int) and isinstance(errors, int) and 0 <= errors <= calls):
+            raise ValueError("calls and errors must be integers, with errors between 0 and calls")
+        self._process.count(int(calls), int(errors))
+
+    def drain(self, timeout: float | None = None) -> None:
+        """Drains and deregisters the instance. Keep serving until this returns. Watches continue."""
+        self._drain(None, timeout)
+
+    async def adrain(self, timeout: float | None = None) -> None:
+        """Like `drain`, but does not block the event loop."""
+        await asyncio.to_thread(self._drain, None, timeout)
+
+    def close(self, timeout: float | None = None) -> None:
+        """Drains the instance, reports the exit, and ends all threads and connections, within `timeout` seconds.
+
+        By default it lasts as long as the drain needs, and gives up after 7 s without a response from the cluster.
+        """
+        self._close(exit_after(sys.exc_info()[1], UNKNOWN), timeout)
+
+    async def aclose(self, timeout: float | None = None) -> None:
+        """Like `close`, but does not block the event loop."""
+        await self._aclose(exit_after(sys.exc_info()[1], UNKNOWN), timeout)
 
     def __enter__(self) -> "Client":
         return self
 
     def __exit__(self, *exc_info: object) -> None:
-        self.close()
+        self._close(_exit_of_block(exc_info), None)
 
-    def _assert_open(self) -> None:
-        if self._is_closed:
-            raise QuorateError("the client is closed")
+    async def __aenter__(self) -> "Client":
+        return self
+
+    async def __aexit__(self, *exc_info: object) -> None:
+        await self._aclose(_exit_of_block(exc_info), None)
+
+    @property
+    def _is_registered(self) -> bool:
+        return self._registration is not None
+
+    def _reset(self) -> None:
+        self._lock = threading.Lock()
+        # Makes concurrent calls of drain and close wait for the first.
+        self._ending = threading.RLock()
+        self._registration: Registration | None = None
+        self._is_cut_off = False
+
+    def _after_fork(self) -> None:
+        # The registration stays with the parent.
+        self._reset()
+        self._process.after_fork(FORK_SECONDS)
+
+    def _start_registration(self) -> Registration:
+        with self._lock:
+            if self._is_closed:
+                raise QuorateError("the client is closed", reason="CANCELLED")
+            # An ASGI server starts to listen only after the application has started.
+            self._registration = registration = self._registration or Registration(
+                self._process.control, self._require_instance(), is_listening=not _is_in_event_loop()
+            )
+        if self._handles_signals:
+            # The server has installed its own handlers by now.
+            _lifecycle.intercept(signal.SIGTERM)
+            _lifecycle.intercept(signal.SIGINT)
+        return registration
+
+    def _await_registration(self, registration: Registration) -> None:
+        try:
+            registration.await_result()
+        except QuorateError:
+            self._registration = None
+            raise
+
+    def _drain(self, exit: Exit | None, timeout: float | None) -> None:
+        end = _deadline(timeout)
+        if exit:
+            self._process.announce(exit)
+        if self._ending.acquire(timeout=-1 if end == math.inf else max(0, timeout or 0)):
+            try:
+                if self._registration:
+                    self._is_cut_off = not self._registration.end(end, exit is not None and exit.cause == "crash")
+                    self._registration = None
+            finally:
+                self._ending.release()
+
+    def _close(self, exit: Exit, timeout: float | None) -> None:
+        end = _deadline(timeout)
+        self._drain(exit, timeout)
+        self._is_closed = True
+        self._process.close(min(end, _deadline(0 if self._is_cut_off else LEAVE_SECONDS)))
+        _lifecycle.remove(self)
+
+    async def _aclose(self, exit: Exit, timeout: float | None) -> None:
+        await asyncio.to_thread(self._close, exit, timeout)
+        # Only this thread can restore the signal handlers.
+        _lifecycle.remove(self)
 
     def _require_instance(self) -> Instance:
         if not self._instance:
@@ -129,3 +236,18 @@ def _consumer_of(me: Instance | None) -> str:
     if me:
         return json.dumps({"service": me.service, "instance": me.id, "zone": me.zone, "version": me.version})
     return os.environ.get("QUORATE_CONSUMER") or f"{socket.gethostname()}-{os.getpid()}"
+
+
+def _deadline(seconds: float | None) -> float:
+    return math.inf if seconds is None else time.monotonic() + seconds
+
+
+def _exit_of_block(exc_info: tuple[object, ...]) -> Exit:
+    return exit_after(next((each for each in exc_info if isinstance(each, BaseException)), None), ORDERLY)
+
+
+def _is_in_event_loop() -> bool:
+    try:
+        return asyncio.get_running_loop() is not None
+    except RuntimeError:
+        return False

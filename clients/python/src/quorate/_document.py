@@ -1,15 +1,17 @@
+import asyncio
+import base64
+import inspect
 import os
-import re
 import tempfile
 import threading
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
-from typing import Generic, TypeVar
-from urllib.parse import urlencode
+from typing import Any, Generic, NamedTuple, TypeVar
 
-from ._transport import QuorateError, Response, Transport, log, path_of
-from ._worker import POLL_PAUSE_SECONDS, Worker
+from ._errors import QuorateError, failure_of, log
+from ._instance import check_name
+from ._process import Process
 
 T = TypeVar("T")
 
@@ -17,70 +19,159 @@ CACHE_AFTER_SECONDS = 3
 FIRST_VALUE_SECONDS = 30
 
 
-class Document(Worker, Generic[T]):
+class _Version(NamedTuple):
+    number: int
+    body: bytes
+
+
+class Document(Generic[T]):
     """A configuration document. `value` is its last valid version."""
 
     value: T
+    _kind = "documents"
 
-    def __init__(
-        self, transport: Transport, name: str, parse: Callable[[bytes], T], consumer: str, cache_file: Path | None
-    ) -> None:
-        super().__init__(f"watch of {name}", POLL_PAUSE_SECONDS)
-        self._transport = transport
-        self._path = f"config/{path_of(name)}"
+    def __init__(self, process: Process, name: str, parse: Callable[[bytes], T], cache_file: Path | None) -> None:
+        self._process = process
+        self._name = check_name(name)
         self._parse = parse
         self._cache_file = cache_file
-        self._identity = {"consumer": consumer}
-        # The last version received, and the query that reports whether it was applied.
-        self._report = (Response(0, "", "", b""), self._identity)
-        self._applied = "0"
-        self._has_applied = threading.Event()
-        is_cached = self._load_cache()
-        self._start()
+        self._listeners: list[Callable[[T], object]] = []
+        self._tag = ""
+        # The version in use, and why the last update is not.
+        self._applied: _Version | None = None
+        self._error: QuorateError | None = None
+        self._rejection = ""
+        self._reset()
+        self._load_cache()
+
+    def on_change(self, listener: Callable[[T], object]) -> Callable[[], None]:
+        """Calls the listener with each new value, and returns a function that removes it.
+
+        A function runs in a background thread, and a coroutine function in the event loop that is running now. If it
+        raises an exception, the version is reported as rejected, which rolls a canary release back.
+        """
+        entry = _in_loop(listener) if inspect.iscoroutinefunction(listener) else listener
+        self._listeners.append(entry)
+
+        def remove() -> None:
+            with suppress(ValueError):
+                self._listeners.remove(entry)
+
+        return remove
+
+    def close(self) -> None:
+        """Stops following the document. `value` keeps its last version."""
+        self._process.remove(self)
+
+    def _await_first_value(self) -> None:
+        is_cached = self._applied is not None
         try:
-            self._settled.wait(CACHE_AFTER_SECONDS)
+            self._process.add(self)
+            self._is_settled.wait(CACHE_AFTER_SECONDS)
             # Keep waiting after an invalid version, because the rejection rolls a bad canary back.
-            is_final = is_cached or self._failure().status
-            if not self._has_applied.wait(0 if is_final else FIRST_VALUE_SECONDS - CACHE_AFTER_SECONDS):
-                if not is_cached:
-                    raise self._failure(self._report[1].get("rejected"))
-                log.warning("%s starts from the cache file %s", self._name, cache_file)
+            if not is_cached:
+                self._is_final.wait(FIRST_VALUE_SECONDS - CACHE_AFTER_SECONDS)
+            if not self._applied:
+                raise failure_of(f"watch of {self._name}", self._error or self._process.error)
+            if self._applied.number == 0:
+                log.warning("watch of %s starts from the cache file %s", self._name, self._cache_file)
         except BaseException:
             self.close()
             raise
 
-    def _step(self) -> None:
-        last, query = self._report
-        response = self._transport.poll(self._path, query, last.etag, _check_etag)
-        if response.status == 304 and response.modified != last.modified:
-            # The cluster was rebuilt, and has used the same version number for other content.
-            response = self._transport.poll(self._path, self._identity, "", _check_etag)
-        if response.status != 304 and not self._stopped.is_set():
-            self._apply(response)
+    def _reset(self) -> None:
+        self._lock = threading.Lock()
+        self._next: _Version | QuorateError | None = None
+        self._is_idle = threading.Event()
+        self._is_idle.set()
+        # Set after the first update, and once waiting longer cannot bring a first value.
+        self._is_settled = threading.Event()
+        self._is_final = threading.Event()
 
-    def _apply(self, response: Response) -> None:
+    def _after_fork(self) -> None:
+        # The thread that was applying an update does not exist in the child.
+        if not self._is_idle.is_set():
+            self._tag, self._applied = "", None
+        self._reset()
+
+    def _report(self) -> dict[str, Any]:
+        with self._lock:
+            if not self._is_idle.is_set():
+                return {"tag": self._tag, "pending": True}
+            if self._rejection:
+                using = self._applied.number if self._applied else 0
+                return {"tag": self._tag, "rejected": self._rejection, "using": using}
+            return {"tag": self._tag}
+
+    def _read(self, update: Any) -> _Version:
+        if not isinstance(update["version"], int) or not 0 < update["version"] < 1 << 53:
+            raise ValueError("invalid version")
+        return _Version(update["version"], base64.b64decode(update["value"], validate=True))
+
+    def _receive(self, tag: str, content: _Version | QuorateError) -> None:
+        with self._lock:
+            if tag == self._tag:
+                return
+            # The program's code gets its own thread, so that it cannot hold up the poll.
+            if self._is_idle.is_set():
+                threading.Thread(target=self._apply_all, name=f"quorate {self._name}", daemon=True).start()
+            self._tag, self._next = tag, content
+            self._is_idle.clear()
+
+    def _await_applied(self, seconds: float) -> None:
+        self._is_idle.wait(seconds)
+
+    def _give_up_waiting(self) -> None:
+        self._is_settled.set()
+        self._is_final.set()
+
+    def _apply_all(self) -> None:
+        while True:
+            with self._lock:
+                content, self._next = self._next, None
+                if content is None:
+                    self._is_idle.set()
+                    break
+            self._apply(content)
+            self._is_settled.set()
+        self._process.report_soon()
+
+    def _apply(self, content: _Version | QuorateError) -> None:
+        if isinstance(content, QuorateError):
+            self._error, self._rejection = content, "the document does not exist"
+            if content.status == 404:
+                log.warning("watch of %s: %s", self._name, self._rejection)
+                self._error = QuorateError(self._rejection, reason=content.reason)
+            else:
+                self._is_final.set()
+            return
         try:
-            if response.status == 404:
-                raise QuorateError("the document does not exist")
-            self.value = self._parse(response.body)
-        except Exception as error:
-            reason = f"{type(error).__name__}: {error}".encode(errors="replace").decode()[:256]
-            log.warning("%s rejected version %s: %s", self._name, response.etag, reason)
-            self._report = (response, {**self._identity, "rejected": reason, "using": self._applied})
+            self._use(content)
+        except BaseException as error:
+            self._rejection = f"{type(error).__name__}: {error}".encode(errors="replace").decode()[:256]
+            self._error = QuorateError(self._rejection, reason="INVALID_CONFIG")
+            log.warning("watch of %s rejected version %s: %s", self._name, content.number, self._rejection)
         else:
-            log.info("%s applied version %s", self._name, response.etag)
-            self._report, self._applied = (response, self._identity), response.etag
-            self._save_cache(response.body)
-            self._has_applied.set()
+            self._error, self._rejection = None, ""
+            log.info("watch of %s applied version %s", self._name, content.number)
+            self._save_cache(content.body)
+            self._is_final.set()
 
-    def _load_cache(self) -> bool:
+    def _use(self, version: _Version) -> None:
+        if self._applied and self._applied.body == version.body:
+            self._applied = version
+            return
+        value = self._parse(version.body)
+        self.value, self._applied = value, version
+        for listener in [*self._listeners]:
+            listener(value)
+
+    def _load_cache(self) -> None:
         try:
             if self._cache_file and self._cache_file.exists():
-                self.value = self._parse(self._cache_file.read_bytes())
-                return True
+                self._use(_Version(0, self._cache_file.read_bytes()))
         except Exception as error:
-            log.warning("%s cannot use the cache file %s: %s", self._name, self._cache_file, error)
-        return False
+            log.warning("watch of %s cannot use the cache file %s: %s", self._name, self._cache_file, error)
 
     def _save_cache(self, body: bytes) -> None:
         if not self._cache_file:
@@ -97,20 +188,15 @@ class Document(Worker, Generic[T]):
             finally:
                 Path(temporary).unlink(missing_ok=True)
         except OSError as error:
-            log.warning("%s cannot write the cache file: %s", self._name, error)
-
-    def close(self) -> None:
-        """Stops following the document, and leaves its consumer list so that the exit does not count as a crash."""
-        if self._stopped.is_set():
-            return
-        self._stopped.set()
-        # The open poll cannot be canceled, but only a consumer's latest request counts.
-        last, query = self._report
-        with suppress(QuorateError):
-            self._transport.request("GET", f"{self._path}?{urlencode({**query, 'leaving': 'true'})}", etag=last.etag)
+            log.warning("watch of %s cannot write the cache file: %s", self._name, error)
 
 
-def _check_etag(response: Response) -> None:
-    """Members would reject every later poll that carries any other ETag."""
-    if not re.fullmatch(r'(W/)?"[0-9]{1,15}"', response.etag):
-        raise ValueError("the ETag is not a version")
+def _in_loop(listener: Callable[[T], Any]) -> Callable[[T], object]:
+    loop, pid = asyncio.get_running_loop(), os.getpid()
+
+    def run(value: T) -> None:
+        # The loop does not run in a forked child.
+        if loop.is_running() and pid == os.getpid():
+            asyncio.run_coroutine_threadsafe(listener(value), loop).result()
+
+    return run

@@ -1,133 +1,174 @@
-import os
-import re
+import math
+import socket
 import threading
 import time
 import uuid
-from collections.abc import Mapping
-from dataclasses import dataclass, field
+from contextlib import suppress
+from typing import Any, NamedTuple
 from urllib.parse import quote
 
-from ._transport import TIMEOUT_SECONDS, QuorateError, Response, Transport, log, path_of
-from ._worker import Worker
+from ._channel import TIMEOUT_SECONDS, Channel
+from ._errors import QuorateError, Retries, failure_of, log
+from ._instance import Instance, check_name
 
 HEARTBEAT_SECONDS = 3  # The cluster's default TTL is 10 s.
+# How long an instance stays STARTING while its port does not accept connections.
+LISTEN_SECONDS = 5
+# How long a drain waits for consumers to confirm it, in total and in one request.
 DRAIN_SECONDS = 20
-MAX_DRAIN_MS = 600_000
-# How long a shutdown retries while no member can serve it. This covers an election.
-FAILOVER_SECONDS = 5
+DRAIN_REQUEST_SECONDS = 2
+MAX_DRAIN_SECONDS = 600
+# How long a shutdown retries while no member serves it. This covers an election, or two unresponsive members.
+FAILOVER_SECONDS = 7
 
 
-@dataclass(frozen=True)
-class Instance:
-    """An instance of the service "namespace/name". Its ID defaults to one made of the address and port."""
-
-    service: str
-    address: str
-    port: int
-    id: str = ""
-    zone: str = ""
-    version: str = ""
-    weight: int = 100
-    metadata: Mapping[str, str] = field(default_factory=dict, hash=False)
-
-    def __post_init__(self) -> None:
-        if not self.id:
-            object.__setattr__(self, "id", re.sub(r"[^A-Za-z0-9.]+", "-", f"{self.address}-{self.port}").strip("-"))
-
-    @classmethod
-    def from_env(cls, service: str) -> "Instance":
-        """Reads QUORATE_SERVICE (by default, `service`), QUORATE_ADDRESS, PORT, QUORATE_ZONE and QUORATE_VERSION."""
-        env = os.environ.get
-        place = env("QUORATE_SERVICE") or service, env("QUORATE_ADDRESS") or "127.0.0.1", int(env("PORT") or 8080)
-        return cls(*place, zone=env("QUORATE_ZONE", ""), version=env("QUORATE_VERSION", ""))
-
-    @property
-    def authority(self) -> str:
-        """The host:port for a URL."""
-        return f"[{self.address}]:{self.port}" if ":" in self.address else f"{self.address}:{self.port}"
+class _Drain(NamedTuple):
+    is_done: bool
+    missing: list[str]
+    remaining_seconds: float
 
 
-class Registration(Worker):
+class Registration:
     """Keeps an instance registered, and registers it again if it is lost."""
 
-    def __init__(self, transport: Transport, instance: Instance) -> None:
-        super().__init__(f"registration of {instance.service}/{instance.id}", HEARTBEAT_SECONDS)
-        self._transport = transport
-        self._path = f"services/{path_of(instance.service)}/instances/{quote(instance.id, safe='')}"
+    def __init__(self, channel: Channel, instance: Instance, is_listening: bool) -> None:
+        self._name = f"registration of {instance.service}/{instance.id}"
+        self._channel = channel
+        self._instance = instance
+        self._is_listening = is_listening
+        self._path = f"services/{quote(check_name(instance.service))}/instances/{quote(instance.id, safe='')}"
         self._fields = {name: value for name, value in vars(instance).items() if name not in ("service", "id")}
         self._fields["metadata"] = dict(instance.metadata)
         self._request_id = str(uuid.uuid4())
         self._lease = ""
-        # Keeps a registration in flight from succeeding after the deregistration.
-        self._lock = threading.Lock()
-        self._close_lock = threading.Lock()
-        self._is_closing = False
-        self._start()
-        self._settled.wait(TIMEOUT_SECONDS)
-        if not self._lease and (failure := self._failure()).status:
-            self.close()
-            raise failure
+        self._retries = Retries(self._name)
+        self._is_settled = threading.Event()
+        self._is_stopped = threading.Event()
+        self._thread = threading.Thread(target=self._run, name="quorate registration", daemon=True)
+        self._thread.start()
+
+    def await_result(self) -> None:
+        """Raises QuorateError if the cluster rejects the instance."""
+        self._is_settled.wait(TIMEOUT_SECONDS)
+        if not self._lease and (error := self._retries.error) and error.status:
+            self._is_stopped.set()
+            raise failure_of(self._name, error)
+
+    def end(self, end: float, has_crashed: bool) -> bool:
+        """Drains and deregisters the instance by the deadline. Returns False if the cluster did not respond."""
+        self._is_stopped.set()
+        started = time.monotonic()
+        self._give_up_at = min(end, started + FAILOVER_SECONDS)
+        # A registration in flight must not succeed after the deregistration.
+        self._thread.join(self._give_up_at - started)
+        try:
+            if self._lease:
+                self._drain(started, end)
+                if has_crashed:
+                    # To canary analysis, the end of a drained instance is planned.
+                    self._persist("PUT", "/status", {"status": "DOWN"}, end)
+                self._persist("DELETE", "", {}, end)
+        except QuorateError as error:
+            # These statuses mean that the registration has ended already.
+            if error.status not in (404, 412):
+                log.warning("%s will expire: %s", self._name, error)
+            return error.status is not None
+        return not self._thread.is_alive()
+
+    def _run(self) -> None:
+        pause = 0.0
+        while not self._is_stopped.wait(pause):
+            try:
+                self._step()
+                self._retries.succeeded()
+                pause = HEARTBEAT_SECONDS
+            except Exception as error:
+                if not self._is_stopped.is_set():
+                    pause = self._retries.failed(error)
+                if isinstance(error, QuorateError) and error.status:
+                    self._is_settled.set()
 
     def _step(self) -> None:
         if self._lease:
             try:
-                self._transport.request("POST", f"{self._path}/renew", {"lease": self._lease})
+                self._send("POST", "/renew", {})
             except QuorateError as error:
                 # After 412, another process has the ID. Registering again would make the two replace each other.
-                if error.status != 404:
+                if error.status != 404 or self._is_stopped.is_set():
                     raise
-                if not self._is_closing:
-                    log.warning("%s was lost; registering again", self._name)
+                log.warning("%s was lost; registering again", self._name)
                 self._lease = ""
-        with self._lock:
-            if not self._lease and not self._is_closing:
-                # With the same request ID, a retry returns the same lease.
-                self._transport.request("PUT", self._path, {**self._fields, "requestId": self._request_id}, self._keep)
+        if not self._lease:
+            # With the same request ID, a retry returns the same lease.
+            body = {**self._fields, "status": "UP" if self._is_listening else "STARTING", "requestId": self._request_id}
+            self._lease = self._channel.request("PUT", self._path, body, _read_lease)
+            self._request_id = str(uuid.uuid4())
+            self._is_settled.set()
+        if not self._is_listening and self._await_listener():
+            self._send("PUT", "/status", {"status": "UP"})
+            self._is_listening = True
 
-    def _keep(self, response: Response) -> None:
-        lease = response.json()["lease"]
-        if not isinstance(lease, str) or not lease:
-            raise ValueError("invalid lease")
-        self._lease, self._request_id = lease, str(uuid.uuid4())
+    def _await_listener(self) -> bool:
+        """Returns False if the registration was stopped. Behind NAT, the address may be unreachable from here."""
+        end = time.monotonic() + LISTEN_SECONDS
+        while not self._is_stopped.wait(0.02):
+            with suppress(OSError), socket.create_connection((self._instance.address, self._instance.port), 0.5):
+                return True
+            if time.monotonic() > end:
+                return True
+        return False
 
-    def close(self) -> None:
-        """Drains and deregisters the instance. Keep serving until this returns."""
-        with self._close_lock:
-            self._close()
+    def _drain(self, started: float, end: float) -> None:
+        # Leave time to deregister.
+        end = min(end - 1, started + DRAIN_SECONDS + MAX_DRAIN_SECONDS)
+        while True:
+            wait = max(0.001, min(DRAIN_REQUEST_SECONDS, end - time.monotonic()))
+            # This short request also finds a responsive member for the long one.
+            self._persist("POST", "/renew", {}, end + 1)
+            drain = self._persist("POST", "/drain", {"waitMs": math.ceil(wait * 1000)}, end + 1, wait, _read_drain)
+            if drain.is_done:
+                return
+            self._outwait_caches(min(end, time.monotonic() + max(drain.remaining_seconds, 0.1)))
+            if time.monotonic() >= (end if drain.remaining_seconds else min(end, started + DRAIN_SECONDS)):
+                log.warning("%s: not every consumer has confirmed the drain: %s", self._name, drain.missing)
+                return
 
-    def _close(self) -> None:
-        with self._lock:
-            lease = "" if self._is_closing else self._lease
-            self._is_closing = True
-        try:
-            if lease:
-                self._drain(lease)
-                self._transport.request("DELETE", self._path, {"lease": lease})
-        except QuorateError as error:
-            if error.status not in (404, 412):
-                log.warning("cannot end the %s; it will expire: %s", self._name, error)
-        finally:
-            self._stopped.set()
+    def _outwait_caches(self, end: float) -> None:
+        """Consumers keep calling until their caches expire, even if the cluster fails meanwhile."""
+        while (seconds := end - time.monotonic()) > 0:
+            time.sleep(min(seconds, HEARTBEAT_SECONDS))
+            with suppress(QuorateError):
+                self._send("POST", "/renew", {}, end)
+        self._give_up_at = time.monotonic() + FAILOVER_SECONDS
 
-    def _drain(self, lease: str) -> None:
-        """Heartbeats continue meanwhile, because a drain can outlast the TTL."""
-        deadline = time.monotonic() + FAILOVER_SECONDS
+    def _persist(self, method: str, action: str, body: Any, end: float, wait: float = 0, read: Any = dict) -> Any:
+        """Retries until no member has responded for FAILOVER_SECONDS."""
+        end = min(end, self._give_up_at + wait)
         while True:
             try:
-                # This short request finds a responsive member for the long one.
-                self._transport.request("POST", f"{self._path}/renew", {"lease": lease})
-                body = {"lease": lease, "waitMs": DRAIN_SECONDS * 1000}
-                self._transport.request("POST", f"{self._path}/drain", body, self._await_caches, wait=DRAIN_SECONDS)
-                return
+                result = self._send(method, action, body, end, wait, read)
             except QuorateError as error:
-                if error.status or time.monotonic() > deadline:
+                if error.status or time.monotonic() + 0.25 >= end:
                     raise
-                time.sleep(0.5)
+                time.sleep(0.25)
+            else:
+                self._give_up_at = time.monotonic() + FAILOVER_SECONDS
+                return result
 
-    def _await_caches(self, response: Response) -> None:
-        drain = response.json()
-        if not 0 <= drain["remainingMs"] <= MAX_DRAIN_MS:
-            raise ValueError("invalid drain time")
-        if drain["missing"] or (not drain["done"] and not drain["remainingMs"]):
-            log.warning("%s: not every consumer has confirmed the drain: %s", self._name, drain)
-        time.sleep(drain["remainingMs"] / 1000)
+    def _send(
+        self, method: str, action: str, body: Any, end: float = math.inf, wait: float = 0, read: Any = dict
+    ) -> Any:
+        return self._channel.request(method, self._path + action, {**body, "lease": self._lease}, read, wait, end)
+
+
+def _read_lease(response: Any) -> str:
+    lease = response["lease"]
+    if not lease or not isinstance(lease, str):
+        raise ValueError("invalid lease")
+    return lease
+
+
+def _read_drain(response: Any) -> _Drain:
+    if not 0 <= response["remainingMs"] <= MAX_DRAIN_SECONDS * 1000:
+        raise ValueError("invalid drain time")
+    return _Drain(response["done"] is True, list(response["missing"]), response["remainingMs"] / 1000)

@@ -1,0 +1,174 @@
+"""Sends requests to /api/v1 over one keep-alive connection, and fails over between members."""
+
+import json
+import math
+import os
+import socket
+import ssl
+import threading
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from http.client import HTTPException, HTTPResponse
+from typing import Any, TypeVar
+
+from ._errors import QuorateError, rejection
+from ._members import Members, Target
+
+T = TypeVar("T")
+
+TIMEOUT_SECONDS = 3
+MAX_RESPONSE_BYTES = 64 << 20
+
+
+class Interrupted(QuorateError):
+    def __init__(self) -> None:
+        super().__init__("the request was canceled", reason="CANCELLED")
+
+
+class Channel:
+    """Carries one request at a time. It follows no redirects and uses no proxy, so the token goes only to members."""
+
+    def __init__(self, members: Members, on_failover: Callable[[Target], None] = lambda _: None) -> None:
+        self._members = members
+        self._on_failover = on_failover
+        self._lock = threading.Lock()
+        self._socket: socket.socket | None = None
+        self.target: Target | None = None
+        # While this is set, every request fails at once.
+        self.is_interrupted = False
+
+    def request(
+        self, method: str, path: str, body: object, read: Callable[[Any], T], wait: float = 0, end: float = math.inf
+    ) -> T:
+        """Tries each member once, so the request must be idempotent. A member may hold it for `wait` seconds.
+
+        `read` converts the JSON response, and raises an exception if it is malformed. `end` is a monotonic deadline.
+        """
+        if not self._lock.acquire(timeout=-1 if end == math.inf else max(0, end - time.monotonic())):
+            raise QuorateError("no member has responded", reason="UNREACHABLE")
+        try:
+            return self._try_members(method, f"/api/v1/{path}", json.dumps(body).encode(), read, wait, end)
+        finally:
+            self._lock.release()
+
+    def interrupt(self) -> None:
+        """Makes the request in progress fail. Any thread may call this."""
+        self.is_interrupted = True
+        if connection := self._socket:
+            with suppress(OSError):
+                # SSLSocket's own method would change the state that the other thread is using.
+                socket.socket.shutdown(connection, socket.SHUT_RDWR)
+
+    def close(self) -> None:
+        self.interrupt()
+        # Only a DNS lookup can hold the lock for long.
+        if self._lock.acquire(timeout=0.5):
+            self._disconnect()
+            self._lock.release()
+
+    def abandon(self) -> None:
+        """Closes a forked child's copy of the socket, which would hide the parent's exit from the member."""
+        if self._socket:
+            with suppress(OSError):
+                os.close(self._socket.detach())
+
+    def _try_members(self, method: str, url: str, data: bytes, read: Callable[[Any], T], wait: float, end: float) -> T:
+        token_problem = self._members.reread_token()
+        failures: dict[Target, str] = {}
+        # An endpoint may be listed more than once.
+        repeats = 0
+        while repeats < self._members.size and time.monotonic() < end:
+            target = self._members.current()
+            if target in failures:
+                repeats += 1
+                self._members.skip(target)
+                continue
+            try:
+                status, content = self._exchange(target, method, url, data, wait, end)
+                return read(_json_of(status, content, token_problem))
+            except QuorateError:
+                raise
+            except Exception as error:
+                self._disconnect()
+                if self.is_interrupted:
+                    raise Interrupted from None
+                failures[target] = f"{target.url.netloc}: {type(error).__name__}: {error!s:.300}"
+                self._members.skip(target)
+                self._on_failover(target)
+        raise QuorateError("; ".join(sorted(failures.values())) or "no member has responded", reason="UNREACHABLE")
+
+    def _exchange(
+        self, target: Target, method: str, url: str, data: bytes, wait: float, end: float
+    ) -> tuple[int, bytes]:
+        if self._socket and self.target == target:
+            # The member or a proxy may have closed the idle connection.
+            with suppress(ConnectionError, ssl.SSLEOFError):
+                return self._send(self._socket, target, method, url, data, min(end, _after(wait)))
+        self._disconnect()
+        connection = self._connect(target, min(end, _after(0)))
+        return self._send(connection, target, method, url, data, min(end, _after(wait)))
+
+    def _connect(self, target: Target, end: float) -> socket.socket:
+        if target.family == socket.AF_UNSPEC:
+            raise OSError(target.address)
+        # The socket is stored before each blocking step, so that interrupt() can end that step.
+        self.target, self._socket = target, socket.socket(target.family)
+        self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, True)
+        self._limit(self._socket, end)
+        self._socket.connect(target.address)
+        if target.url.scheme == "https" and (tls := self._members.tls):
+            secure = tls.wrap_socket(self._socket, server_hostname=target.url.hostname, do_handshake_on_connect=False)
+            self._socket = secure
+            self._limit(secure, end)
+            secure.do_handshake()
+        return self._socket
+
+    def _send(
+        self, connection: socket.socket, target: Target, method: str, url: str, data: bytes, end: float
+    ) -> tuple[int, bytes]:
+        lines = [f"{method} {url} HTTP/1.1", f"Host: {target.url.netloc}", "Content-Type: application/json"]
+        if self._members.token:
+            lines.append(f"Authorization: Bearer {self._members.token}")
+        self._limit(connection, end)
+        # HTTPConnection would send the body in a second packet, which the member would have to wake up for.
+        connection.sendall("\r\n".join([*lines, f"Content-Length: {len(data)}", "", ""]).encode() + data)
+        with HTTPResponse(connection, method=method) as response:
+            response.begin()
+            body = bytearray()
+            while chunk := response.read1(1 << 16):
+                body += chunk
+                if len(body) > MAX_RESPONSE_BYTES:
+                    raise HTTPException("the response is too large")
+                self._limit(connection, end)
+            if response.length:
+                raise HTTPException("the response is incomplete")
+        if response.will_close:
+            self._disconnect()
+        return response.status, bytes(body)
+
+    def _limit(self, connection: socket.socket, end: float) -> None:
+        if self.is_interrupted:
+            raise InterruptedError
+        if (seconds := end - time.monotonic()) <= 0:
+            raise TimeoutError("timed out")
+        connection.settimeout(seconds)
+
+    def _disconnect(self) -> None:
+        connection, self._socket = self._socket, None
+        if connection:
+            connection.close()
+
+
+def _after(wait: float) -> float:
+    return time.monotonic() + wait + TIMEOUT_SECONDS
+
+
+def _json_of(status: int, content: bytes, token_problem: str) -> Any:
+    """Raises QuorateError for a rejection, and another exception for a response that no working member sends."""
+    if status == 200:
+        return json.loads(content)
+    if 400 <= status < 500 and status not in (408, 429):
+        with suppress(ValueError, LookupError, TypeError):
+            raise rejection(status, json.loads(content), token_problem)
+    raise HTTPException(f"unexpected response: HTTP {status}: {content[:200]!r}")

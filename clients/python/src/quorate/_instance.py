@@ -1,0 +1,40 @@
+import os
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+
+@dataclass(frozen=True)
+class Instance:
+    """An instance of the service "namespace/name". Its ID defaults to one made of the address and port."""
+
+    service: str
+    address: str
+    port: int
+    id: str = ""
+    zone: str = ""
+    version: str = ""
+    weight: int = 100
+    metadata: Mapping[str, str] = field(default_factory=dict, hash=False)
+
+    def __post_init__(self) -> None:
+        if not self.id:
+            object.__setattr__(self, "id", re.sub(r"[^A-Za-z0-9.]+", "-", f"{self.address}-{self.port}").strip("-"))
+
+    @classmethod
+    def from_env(cls, service: str) -> "Instance":
+        """Reads QUORATE_SERVICE (by default, `service`), QUORATE_ADDRESS, PORT, QUORATE_ZONE and QUORATE_VERSION."""
+        env = os.environ.get
+        place = env("QUORATE_SERVICE") or service, env("QUORATE_ADDRESS") or "127.0.0.1", int(env("PORT") or 8080)
+        return cls(*place, zone=env("QUORATE_ZONE", ""), version=env("QUORATE_VERSION", ""))
+
+    @property
+    def authority(self) -> str:
+        """The host:port for a URL."""
+        return f"[{self.address}]:{self.port}" if ":" in self.address else f"{self.address}:{self.port}"
+
+
+def check_name(name: str) -> str:
+    if not re.fullmatch(r"[^/]+/.+", name) or len(name) > 1024:
+        raise ValueError(f'{name!r:.100} must have the form "namespace/name"')
+    return name

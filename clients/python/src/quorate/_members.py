@@ -1,0 +1,89 @@
+"""The members of the cluster, the one in use, and the credentials for them."""
+
+import random
+import re
+import socket
+import ssl
+import threading
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any, NamedTuple
+from urllib.parse import SplitResult, urlsplit
+
+
+class Target(NamedTuple):
+    """One address of an endpoint. If its name does not resolve, `address` is the error message."""
+
+    url: SplitResult
+    family: int
+    address: Any
+
+
+class Members:
+    def __init__(self, endpoints: Sequence[str], token: str, token_file: str, tls: ssl.SSLContext | None) -> None:
+        is_secure = tls is not None or any(each.startswith("https://") for each in endpoints)
+        self._urls = [_parse_endpoint(each, "https" if is_secure else "http") for each in endpoints]
+        if not self._urls:
+            raise ValueError("at least one endpoint is required")
+        self.tls = tls or (ssl.create_default_context() if is_secure else None)
+        self._token_file = Path(token_file).absolute() if token_file else None
+        self.token = _check_token(self._token_file.read_text() if self._token_file else token, bool(token_file))
+        self.reset()
+
+    def reset(self) -> None:
+        """Starts with a random member, which spreads processes over the cluster."""
+        self._lock = threading.Lock()
+        self._salt = random.random()
+        self._index = random.randrange(len(self._urls))
+        # The addresses of the current endpoint that have not failed yet.
+        self._targets: list[Target] = []
+
+    def current(self) -> Target:
+        with self._lock:
+            self._targets = self._targets or self._resolve(self._urls[self._index])
+            return self._targets[0]
+
+    def skip(self, failed: Target) -> None:
+        """Moves on to the next address or endpoint, unless another thread already has."""
+        with self._lock:
+            if self._targets[:1] == [failed]:
+                del self._targets[0]
+                if not self._targets:
+                    self._index = (self._index + 1) % len(self._urls)
+
+    def reread_token(self) -> str:
+        """Keeps the current token if the file is unusable, as it may be during a rotation. Returns the problem."""
+        try:
+            if self._token_file:
+                self.token = _check_token(self._token_file.read_text(), True)
+        except (OSError, ValueError) as error:
+            return f" (cannot reread the token file: {error})"
+        return ""
+
+    @property
+    def size(self) -> int:
+        return len(self._urls)
+
+    def _resolve(self, url: SplitResult) -> list[Target]:
+        port = url.port or (443 if url.scheme == "https" else 80)
+        try:
+            found = socket.getaddrinfo(url.hostname, port, type=socket.SOCK_STREAM)
+        except (OSError, UnicodeError) as error:
+            return [Target(url, socket.AF_UNSPEC, str(error))]
+        # The order is random, but the same every time, so that a request tries all addresses before it repeats one.
+        return sorted({Target(url, each[0], each[4]) for each in found}, key=lambda each: hash((self._salt, each)))
+
+
+def _parse_endpoint(endpoint: str, scheme: str) -> SplitResult:
+    url = urlsplit(endpoint if "://" in endpoint else f"{scheme}://{endpoint}")
+    if url.scheme not in ("http", "https") or not url.hostname or url.username or url.path.strip("/") or url.port == 0:
+        raise ValueError("an endpoint must be host:port, http://host:port or https://host:port")
+    return url
+
+
+def _check_token(text: str, is_required: bool) -> str:
+    """Validates the token here, because http.client would quote an invalid header value in its error."""
+    token = text.strip()
+    if (token or is_required) and not re.fullmatch(r"[!-~]+", token):
+        raise ValueError("a token must be one word of printable ASCII")
+    return token
