@@ -5,19 +5,18 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
-	"net"
 	"net/http"
-	"os"
-	"os/signal"
-	"strings"
+	"runtime"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 )
+
+// leaveWait is how long the last poll may take. This covers one unresponsive member.
+const leaveWait = 5 * time.Second
 
 // Config configures a Client. The zero value takes its settings from the environment.
 type Config struct {
@@ -27,19 +26,25 @@ type Config struct {
 	TokenFile string       // Reread for every request. The default is QUORATE_TOKEN_FILE.
 	TLS       *tls.Config  // Enables TLS. The default trusts QUORATE_CACERT, if that is set.
 	Logger    *slog.Logger // The default is slog.Default().
+	// Transport carries the requests to members, with its own TLS settings. The default uses no proxy.
+	Transport http.RoundTripper
+	// Grace is how long Serve and ListenAndServe give requests in progress to finish. The default is one minute.
+	Grace time.Duration
 }
 
 // Client is a connection to a cluster. It is safe for concurrent use.
 type Client struct {
 	me           Instance
-	transport    *transport
+	grace        time.Duration
 	log          *slog.Logger
-	ctx          context.Context
-	cancel       context.CancelFunc
-	watches      sync.WaitGroup
+	process      *process
 	registration atomic.Pointer[registration]
-	mu           sync.Mutex
-	services     map[string]*Service
+	draining     chan struct{} // Holds a token during a drain, so that concurrent calls wait for the first.
+	isCutOff     atomic.Bool   // True if no member has served the drain.
+
+	mu       sync.Mutex
+	services map[string]*Service
+	calls    *http.Transport // Carries the requests to services.
 }
 
 // New returns a client. It does not contact the cluster.
@@ -48,105 +53,96 @@ func New(config Config) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("quorate: %w", err)
 	}
-	c := &Client{me: config.Instance.withID(), transport: transport, log: cmp.Or(config.Logger, slog.Default())}
-	c.services = map[string]*Service{}
-	c.ctx, c.cancel = context.WithCancel(context.Background())
+	c := &Client{me: config.Instance.withID(), grace: cmp.Or(config.Grace, time.Minute)}
+	c.log, c.services, c.draining = cmp.Or(config.Logger, slog.Default()), map[string]*Service{}, make(chan struct{}, 1)
+	c.process = newProcess(transport, c.me, c.log)
 	return c, nil
 }
 
-// ListenAndServe serves HTTP and registers the instance. After SIGTERM or SIGINT, it closes the client, shuts the
-// server down and returns nil. The default for server.Addr is QUORATE_LISTEN, or else the instance's address.
-func (c *Client) ListenAndServe(server *http.Server) error {
-	defer c.Close()
-	listener, err := net.Listen("tcp", cmp.Or(server.Addr, os.Getenv("QUORATE_LISTEN"), c.me.Authority()))
-	if err != nil {
-		return err
+// Count counts requests and how many of them failed, for canary analysis. Handler and Service do this for you.
+func (c *Client) Count(calls, errors int) {
+	if calls > 0 {
+		c.process.count(calls, max(0, min(errors, calls)))
 	}
-	defer server.Close()
-	signaled, stop := signal.NotifyContext(c.ctx, os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	failed := make(chan error, 1)
-	go func() { failed <- server.Serve(listener) }()
-	if err := c.Register(); err != nil {
-		return err
+}
+
+func (c *Client) countRequest(hasFailed bool) {
+	if hasFailed {
+		c.Count(1, 1)
+	} else {
+		c.Count(1, 0)
 	}
-	select {
-	case err := <-failed:
-		return err
-	case <-signaled.Done():
+}
+
+// Drain drains and deregisters the instance. Keep serving until it returns. Watches continue. It lasts as long as the
+// drain needs or until ctx ends, and gives up after 7 s without a response from the cluster.
+func (c *Client) Drain(ctx context.Context) error { return c.drain(ctx, false) }
+
+// Shutdown drains the instance as Drain does, reports the exit, and ends all goroutines and connections. cause is why
+// the program ends: nil after a termination signal or a normal end. Canary analysis counts any other cause as a crash.
+func (c *Client) Shutdown(ctx context.Context, cause error) error {
+	if cause != nil {
+		// The message is left out, because it may quote a secret.
+		return c.close(ctx, exit{"crash", "the program ended with an error"})
 	}
-	stop() // A second signal has its usual effect.
-	c.Close()
-	grace, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	return c.close(ctx, exit{Cause: "orderly"})
+}
+
+// Close is like Shutdown without a deadline, for a program that does not say why it ends. Canary analysis takes that
+// neither as a failure nor as evidence of health.
+func (c *Client) Close() { _ = c.close(context.Background(), exit{Cause: "unknown"}) }
+
+func (c *Client) close(ctx context.Context, e exit) error {
+	if isPanicking() {
+		e = exit{"crash", "panic"}
+	}
+	c.process.announce(e)
+	err := c.drain(ctx, e.Cause == "crash")
+	leaving, cancel := context.WithTimeout(ctx, leaveWait)
 	defer cancel()
-	return server.Shutdown(grace)
-}
-
-// Close drains and deregisters the instance, and then stops all watches. Keep serving until it returns.
-func (c *Client) Close() {
-	if r := c.registration.Load(); r != nil {
-		r.stop()
-		<-r.ended
+	if c.isCutOff.Load() {
+		cancel()
 	}
-	c.cancel()
-	c.watches.Wait()
-	c.transport.http.CloseIdleConnections()
-}
-
-// A worker repeats a step in the background, and retries it after any error.
-type worker struct {
-	*transport
-	log     *slog.Logger
-	ctx     context.Context
-	stop    context.CancelFunc
-	settled context.Context // Ends with the first result, a request that the cluster rejects, or the worker.
-	settle  context.CancelFunc
-	err     atomic.Pointer[error]
-}
-
-func (c *Client) newWorker(kind, name string) *worker {
-	w := &worker{transport: c.transport, log: c.log.With(kind, name)}
-	w.ctx, w.stop = context.WithCancel(c.ctx)
-	w.settled, w.settle = context.WithCancel(w.ctx)
-	var err error
-	if !strings.Contains(name, "/") {
-		err = fmt.Errorf(`%q must have the form "namespace/name"`, name)
-		w.stop()
+	err = errors.Join(err, c.process.close(leaving))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.calls != nil {
+		c.calls.CloseIdleConnections()
 	}
-	w.err.Store(&err)
-	return w
+	return err
 }
 
-func (w *worker) run(pause time.Duration, step func() error) {
-	for delay := time.Duration(0); sleep(w.ctx, delay); {
-		err := step()
-		previous := *w.err.Swap(&err)
-		if err == nil || statusOf(err) != 0 {
-			w.settle()
-		}
-		if delay = pause; err != nil && w.ctx.Err() == nil {
-			if fmt.Sprint(previous) != err.Error() {
-				w.log.Warn("quorate: request failed; retrying", "error", err)
-			}
-			delay = time.Second/2 + rand.N(time.Second)
-		}
-	}
-}
-
-// failure returns the error of the last step, or else whether the worker has stopped.
-func (w *worker) failure() error { return cmp.Or(*w.err.Load(), w.ctx.Err()) }
-
-// await waits until either context ends or the time is up.
-func await(ctx, event context.Context, limit time.Duration) {
+func (c *Client) drain(ctx context.Context, hasCrashed bool) error {
 	select {
-	case <-event.Done():
-	case <-ctx.Done():
-	case <-time.After(limit):
+	case c.draining <- struct{}{}:
+	default:
+		select {
+		case c.draining <- struct{}{}:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 	}
+	defer func() { <-c.draining }()
+	r := c.registration.Swap(nil)
+	if r == nil {
+		return nil
+	}
+	err := r.end(ctx, hasCrashed)
+	if c.isCutOff.Store(errors.Is(err, ErrUnreachable) && ctx.Err() == nil); err != nil {
+		r.log.Warn("quorate: cannot end the registration; it will expire", "error", err)
+		return fmt.Errorf("quorate: cannot drain %s: %w", c.me.ID, err)
+	}
+	return nil
 }
 
-// sleep returns false if the context has ended.
-func sleep(ctx context.Context, duration time.Duration) bool {
-	await(ctx, ctx, duration)
-	return ctx.Err() == nil
+// isPanicking reports whether the caller runs in a deferred call during a panic. Unlike recover, it changes nothing.
+func isPanicking() bool {
+	callers := make([]uintptr, 64)
+	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers)])
+	for {
+		frame, more := frames.Next()
+		if frame.Function == "runtime.gopanic" || !more {
+			return frame.Function == "runtime.gopanic"
+		}
+	}
 }

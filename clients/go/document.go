@@ -1,14 +1,17 @@
 package quorate
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -17,13 +20,23 @@ const cacheAfter, firstValueWait = 3 * time.Second, 30 * time.Second
 
 // Document is a configuration document.
 type Document[T any] struct {
-	worker                          *worker
-	path, consumer, cacheFile, etag string // etag is that of the version in use.
-	parse                           func([]byte) (T, error)
-	value                           atomic.Pointer[T]
-	onApplied                       context.CancelFunc
-	last                            response // The last version received.
-	rejection                       atomic.Value
+	process   *process
+	log       *slog.Logger
+	cacheFile string
+	parse     func([]byte) (T, error)
+	value     atomic.Pointer[T]
+	body      []byte // The content of value.
+	// These end after the first update, and once waiting longer cannot bring a first value.
+	settled, final   context.Context
+	settle, setFinal context.CancelFunc
+
+	mu        sync.Mutex
+	state     report
+	version   int64 // That of value, or 0 for the cache file.
+	err       error // Why the last update is not in use.
+	next      *update
+	applied   chan struct{}
+	listeners []*func(T) error
 }
 
 // Watch follows the document "namespace/key" until the client is closed, and takes part in its canary releases. parse
@@ -32,36 +45,37 @@ type Document[T any] struct {
 func Watch[T any](
 	ctx context.Context, c *Client, name string, parse func([]byte) (T, error), cacheFile string,
 ) (*Document[T], error) {
-	w := c.newWorker("document", name)
-	applied, onApplied := context.WithCancel(w.ctx)
-	d := &Document[T]{worker: w, path: "config/" + name, parse: parse, cacheFile: cacheFile, onApplied: onApplied}
-	d.consumer, d.etag = "consumer="+url.QueryEscape(c.me.consumer()), "0"
+	p := c.process
+	d := &Document[T]{process: p, log: c.log.With("document", name), parse: parse, cacheFile: cacheFile}
+	d.state.Name = name
+	d.final, d.setFinal = context.WithCancel(context.Background())
+	d.settled, d.settle = context.WithCancel(d.final)
 	cached, err := os.ReadFile(cacheFile)
 	if err == nil {
-		err = d.apply(cached)
+		err = d.use(update{Value: cached})
 	}
 	if err != nil && !os.IsNotExist(err) {
-		w.log.Warn("quorate: cannot use the cache file", "file", cacheFile, "error", err)
+		d.log.Warn("quorate: cannot use the cache file", "file", cacheFile, "error", err)
 	}
-	c.watches.Add(1)
-	go func() {
-		defer c.watches.Done()
-		w.run(pollPause, d.step)
-		// Leave the consumer list, so that the exit does not count as a crash. The listing expires if this fails.
-		_, _ = w.do(context.Background(), request{path: d.path, query: d.report() + "&leaving", etag: d.last.etag})
-	}()
-	await(ctx, w.settled, cacheAfter)
-	// Keep waiting after an invalid version, because the rejection rolls a bad canary back.
-	if d.value.Load() == nil && statusOf(w.failure()) == 0 {
-		await(ctx, applied, firstValueWait-cacheAfter)
+	if err = checkName(name); err == nil {
+		err = p.add(&p.documents, maxDocuments, d)
 	}
-	if d.value.Load() == nil {
-		defer w.stop()
-		rejection, _ := d.rejection.Load().(string)
-		err := cmp.Or(ctx.Err(), w.failure(), errors.New(cmp.Or(rejection, "no member has responded")))
+	if err != nil {
 		return nil, fmt.Errorf("quorate: cannot load %s: %w", name, err)
-	} else if applied.Err() == nil {
-		w.log.Warn("quorate: starts from the cache file", "file", cacheFile)
+	}
+	await(ctx, d.settled.Done(), cacheAfter)
+	// Keep waiting after an invalid version, because the rejection rolls a bad canary back.
+	if d.value.Load() == nil {
+		await(ctx, d.final.Done(), firstValueWait-cacheAfter)
+	}
+	d.mu.Lock()
+	version, err := d.version, d.err
+	d.mu.Unlock()
+	if d.value.Load() == nil {
+		d.Close()
+		return nil, fmt.Errorf("quorate: cannot load %s: %w", name, cmp.Or(ctx.Err(), err, p.retries.err(), ErrUnreachable))
+	} else if version == 0 {
+		d.log.Warn("quorate: starts from the cache file", "file", cacheFile)
 	}
 	return d, nil
 }
@@ -69,50 +83,114 @@ func Watch[T any](
 // Value returns the last valid version.
 func (d *Document[T]) Value() T { return *d.value.Load() }
 
-// report returns the query that reports whether the last version was applied.
-func (d *Document[T]) report() string {
-	if reason, _ := d.rejection.Load().(string); reason != "" {
-		return d.consumer + "&" + url.Values{"rejected": {reason}, "using": {d.etag}}.Encode()
+// OnChange calls the listener with each new value, in another goroutine and one call at a time. If it returns an error
+// or panics, the version is reported as rejected, which rolls a canary release back.
+func (d *Document[T]) OnChange(listener func(T) error) (remove func()) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.listeners = append(slices.Clip(d.listeners), &listener)
+	return func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.listeners = slices.DeleteFunc(slices.Clone(d.listeners), func(each *func(T) error) bool { return each == &listener })
 	}
-	return d.consumer
 }
 
-func (d *Document[T]) step() error {
-	res, err := d.worker.poll(request{path: d.path, query: d.report(), etag: d.last.etag})
-	if res.status == http.StatusNotModified && res.modified != d.last.modified {
-		// The cluster was rebuilt, and has used the same version number for other content.
-		res, err = d.worker.poll(request{path: d.path, query: d.consumer})
-	}
-	if err != nil || res.status == http.StatusNotModified {
-		return err
-	}
-	d.last, err = res, errors.New("the document does not exist")
-	if res.status == http.StatusOK {
-		err = d.apply(res.body)
-	}
-	if err != nil {
-		d.worker.log.Warn("quorate: rejected version "+res.etag, "error", err)
-		d.rejection.Store(fmt.Sprintf("%.256s", cmp.Or(err.Error(), "invalid")))
+// Close stops following the document. Value keeps its last version.
+func (d *Document[T]) Close() {
+	p := d.process
+	p.change(func() {
+		p.documents = slices.DeleteFunc(slices.Clone(p.documents), func(each subscription) bool { return each == d })
+	})
+}
+
+func (d *Document[T]) report() report {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.state
+}
+
+func (d *Document[T]) giveUpWaiting() { d.setFinal() }
+
+func (d *Document[T]) receive(u update) <-chan struct{} {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if u.Tag == d.state.Tag {
 		return nil
 	}
-	defer d.onApplied()
-	d.etag = res.etag
-	d.rejection.Store("")
-	if err := d.saveCache(res.body); err != nil {
-		d.worker.log.Warn("quorate: cannot write the cache file", "error", err)
+	if !d.state.Pending {
+		// The program's code gets its own goroutine, so that it cannot hold up the poll.
+		d.applied = make(chan struct{})
+		go d.applyAll(d.applied)
 	}
-	return nil
+	d.state, d.next = report{Name: d.state.Name, Tag: u.Tag, Pending: true}, &u
+	return d.applied
 }
 
-func (d *Document[T]) apply(body []byte) (err error) {
+func (d *Document[T]) applyAll(applied chan struct{}) {
+	defer close(applied)
+	defer d.process.change(func() {})
+	for {
+		d.mu.Lock()
+		u := d.next
+		if d.next = nil; u == nil {
+			if d.state.Pending = false; d.err != nil {
+				d.state.Rejected, d.state.Using = fmt.Sprintf("%.256s", cmp.Or(d.err.Error(), "invalid")), d.version
+			}
+			d.mu.Unlock()
+			return
+		}
+		d.mu.Unlock()
+		err := d.apply(*u)
+		d.mu.Lock()
+		d.err = err
+		d.mu.Unlock()
+		if d.settle(); err == nil || (u.Error != nil && u.Error.Status != http.StatusNotFound) {
+			d.setFinal()
+		}
+	}
+}
+
+func (d *Document[T]) apply(u update) error {
+	err := u.err()
+	if statusOf(err) == http.StatusNotFound {
+		err = errors.New("the document does not exist")
+	} else if err != nil {
+		return err
+	} else {
+		err = d.use(u)
+	}
+	if err != nil {
+		d.log.Warn(fmt.Sprint("quorate: rejected version ", u.Version), "error", err)
+	} else if err := d.saveCache(u.Value); err != nil {
+		d.log.Warn("quorate: cannot write the cache file", "error", err)
+	}
+	return err
+}
+
+func (d *Document[T]) use(u update) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			err = fmt.Errorf("parse panicked: %v", cause)
+			err = fmt.Errorf("panicked: %v", cause)
 		}
 	}()
-	value, err := d.parse(body)
-	if err == nil {
+	isNew := d.value.Load() == nil || !bytes.Equal(u.Value, d.body)
+	if isNew {
+		value, err := d.parse(bytes.Clone(u.Value))
+		if err != nil {
+			return err
+		}
+		d.body = u.Value
 		d.value.Store(&value)
+	}
+	d.mu.Lock()
+	listeners := d.listeners
+	d.version = u.Version
+	d.mu.Unlock()
+	for _, listener := range listeners {
+		if isNew && err == nil {
+			err = (*listener)(d.Value())
+		}
 	}
 	return err
 }

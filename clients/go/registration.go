@@ -3,112 +3,81 @@ package quorate
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
-	"net"
 	"net/http"
-	"os"
-	"regexp"
-	"strconv"
-	"strings"
 	"time"
 )
 
 const (
-	heartbeat    = 3 * time.Second // The cluster's default TTL is 10 s.
-	drainWait    = 20 * time.Second
-	maxDrain     = 10 * time.Minute
-	failoverWait = 5 * time.Second // How long a shutdown retries. This covers an election.
+	heartbeat = 3 * time.Second // The cluster's default TTL is 10 s.
+	// How long a drain waits for consumers to confirm it, in total and in one request.
+	drainWait, drainRequestWait = 20 * time.Second, 2 * time.Second
+	maxDrain                    = 10 * time.Minute
+	// How long a shutdown retries while no member serves it. This covers an election, or two unresponsive members.
+	failoverWait = 7 * time.Second
 )
 
-var invalidInID = regexp.MustCompile(`[^A-Za-z0-9.]+`)
-
-// Instance is an instance of a service.
-type Instance struct {
-	Service  string            `json:"-"`            // "namespace/name"
-	ID       string            `json:"id,omitempty"` // The default is made of the address and port.
-	Address  string            `json:"address"`
-	Port     int               `json:"port"`
-	Zone     string            `json:"zone,omitempty"`
-	Version  string            `json:"version,omitempty"`
-	Weight   int               `json:"weight,omitempty"` // The default is 100.
-	Metadata map[string]string `json:"metadata,omitempty"`
-}
-
-// InstanceFromEnv reads QUORATE_SERVICE (by default, service), QUORATE_ADDRESS, PORT, QUORATE_ZONE and QUORATE_VERSION.
-func InstanceFromEnv(service string) Instance {
-	port, _ := strconv.Atoi(cmp.Or(os.Getenv("PORT"), "8080")) // Register rejects the resulting 0.
-	i := Instance{Port: port, Zone: os.Getenv("QUORATE_ZONE"), Version: os.Getenv("QUORATE_VERSION")}
-	i.Service = cmp.Or(os.Getenv("QUORATE_SERVICE"), service)
-	i.Address = cmp.Or(os.Getenv("QUORATE_ADDRESS"), "127.0.0.1")
-	return i.withID()
-}
-
-// Authority returns the host:port for a URL.
-func (i Instance) Authority() string { return net.JoinHostPort(i.Address, strconv.Itoa(i.Port)) }
-
-func (i Instance) withID() Instance {
-	i.ID = cmp.Or(i.ID, strings.Trim(invalidInID.ReplaceAllString(i.Authority(), "-"), "-"))
-	return i
-}
-
-// consumer returns the identity in canary releases.
-func (i Instance) consumer() string {
-	if i.Service == "" {
-		host, _ := os.Hostname()
-		return cmp.Or(os.Getenv("QUORATE_CONSUMER"), fmt.Sprintf("%s-%d", host, os.Getpid()))
-	}
-	identity, _ := json.Marshal(object{"service": i.Service, "instance": i.ID, "zone": i.Zone, "version": i.Version})
-	return string(identity)
-}
-
 type registration struct {
-	*worker
+	transport              *transport
+	log                    *slog.Logger
+	retries                retries
 	instance               Instance
 	path, lease, requestID string
-	ended                  chan struct{}
+	// stop ends the heartbeats after the request in progress, and abort ends that request too.
+	stop, abort context.CancelFunc
+	stopped     chan struct{}
+	giveUpAt    time.Time
 }
 
-// Register keeps Config.Instance registered until the client is closed. It returns an error if the cluster rejects the
-// instance. If no member responds, it retries in the background.
-func (c *Client) Register() error {
-	r := &registration{worker: c.newWorker("registration", c.me.Service), instance: c.me, ended: make(chan struct{})}
+// Register keeps Config.Instance registered until it is drained or the client is closed. It returns an error if the
+// cluster rejects the instance. If no member responds, it retries in the background.
+func (c *Client) Register() error { return c.RegisterContext(context.Background()) }
+
+// RegisterContext is like Register. If ctx ends first, it returns that error and does not register.
+func (c *Client) RegisterContext(ctx context.Context) error {
+	r := &registration{transport: c.process.transport, log: c.log.With("registration", c.me.Service), instance: c.me}
 	r.path, r.instance.ID = "services/"+c.me.Service+"/instances/"+c.me.ID, "" // The ID belongs in the path.
-	if c.me.Port == 0 || !c.registration.CompareAndSwap(nil, r) {
+	r.retries.log, r.stopped = r.log, make(chan struct{})
+	if err := cmp.Or(ctx.Err(), checkName(c.me.Service), c.process.ctx.Err()); err != nil {
+		return fmt.Errorf("quorate: cannot register %s: %w", c.me.ID, err)
+	}
+	requests, abort := context.WithCancel(c.process.ctx)
+	running, stop := context.WithCancel(requests)
+	settled, settle := context.WithCancel(running)
+	defer settle()
+	if r.stop, r.abort = stop, abort; c.me.Port == 0 || !c.registration.CompareAndSwap(nil, r) {
+		abort()
 		return errors.New("quorate: Register needs an instance with a valid port, and succeeds only once")
 	}
-	go func() {
-		defer close(r.ended)
-		if r.run(heartbeat, r.step); r.lease != "" {
-			r.leave()
-		}
-	}()
-	await(r.ctx, r.settled, requestTimeout)
-	if err := r.failure(); statusOf(err) != 0 || r.ctx.Err() != nil {
-		r.stop()
-		c.registration.Store(nil)
+	go r.run(running, requests, settle)
+	await(ctx, settled.Done(), requestTimeout)
+	if err := cmp.Or(ctx.Err(), r.retries.err()); statusOf(err) != 0 || ctx.Err() != nil {
+		_ = c.Drain(ctx)
 		return fmt.Errorf("quorate: cannot register %s: %w", c.me.ID, err)
 	}
 	return nil
 }
 
-// write is never canceled, because a registration in flight could then succeed after the shutdown.
-func (r *registration) write(method, action string, req request) error {
-	req.method, req.path = method, r.path+action
-	_, err := r.do(context.Background(), req)
-	return err
+func (r *registration) run(running, requests context.Context, settle context.CancelFunc) {
+	defer close(r.stopped)
+	for pause := time.Duration(0); sleep(running, pause); {
+		err := r.step(running, requests)
+		if running.Err() != nil {
+			return
+		}
+		if pause = r.retries.note(err, heartbeat); err == nil || statusOf(err) != 0 {
+			settle()
+		}
+	}
 }
 
-func (r *registration) renew() error {
-	return r.write(http.MethodPost, "/renew", request{body: object{"lease": r.lease}})
-}
-
-func (r *registration) step() error {
+func (r *registration) step(running, requests context.Context) error {
 	if r.lease != "" {
 		// After 412, another process has the ID. Registering again would make the two replace each other.
-		if err := r.renew(); statusOf(err) != http.StatusNotFound {
+		if err := r.send(requests, r.write(http.MethodPost, "/renew", object{})); statusOf(err) != http.StatusNotFound || running.Err() != nil {
 			return err
 		}
 		r.log.Warn("quorate: the registration was lost; registering again")
@@ -119,50 +88,109 @@ func (r *registration) step() error {
 		Instance
 		RequestID string `json:"requestId"`
 	}{r.instance, r.requestID}
-	var granted struct{ Lease string }
-	isValid := func() bool { return granted.Lease != "" }
-	err := r.write(http.MethodPut, "", request{body: body, result: &granted, isValid: isValid})
+	type grant struct{ Lease string }
+	var granted grant
+	read := into(&granted, func(g *grant) bool { return g.Lease != "" })
+	err := r.send(requests, request{method: http.MethodPut, path: r.path, body: body, read: read})
 	if err == nil {
 		r.lease, r.requestID = granted.Lease, ""
 	}
 	return err
 }
 
-func (r *registration) leave() {
-	deadline, err := time.Now().Add(failoverWait), r.drain()
-	for ; err != nil && statusOf(err) == 0 && time.Now().Before(deadline); err = r.drain() {
-		time.Sleep(time.Second / 2)
+// end drains and deregisters the instance.
+func (r *registration) end(ctx context.Context, hasCrashed bool) error {
+	defer func() { <-r.stopped }()
+	defer r.abort()
+	r.stop()
+	r.giveUpAt = time.Now().Add(failoverWait)
+	// A registration in flight must not succeed after the deregistration.
+	await(ctx, r.stopped, failoverWait)
+	select {
+	case <-r.stopped:
+	default:
+		return cmp.Or(ctx.Err(), ErrUnreachable)
 	}
-	if err != nil && statusOf(err) != http.StatusNotFound && statusOf(err) != http.StatusPreconditionFailed {
-		r.log.Warn("quorate: cannot end the registration; it will expire", "error", err)
+	if r.lease == "" {
+		return nil
+	}
+	err := r.drain(ctx)
+	if err == nil && hasCrashed {
+		// To canary analysis, the end of a drained instance is planned.
+		err = r.persist(ctx, r.write(http.MethodPut, "/status", object{"status": "DOWN"}))
+	}
+	if err == nil {
+		err = r.persist(ctx, r.write(http.MethodDelete, "", object{}))
+	}
+	// These statuses mean that the registration has ended already.
+	if statusOf(err) == http.StatusNotFound || statusOf(err) == http.StatusPreconditionFailed {
+		return nil
+	}
+	return err
+}
+
+type drainProgress struct {
+	Done        bool
+	Missing     []string
+	RemainingMs int64
+}
+
+func (r *registration) drain(ctx context.Context) error {
+	started := time.Now()
+	end := started.Add(drainWait + maxDrain)
+	if deadline, isSet := ctx.Deadline(); isSet && deadline.Before(end) {
+		end = deadline.Add(-time.Second) // Leave time to deregister.
+	}
+	renew := r.write(http.MethodPost, "/renew", object{})
+	for {
+		var progress drainProgress
+		wait := max(time.Millisecond, min(drainRequestWait, time.Until(end)))
+		req := r.write(http.MethodPost, "/drain", object{"waitMs": wait.Milliseconds()})
+		req.wait, req.read = wait, into(&progress, func(p *drainProgress) bool {
+			return p.Missing != nil && p.RemainingMs >= 0 && p.RemainingMs <= maxDrain.Milliseconds()
+		})
+		// The short request also finds a responsive member for the long one.
+		if err := r.persist(ctx, renew); err != nil {
+			return err
+		}
+		if err := r.persist(ctx, req); err != nil || progress.Done {
+			return err
+		}
+		// Consumers keep calling until their caches expire, even if the cluster fails meanwhile.
+		cached := max(time.Duration(progress.RemainingMs)*time.Millisecond, 100*time.Millisecond)
+		caches, cancel := context.WithTimeout(ctx, min(cached, time.Until(end)))
+		for sleep(caches, heartbeat) {
+			_ = r.send(caches, renew)
+		}
+		cancel()
+		r.giveUpAt = time.Now().Add(failoverWait)
+		if time.Now().After(end) || (progress.RemainingMs == 0 && time.Since(started) > drainWait) {
+			r.log.Warn("quorate: not every consumer has confirmed the drain", "missing", progress.Missing)
+			return nil
+		}
 	}
 }
 
-func (r *registration) drain() error {
-	// This short request finds a responsive member for the long one.
-	if err := r.renew(); err != nil {
-		return err
-	}
-	draining, stop := context.WithCancel(context.Background())
-	defer stop()
-	go func() { // A drain can outlast the TTL.
-		for sleep(draining, heartbeat) {
-			_ = r.renew()
+// persist retries until no member has responded for failoverWait.
+func (r *registration) persist(ctx context.Context, req request) error {
+	ctx, cancel := context.WithDeadline(ctx, r.giveUpAt.Add(req.wait))
+	defer cancel()
+	for {
+		err := r.send(ctx, req)
+		if err == nil {
+			r.giveUpAt = time.Now().Add(failoverWait)
 		}
-	}()
-	var drain struct {
-		Done        bool
-		Missing     []string
-		RemainingMs int64
+		if err == nil || statusOf(err) != 0 || !sleep(ctx, time.Second/4) {
+			return err
+		}
 	}
-	req := request{body: object{"lease": r.lease, "waitMs": drainWait.Milliseconds()}, wait: drainWait, result: &drain}
-	req.isValid = func() bool { return drain.RemainingMs <= maxDrain.Milliseconds() }
-	if err := r.write(http.MethodPost, "/drain", req); err != nil {
-		return err
-	}
-	if len(drain.Missing) > 0 || !drain.Done && drain.RemainingMs == 0 {
-		r.log.Warn("quorate: not every consumer has confirmed the drain", "missing", drain.Missing)
-	}
-	time.Sleep(time.Duration(drain.RemainingMs) * time.Millisecond)
-	return r.write(http.MethodDelete, "", request{body: object{"lease": r.lease}})
+}
+
+func (r *registration) write(method, action string, body object) request {
+	body["lease"] = r.lease
+	return request{method: method, path: r.path + action, body: body}
+}
+
+func (r *registration) send(ctx context.Context, req request) error {
+	return r.transport.do(ctx, r.transport.control, req)
 }

@@ -10,16 +10,12 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"net/url"
 	"slices"
 	"sync"
 	"time"
 )
 
 const firstListWait, ejectionTime = 10 * time.Second, 10 * time.Second
-
-// ErrNoInstance means that a service has no usable instance.
-var ErrNoInstance = errors.New("quorate: no usable instance")
 
 type target struct {
 	Instance
@@ -29,12 +25,15 @@ type target struct {
 
 // Service holds the instances of a service that get traffic. The last list survives an outage of the cluster.
 type Service struct {
-	worker     *worker
-	name, zone string
+	client  *Client
+	name    string
+	settled context.Context // Ends with the first update, or once none can be expected.
+	settle  context.CancelFunc
 
 	mu           sync.Mutex
-	etag         string
-	targets      []*target
+	tag          string
+	err          error
+	targets      []*target // Nil until the first list.
 	ejectedUntil map[string]time.Time
 }
 
@@ -42,41 +41,56 @@ type Service struct {
 func (c *Client) Service(name string) *Service {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.services[name] == nil {
-		s := &Service{worker: c.newWorker("service", name), name: name, ejectedUntil: map[string]time.Time{}}
-		s.zone, c.services[name] = c.me.Zone, s
-		go s.worker.run(pollPause, s.step)
+	if s := c.services[name]; s != nil {
+		return s
 	}
-	return c.services[name]
+	s := &Service{client: c, name: name, ejectedUntil: map[string]time.Time{}}
+	s.settled, s.settle = context.WithCancel(context.Background())
+	err := checkName(name)
+	if err == nil {
+		err = c.process.add(&c.process.services, maxServices, s)
+	}
+	if err != nil {
+		s.err = err
+		s.settle()
+	} else {
+		c.services[name] = s
+	}
+	return s
 }
 
-func (s *Service) step() error {
-	var list struct{ Instances []*target }
-	isInvalid := func(t *target) bool { return t == nil || t.Address == "" || t.Port <= 0 || t.Share < 0 }
-	req := request{path: "services/" + s.name, query: "balanced&zone=" + url.QueryEscape(s.zone), etag: s.etag}
-	req.result = &list
-	req.isValid = func() bool { return list.Instances != nil && !slices.ContainsFunc(list.Instances, isInvalid) }
-	res, err := s.worker.poll(req)
-	if err != nil || res.status != http.StatusOK {
-		return err
-	}
-	for _, each := range list.Instances {
+func (s *Service) report() report {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return report{Name: s.name, Tag: s.tag}
+}
+
+func (s *Service) giveUpWaiting() { s.settle() }
+
+func (s *Service) receive(u update) <-chan struct{} {
+	defer s.settle()
+	for _, each := range u.Instances {
 		// A random credit keeps consumers from all starting with the same instance.
 		each.Service, each.credit = s.name, rand.Float64()*each.Share
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.targets, s.etag = list.Instances, res.etag
+	if s.tag, s.err = u.Tag, u.err(); s.err == nil {
+		s.targets = u.Instances
+	}
 	return nil
 }
 
 // Pick returns the instance for one request, or ErrNoInstance. It waits up to 10 s for the first list.
 func (s *Service) Pick(ctx context.Context) (Instance, error) {
-	await(ctx, s.worker.settled, firstListWait)
+	if s.settled.Err() == nil {
+		await(ctx, s.settled.Done(), firstListWait)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.etag == "" {
-		err := cmp.Or(ctx.Err(), s.worker.failure(), context.DeadlineExceeded)
+	if s.targets == nil {
+		p := s.client.process
+		err := cmp.Or(ctx.Err(), s.err, p.retries.err(), p.ctx.Err(), context.DeadlineExceeded)
 		return Instance{}, fmt.Errorf("quorate: cannot discover %s: %w", s.name, err)
 	} else if len(s.targets) == 0 {
 		return Instance{}, fmt.Errorf("%w of %s", ErrNoInstance, s.name)
@@ -102,20 +116,68 @@ func (s *Service) Eject(instance Instance) {
 	s.ejectedUntil[instance.ID] = time.Now().Add(ejectionTime)
 }
 
-// RoundTrip sends a request to a picked instance in place of the URL's host, and ejects the instance if it cannot
-// connect. This makes a Service the Transport for an http.Client.
+// RoundTrip sends a request to a picked instance in place of the URL's host, which makes a Service the Transport for an
+// http.Client. It ejects an instance that it cannot connect to, and counts the request for canary analysis. It uses the
+// settings of http.DefaultTransport, but no proxy.
 func (s *Service) RoundTrip(req *http.Request) (*http.Response, error) {
-	peer, err := s.Pick(req.Context())
+	return s.Transport(s.client.direct()).RoundTrip(req)
+}
+
+// Transport is like the Service itself as an http.RoundTripper, but sends requests through base.
+func (s *Service) Transport(base http.RoundTripper) http.RoundTripper { return picking{s, base} }
+
+type picking struct {
+	service *Service
+	base    http.RoundTripper
+}
+
+func (p picking) RoundTrip(req *http.Request) (*http.Response, error) {
+	peer, err := p.service.Pick(req.Context())
 	if err != nil {
 		return nil, errors.Join(err, cmp.Or[io.ReadCloser](req.Body, http.NoBody).Close())
 	}
 	req = req.Clone(req.Context())
 	req.URL.Scheme, req.URL.Host = cmp.Or(req.URL.Scheme, "http"), peer.Authority()
-	res, err := http.DefaultTransport.RoundTrip(req)
+	if p.mayUseProxy(req) {
+		// A proxy is told the Host, and not the URL's host.
+		req.Host = peer.Authority()
+	}
+	res, err := p.base.RoundTrip(req)
+	if errors.Is(req.Context().Err(), context.Canceled) {
+		return res, err
+	}
+	p.service.client.countRequest(err != nil || res.StatusCode >= http.StatusInternalServerError)
 	if op := new(net.OpError); errors.As(err, &op) && op.Op == "dial" && req.Context().Err() == nil {
-		s.Eject(peer)
+		p.service.Eject(peer)
 	}
 	return res, err
+}
+
+func (p picking) mayUseProxy(req *http.Request) bool {
+	proxyOf := http.ProxyFromEnvironment
+	if base, isPlain := p.base.(*http.Transport); isPlain {
+		proxyOf = base.Proxy
+	}
+	if proxyOf == nil {
+		return false
+	}
+	proxy, _ := proxyOf(req)
+	return proxy != nil
+}
+
+// direct returns http.DefaultTransport without its proxy, unless the program has replaced it with another type.
+func (c *Client) direct() http.RoundTripper {
+	base, isPlain := http.DefaultTransport.(*http.Transport)
+	if !isPlain {
+		return http.DefaultTransport
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.calls == nil {
+		c.calls = base.Clone()
+		c.calls.Proxy = nil
+	}
+	return c.calls
 }
 
 // avoid returns the targets that do not match, or all if every one does.

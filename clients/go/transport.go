@@ -15,7 +15,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -24,51 +24,33 @@ import (
 const (
 	defaultEndpoints = "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103"
 	requestTimeout   = 3 * time.Second
-	maxResponseBytes = 32 << 20
-	pollPause        = 50 * time.Millisecond // Limits the request rate if a server never holds a poll.
-	// Short enough to leave an unresponsive member before canary analysis counts the consumer as gone.
-	pollWait = 10 * time.Second
+	maxResponseBytes = 64 << 20
 )
-
-// Members would reject every later poll that carries any other ETag for a document.
-var documentTag = regexp.MustCompile(`^(W/)?"\d{1,15}"$`)
-
-// StatusError means that the cluster rejected a request.
-type StatusError struct {
-	Status          int `json:"-"`
-	Reason, Message string
-}
-
-func (e *StatusError) Error() string { return fmt.Sprintf("HTTP %d: %s", e.Status, e.Message) }
-
-func statusOf(err error) int {
-	rejected := &StatusError{}
-	errors.As(err, &rejected)
-	return rejected.Status
-}
 
 type object = map[string]any
 
 type request struct {
-	method, path, query, etag string // Without a method, it is a conditional GET.
-	body, result              any
-	isValid                   func() bool   // Checks the decoded result.
-	wait                      time.Duration // How long a member may hold the request.
+	method, path string
+	body         any
+	read         func([]byte) error // Returns an error if the response is malformed.
+	wait         time.Duration      // How long a member may hold the request.
 }
 
-type response struct {
-	status         int
-	etag, modified string
-	body           []byte
+// A channel is one keep-alive connection, unless Config.Transport decides otherwise.
+type channel struct {
+	http       http.RoundTripper
+	turn       chan struct{} // Holds a token while a request is in progress.
+	member     atomic.Int64  // The member of the latest request.
+	onFailover func(member int64)
 }
 
 // A transport sends requests to /api/v1, and fails over between members.
 type transport struct {
-	http      *http.Transport // Uses no proxy and follows no redirects, so the token goes only to members.
-	members   []url.URL
-	current   atomic.Int64
-	tokenFile string
-	token     atomic.Value
+	polls, control *channel
+	members        []url.URL
+	current        atomic.Int64
+	tokenFile      string
+	token          atomic.Value
 }
 
 func newTransport(config Config) (*transport, error) {
@@ -87,8 +69,7 @@ func newTransport(config Config) (*transport, error) {
 			return nil, cmp.Or(err, fmt.Errorf("no certificate in %s", ca))
 		}
 	}
-	t, scheme := &transport{http: &http.Transport{TLSClientConfig: config.TLS}, tokenFile: config.TokenFile}, "http://"
-	t.http.DialContext, t.http.TLSHandshakeTimeout = (&net.Dialer{Timeout: requestTimeout}).DialContext, requestTimeout
+	t, scheme := &transport{polls: newChannel(config), control: newChannel(config), tokenFile: config.TokenFile}, "http://"
 	if config.TLS != nil || strings.Contains(strings.Join(config.Endpoints, ","), "https://") {
 		scheme = "https://"
 	}
@@ -107,6 +88,26 @@ func newTransport(config Config) (*transport, error) {
 	return t, t.readToken()
 }
 
+func newChannel(config Config) *channel {
+	c := &channel{http: config.Transport, turn: make(chan struct{}, 1), onFailover: func(int64) {}}
+	if c.http == nil {
+		// It uses no proxy and follows no redirects, so the token goes only to members.
+		c.http = &http.Transport{
+			TLSClientConfig:     config.TLS,
+			DialContext:         (&net.Dialer{Timeout: requestTimeout}).DialContext,
+			TLSHandshakeTimeout: requestTimeout,
+			DisableCompression:  true,
+		}
+	}
+	return c
+}
+
+func (t *transport) close() {
+	for _, each := range []*channel{t.polls, t.control} {
+		(&http.Client{Transport: each.http}).CloseIdleConnections()
+	}
+}
+
 // readToken keeps the current token if the file is unusable, as it may be in the middle of a rotation.
 func (t *transport) readToken() error {
 	if t.tokenFile == "" {
@@ -120,78 +121,91 @@ func (t *transport) readToken() error {
 	return cmp.Or(err, fmt.Errorf("%s must contain one token", t.tokenFile))
 }
 
-// poll waits until the resource no longer matches the ETag. The status is 304 if it has not changed.
-func (w *worker) poll(r request) (response, error) {
-	if r.etag != "" {
-		r.wait = pollWait
-	}
-	r.query += "&wait=" + r.wait.String()
-	return w.do(w.ctx, r)
-}
-
 // do tries each member once, so the request must be idempotent.
-func (t *transport) do(ctx context.Context, r request) (response, error) {
+func (t *transport) do(ctx context.Context, via *channel, r request) error {
+	select {
+	case via.turn <- struct{}{}:
+		defer func() { <-via.turn }()
+	case <-ctx.Done():
+		return fmt.Errorf("%w: %w", ErrUnreachable, ctx.Err())
+	}
+	body, err := json.Marshal(r.body)
+	if err != nil {
+		return err
+	}
 	tokenErr, failures := t.readToken(), []string{}
 	first, size := t.current.Load(), int64(len(t.members))
 	for attempt := range size {
 		index := (first + attempt) % size
-		res, err := t.send(ctx, t.members[index], r)
+		via.member.Store(index)
+		err := t.send(ctx, via.http, t.members[index], r, body)
 		if err == nil {
-			return res, nil
-		} else if statusOf(err) != 0 || ctx.Err() != nil {
-			return response{}, errors.Join(err, tokenErr)
+			return nil
+		} else if statusOf(err) != 0 {
+			return errors.Join(err, tokenErr)
+		} else if ctx.Err() != nil {
+			return fmt.Errorf("%w: %w", ErrUnreachable, ctx.Err())
 		}
 		failures = append(failures, fmt.Sprintf("%s: %v", t.members[index].Host, err))
 		t.current.CompareAndSwap(index, (index+1)%size)
+		via.onFailover(index)
 	}
-	return response{}, errors.New(strings.Join(failures, "; "))
+	slices.Sort(failures)
+	return fmt.Errorf("%w: %s", ErrUnreachable, strings.Join(failures, "; "))
 }
 
-func (t *transport) send(ctx context.Context, target url.URL, r request) (res response, err error) {
+func (t *transport) send(ctx context.Context, via http.RoundTripper, target url.URL, r request, body []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, r.wait+requestTimeout)
 	defer cancel()
-	var body []byte
-	if r.body != nil {
-		body, _ = json.Marshal(r.body) // It holds only strings and integers.
-	}
-	target.Path, target.RawQuery = "/api/v1/"+r.path, r.query
+	target.Path = "/api/v1/" + r.path
 	req, err := http.NewRequestWithContext(ctx, r.method, target.String(), bytes.NewReader(body))
 	if err != nil {
-		return res, err
+		return err
 	}
 	req.Header.Set("Content-Type", "application/json")
+	// This header is not sent. It lets net/http retry if the member has closed the idle connection.
+	req.Header["Idempotency-Key"] = nil
 	if token := t.token.Load().(string); token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
-	if r.etag != "" {
-		req.Header.Set("If-None-Match", r.etag)
-	}
-	raw, err := t.http.RoundTrip(req)
+	res, err := via.RoundTrip(req)
 	if err != nil {
-		return res, err
+		return err
 	}
-	defer raw.Body.Close()
-	res = response{status: raw.StatusCode, etag: raw.Header.Get("ETag"), modified: raw.Header.Get("Last-Modified")}
-	res.body, err = io.ReadAll(http.MaxBytesReader(nil, raw.Body, maxResponseBytes))
-	return res, cmp.Or(err, r.check(res))
+	defer res.Body.Close()
+	content, err := io.ReadAll(http.MaxBytesReader(nil, res.Body, maxResponseBytes))
+	if err != nil {
+		return err
+	}
+	return r.check(res.StatusCode, content)
 }
 
 // check returns a StatusError for a rejection, and another error for a response that a working member would not send.
-func (r request) check(res response) error {
-	isGet, rejected := r.method == "", &StatusError{Status: res.status}
-	isTagged := isGet && res.etag != "" && (r.result != nil || documentTag.MatchString(res.etag))
+func (r request) check(status int, content []byte) error {
+	rejected := &StatusError{Status: status}
 	switch {
-	case res.status == 200 && isGet == isTagged:
-		if r.result == nil || json.Unmarshal(res.body, r.result) == nil && r.isValid() {
+	case status == http.StatusOK:
+		if r.read == nil || r.read(content) == nil {
 			return nil
 		}
-	// The 404 for a missing document has an ETag, and is a result like any other.
-	case isTagged && (res.status == 304 && r.etag != "" || res.status == 404 && r.result == nil):
-		return nil
-	case res.status/100 == 4 && res.status != 408 && res.status != 429:
-		if json.Unmarshal(res.body, rejected) == nil && rejected.Reason != "" {
+	case status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests:
+		if json.Unmarshal(content, rejected) == nil && rejected.Reason != "" {
 			return rejected
 		}
 	}
-	return fmt.Errorf("unexpected response: HTTP %d: %.200q", res.status, res.body)
+	return fmt.Errorf("unexpected response: HTTP %d: %.200q", status, content)
+}
+
+var errMalformed = errors.New("malformed response")
+
+// into returns a reader that decodes JSON, and stores it only if it is valid.
+func into[T any](result *T, isValid func(*T) bool) func([]byte) error {
+	return func(content []byte) error {
+		var decoded T
+		if json.Unmarshal(content, &decoded) != nil || !isValid(&decoded) {
+			return errMalformed
+		}
+		*result = decoded
+		return nil
+	}
 }

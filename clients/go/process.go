@@ -1,0 +1,296 @@
+package quorate
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// Short enough to leave an unresponsive member before a drain or canary analysis stops waiting for it.
+	pollWait  = 10 * time.Second
+	pollPause = 50 * time.Millisecond // Limits the request rate if a server never holds a poll.
+	// How long the next poll waits for documents to be applied, so that it can confirm them.
+	applyWait                 = 500 * time.Millisecond
+	maxDocuments, maxServices = 256, 1000
+)
+
+// An exit says why the process ends: "orderly", "crash" or "unknown".
+type exit struct {
+	Cause  string `json:"cause"`
+	Reason string `json:"reason,omitempty"`
+}
+
+// A report says which update of a document or service the process has, and what became of it.
+type report struct {
+	Name     string `json:"name"`
+	Tag      string `json:"tag,omitempty"`
+	Pending  bool   `json:"pending,omitempty"`
+	Rejected string `json:"rejected,omitempty"`
+	Using    int64  `json:"using,omitempty"`
+}
+
+type poll struct {
+	Consumer  string   `json:"consumer"`
+	Zone      string   `json:"zone,omitempty"`
+	Documents []report `json:"documents,omitempty"`
+	Services  []report `json:"services,omitempty"`
+	Calls     int64    `json:"calls,omitempty"`
+	Errors    int64    `json:"errors,omitempty"`
+	Exit      *exit    `json:"exit,omitempty"`
+	Leaving   bool     `json:"leaving,omitempty"`
+	WaitMs    int64    `json:"waitMs"`
+}
+
+type update struct {
+	Name, Tag string
+	Version   int64
+	Value     []byte
+	Instances []*target
+	Error     *struct {
+		Status          int
+		Reason, Message string
+	}
+}
+
+type updates struct{ Documents, Services []update }
+
+type subscription interface {
+	report() report
+	// receive returns a channel that is closed once the update is applied, or nil if it is already.
+	receive(update) <-chan struct{}
+	// giveUpWaiting is called if the cluster has rejected the poll, or the client was closed.
+	giveUpWaiting()
+}
+
+// A process is one long poll, which carries all subscriptions and reports of this program.
+type process struct {
+	transport *transport
+	log       *slog.Logger
+	path      string
+	retries   retries
+	ctx       context.Context
+	stop      context.CancelFunc
+	dirty     chan struct{} // Holds a token while there is something that no poll has carried yet.
+	left      chan struct{} // Closed after the last poll.
+	wakes     sync.WaitGroup
+
+	mu                  sync.Mutex
+	next                poll
+	documents, services []subscription
+	isStarted           bool
+	// While a member holds a poll, this cancels it. After a wake request, isWoken is true until the next poll.
+	interrupt context.CancelFunc
+	isWoken   bool
+}
+
+func newProcess(t *transport, me Instance, log *slog.Logger) *process {
+	p := &process{transport: t, log: log, dirty: make(chan struct{}, 1), left: make(chan struct{})}
+	p.path, p.retries.log = fmt.Sprintf("processes/%d-%x", os.Getpid(), rand.Uint64()), log
+	p.next = poll{Consumer: me.consumer(), Zone: me.Zone}
+	p.ctx, p.stop = context.WithCancel(context.Background())
+	t.control.onFailover = func(member int64) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if p.interrupt != nil && t.polls.member.Load() == member {
+			p.interrupt()
+		}
+	}
+	return p
+}
+
+// add appends to p.documents or p.services.
+func (p *process) add(list *[]subscription, limit int, s subscription) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.next.Leaving {
+		return ErrClosed
+	} else if len(*list) >= limit {
+		return fmt.Errorf("a client follows at most %d documents and %d services", maxDocuments, maxServices)
+	}
+	if *list = append(slices.Clip(*list), s); !p.isStarted {
+		p.isStarted = true
+		go p.run()
+	}
+	p.reportSoon()
+	return nil
+}
+
+// change runs edit with the lock held, and makes a poll carry the result.
+func (p *process) change(edit func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	edit()
+	p.reportSoon()
+}
+
+func (p *process) count(calls, errors int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	// Without polls, nothing takes the counts away.
+	if int64(calls) < 1<<31-p.next.Calls {
+		p.next.Calls, p.next.Errors = p.next.Calls+int64(calls), p.next.Errors+int64(errors)
+	}
+}
+
+// announce reports that the process is ending. It goes on polling, and its silence later is no crash.
+func (p *process) announce(e exit) {
+	p.change(func() {
+		if p.next.Exit == nil || e.Cause == "crash" {
+			p.next.Exit = &e
+		}
+	})
+}
+
+// close sends the last poll if that is possible before ctx ends, and ends all goroutines and connections.
+func (p *process) close(ctx context.Context) (err error) {
+	var all []subscription
+	var isStarted bool
+	p.change(func() { p.next.Leaving, isStarted, all = true, p.isStarted, slices.Concat(p.documents, p.services) })
+	if isStarted {
+		select {
+		case <-p.left:
+		case <-ctx.Done():
+			err = fmt.Errorf("quorate: cannot report the exit: %w", ErrUnreachable)
+		}
+	}
+	if p.stop(); isStarted {
+		<-p.left
+	}
+	p.wakes.Wait()
+	p.transport.close()
+	for _, each := range all {
+		each.giveUpWaiting()
+	}
+	return err
+}
+
+// reportSoon needs the lock. Canceling a held poll would do too, but costs a TLS handshake.
+func (p *process) reportSoon() {
+	select {
+	case p.dirty <- struct{}{}:
+	default:
+	}
+	if p.interrupt == nil || p.isWoken {
+		return
+	}
+	p.isWoken = true
+	p.wakes.Add(1)
+	go func(interrupt context.CancelFunc) {
+		defer p.wakes.Done()
+		var woken struct{ Known bool }
+		read := into(&woken, func(*struct{ Known bool }) bool { return true })
+		req := request{method: http.MethodPost, path: p.path + "/wake", body: object{}, read: read}
+		if p.transport.do(p.ctx, p.transport.control, req) != nil || !woken.Known {
+			interrupt()
+		}
+	}(p.interrupt)
+}
+
+func (p *process) run() {
+	defer close(p.left)
+	for p.ctx.Err() == nil {
+		ctx, interrupt := context.WithCancel(p.ctx)
+		next, documents, services := p.prepare(interrupt)
+		var received updates
+		req := request{method: http.MethodPost, path: p.path + "/poll", body: next, read: into(&received, isValid)}
+		req.wait = time.Duration(next.WaitMs) * time.Millisecond
+		err := p.transport.do(ctx, p.transport.polls, req)
+		isInterrupted := err != nil && ctx.Err() != nil
+		p.mu.Lock()
+		p.interrupt = nil
+		p.mu.Unlock()
+		interrupt()
+		if next.Leaving && (err == nil || statusOf(err) != 0) {
+			return
+		} else if isInterrupted {
+			continue
+		}
+		pause := p.retries.note(err, pollPause)
+		if statusOf(err) != 0 {
+			for _, each := range slices.Concat(documents, services) {
+				each.giveUpWaiting()
+			}
+		}
+		p.deliver(services, received.Services)
+		p.deliver(documents, received.Documents)
+		await(p.ctx, p.dirty, pause)
+	}
+}
+
+func (p *process) prepare(interrupt context.CancelFunc) (next poll, documents, services []subscription) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	select {
+	case <-p.dirty:
+	default:
+	}
+	next, p.next.Calls, p.next.Errors, p.isWoken = p.next, 0, 0, false
+	next.Documents, next.Services = reportsOf(p.documents), reportsOf(p.services)
+	isNew := slices.ContainsFunc(slices.Concat(next.Documents, next.Services), func(r report) bool { return r.Tag == "" })
+	// A request that is not held finds a responsive member sooner.
+	if !isNew && !next.Leaving && p.retries.err() == nil {
+		next.WaitMs, p.interrupt = pollWait.Milliseconds(), interrupt
+	}
+	return next, p.documents, p.services
+}
+
+func (p *process) deliver(subscriptions []subscription, received []update) {
+	applying, cancel := context.WithTimeout(p.ctx, applyWait)
+	defer cancel()
+	for _, each := range received {
+		if each.Error != nil && each.Error.Status != http.StatusNotFound {
+			p.log.Warn("quorate: cannot follow "+each.Name, "error", each.err())
+		}
+		for _, s := range subscriptions {
+			if s.report().Name != each.Name {
+				continue
+			}
+			if applied := s.receive(each); applied != nil {
+				await(applying, applied, applyWait)
+			}
+		}
+	}
+}
+
+// reportsOf gives a document that is watched twice one report: the least advanced.
+func reportsOf(subscriptions []subscription) []report {
+	var reports []report
+	indexes := map[string]int{}
+	for _, each := range subscriptions {
+		r := each.report()
+		if at, isRepeated := indexes[r.Name]; !isRepeated {
+			indexes[r.Name], reports = len(reports), append(reports, r)
+		} else if reports[at].Tag != r.Tag {
+			reports[at] = report{Name: r.Name}
+		} else if r.Pending || r.Rejected != "" {
+			reports[at] = r
+		}
+	}
+	return reports
+}
+
+func (u update) err() error {
+	if u.Error == nil {
+		return nil
+	}
+	return &StatusError{Status: u.Error.Status, Reason: u.Error.Reason, Message: u.Error.Message}
+}
+
+func isValid(all *updates) bool {
+	areValid := func(list []update, hasContent func(update) bool) bool {
+		return list != nil && !slices.ContainsFunc(list, func(u update) bool {
+			// Members would reject every later poll that carries any other tag.
+			return u.Tag == "" || len(u.Tag) > 64 || (u.Error == nil && !hasContent(u))
+		})
+	}
+	isInvalid := func(t *target) bool { return t == nil || t.Address == "" || t.Port <= 0 || t.Share < 0 }
+	return areValid(all.Documents, func(u update) bool { return u.Value != nil && u.Version > 0 && u.Version < 1<<53 }) &&
+		areValid(all.Services, func(u update) bool { return u.Instances != nil && !slices.ContainsFunc(u.Instances, isInvalid) })
+}
