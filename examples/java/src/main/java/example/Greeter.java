@@ -15,7 +15,7 @@ public class Greeter {
 
   public static void main(String[] args) throws Exception {
     var me = Instance.fromEnv("demo/greeter");
-    var client = new Client(me, System.getenv());
+    var client = Client.builder().instance(me).build();
     var message = client.watch(me.service() + ".json", Greeter::parse, Path.of(me.id() + ".cache"));
     client.serve(exchange -> {
       String path = exchange.getRequestURI().getPath();

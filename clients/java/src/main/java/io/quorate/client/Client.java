@@ -6,25 +6,44 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLContext;
 
-/** Service registration, discovery and dynamic configuration with Quorate. It is thread-safe. */
+/**
+ * Service registration, discovery and dynamic configuration with Quorate. It is thread-safe.
+ *
+ * <p>Until the client is closed, a shutdown hook drains the instance and reports why the JVM exits. A signal is an
+ * orderly exit, and {@code System.exit} is a crash, so close the client before you call it.
+ */
 public final class Client implements AutoCloseable {
+  // How long the report of the exit may take. This covers one unresponsive member.
+  private static final int LEAVE_MS = 5_000;
+  // Health checks and scrapes say nothing about real requests, and would dilute their error rate.
+  private static final Pattern MONITOR = Pattern.compile(
+      "quorate-health|kube-probe/|Consul Health Check|ELB-HealthChecker/|GoogleHC/|Envoy/HC|Prometheus/");
+
   private final Instance me;
-  private final Map<String, String> settings;
-  private final Transport transport;
-  private final String consumer;
-  private final List<Document<?>> documents = new CopyOnWriteArrayList<>();
+  private final String listen;
+  private final Duration grace;
+  private final Poller poller;
   private final Map<String, Service> services = new ConcurrentHashMap<>();
+  private final Thread hook = new Thread(this::onShutdown, "quorate shutdown");
+  /** Guards the registration, and makes concurrent drains wait for the first. */
+  private final ReentrantLock lock = new ReentrantLock();
   private Registration registration;
+  private volatile ExecutorService serverThreads;
+  private volatile boolean isCutOff;
   private volatile boolean isClosed;
 
   /**
@@ -34,51 +53,77 @@ public final class Client implements AutoCloseable {
    * @param settings QUORATE_ENDPOINTS and the other variables, usually {@code System.getenv()}
    */
   public Client(Instance me, Map<String, String> settings) throws IOException {
-    this.me = me;
-    this.settings = Transport.withoutBlanks(settings);
-    transport = new Transport(this.settings);
-    consumer = me == null ? this.settings.getOrDefault("QUORATE_CONSUMER", "java-" + UUID.randomUUID())
-        : Transport.GSON.toJson(
+    this(new Builder(settings).instance(me));
+  }
+
+  private Client(Builder builder) throws IOException {
+    var settings = builder.settings;
+    me = builder.me;
+    listen = settings.get("QUORATE_LISTEN");
+    grace = builder.grace;
+    String consumer = me == null ? settings.getOrDefault("QUORATE_CONSUMER", "java-" + UUID.randomUUID())
+        : Channel.GSON.toJson(
             Map.of("service", me.service(), "instance", me.id(), "zone", me.zone(), "version", me.version()));
+    String zone = me == null ? settings.getOrDefault("QUORATE_ZONE", "") : me.zone();
+    poller = new Poller(new Members(settings, builder.sslContext), consumer, zone);
+    changeHooks(() -> Runtime.getRuntime().addShutdownHook(hook));
+  }
+
+  /** Returns a builder whose defaults come from the environment. */
+  public static Builder builder() {
+    return new Builder(System.getenv());
   }
 
   /**
-   * Starts an HTTP server on QUORATE_LISTEN or the instance's address, and registers the instance. A shutdown hook
-   * closes the client, and then gives requests in progress 10 s to finish.
+   * Starts an HTTP server on QUORATE_LISTEN or the instance's address, registers the instance and counts its requests.
+   * When the JVM shuts down, it drains the instance, and then lets requests in progress finish.
    */
   public void serve(HttpHandler handler) throws IOException, InterruptedException {
-    String listen = settings.get("QUORATE_LISTEN");
     URI uri = listen == null ? instance().uri("/") : URI.create("http://" + listen);
     var server = HttpServer.create(new InetSocketAddress(uri.getHost(), uri.getPort()), 1_024);
-    var threads = Executors.newCachedThreadPool();
-    server.setExecutor(threads);
+    serverThreads = Executors.newCachedThreadPool();
+    server.setExecutor(serverThreads);
     server.createContext("/", exchange -> {
+      int status = 500;
       try (exchange) {
         handler.handle(exchange);
+        status = exchange.getResponseCode();
+      } finally {
+        countServed(exchange.getRequestHeaders().getFirst("User-Agent"), status);
       }
     });
-    Runtime.getRuntime().addShutdownHook(new Thread(new FutureTask<>(() -> {
-      close();
-      threads.shutdown();
-      return threads.awaitTermination(10, TimeUnit.SECONDS);
-    })));
     // The port accepts connections already. If this throws, no server thread keeps the process alive.
     register();
     server.start();
   }
 
   /**
-   * Keeps the instance registered until the client is closed. Throws if the cluster rejects the instance. If no member
-   * responds, it retries in the background.
+   * Keeps the instance registered until it is drained or the client is closed. Throws if the cluster rejects the
+   * instance. If no member responds, it retries in the background.
    */
-  public synchronized void register() throws QuorateException, InterruptedException {
-    registration = registration == null ? new Registration(open(), instance()) : registration;
+  public void register() throws QuorateException, InterruptedException {
+    lock.lockInterruptibly();
+    try {
+      if (isClosed) {
+        throw new IllegalStateException("the client is closed");
+      }
+      registration = registration == null ? new Registration(poller.control, instance()) : registration;
+      registration.awaitResult();
+    } catch (QuorateException e) {
+      registration = null;
+      throw e;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** Returns the service "namespace/name". It is watched from the first call until the client is closed. */
   public Service service(String name) {
-    String zone = me == null ? settings.getOrDefault("QUORATE_ZONE", "") : me.zone();
-    return services.computeIfAbsent(name, each -> new Service(open(), each, zone));
+    return services.computeIfAbsent(name, each -> {
+      var service = new Service(poller, each);
+      poller.add(service);
+      return service;
+    });
   }
 
   /**
@@ -88,30 +133,181 @@ public final class Client implements AutoCloseable {
    */
   public <T> Document<T> watch(String name, Document.Parser<T> parser, Path cacheFile)
       throws QuorateException, InterruptedException {
-    var document = new Document<>(open(), name, parser, cacheFile, consumer);
-    documents.add(document);
+    var document = new Document<>(poller, name, parser, cacheFile);
+    document.awaitFirstValue();
     return document;
   }
 
-  /** Drains and deregisters the instance, and then stops all watches. Keep serving until this returns. */
-  @Override
-  public synchronized void close() {
-    if (registration != null) {
-      registration.close();
+  /** Counts requests and how many of them failed, for canary analysis. See also {@link CountingFilter}. */
+  public void count(long calls, long errors) {
+    if (errors < 0 || errors > calls) {
+      throw new IllegalArgumentException("errors must be between 0 and the number of calls");
     }
+    poller.count(calls, errors);
+  }
+
+  /**
+   * Drains and deregisters the instance. Keep serving until this returns. Watches continue. It lasts as long as the
+   * drain needs, and gives up after 7 s without a response from the cluster.
+   */
+  public void drain() {
+    interruptibly(() -> drainBy(Deadline.NEVER, false));
+  }
+
+  /** Drains the instance as {@link #drain} does, reports the exit, and ends all threads and connections. */
+  @Override
+  public void close() {
+    closeBy(Deadline.NEVER, Exit.UNKNOWN);
+  }
+
+  /** Like {@link #close()}, but returns within the timeout. */
+  public void close(Duration timeout) {
+    closeBy(Deadline.in(timeout.toMillis()), Exit.UNKNOWN);
+  }
+
+  /** Like {@link #close()}, for a program that ends because of a failure. Canary analysis counts that as a crash. */
+  public void abort(Throwable failure) {
+    // The message is left out, because it may quote a secret.
+    closeBy(Deadline.NEVER, Exit.crash(failure.getClass().getName()));
+  }
+
+  void countServed(String userAgent, int status) {
+    if (userAgent == null || !MONITOR.matcher(userAgent).lookingAt()) {
+      poller.count(1, status >= 500 ? 1 : 0);
+    }
+  }
+
+  /** An empty variable counts as unset. */
+  static Map<String, String> withoutBlanks(Map<String, String> settings) {
+    var result = new HashMap<>(settings);
+    result.replaceAll((name, value) -> value.strip());
+    result.values().removeIf(String::isEmpty);
+    return result;
+  }
+
+  /** Other hooks may still be finishing requests, so the client stays open for them. */
+  private void onShutdown() {
+    Exit exit = Exit.ofShutdown();
+    poller.announce(exit);
+    interruptibly(() -> {
+      drainBy(Deadline.NEVER, exit.isCrash());
+      poller.awaitAnnounced(leaveBy(Deadline.NEVER));
+      if (serverThreads != null) {
+        serverThreads.shutdown();
+        // The thread that has called System.exit may be one of these, and never ends.
+        serverThreads.awaitTermination(exit.isCrash() ? 1_000 : grace.toMillis(), TimeUnit.MILLISECONDS);
+      }
+    });
+  }
+
+  private void drainBy(Deadline end, boolean hasCrashed) throws InterruptedException {
+    if (lock.tryLock(end.remainingMs(), TimeUnit.MILLISECONDS)) {
+      try {
+        isCutOff = registration == null ? isCutOff : !registration.end(end, hasCrashed);
+      } finally {
+        registration = null;
+        lock.unlock();
+      }
+    }
+  }
+
+  private void closeBy(Deadline end, Exit exit) {
+    poller.announce(exit);
+    interruptibly(() -> drainBy(end, exit.isCrash()));
     isClosed = true;
-    documents.forEach(Document::close);
-    services.values().forEach(Service::close);
+    interruptibly(() -> poller.close(leaveBy(end)));
+    if (serverThreads == null) {
+      changeHooks(() -> Runtime.getRuntime().removeShutdownHook(hook));
+    }
+  }
+
+  private Deadline leaveBy(Deadline end) {
+    return end.orEarlier(Deadline.in(isCutOff ? 0 : LEAVE_MS));
   }
 
   private Instance instance() {
     return Objects.requireNonNull(me, "pass an instance to the client in order to register");
   }
 
-  private Transport open() {
-    if (isClosed) {
-      throw new IllegalStateException("the client is closed");
+  private interface Step {
+    void run() throws InterruptedException;
+  }
+
+  private static void interruptibly(Step step) {
+    try {
+      step.run();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
-    return transport;
+  }
+
+  private static void changeHooks(Runnable change) {
+    try {
+      change.run();
+    } catch (IllegalStateException e) {
+      // The JVM is shutting down already.
+    }
+  }
+
+  /** Configures a client. */
+  public static final class Builder {
+    private final Map<String, String> settings;
+    private Instance me;
+    private SSLContext sslContext;
+    private Duration grace = Duration.ofMinutes(1);
+
+    private Builder(Map<String, String> environment) {
+      settings = withoutBlanks(environment);
+    }
+
+    /** Describes this process. Leave it out in a program that is not part of a service. */
+    public Builder instance(Instance instance) {
+      me = instance;
+      return this;
+    }
+
+    /** Sets the members, as host:port or as URLs. A name with several addresses stands for all of them. */
+    public Builder endpoints(List<String> endpoints) {
+      settings.put("QUORATE_ENDPOINTS", String.join(",", endpoints));
+      return this;
+    }
+
+    /** Sets the token, in place of any token file. */
+    public Builder token(String token) {
+      settings.remove("QUORATE_TOKEN_FILE");
+      settings.put("QUORATE_TOKEN", token.strip());
+      return this;
+    }
+
+    /** Sets a file that is reread for every request, in place of any token. */
+    public Builder tokenFile(Path file) {
+      settings.remove("QUORATE_TOKEN");
+      settings.put("QUORATE_TOKEN_FILE", file.toString());
+      return this;
+    }
+
+    /** Enables TLS, and trusts the certificates in this PEM file. */
+    public Builder caCertificate(Path file) {
+      settings.put("QUORATE_CACERT", file.toString());
+      sslContext = null;
+      return this;
+    }
+
+    /** Enables TLS with this context, for example to present a client certificate. */
+    public Builder sslContext(SSLContext context) {
+      sslContext = Objects.requireNonNull(context);
+      return this;
+    }
+
+    /** Sets how long the built-in server gives requests in progress to finish. The default is one minute. */
+    public Builder grace(Duration duration) {
+      grace = Objects.requireNonNull(duration);
+      return this;
+    }
+
+    /** Creates the client. It does not contact the cluster. */
+    public Client build() throws IOException {
+      return new Client(this);
+    }
   }
 }

@@ -1,20 +1,23 @@
 package io.quorate.client;
 
+import static io.quorate.client.Retries.LOG;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.quorate.client.Transport.Response;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
+import java.util.Base64;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /** A configuration document. */
-public final class Document<T> extends Worker {
+public final class Document<T> extends Subscription {
   private static final int CACHE_AFTER_SECONDS = 3;
   private static final int FIRST_VALUE_SECONDS = 30;
 
@@ -25,41 +28,34 @@ public final class Document<T> extends Worker {
     T parse(String text) throws Exception;
   }
 
-  private final String path;
+  /** Puts a new value into effect. */
+  @FunctionalInterface
+  public interface Listener<T> {
+    /** If this throws, the version is reported as rejected, which rolls a canary release back. */
+    void onChange(T value) throws Exception;
+  }
+
   private final Parser<T> parser;
   private final Path cacheFile;
-  private final Map<String, String> identity;
-  private final CountDownLatch hasApplied = new CountDownLatch(1);
+  private final List<Listener<? super T>> listeners = new CopyOnWriteArrayList<>();
+  // These open after the first update, and once waiting longer cannot bring a first value.
+  private final CountDownLatch settled = new CountDownLatch(1);
+  private final CountDownLatch isFinal = new CountDownLatch(1);
+  private final Object lock = new Object();
   private volatile T value;
-  // The last version received, and the query that reports whether it was applied.
-  private volatile Response last = new Response(0, "", "", "");
-  private volatile Map<String, String> query;
-  private String applied = "0";
+  // The text and number of the version in use. The cache file's is 0.
+  private volatile String text;
+  private volatile long version;
+  /** Why the last update is not in use. */
+  private volatile QuorateException error;
+  private String tag;
+  private Update next;
+  private Thread applier;
 
-  Document(Transport transport, String name, Parser<T> parser, Path cacheFile, String consumer)
-      throws QuorateException, InterruptedException {
-    super("watch of " + name, transport, POLL_PAUSE_MS);
+  Document(Poller poller, String name, Parser<T> parser, Path cacheFile) {
+    super(poller, name);
     this.parser = parser;
     this.cacheFile = cacheFile == null ? null : cacheFile.toAbsolutePath();
-    path = "config/" + Transport.pathOf(name);
-    identity = Map.of("consumer", consumer);
-    query = identity;
-    boolean isCached = loadCache();
-    thread.start();
-    try {
-      settled.await(CACHE_AFTER_SECONDS, TimeUnit.SECONDS);
-      // Keep waiting after an invalid version, because the rejection rolls a bad canary back.
-      boolean isFinal = isCached || failure("").status() != 0;
-      if (!hasApplied.await(isFinal ? 0 : FIRST_VALUE_SECONDS - CACHE_AFTER_SECONDS, TimeUnit.SECONDS)) {
-        if (!isCached) {
-          throw failure(query.getOrDefault("rejected", "no member has responded"));
-        }
-        LOG.log(Level.WARNING, name + " starts from the cache file " + cacheFile);
-      }
-    } catch (QuorateException | InterruptedException e) {
-      close();
-      throw e;
-    }
   }
 
   /** Returns the last valid version. */
@@ -67,51 +63,135 @@ public final class Document<T> extends Worker {
     return value;
   }
 
-  @Override
-  void step() throws QuorateException, InterruptedException {
-    Response response = transport.poll(path, query, last.etag(), Document::checked);
-    if (response.status() == 304 && !response.modified().equals(last.modified())) {
-      // The cluster was rebuilt, and has used the same version number for other content.
-      response = transport.poll(path, identity, "", Document::checked);
-    }
-    if (response.status() == 304) {
-      return;
-    }
-    last = response;
+  /** Calls the listener with each new value, in a background thread. Returns a task that removes the listener. */
+  public Runnable onChange(Listener<? super T> listener) {
+    listeners.add(listener);
+    return () -> listeners.remove(listener);
+  }
+
+  /** Stops following the document. It keeps its last value. */
+  public void stop() {
+    poller.remove(this);
+  }
+
+  void awaitFirstValue() throws QuorateException, InterruptedException {
+    loadCache();
+    poller.add(this);
     try {
-      if (response.status() == 404) {
-        throw new QuorateException("the document does not exist", 0);
+      settled.await(CACHE_AFTER_SECONDS, TimeUnit.SECONDS);
+      // Keep waiting after an invalid version, because the rejection rolls a bad canary back.
+      isFinal.await(text == null ? FIRST_VALUE_SECONDS - CACHE_AFTER_SECONDS : 0, TimeUnit.SECONDS);
+      if (text == null) {
+        throw QuorateException.failureOf("watch of " + name, error, poller.retries.error);
       }
-      value = parser.parse(response.body());
-    } catch (Exception | AssertionError | LinkageError | StackOverflowError e) {
-      LOG.log(Level.WARNING, name + " rejected version " + response.etag() + ": " + e);
-      query = Map.of("consumer", identity.get("consumer"), "rejected", "%.256s".formatted(e), "using", applied);
-      return;
+    } catch (QuorateException | InterruptedException e) {
+      stop();
+      throw e;
     }
-    query = identity;
-    applied = response.etag();
+    if (version == 0) {
+      LOG.log(Level.WARNING, name + " starts from the cache file " + cacheFile);
+    }
+  }
+
+  @Override
+  Report report() {
+    synchronized (lock) {
+      if (applier != null || error == null) {
+        return new Report(name, tag, applier == null ? null : true, null, null);
+      }
+      return new Report(name, tag, null, "%.256s".formatted(error.getMessage()), version);
+    }
+  }
+
+  @Override
+  void receive(Update update) {
+    synchronized (lock) {
+      if (!update.tag().equals(tag)) {
+        tag = update.tag();
+        next = update;
+        // The program's code gets its own thread, so that it cannot hold up the poll.
+        applier = applier == null ? Retries.start(name, this::applyAll) : applier;
+      }
+    }
+  }
+
+  @Override
+  void awaitApplied(Deadline end) throws InterruptedException {
+    Thread running;
+    synchronized (lock) {
+      running = applier;
+    }
+    if (running != null) {
+      end.join(running);
+    }
+  }
+
+  @Override
+  void giveUpWaiting() {
+    settled.countDown();
+    isFinal.countDown();
+  }
+
+  private void applyAll() {
+    for (Update update = takeNext(); update != null; update = takeNext()) {
+      error = apply(update);
+      settled.countDown();
+      if (error == null || error.status() != 0) {
+        isFinal.countDown();
+      }
+    }
+    poller.reportSoon();
+  }
+
+  private Update takeNext() {
+    synchronized (lock) {
+      Update update = next;
+      next = null;
+      applier = update == null ? null : applier;
+      return update;
+    }
+  }
+
+  /** Returns why the update was rejected, or null. */
+  private QuorateException apply(Update update) {
+    QuorateException failure = update.failure();
+    if (failure != null && failure.status() == 404) {
+      LOG.log(Level.WARNING, "watch of " + name + ": the document does not exist");
+      return new QuorateException("the document does not exist", 0, failure.reason());
+    }
+    if (failure != null) {
+      return failure;
+    }
+    try {
+      use(new String(Base64.getDecoder().decode(update.value()), UTF_8), update.version());
+    } catch (Exception | Error e) {
+      LOG.log(Level.WARNING, "watch of " + name + " rejected version " + update.version() + ": " + e);
+      return new QuorateException(e.toString(), 0, "INVALID_CONFIG");
+    }
     if (cacheFile != null) {
-      saveCache(response.body());
+      saveCache(text);
     }
-    hasApplied.countDown();
+    return null;
   }
 
-  /** Members would reject every later poll that carries any other ETag. */
-  private static Response checked(Response response) {
-    Transport.require(response.etag().matches("(W/)?\"\\d{1,15}\""));
-    return response;
+  private void use(String newText, long newVersion) throws Exception {
+    boolean isNew = !newText.equals(text);
+    value = isNew ? parser.parse(newText) : value;
+    version = newVersion;
+    text = newText;
+    for (var listener : isNew ? listeners : List.<Listener<? super T>>of()) {
+      listener.onChange(value);
+    }
   }
 
-  private boolean loadCache() {
+  private void loadCache() {
     try {
       if (cacheFile != null && Files.exists(cacheFile)) {
-        value = parser.parse(Files.readString(cacheFile));
-        return true;
+        use(Files.readString(cacheFile), 0);
       }
     } catch (Exception | AssertionError | StackOverflowError e) {
       LOG.log(Level.WARNING, name + " cannot use the cache file " + cacheFile + ": " + e);
     }
-    return false;
   }
 
   private void saveCache(String text) {
@@ -126,12 +206,5 @@ public final class Document<T> extends Worker {
     } catch (IOException e) {
       LOG.log(Level.WARNING, name + " cannot write the cache file: " + e);
     }
-  }
-
-  /** Leaves the consumer list, so that the exit does not count as a crash. */
-  @Override
-  void leave() throws QuorateException, InterruptedException {
-    stop();
-    transport.get(path + "?leaving", query, last.etag(), 0, Document::checked);
   }
 }

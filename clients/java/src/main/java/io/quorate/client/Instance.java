@@ -14,7 +14,7 @@ public record Instance(String service, String id, String address, int port, Stri
 
   /** Reads QUORATE_SERVICE (by default, the argument), QUORATE_ADDRESS, PORT, QUORATE_ZONE and QUORATE_VERSION. */
   public static Instance fromEnv(String service) {
-    var env = Transport.withoutBlanks(System.getenv());
+    var env = Client.withoutBlanks(System.getenv());
     return new Instance(env.getOrDefault("QUORATE_SERVICE", service), "",
         env.getOrDefault("QUORATE_ADDRESS", "127.0.0.1"), Integer.parseInt(env.getOrDefault("PORT", "8080")),
         env.getOrDefault("QUORATE_ZONE", ""), env.getOrDefault("QUORATE_VERSION", ""), 100, Map.of());

@@ -1,109 +1,199 @@
 package io.quorate.client;
 
+import static io.quorate.client.Retries.LOG;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.quorate.client.Channel.Request;
 import java.lang.System.Logger.Level;
+import java.net.URLEncoder;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /** Keeps an instance registered, and registers it again if it is lost. */
-final class Registration extends Worker {
+final class Registration {
   private static final int HEARTBEAT_MS = 3_000; // The cluster's default TTL is 10 s.
+  // How long a drain waits for consumers to confirm it, in total and in one request.
+  private static final int DRAIN_MS = 20_000;
+  private static final int DRAIN_REQUEST_MS = 2_000;
   private static final int MAX_DRAIN_MS = 600_000;
-  private static final int DRAIN_SECONDS = 20;
-  // How long a shutdown retries while no member can serve it. This covers an election.
-  private static final int FAILOVER_SECONDS = 5;
+  // How long a shutdown retries while no member serves it. This covers an election, or two unresponsive members.
+  private static final int FAILOVER_MS = 7_000;
 
   private record Granted(String lease) {
     Granted {
-      Transport.require(!lease.isEmpty());
+      Channel.require(!lease.isEmpty());
     }
   }
 
   private record Drain(boolean done, List<String> missing, long remainingMs) {
     Drain {
-      Transport.require(missing != null && remainingMs >= 0 && remainingMs <= MAX_DRAIN_MS);
+      Channel.require(missing != null && remainingMs >= 0 && remainingMs <= MAX_DRAIN_MS);
     }
   }
 
+  private final String name;
+  private final Channel channel;
   private final Instance instance;
   private final String path;
-  /** Keeps a registration in flight from succeeding after the deregistration. */
-  private final Object lock = new Object();
+  private final Retries retries;
+  private final CountDownLatch settled = new CountDownLatch(1);
+  private final CountDownLatch stopped = new CountDownLatch(1);
+  private final Thread thread;
   private String requestId = UUID.randomUUID().toString();
-  private boolean isClosing;
   private volatile String lease;
+  private Deadline giveUpAt;
 
-  Registration(Transport transport, Instance instance) throws QuorateException, InterruptedException {
-    super("registration of " + instance.service() + "/" + instance.id(), transport, HEARTBEAT_MS);
+  Registration(Channel channel, Instance instance) {
+    this.channel = channel;
     this.instance = instance;
-    path = "services/" + Transport.pathOf(instance.service()) + "/instances/" + Transport.encode(instance.id());
-    thread.start();
-    try {
-      settled.await(Transport.TIMEOUT_SECONDS, TimeUnit.SECONDS);
-      if (failure("").status() != 0) {
-        throw failure("");
-      }
-    } catch (QuorateException | InterruptedException e) {
-      close();
-      throw e;
+    name = "registration of " + instance.service() + "/" + instance.id();
+    path = "services/" + encode(Subscription.checkName(instance.service())).replace("%2F", "/") + "/instances/"
+        + encode(instance.id());
+    retries = new Retries(name);
+    thread = Retries.start("registration", this::run);
+  }
+
+  /** Throws if the cluster rejects the instance. */
+  void awaitResult() throws QuorateException, InterruptedException {
+    settled.await(Channel.TIMEOUT_MS, TimeUnit.MILLISECONDS);
+    QuorateException error = retries.error;
+    if (lease == null && error != null && error.status() != 0) {
+      stopped.countDown();
+      throw QuorateException.failureOf(name, error);
     }
   }
 
-  @Override
-  void step() throws QuorateException, InterruptedException {
+  /** Drains and deregisters the instance by the deadline. Returns false if the cluster did not respond. */
+  boolean end(Deadline end, boolean hasCrashed) throws InterruptedException {
+    stopped.countDown();
+    giveUpAt = Deadline.in(FAILOVER_MS);
+    // A registration in flight must not succeed after the deregistration.
+    boolean isIdle = end.orEarlier(giveUpAt).join(thread);
+    try {
+      if (lease != null) {
+        drain(end);
+        if (hasCrashed) {
+          // To canary analysis, the end of a drained instance is planned.
+          persist(write("PUT", "/status", Map.of("status", "DOWN")), end);
+        }
+        persist(write("DELETE", "", Map.of()), end);
+      }
+      return isIdle;
+    } catch (QuorateException e) {
+      // These statuses mean that the registration has ended already.
+      LOG.log(e.status() == 404 || e.status() == 412 ? Level.DEBUG : Level.WARNING, name + " will expire: " + e);
+      return e.status() != 0;
+    }
+  }
+
+  private void run() {
+    try {
+      for (long pauseMs = 0; !stopped.await(pauseMs, TimeUnit.MILLISECONDS); ) {
+        try {
+          step();
+          retries.succeeded();
+          pauseMs = HEARTBEAT_MS;
+          settled.countDown();
+        } catch (QuorateException e) {
+          pauseMs = stopped.getCount() == 0 ? 0 : retries.failed(e);
+          if (e.status() != 0) {
+            settled.countDown();
+          }
+        }
+      }
+    } catch (InterruptedException e) {
+      LOG.log(Level.WARNING, name + " was interrupted, and will expire");
+    }
+  }
+
+  private void step() throws QuorateException, InterruptedException {
     if (lease != null) {
       try {
-        transport.write("POST", path + "/renew", Map.of("lease", lease), 0, Object.class);
+        channel.send(renewal(), Deadline.NEVER);
         return;
       } catch (QuorateException e) {
         // After 412, another process has the ID. Registering again would make the two replace each other.
-        if (e.status() != 404) {
+        if (e.status() != 404 || stopped.getCount() == 0) {
           throw e;
         }
-      }
-    }
-    synchronized (lock) {
-      if (isClosing) {
-        return;
-      }
-      if (lease != null) {
         LOG.log(Level.WARNING, name + " was lost; registering again");
         lease = null;
       }
-      // With the same request ID, a retry returns the same lease.
-      var body = Map.of("address", instance.address(), "port", instance.port(), "zone", instance.zone(),
-          "version", instance.version(), "weight", instance.weight(), "metadata", instance.metadata(),
-          "requestId", requestId);
-      lease = transport.write("PUT", path, body, 0, Granted.class).lease();
-      requestId = UUID.randomUUID().toString();
+    }
+    // With the same request ID, a retry returns the same lease.
+    var body = Map.of("address", instance.address(), "port", instance.port(), "zone", instance.zone(),
+        "version", instance.version(), "weight", instance.weight(), "metadata", instance.metadata(),
+        "requestId", requestId);
+    lease = channel.send(new Request<>("PUT", path, body, 0, Granted.class), Deadline.NEVER).lease();
+    requestId = UUID.randomUUID().toString();
+  }
+
+  private void drain(Deadline end) throws QuorateException, InterruptedException {
+    // Leave time to deregister.
+    Deadline last = end.plus(-1_000).orEarlier(Deadline.in(DRAIN_MS + MAX_DRAIN_MS));
+    Deadline unconfirmed = last.orEarlier(Deadline.in(DRAIN_MS));
+    while (true) {
+      // This short request also finds a responsive member for the long one.
+      persist(renewal(), end);
+      long waitMs = Math.max(1, Math.min(DRAIN_REQUEST_MS, last.remainingMs()));
+      var body = Map.of("lease", lease, "waitMs", waitMs);
+      Drain drain = persist(new Request<>("POST", path + "/drain", body, waitMs, Drain.class), end);
+      if (drain.done()) {
+        return;
+      }
+      outwaitCaches(last.orEarlier(Deadline.in(Math.max(drain.remainingMs(), 100))));
+      if ((drain.remainingMs() > 0 ? last : unconfirmed).hasPassed()) {
+        LOG.log(Level.WARNING, name + ": not every consumer has confirmed the drain: " + drain.missing());
+        return;
+      }
     }
   }
 
-  /** Drains and deregisters the instance. Heartbeats continue meanwhile, because a drain can outlast the TTL. */
-  @Override
-  void leave() throws QuorateException, InterruptedException {
-    synchronized (lock) {
-      isClosing = true;
-    }
-    for (long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(FAILOVER_SECONDS); lease != null; ) {
+  /** Consumers keep calling until their caches expire, even if the cluster fails meanwhile. */
+  private void outwaitCaches(Deadline end) throws InterruptedException {
+    while (!end.hasPassed()) {
+      Thread.sleep(Math.min(end.remainingMs(), HEARTBEAT_MS));
       try {
-        // This short request finds a responsive member for the long one.
-        transport.write("POST", path + "/renew", Map.of("lease", lease), 0, Object.class);
-        var body = Map.of("lease", lease, "waitMs", DRAIN_SECONDS * 1_000);
-        Drain drain = transport.write("POST", path + "/drain", body, DRAIN_SECONDS, Drain.class);
-        if (!drain.missing().isEmpty() || (!drain.done() && drain.remainingMs() == 0)) {
-          LOG.log(Level.WARNING, name + ": not every consumer has confirmed the drain: " + drain);
-        }
-        Thread.sleep(drain.remainingMs());
-        transport.write("DELETE", path, Map.of("lease", lease), 0, Object.class);
-        return;
+        channel.send(renewal(), end);
       } catch (QuorateException e) {
-        if (e.status() != 0 || System.nanoTime() - deadline > 0) {
-          throw e;
-        }
-        Thread.sleep(500);
+        LOG.log(Level.DEBUG, name + " was not renewed: " + e);
       }
     }
+    giveUpAt = Deadline.in(FAILOVER_MS);
+  }
+
+  /** Retries until no member has responded for FAILOVER_MS. */
+  private <T> T persist(Request<T> request, Deadline end) throws QuorateException, InterruptedException {
+    Deadline limit = end.orEarlier(giveUpAt.plus(request.waitMs()));
+    while (true) {
+      try {
+        T result = channel.send(request, limit);
+        giveUpAt = Deadline.in(FAILOVER_MS);
+        return result;
+      } catch (QuorateException e) {
+        if (e.status() != 0 || limit.remainingMs() <= 250) {
+          throw e;
+        }
+        Thread.sleep(250);
+      }
+    }
+  }
+
+  private Request<Object> renewal() {
+    return write("POST", "/renew", Map.of());
+  }
+
+  private Request<Object> write(String method, String action, Map<String, String> fields) {
+    var body = new HashMap<>(fields);
+    body.put("lease", lease);
+    return new Request<>(method, path + action, body, 0, Object.class);
+  }
+
+  private static String encode(String text) {
+    return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
 }

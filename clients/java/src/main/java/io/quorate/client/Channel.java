@@ -1,0 +1,139 @@
+package io.quorate.client;
+
+import com.google.gson.Gson;
+import io.quorate.client.Members.Target;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.SocketException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+
+/** Sends requests to /api/v1 over one keep-alive connection, one at a time, and fails over between members. */
+final class Channel {
+  static final int TIMEOUT_MS = 3_000;
+  static final Gson GSON = new Gson();
+
+  /** A member may hold a request for {@code waitMs}. The response type's constructor rejects a malformed response. */
+  record Request<T>(String method, String path, Map<String, ?> body, long waitMs, Class<T> response) {}
+
+  /** An error as members send it. */
+  record Failure(int status, String reason, String message) {
+    Failure {
+      require(reason != null && !reason.isEmpty());
+    }
+
+    QuorateException toException(int httpStatus, String hint) {
+      return new QuorateException("HTTP " + httpStatus + ": " + message + hint, httpStatus, reason);
+    }
+  }
+
+  private final Members members;
+  private final Consumer<Target> onFailover;
+  private final ReentrantLock turn = new ReentrantLock(true);
+  private volatile Connection connection;
+  /** While this is set, every request fails at once. */
+  volatile boolean isInterrupted;
+
+  Channel(Members members, Consumer<Target> onFailover) {
+    this.members = members;
+    this.onFailover = onFailover;
+  }
+
+  static void require(boolean isValid) {
+    if (!isValid) {
+      throw new IllegalStateException("unexpected response");
+    }
+  }
+
+  /** Tries each member once, so the request must be idempotent. */
+  <T> T send(Request<T> request, Deadline end) throws QuorateException, InterruptedException {
+    if (!turn.tryLock(end.remainingMs(), TimeUnit.MILLISECONDS)) {
+      throw QuorateException.unreachable("");
+    }
+    try {
+      return tryMembers(request, end);
+    } finally {
+      turn.unlock();
+    }
+  }
+
+  boolean isUsing(Target target) {
+    Connection current = connection;
+    return current != null && current.target.equals(target);
+  }
+
+  /** Closes the connection, and makes the request in progress fail. */
+  void interrupt() {
+    isInterrupted = true;
+    disconnect();
+  }
+
+  private <T> T tryMembers(Request<T> request, Deadline end) throws QuorateException {
+    String tokenProblem = members.rereadToken();
+    var failures = new HashMap<Target, String>();
+    // An endpoint may be listed more than once.
+    for (int repeats = 0; repeats < members.size() && !end.hasPassed(); ) {
+      Target target = members.current();
+      if (failures.containsKey(target)) {
+        repeats++;
+        members.skip(target);
+        continue;
+      }
+      String failure = target.uri() + ": ";
+      try {
+        var response = exchange(target, request, end);
+        int status = response.status();
+        if (status != 200) {
+          failure += "HTTP %d: %.200s: ".formatted(status, response.body().replaceAll("\\p{Cntrl}", " "));
+          require(status / 100 == 4 && status != 408 && status != 429);
+          throw GSON.fromJson(response.body(), Failure.class).toException(status, tokenProblem);
+        }
+        return Objects.requireNonNull(GSON.fromJson(response.body(), request.response()), "empty response");
+      } catch (QuorateException e) {
+        throw e;
+      } catch (IOException | RuntimeException e) {
+        disconnect();
+        if (isInterrupted) {
+          throw new QuorateException("the request was canceled", 0, "CANCELLED");
+        }
+        failures.put(target, failure + (e.getCause() == null ? e : e.getCause()));
+      }
+      members.skip(target);
+      onFailover.accept(target);
+    }
+    throw QuorateException.unreachable(String.join("; ", new TreeSet<>(failures.values())));
+  }
+
+  private Connection.Response exchange(Target target, Request<?> request, Deadline end) throws IOException {
+    if (isUsing(target) && connection.isOpen()) {
+      try {
+        return exchange(request, end);
+      } catch (EOFException | SocketException e) {
+        // The member or a proxy may have closed the idle connection.
+      }
+    }
+    disconnect();
+    connection = new Connection(target);
+    require(!isInterrupted);
+    connection.open(members.tls, end.orEarlier(Deadline.in(TIMEOUT_MS)));
+    return exchange(request, end);
+  }
+
+  private Connection.Response exchange(Request<?> request, Deadline end) throws IOException {
+    require(!isInterrupted);
+    return connection.exchange(request.method(), "/api/v1/" + request.path(), members.token,
+        GSON.toJson(request.body()), end.orEarlier(Deadline.in(request.waitMs() + TIMEOUT_MS)));
+  }
+
+  private void disconnect() {
+    Connection current = connection;
+    if (current != null) {
+      current.close();
+    }
+  }
+}

@@ -1,0 +1,163 @@
+package io.quorate.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.quorate.client.Members.Target;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
+
+/**
+ * An HTTP/1.1 connection. Java 17's HttpClient cannot be closed, and connects only to the first address of a name. This
+ * follows no redirects and uses no proxy, so the token goes only to members.
+ */
+final class Connection {
+  private static final int MAX_BODY_BYTES = 64 << 20;
+  private static final int MAX_LINE_BYTES = 16 << 10;
+  private static final int MAX_HEADERS = 100;
+
+  record Response(int status, String body) {}
+
+  final Target target;
+  private final Socket raw = new Socket(Proxy.NO_PROXY);
+  private Socket socket = raw;
+  private InputStream input;
+  private Deadline deadline;
+
+  Connection(Target target) {
+    this.target = target;
+  }
+
+  void open(SSLSocketFactory tls, Deadline end) throws IOException {
+    if (target.address() == null) {
+      throw new UnknownHostException(target.uri().getHost());
+    }
+    deadline = end;
+    raw.setTcpNoDelay(true);
+    raw.connect(new InetSocketAddress(target.address(), target.port()), timeoutMs());
+    if (target.isSecure()) {
+      var secure = (SSLSocket) tls.createSocket(raw, target.uri().getHost(), target.port(), true);
+      var parameters = secure.getSSLParameters();
+      parameters.setEndpointIdentificationAlgorithm("HTTPS");
+      secure.setSSLParameters(parameters);
+      secure.setSoTimeout(timeoutMs());
+      secure.startHandshake();
+      socket = secure;
+    }
+    input = new BufferedInputStream(socket.getInputStream()) {
+      @Override
+      public synchronized int read(byte[] buffer, int offset, int length) throws IOException {
+        socket.setSoTimeout(timeoutMs());
+        return super.read(buffer, offset, length);
+      }
+    };
+  }
+
+  boolean isOpen() {
+    return !raw.isClosed();
+  }
+
+  /** Makes the request in progress fail. Any thread may call this, because it bypasses the locks of TLS. */
+  void close() {
+    try {
+      raw.close();
+    } catch (IOException e) {
+      // The socket is unusable either way.
+    }
+  }
+
+  Response exchange(String method, String path, String token, String json, Deadline end) throws IOException {
+    deadline = end;
+    String head = method + " " + path + " HTTP/1.1\r\nHost: " + target.uri().getRawAuthority()
+        + (token == null ? "" : "\r\nAuthorization: Bearer " + token)
+        + "\r\nContent-Type: application/json\r\nContent-Length: " + json.getBytes(UTF_8).length + "\r\n\r\n";
+    socket.getOutputStream().write((head + json).getBytes(UTF_8));
+    String statusLine = readLine();
+    if (!statusLine.matches("HTTP/1\\.[01] [2-5]\\d\\d.*")) {
+      throw new IOException("the response is not HTTP");
+    }
+    var headers = readHeaders();
+    String body = readBody(headers).toString(UTF_8);
+    if (statusLine.startsWith("HTTP/1.0") || headers.getOrDefault("connection", "").contains("close")) {
+      close();
+    }
+    return new Response(Integer.parseInt(statusLine.substring(9, 12)), body);
+  }
+
+  private Map<String, String> readHeaders() throws IOException {
+    var headers = new HashMap<String, String>();
+    for (int count = 0; count < MAX_HEADERS; count++) {
+      String[] pair = readLine().toLowerCase(Locale.ROOT).split(":", 2);
+      if (pair.length < 2) {
+        return headers;
+      }
+      headers.put(pair[0], pair[1].strip());
+    }
+    throw new IOException("the response has too many headers");
+  }
+
+  private ByteArrayOutputStream readBody(Map<String, String> headers) throws IOException {
+    var body = new ByteArrayOutputStream();
+    if (headers.containsKey("transfer-encoding")) {
+      for (int size = readChunkSize(); size > 0; size = readChunkSize()) {
+        readExactly(size, body);
+        readLine();
+      }
+      readHeaders();
+    } else if (headers.containsKey("content-length")) {
+      readExactly(Integer.parseInt(headers.get("content-length")), body);
+    } else {
+      body.writeBytes(input.readNBytes(MAX_BODY_BYTES));
+      close();
+    }
+    return body;
+  }
+
+  private int readChunkSize() throws IOException {
+    return Integer.parseInt(readLine().split(";", 2)[0].strip(), 16);
+  }
+
+  private void readExactly(int size, ByteArrayOutputStream body) throws IOException {
+    if (size > MAX_BODY_BYTES - body.size()) {
+      throw new IOException("the response is too large");
+    }
+    byte[] bytes = input.readNBytes(size);
+    if (bytes.length < size) {
+      throw new IOException("the response is incomplete");
+    }
+    body.writeBytes(bytes);
+  }
+
+  private String readLine() throws IOException {
+    var line = new StringBuilder();
+    for (var next = new byte[1]; line.length() < MAX_LINE_BYTES; line.append((char) (next[0] & 0xff))) {
+      if (input.read(next, 0, 1) < 0) {
+        throw new EOFException("the connection was closed");
+      }
+      if (next[0] == '\n') {
+        return line.toString().strip();
+      }
+    }
+    throw new IOException("a line of the response is too long");
+  }
+
+  private int timeoutMs() throws SocketTimeoutException {
+    long ms = deadline.remainingMs();
+    if (ms == 0) {
+      throw new SocketTimeoutException("timed out");
+    }
+    return (int) ms;
+  }
+}

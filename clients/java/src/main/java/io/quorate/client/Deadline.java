@@ -1,0 +1,36 @@
+package io.quorate.client;
+
+/** A point on the monotonic clock, in milliseconds. */
+record Deadline(long atMs) {
+  static final Deadline NEVER = in(Long.MAX_VALUE);
+
+  static Deadline in(long ms) {
+    return new Deadline(now() + Math.min(ms, Long.MAX_VALUE / 4));
+  }
+
+  private static long now() {
+    return System.nanoTime() / 1_000_000;
+  }
+
+  long remainingMs() {
+    return Math.max(0, atMs - now());
+  }
+
+  boolean hasPassed() {
+    return remainingMs() == 0;
+  }
+
+  Deadline plus(long ms) {
+    return new Deadline(atMs + ms);
+  }
+
+  Deadline orEarlier(Deadline other) {
+    return atMs <= other.atMs ? this : other;
+  }
+
+  /** Returns false if the thread is still running at the deadline. */
+  boolean join(Thread thread) throws InterruptedException {
+    thread.join(Math.max(1, remainingMs()));
+    return !thread.isAlive();
+  }
+}

@@ -1,0 +1,134 @@
+package io.quorate.client;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManagerFactory;
+
+/** The members of the cluster, the one in use, and the credentials for them. */
+final class Members {
+  /** One address of an endpoint. The address is null if the name does not resolve. */
+  record Target(URI uri, InetAddress address) {
+    boolean isSecure() {
+      return uri.getScheme().equals("https");
+    }
+
+    int port() {
+      return uri.getPort() >= 0 ? uri.getPort() : isSecure() ? 443 : 80;
+    }
+  }
+
+  private final List<URI> endpoints;
+  private final String tokenFile;
+  private final int salt = ThreadLocalRandom.current().nextInt() | 1;
+  /** The addresses of the current endpoint that have not failed yet. */
+  private final Deque<Target> targets = new ArrayDeque<>();
+  private int index;
+  final SSLSocketFactory tls;
+  volatile String token;
+
+  Members(Map<String, String> settings, SSLContext context) throws IOException {
+    String list = settings.getOrDefault("QUORATE_ENDPOINTS", "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103");
+    String ca = settings.get("QUORATE_CACERT");
+    boolean isSecure = context != null || ca != null || list.contains("https://");
+    endpoints = Stream.of(list.strip().split("[,\\s]+"))
+        .map(each -> parseEndpoint(each.contains("://") ? each : (isSecure ? "https://" : "http://") + each)).toList();
+    index = ThreadLocalRandom.current().nextInt(endpoints.size());
+    tokenFile = settings.get("QUORATE_TOKEN_FILE");
+    token = settings.get("QUORATE_TOKEN");
+    if (token != null && tokenFile != null) {
+      throw new IllegalArgumentException("specify a token or a token file, not both");
+    }
+    readToken();
+    if (context != null || ca != null) {
+      tls = (context == null ? trusting(Path.of(ca)) : context).getSocketFactory();
+    } else {
+      tls = isSecure ? (SSLSocketFactory) SSLSocketFactory.getDefault() : null;
+    }
+  }
+
+  int size() {
+    return endpoints.size();
+  }
+
+  synchronized Target current() {
+    if (targets.isEmpty()) {
+      URI uri = endpoints.get(index);
+      try {
+        // The order is random, but the same every time, so that a request tries all addresses before it repeats one.
+        Stream.of(InetAddress.getAllByName(uri.getHost())).distinct()
+            .sorted(Comparator.comparingInt(each -> each.hashCode() * salt))
+            .forEach(each -> targets.add(new Target(uri, each)));
+      } catch (UnknownHostException e) {
+        targets.add(new Target(uri, null));
+      }
+    }
+    return targets.getFirst();
+  }
+
+  /** Moves on to the next address or endpoint, unless another thread already has. */
+  synchronized void skip(Target failed) {
+    if (failed.equals(targets.peekFirst())) {
+      targets.removeFirst();
+      index = targets.isEmpty() ? (index + 1) % endpoints.size() : index;
+    }
+  }
+
+  /** Keeps the current token if the file is unusable, as it may be during a rotation. Returns the problem. */
+  String rereadToken() {
+    try {
+      readToken();
+      return "";
+    } catch (IOException e) {
+      return " (cannot reread the token file: " + e + ")";
+    }
+  }
+
+  /** Validates the token, which becomes a header. */
+  private void readToken() throws IOException {
+    String text = tokenFile == null ? token : Files.readString(Path.of(tokenFile)).strip();
+    if (text != null && !text.matches("[!-~]+")) {
+      throw new IOException("a token must be one word of printable ASCII");
+    }
+    token = text;
+  }
+
+  private static SSLContext trusting(Path caFile) throws IOException {
+    try (var input = Files.newInputStream(caFile)) {
+      var store = KeyStore.getInstance(KeyStore.getDefaultType());
+      store.load(null, null);
+      for (var certificate : CertificateFactory.getInstance("X.509").generateCertificates(input)) {
+        store.setCertificateEntry("ca-" + store.size(), certificate);
+      }
+      var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      trust.init(store);
+      var context = SSLContext.getInstance("TLS");
+      context.init(null, trust.getTrustManagers(), null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot use the certificates in " + caFile, e);
+    }
+  }
+
+  private static URI parseEndpoint(String url) {
+    if (!url.matches("https?://[^/@?#]+/?") || URI.create(url).getHost() == null) {
+      throw new IllegalArgumentException("an endpoint must be host:port, http://host:port or https://host:port");
+    }
+    return URI.create(url.replaceFirst("/$", ""));
+  }
+}
