@@ -15,17 +15,27 @@ export interface Language {
   /** @param directory a temporary directory */
   install(directory: string): Promise<Launch>;
   lint?(directory: string): Promise<void>;
+  /** Runs the tests that are written in the language itself. */
+  test(directory: string): Promise<unknown>;
 }
 
 /** These options make short runs, and many small JVMs side by side, cheaper. */
-const jvmOptions = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData'];
+export const lightJvm = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData'];
 
 /** Copies a directory of the checkout, and returns the copy with a function that runs a command in it. */
 async function copyOf(source: string, parent: string) {
   const cwd = await mkdtemp(path.join(parent, `${path.basename(source)}-`));
   await cp(packageFile(source), cwd, { recursive: true, filter: (file) => path.basename(file) !== 'target' });
-  const env = { MAVEN_OPTS: process.env.MAVEN_OPTS ?? jvmOptions.join(' ') };
-  return { cwd, run: (...command: string[]) => runOrThrow(command, { cwd, env }) };
+  return { cwd, run: (...command: string[]) => runOrThrow(command, { cwd }) };
+}
+
+export function maven(cwd: string, ...goals: string[]): Promise<string> {
+  const env = { MAVEN_OPTS: process.env.MAVEN_OPTS ?? lightJvm.join(' ') };
+  return runOrThrow(['mvn', '-q', '-B', ...goals], { cwd, env });
+}
+
+export async function installJavaLibrary(directory: string): Promise<void> {
+  await maven((await copyOf('clients/java', directory)).cwd, '-Dmaven.test.skip', 'install');
 }
 
 export const languages = {
@@ -44,10 +54,15 @@ export const languages = {
       const { run } = await copyOf('clients/python', directory);
       await run('python3', '-m', 'venv', '.venv');
       await run('.venv/bin/pip', 'install', '--quiet', '--no-compile', 'ruff==0.17.8', 'mypy==2.5.0');
-      await run('.venv/bin/ruff', 'check', 'src');
-      await run('.venv/bin/ruff', 'format', '--check', 'src');
+      await run('.venv/bin/ruff', 'check', 'src', 'tests');
+      await run('.venv/bin/ruff', 'format', '--check', 'src', 'tests');
       await run('.venv/bin/mypy', 'src', packageFile('examples/python/greeter.py'));
     },
+    test: () =>
+      runOrThrow(['python3', '-B', '-m', 'unittest', 'discover', 'tests'], {
+        cwd: packageFile('clients/python'),
+        env: { PYTHONPATH: packageFile('clients/python/src') },
+      }),
   },
   go: {
     exitCode: 0,
@@ -63,23 +78,31 @@ export const languages = {
       if (unformatted) throw new Error(`run gofmt on ${unformatted}`);
       await run('go', 'vet', './...');
       await run('go', 'run', 'honnef.co/go/tools/cmd/staticcheck@v0.7.0', './...');
+      await run('go', 'test', '-race', '-trimpath');
     },
+    test: () => runOrThrow(['go', 'test', '-count=1'], { cwd: packageFile('clients/go') }),
   },
   java: {
     exitCode: 143,
     async install(directory) {
-      const [library, { cwd, run }] = [
-        await copyOf('clients/java', directory),
-        await copyOf('examples/java', directory),
-      ];
-      await library.run('mvn', '-q', '-B', 'install');
-      await run('mvn', '-q', '-B', 'package');
-      return { command: ['java', ...jvmOptions, '-jar', path.join(cwd, 'target/greeter.jar')] };
+      const { cwd } = await copyOf('examples/java', directory);
+      await installJavaLibrary(directory);
+      await maven(cwd, 'package');
+      return { command: ['java', ...lightJvm, '-jar', path.join(cwd, 'target/greeter.jar')] };
     },
     async lint(directory) {
-      const { run } = await copyOf('clients/java', directory);
-      await run('mvn', '-q', '-B', '-Dmaven.compiler.failOnWarning', 'compile', 'checkstyle:check');
+      const { cwd } = await copyOf('clients/java', directory);
+      await maven(
+        cwd,
+        '-Dmaven.compiler.failOnWarning',
+        '-Dmaven.test.skip',
+        '-Prelease',
+        'package',
+        'checkstyle:check',
+      );
     },
+    test: async (directory) =>
+      maven((await copyOf('clients/java', directory)).cwd, `-DargLine=${lightJvm.join(' ')}`, 'test'),
   },
 } satisfies Record<string, Language>;
 
