@@ -1,19 +1,16 @@
 /** Measures what a fleet of mostly idle programs costs Quorate's and etcd's members. Exits with 1 if a lease is lost. */
-import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { until } from 'quorate/testing';
 import { limits } from '../../src/base/limits.js';
 import { table } from '../../src/cli/table.js';
 import { Cluster, type StoreKind } from '../cluster/cluster.js';
 import { etcdWith } from '../cluster/etcd.js';
 import { quorateWith } from '../cluster/quorate.js';
-import { summarize } from '../profile/cpu-profile.js';
-import { report } from '../profile/report.js';
+import { profiledIn, profiling } from '../profile/phases.js';
 import { checkGenerator } from './check.js';
 import { echoIdleCores } from './echo.js';
-import { type Figures, type FleetOptions, runFleet } from './phases.js';
+import { compareLibraries, libraryNames } from './libraries/libraries.js';
+import { type Figures, runFleet } from './phases.js';
 
 const usageText = `npm run bench -- fleet [options]
   --programs N,N     the fleet sizes to run (default 10000)
@@ -26,11 +23,16 @@ const usageText = `npm run bench -- fleet [options]
   --restart          also kill and restart the whole cluster
   --baseline         also measure the idle CPU time of three bare Node.js echo servers
   --check            instead of measuring, compare the generator's requests with those of 200 real clients
+  --libraries NAMES  instead, compare real clients with TLS: all, or some of ${libraryNames.join(',')}
+                     (by default 1000 programs, of which 50 start per second)
+  --clients DIR      with --libraries, take the Python, Go and Java libraries from another directory
   --profile DIR      profile one of Quorate's followers, and write a summary and a .cpuprofile per phase to DIR`;
 
 const { values } = parseArgs({
   options: {
-    programs: { type: 'string', default: '10000' },
+    programs: { type: 'string' },
+    libraries: { type: 'string' },
+    clients: { type: 'string', default: 'clients' },
     services: { type: 'string', default: '5' },
     instances: { type: 'string', default: '0' },
     store: { type: 'string' },
@@ -72,31 +74,6 @@ const rows: readonly Row[] = [
 ];
 
 const services = Number(values.services);
-const profiledFunctions = 45;
-
-/** Returns a wrapper that profiles a follower during each phase. */
-async function profiling(cluster: Cluster, directory: string): Promise<FleetOptions['around']> {
-  await mkdir(directory, { recursive: true });
-  return async (phase, run) => {
-    const [member] = cluster.others(await cluster.leader());
-    if (!member) throw new Error('there is no follower');
-    await cluster.signal(member, 'SIGUSR2', false);
-    const result = await run();
-    await cluster.signal(member, 'SIGUSR2', false);
-    const written = path.join(directory, String(cluster.pid(member)));
-    const isWritten = () =>
-      rm(`${written}.json`).then(
-        () => true,
-        () => false,
-      );
-    await until('the profile is written', isWritten, 60_000);
-    const file = path.join(directory, phase);
-    await rename(`${written}.cpuprofile`, `${file}.cpuprofile`);
-    const profile = JSON.parse(await readFile(`${file}.cpuprofile`, 'utf8'));
-    await writeFile(`${file}.txt`, `${report(summarize(profile), profiledFunctions)}\n`);
-    return result;
-  };
-}
 
 async function measure(store: StoreKind, programs: number): Promise<Figures> {
   const cluster = await Cluster.start(store, tmpdir());
@@ -108,11 +85,30 @@ async function measure(store: StoreKind, programs: number): Promise<Figures> {
       startMs: 1_000 * Number(values.start),
       idleMs: 1_000 * Number(values.idle),
       restarts: values.restart,
-      around: values.profile && store.name === 'quorate' ? await profiling(cluster, values.profile) : (_, run) => run(),
+      around: await profiling(cluster, store.name === 'quorate' ? values.profile : undefined),
     });
   } finally {
     await cluster.stop();
   }
+}
+
+async function measureLibraries(store: StoreKind, names: readonly string[], sizes: readonly number[]) {
+  let isServed = true;
+  for (const programs of sizes) {
+    // The cost of a start depends on its pace, so all libraries get the same.
+    const startMs = 1_000 * Number(values.start) || 20 * programs;
+    const around = (cluster: Cluster, name: string) => profiling(cluster, values.profile, `${name}-`);
+    const options = {
+      programs,
+      services,
+      startMs,
+      idleMs: 1_000 * Number(values.idle),
+      clients: values.clients,
+      around,
+    };
+    isServed = (await compareLibraries(store, names, options)) && isServed;
+  }
+  return isServed;
 }
 
 function tableOf(programs: number, { quorate, etcd }: Partial<Record<StoreKind['name'], Figures>>): string {
@@ -128,21 +124,19 @@ function tableOf(programs: number, { quorate, etcd }: Partial<Record<StoreKind['
 }
 
 async function main(): Promise<number> {
-  const profiled = values.profile && {
-    inParts: true,
-    nodeArguments: ['--import', new URL('../profile/agent.mjs', import.meta.url).href],
-    environment: { QUORATE_PROFILE: path.resolve(values.profile) },
-  };
   // All programs connect from one address.
   const settings = 'limits: { connectionsPerAddress: 1000000 }';
-  const quorate = quorateWith({ settings, ...profiled, ...(values.checkout && { checkout: values.checkout }) });
-  const stores = values.check ? [quorate] : [quorate, etcdWith(false)];
+  const libraries = values.libraries === 'all' ? libraryNames : values.libraries?.split(',');
+  const checkout = values.checkout && { checkout: values.checkout };
+  const quorate = quorateWith({ settings, encrypts: Boolean(libraries), ...profiledIn(values.profile), ...checkout });
+  const stores = values.check || libraries ? [quorate] : [quorate, etcdWith(false)];
   const wanted = stores.filter(({ name }) => (values.store ?? name) === name);
-  const sizes = values.programs.split(',').map(Number);
+  const sizes = (values.programs ?? (libraries ? '1000' : '10000')).split(',').map(Number);
   const isValid = wanted.length > 0 && sizes.every((size) => Number.isInteger(size) && size > 0);
   const isInRange = Number(values.instances) >= 0 && Number(values.start) >= 0 && Number(values.idle) > 0;
   const hasServices = Number.isInteger(services) && services > 0 && services <= limits.servicesPerWatch;
-  if (values.help || !isValid || !isInRange || !hasServices) {
+  const areKnown = libraries?.every((name) => libraryNames.includes(name)) ?? true;
+  if (values.help || !isValid || !areKnown || !isInRange || !hasServices) {
     console.log(usageText);
     return values.help ? 0 : 2;
   }
@@ -152,6 +146,7 @@ async function main(): Promise<number> {
     return 2;
   }
   if (values.check) return (await checkGenerator(quorate, services)) ? 0 : 1;
+  if (libraries) return (await measureLibraries(quorate, libraries, sizes)) ? 0 : 1;
   let lost = 0;
   for (const programs of sizes) {
     const figures: Partial<Record<StoreKind['name'], Figures>> = {};

@@ -1,4 +1,4 @@
-/** Builds the programs in programs/libraries against a version of the Python, Go or Java library. */
+/** Builds a program of one file against a version of the Python, Go or Java library. */
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -13,8 +13,11 @@ export interface Program {
 interface Language {
   /** The commands that it needs, with their Debian packages. */
   readonly tools: Readonly<Record<string, string>>;
-  /** @param directory an empty directory for the result */
-  build(library: string, directory: string): Promise<Program>;
+  /**
+   * @param directory an empty directory for the result
+   * @param source by default, the language's program in programs/libraries
+   */
+  build(library: string, directory: string, source?: string): Promise<Program>;
 }
 
 const programs = path.join(import.meta.dirname, 'programs/libraries');
@@ -25,15 +28,15 @@ const lightJvm = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 export const languages: Readonly<Record<string, Language>> = {
   python: {
     tools: { python3: 'python3' },
-    build: async (library) => ({
-      command: ['python3', '-B', path.join(programs, 'surface.py')],
+    build: async (library, _directory, source = path.join(programs, 'surface.py')) => ({
+      command: ['python3', '-B', source],
       env: { PYTHONPATH: path.join(library, 'src') },
     }),
   },
   go: {
     tools: { go: 'golang' },
-    async build(library, cwd) {
-      cpSync(path.join(programs, 'surface.go'), path.join(cwd, 'main.go'));
+    async build(library, cwd, source = path.join(programs, 'surface.go')) {
+      cpSync(source, path.join(cwd, 'main.go'));
       const dependency = `require quorate/client v0.0.0\nreplace quorate/client => ${JSON.stringify(library)}`;
       writeFileSync(path.join(cwd, 'go.mod'), `module surface\ngo 1.23\n${dependency}\n`);
       await runOrThrow(['go', 'build', '-mod=mod', '-buildvcs=false', '-o', 'surface'], { cwd });
@@ -42,16 +45,15 @@ export const languages: Readonly<Record<string, Language>> = {
   },
   java: {
     tools: { javac: 'default-jdk-headless', mvn: 'maven' },
-    async build(library, directory) {
+    async build(library, directory, source = path.join(programs, 'Surface.java')) {
       const root = path.join(library, 'src/main/java');
       const sources = readdirSync(root, { recursive: true, encoding: 'utf8' })
         .filter((file) => file.endsWith('.java') && file !== 'module-info.java')
         .map((file) => path.join(root, file));
       const classpath = ['-cp', [directory, ...(await jarsOf(library, directory))].join(path.delimiter)];
       const options = [...lightJvm.map((option) => `-J${option}`), '-encoding', 'UTF-8', '--release', '17'];
-      const program = path.join(programs, 'Surface.java');
-      await runOrThrow(['javac', ...options, ...classpath, '-d', directory, ...sources, program]);
-      return { command: ['java', ...lightJvm, ...classpath, 'Surface'] };
+      await runOrThrow(['javac', ...options, ...classpath, '-d', directory, ...sources, source]);
+      return { command: ['java', ...lightJvm, ...classpath, path.basename(source, '.java')] };
     },
   },
 };
