@@ -121,6 +121,17 @@ const tasks = {
       { needs: ['go', 'java', 'python', 'envoy', 'promtool', 'full-clone'], reads: ['src/protocols', 'clients'] },
       vitest('test/drills/vitest.config.ts'),
     ],
+    servers: [
+      'The recipes for Gunicorn, uvicorn, Spring Boot, net/http and systemd through bad releases and restarts (4 min; needs Linux, Python, Go, Java 17 and Maven)',
+      {
+        needs: ['go', 'java', 'python'],
+        reads: [
+          'clients',
+          ...['go', 'python-servers', 'spring-boot', 'systemd'].map((name) => `docs/guides/${name}.md`),
+        ],
+      },
+      vitest('test/drills/servers/vitest.config.ts'),
+    ],
     envoy: [
       "Requests through a real Envoy, and every xDS resource against Envoy's API definitions (2 min; needs Go and Envoy)",
       { needs: ['go', 'python', 'envoy'], reads: suiteOf('xds') },
@@ -245,7 +256,11 @@ const tasks = {
     ],
     eureka: ['Heartbeats and polls of 5,000 Eureka clients (2.5 min)', ts('bench/eureka.ts')],
     nacos: ['Memory, idle CPU time and pushes for 5,000 Nacos connections (2 min)', ts('bench/nacos.ts')],
-    fleet: ['CPU time and memory for 10,000 mostly idle programs, beside etcd (3 min)', ts('bench/fleet/main.ts')],
+    fleet: [
+      'CPU time and memory for 10,000 mostly idle programs, beside etcd; --libraries all compares the client libraries (3 min)',
+      ts('bench/fleet/main.ts'),
+    ],
+    handshakes: ["A member's CPU time for a new TLS connection; --profile DIR (20 s)", ts('bench/handshakes.ts')],
     xds: ['Time and CPU time for one change to reach 2,000 xDS streams (40 s)', ts('bench/xds.ts')],
     zookeeper: ['Reads, writes and creates beside ZooKeeper (4.5 min)', ts('bench/zookeeper/main.ts')],
     console: ['The console in Chromium with 10,000 instances (3 min)', ts('bench/console/main.ts')],

@@ -4,7 +4,7 @@ import { defineConfig } from 'vitest/config';
 export default defineConfig({
   test: {
     include: ['test/drills/**/*.verify.ts'],
-    exclude: ['test/drills/git'],
+    exclude: ['test/drills/git', 'test/drills/servers'],
     reporters: 'verbose',
     fileParallelism: false,
     testTimeout: 900_000,

@@ -1,0 +1,129 @@
+/** Two instances of a recipe, their traffic, and the record of what they have loaded and which requests have failed. */
+import type { ChildProcess } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import path from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { ProcessTree } from '../../../src/base/system/process-tree.js';
+import type { QuorateClient } from '../../../src/client/index.js';
+import { freePort, until } from '../../../src/testing/index.js';
+import type { Greeter } from '../../clients/greeter.js';
+import { collect, hasEnded, launch, runOrThrow } from '../../compat/processes.js';
+import { httpGet } from '../../support/http-get.js';
+import { type Place, type Recipe, waitCommand } from './recipes.js';
+
+export interface Surroundings {
+  readonly admin: QuorateClient;
+  readonly directory: string;
+  /** How a program connects. */
+  readonly env: Readonly<Record<string, string>>;
+  /** Programs of the guides that call the instances. */
+  readonly callers: readonly Greeter[];
+}
+
+interface Running {
+  readonly child: ChildProcess;
+  readonly tree: ProcessTree;
+  readonly log: () => string;
+}
+
+export const waitMs = 120_000;
+const pauseMs = 150;
+
+export class Deployment {
+  readonly document: string;
+  places: Place[] = [];
+  /** The IDs of the instances that have served each value. */
+  readonly loaded = new Map<string, Set<string>>();
+  requests = { sent: 0, failed: 0 };
+  private readonly running = new Map<Place, Running>();
+  private readonly loops: Promise<void>[] = [];
+  private isStopped = false;
+
+  constructor(
+    readonly around: Surroundings,
+    readonly recipe: Recipe,
+    readonly name: string,
+  ) {
+    this.document = `demo/${name}${recipe.suffix ?? '.json'}`;
+  }
+
+  async prepare(): Promise<void> {
+    const { admin, callers } = this.around;
+    await admin.config.put(this.document, { message: 'stable' });
+    const checks = [{ kind: 'http', path: '/health', fall: 1 } as const];
+    if (this.recipe.warmsUp) await admin.registry.putService('demo', this.name, { checks });
+    const ports = [await freePort(), await freePort()];
+    this.places = ports.map((port) => ({ service: `demo/${this.name}`, id: `127.0.0.1-${port}`, port }));
+    await this.startMissing();
+    for (const place of this.places) this.loops.push(this.repeat(() => this.observe(place)));
+    for (const caller of callers) this.loops.push(this.repeat(() => this.call(caller)));
+  }
+
+  /** Starts the instances that are not running, as a supervisor would, and waits until they are usable. */
+  async startMissing(): Promise<void> {
+    const missing = this.places.filter((place) => {
+      const child = this.running.get(place)?.child;
+      return !child || hasEnded(child);
+    });
+    await Promise.all(missing.map((place) => this.start(place)));
+  }
+
+  async terminate(place: Place): Promise<void> {
+    const { child, tree } = this.running.get(place) as Running;
+    const { signal = 'SIGTERM', isForAll = false } = this.recipe.stop ?? {};
+    if (isForAll) tree.signal(signal);
+    else child.kill(signal);
+    await until(`${this.name} has stopped`, () => hasEnded(child), waitMs, 100);
+  }
+
+  get(place: Place, route: string): Promise<string> {
+    return httpGet(`http://127.0.0.1:${place.port}/${route}`);
+  }
+
+  get logs(): string {
+    const withoutRequests = (text: string) => text.replace(/^.*"GET \/.*\n/gm, '').slice(-1_500);
+    return [...this.running.values()].map(({ log }) => withoutRequests(log())).join('\n');
+  }
+
+  async stop(): Promise<void> {
+    this.isStopped = true;
+    await Promise.all([...this.running.values()].map(({ tree }) => tree.stop('SIGKILL', 0)));
+    await Promise.all(this.loops);
+  }
+
+  private async start(place: Place): Promise<void> {
+    const { around, recipe } = this;
+    const cwd = path.join(around.directory, place.id);
+    mkdirSync(cwd, { recursive: true });
+    const own = { QUORATE_SERVICE: place.service, QUORATE_ADDRESS: '127.0.0.1', PORT: String(place.port) };
+    const env = { PATH: process.env.PATH, HOME: cwd, ...around.env, ...recipe.env, ...own };
+    const child = launch(['sh', '-c', `exec 2>&1; ${recipe.start(place)}`], { cwd, env, detached: true });
+    const tree = new ProcessTree(child.pid);
+    this.running.set(place, { child, tree, log: collect(child.stdout) });
+    const responds = (route: string) => async () => {
+      if (hasEnded(child)) throw new Error(`${recipe.name} has exited`);
+      return (await this.get(place, route).catch(() => undefined)) !== undefined;
+    };
+    if (recipe.warmsUp) await until('it is warm', responds('health'), waitMs, 50);
+    else await runOrThrow(['sh', '-c', (recipe.wait ?? waitCommand)(place)], { env: around.env });
+    await until('it responds', responds(''), waitMs, 100);
+    tree.track();
+  }
+
+  /** Records the instance's value, and makes it do what a bad value stands for. */
+  private async observe(place: Place): Promise<void> {
+    const [value = ''] = (await this.get(place, '').catch(() => '')).split(' ');
+    if (value) this.loaded.set(value, (this.loaded.get(value) ?? new Set<string>()).add(place.id));
+    if (value === 'error' || value === 'crash') await this.get(place, `do/${value}`).catch(() => {});
+  }
+
+  private async call(caller: Greeter): Promise<void> {
+    const { requests } = this;
+    requests.sent++;
+    if (!(await caller.get(`demo/${this.name}`))) requests.failed++;
+  }
+
+  private async repeat(step: () => Promise<void>): Promise<void> {
+    for (; !this.isStopped; await pause(pauseMs)) await step();
+  }
+}

@@ -1,0 +1,153 @@
+/** The release and traffic drills for the recipes of real servers, with TLS and authentication. */
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { expect, it, onTestFinished } from 'vitest';
+import { Serial } from '../../../src/base/async/serial.js';
+import { connect, type Release } from '../../../src/client/index.js';
+import { freePort, until } from '../../../src/testing/index.js';
+import { Greeter } from '../../clients/greeter.js';
+import { languages, pythonFromSource } from '../../clients/languages.js';
+import { stop } from '../../compat/processes.js';
+import { TestCluster } from '../../support/cluster.js';
+import { runDrill, type Verdict } from '../drill.js';
+import { rootLogin } from '../site.js';
+import { Deployment, type Surroundings, waitMs } from './deployment.js';
+import { buildRecipes, type Recipe } from './recipes.js';
+
+const checkedStepMs = 47_000;
+
+async function release(deployment: Deployment, message: string): Promise<Release> {
+  const { around, document, loaded, recipe } = deployment;
+  const steps = [{ count: 1, forMs: recipe.wait ? checkedStepMs : 30_000 }];
+  const begun = await around.admin.config.release(document, { message }, { steps });
+  await until(`a canary has loaded "${message}"`, () => loaded.has(message), waitMs, 200);
+  return begun;
+}
+
+/** Returns the states that the release was seen in, until it ended or the time was up. */
+async function follow({ around }: Deployment, begun: Release): Promise<Release[]> {
+  const seen = [begun];
+  for (const endMs = Date.now() + waitMs; seen.at(-1)?.state === 'RUNNING' && Date.now() < endMs; await pause(1_000))
+    seen.push(await around.admin.config.releases.get(begun));
+  return seen;
+}
+
+async function releaseBad(deployment: Deployment, message: 'error' | 'crash'): Promise<Verdict> {
+  const { loaded, places } = deployment;
+  const begun = await release(deployment, message);
+  const { state, why, judgement, movedAtMs } = (await follow(deployment, begun)).at(-1) ?? begun;
+  if (state !== 'TAKEN_BACK') return { summary: state, violation: `not rolled back: ${judgement?.why}` };
+  const isStable = async (place: (typeof places)[number]) => {
+    await deployment.startMissing();
+    return /^(?:stable|good) /.test(await deployment.get(place, '').catch(() => ''));
+  };
+  for (const place of places) await until('it has the stable value', () => isStable(place), waitMs, 200);
+  assert.match(why, message === 'crash' ? /crashed|exited unexpectedly|keeps restarting|DOWN|lost/ : /errors|failed/);
+  const violation = loaded.get(message)?.size === 1 ? undefined : 'both instances loaded the value';
+  return { summary: `back ${Math.round((movedAtMs - begun.beganAtMs) / 1_000)}s`, violation };
+}
+
+/** Restarts both instances during a good release, each while it serves a request that takes 12 s. */
+async function restartDuringRelease(deployment: Deployment): Promise<Verdict> {
+  const { around, places, recipe } = deployment;
+  const begun = await release(deployment, 'good');
+  const following = recipe.isControl ? undefined : follow(deployment, begun);
+  const requests = { sent: 0, failed: 0 };
+  deployment.requests = requests;
+  for (const place of places) {
+    requests.sent++;
+    const slow = deployment.get(place, 'do/slow').catch(() => requests.failed++);
+    await pause(500);
+    await Promise.all([deployment.terminate(place), slow]);
+    await deployment.startMissing();
+  }
+  const seen = (await following) ?? [];
+  if (recipe.isControl) await around.admin.config.releases.abort(begun).catch(() => {});
+  const summary = `${requests.failed}/${requests.sent}`;
+  if (requests.failed > 0) return { summary, violation: `${summary} requests failed` };
+  const { state, why, judgement } = seen.at(-1) ?? begun;
+  if (state !== 'FOR_ALL') return { summary, violation: `not promoted: ${why || judgement?.why}` };
+  const doubt = seen.find((each) => each.judgement?.why.includes('unknown reason'));
+  return { summary, violation: doubt && `a planned exit was not recognized: ${doubt.judgement?.why}` };
+}
+
+/** The recipe calls a service, and is listed as its subscriber. */
+async function checkDiscovery(deployment: Deployment): Promise<void> {
+  const { around, places, recipe } = deployment;
+  const [place] = places;
+  if (recipe.wait || !place) return;
+  assert.match(await deployment.get(place, 'call/demo/greeter'), /^Hello from/);
+  const { subscribers } = await around.admin.registry.listSubscribers('demo', 'greeter');
+  assert(
+    subscribers.some(({ name }) => name.includes(place.id)),
+    'it is not listed as a subscriber',
+  );
+}
+
+async function startSurroundings(): Promise<Surroundings> {
+  const cluster = await TestCluster.start({ tls: true, timers: 'default' });
+  onTestFinished(() => cluster.stop());
+  const { directory, endpoints, tls } = cluster;
+  await cluster.client().auth.enable(rootLogin.user, rootLogin.password, { timeoutMs: waitMs });
+  const admin = connect({ endpoints, tls, ...rootLogin, timeoutMs: waitMs });
+  onTestFinished(() => admin.close());
+  await admin.auth.addRole('apps', ['service register demo/*', 'service read demo/*', 'config read demo/*']);
+  await admin.auth.addUser('apps', { roles: ['apps'] });
+  await admin.config.put('demo/greeter.json', { message: 'Hello' });
+  const env = {
+    QUORATE_ENDPOINTS: endpoints.join(),
+    QUORATE_CACERT: path.join(directory, 'certs/ca.crt'),
+    QUORATE_TOKEN: (await admin.auth.createToken('drill', { user: 'apps' })).secret,
+  };
+  const callers: Greeter[] = [];
+  for (const launch of [pythonFromSource, await languages.go.install(directory)]) {
+    const caller = new Greeter(launch, await freePort(), directory, env);
+    onTestFinished(async () => void (await stop(caller.child, 'SIGKILL')));
+    await until('the caller has started', () => caller.get(), waitMs, 100);
+    callers.push(caller);
+  }
+  return { admin, directory, env, callers };
+}
+
+it('in every recipe, a bad value is rolled back, and a restart fails no request', async () => {
+  const around = await startSurroundings();
+  const only = new RegExp(process.env.RECIPES ?? '');
+  const recipes = (await buildRecipes(around.directory)).filter(({ name, isControl }) => isControl || only.test(name));
+  const rows = new Map(
+    recipes.map((recipe, at) => {
+      const deployment = new Deployment(around, recipe, `app-${at}`);
+      onTestFinished(() => deployment.stop());
+      return [recipe, { deployment, events: new Serial() }] as const;
+    }),
+  );
+  const withLogs = (deployment: Deployment) => (error: unknown) => {
+    console.error(`${deployment.recipe.name}: ${error}\n${deployment.logs}`);
+    throw error;
+  };
+  // Starting all servers at once would starve the members.
+  for (const { deployment } of rows.values())
+    await deployment
+      .prepare()
+      .then(() => checkDiscovery(deployment))
+      .catch(withLogs(deployment));
+  // The events of a recipe share its two instances, so they take turns.
+  const column = (name: string, happen: (deployment: Deployment) => Promise<Verdict>) => ({
+    name,
+    async run(chosen: readonly Recipe[]) {
+      const cells = [...rows].flatMap(([recipe, { deployment, events }]) =>
+        chosen.includes(recipe)
+          ? events.run(async () => [recipe, await happen(deployment).catch(withLogs(deployment))] as const)
+          : [],
+      );
+      return new Map(await Promise.all(cells));
+    },
+  });
+  const { table, problems } = await runDrill(recipes, [
+    column('restart', restartDuringRelease),
+    column('errors', (deployment) => releaseBad(deployment, 'error')),
+    column('crashes', (deployment) => releaseBad(deployment, 'crash')),
+  ]);
+  console.log(`Failed/all requests, or the time until a bad value was rolled back:\n\n${table}`);
+  expect(problems).toEqual([]);
+});
