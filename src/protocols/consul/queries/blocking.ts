@@ -75,7 +75,9 @@ export function serveConsumerQuery(
 ): void {
   const { node, address } = request.clientHost;
   const index = indexIn(request) || undefined;
-  const query = new BlockingQuery(request, ranges, runQuery, `${request.queryKey} ${node} ${address}`, index);
+  // An emptied prefix looks different to a query that has an index.
+  const queryKey = `${request.queryKey} ${node} ${address} ${request.has('index')}`;
+  const query = new BlockingQuery(request, ranges, runQuery, queryKey, index);
   if (index !== undefined) query.pollers = track(index);
   query.run();
 }
