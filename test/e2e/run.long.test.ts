@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RegistryEvent } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate, type RunningCommand, start } from '../support/command.js';
-import { freePorts } from '../support/ports.js';
+import { freePort, freePorts } from '../support/ports.js';
 import { until } from '../support/until.js';
 
 /** The test program. It becomes ready on SIGUSR2 and prints when it receives SIGTERM. */
@@ -164,24 +164,22 @@ describe('quorate run', () => {
       `process.on('SIGTERM', () => ${onTerm}); console.log('pid', process.pid); setInterval(() => {}, 1000)`;
     const stopped = async (service: string, timeout: string, onTerm: string) => {
       const shell = ['sh', '-c', '"$0" -e "$1" & wait', process.execPath, child(onTerm)];
-      const run = running(cluster, service, '--stop-timeout', timeout, '--', ...shell);
+      const run = running(cluster, service, '--port', '1', '--stop-timeout', timeout, '--', ...shell);
       const pid = Number(await until('the child runs', () => /pid (\d+)/.exec(run.output)?.[1]));
       run.signal('SIGTERM');
       const { output } = await run.ended();
-      return [output.includes('finished'), alive(pid)];
+      await until('the child is gone', () => !alive(pid));
+      return output.includes('finished');
     };
     const finishesLater = "setTimeout(() => { console.log('finished'); process.exit(); }, 2000)";
     const results = [stopped('patient', '1m', finishesLater), stopped('hasty', '100ms', finishesLater)];
-    expect(await Promise.all(results)).toEqual([
-      [true, false],
-      [false, false],
-    ]);
+    expect(await Promise.all(results)).toEqual([true, false]);
   });
 
   it('warns if the program was signaled too, and exited before it was drained', async () => {
     await cluster.client().registry.putService('default', 'early', { minDrainMs: 60_000 });
-    const idle = "console.log('pid', process.pid); setInterval(() => {}, 1000)";
-    const run = running(cluster, 'early', '--', process.execPath, '-e', idle);
+    const idle = "console.log('pid', process.pid); net.createServer().listen(process.env.PORT, '127.0.0.1')";
+    const run = running(cluster, 'early', '--port', String(await freePort()), '--', process.execPath, '-e', idle);
     const pid = Number(await until('the program runs', () => /pid (\d+)/.exec(run.output)?.[1]));
     const has = (wanted: string) => async () =>
       (await cluster.client().registry.listInstances('default', 'early')).some(({ status }) => status === wanted);

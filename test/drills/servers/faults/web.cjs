@@ -4,6 +4,8 @@ const { createServer } = require('node:http');
 
 const server = createServer(({ url }, response) => {
   if (url === '/do/crash') process.exit(1);
+  // A connection that is in use would otherwise keep the closed server alive.
+  response.setHeader('connection', 'close');
   const { message } = JSON.parse(readFileSync('conf/settings.json', 'utf8'));
   setTimeout(() => response.end(`${message} from ${process.pid}`), url === '/do/slow' ? 12_000 : 0);
 }).listen(Number(process.env.PORT), '127.0.0.1');
