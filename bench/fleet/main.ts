@@ -24,7 +24,7 @@ const usageText = `npm run bench -- fleet [options]
   --baseline         also measure the idle CPU time of three bare Node.js echo servers
   --check            instead of measuring, compare the generator's requests with those of 200 real clients
   --libraries NAMES  instead, compare real clients with TLS: all, or some of ${libraryNames.join(',')}
-                     (by default 1000 programs, of which 50 start per second)
+                     (by default 1000 programs, of which 25 start per second)
   --clients DIR      with --libraries, take the Python, Go and Java libraries from another directory
   --profile DIR      profile one of Quorate's followers, and write a summary and a .cpuprofile per phase to DIR`;
 
@@ -96,8 +96,9 @@ async function measureLibraries(store: StoreKind, names: readonly string[], size
   let isServed = true;
   for (const programs of sizes) {
     // The cost of a start depends on its pace, so all libraries get the same.
-    const startMs = 1_000 * Number(values.start) || 20 * programs;
-    const around = (cluster: Cluster, name: string) => profiling(cluster, values.profile, `${name}-`);
+    const startMs = 1_000 * Number(values.start) || 40 * programs;
+    const around = async (cluster: Cluster, name: string) =>
+      profiling(cluster, values.profile, `${name}-`, await cluster.leader());
     const options = {
       programs,
       services,

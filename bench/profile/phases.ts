@@ -2,7 +2,7 @@
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { until } from 'quorate/testing';
-import type { Cluster } from '../cluster/cluster.js';
+import type { Cluster, MemberPlan } from '../cluster/cluster.js';
 import type { QuorateOptions } from '../cluster/quorate.js';
 import { summarize } from './cpu-profile.js';
 import { report } from './report.js';
@@ -22,11 +22,16 @@ export function profiledIn(directory: string | undefined): QuorateOptions {
 }
 
 /** Returns a wrapper that profiles a follower, or the only member, and writes a summary per phase. */
-export async function profiling(cluster: Cluster, directory: string | undefined, prefix = ''): Promise<Around> {
+export async function profiling(
+  cluster: Cluster,
+  directory: string | undefined,
+  prefix = '',
+  steadyLeader?: MemberPlan,
+): Promise<Around> {
   if (!directory) return (_phase, run) => run();
   await mkdir(directory, { recursive: true });
   return async (phase, run) => {
-    const leader = await cluster.leader();
+    const leader = steadyLeader ?? (await cluster.leader());
     const [member = leader] = cluster.others(leader);
     await cluster.signal(member, 'SIGUSR2', false);
     const result = await run();

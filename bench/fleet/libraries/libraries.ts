@@ -79,6 +79,8 @@ async function measure(cluster: Cluster, name: string, options: LibraryOptions):
   const endpoints = cluster.addresses.map((address) => `https://${address}`);
   const caFile = path.join(cluster.directory, 'certs/ca.crt');
   const tls = { ca: readFileSync(caFile) };
+  // Finding the leader needs no credentials yet.
+  const around = await options.around(cluster, name);
   const anonymous = connect({ endpoints, tls, anonymous: true });
   await anonymous.auth.enable(root.user, root.password).finally(() => anonymous.close());
   const admin = connect({ endpoints, tls, ...root, timeoutMs: 60_000 });
@@ -90,7 +92,6 @@ async function measure(cluster: Cluster, name: string, options: LibraryOptions):
   const { command, env } = await programOf(name, options.clients, path.join(cluster.directory, 'program'));
   const connection = { QUORATE_ENDPOINTS: endpoints.join(), QUORATE_CACERT: caFile, QUORATE_TOKEN: secret };
   const child = launch(command, { env: { PATH: process.env.PATH, ...env, ...connection }, stdio: ['pipe', 'pipe', 2] });
-  const around = await options.around(cluster, name);
   const spent = async (act: () => Promise<unknown>) => {
     const [before, startedAt] = [await cluster.cpuSeconds(), performance.now()];
     await act();

@@ -18,6 +18,8 @@ def start(plan):
             service.pick()
 
 
+# Thousands of threads that each ask for the GIL every 5 ms would leave no time for work.
+sys.setswitchinterval(1)
 plans = json.loads(sys.stdin.readline())
 began, threads = time.monotonic(), []
 for plan in plans:
