@@ -157,6 +157,14 @@ it('withdraws the release from a replaced canary that is still running', async (
   expect(replica.machine.releases.get(namespace, id)?.admissions[1]?.pins?.added).toHaveLength(1);
 });
 
+it('does not warn about the workers of one instance', async () => {
+  const { start, quorate } = await fleet();
+  for (let n = 0; n < 3; n++) await start({ service: 'prod/web', instance: 'a' });
+  const { output } = await quorate('config', 'release', name, '0', '--to', '1', '--dry-run');
+  expect(output).toContain('prod/web/a (3 processes)');
+  expect(output).not.toContain('share the consumer name');
+});
+
 it('counts processes that share a name, and warns before it starts', async () => {
   const { config, startNamed, quorate, judge } = await fleet();
   const [first] = await startNamed(['web', 'web', 'web']);

@@ -72,7 +72,7 @@ async function countWithheld(call: Access, namespace: string, { keys, plan }: Pl
 function previewOf({ steps, silent }: Planned, mayRead: boolean): PreviewReleaseResponseIn {
   const listed = (consumers: PreviewedConsumer[], max: number) =>
     mayRead ? consumers.sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, max) : [];
-  const shared = steps.flatMap(({ audience }) => audience.map(previewed)).filter(isShared);
+  const shared = steps.flatMap(({ audience }) => audience.filter(isShared).map(previewed));
   return {
     steps: steps.map(({ chosen, of, added }) => {
       const consumers = listed(added.map(previewed), limits.previewedConsumers);
@@ -83,8 +83,10 @@ function previewOf({ steps, silent }: Planned, mayRead: boolean): PreviewRelease
   };
 }
 
-function isShared({ processes, instances }: PreviewedConsumer): boolean {
-  return processes > 1 || instances > 1;
+/** The workers of one instance are meant to share its name. */
+function isShared(consumer: ReleaseConsumer): boolean {
+  const { processes, instances } = previewed(consumer);
+  return (processes > 1 && !consumer.instance) || instances > 1;
 }
 
 function previewed({ name, processes = [], instances = [] }: ReleaseConsumer): PreviewedConsumer {
