@@ -26,8 +26,9 @@ it('returns once the instance passes its checks', async () => {
 
 it.each([
   ['prod/web', 0, /1 usable instance/],
-  ['prod/web --count 2', 1, /has 1 of 2 usable instances after 1ms: no other instance is registered/],
-  ['prod/web/b', 1, /it is not registered/],
+  ['prod/web --count 2', 1, /has 1 usable instance instead of 2 after 1ms: no other instance is registered/],
+  ['prod/web/b', 1, /it is not registered; the service has IDs such as a/],
+  ['prod/db', 1, /no instances are registered/],
   ['prod/web/a --count 2', 2, /--count needs a service/],
   ['prod/web --count 0', 2, /at least 1/],
 ])('%s exits with %i', async (words, code, text) => {

@@ -27,7 +27,8 @@ export function waitCommand(terminal: Terminal): Command {
       'after',
       `
 An instance counts once it is registered, is UP and passes its health checks. Run this between the steps of a
-rolling restart. Exit code 1 means that the wait ended first.
+rolling restart. Exit code 1 means that the wait ended first, and 5 that the cluster is
+unavailable.
 
 Examples:
   ssh web-1 systemctl restart web && quorate service wait prod/web/web-1
@@ -37,8 +38,9 @@ Examples:
       const { namespace, service } = name;
       const id = 'id' in name ? name.id : undefined;
       const full = [namespace, service, ...(id ? [id] : [])].join('/');
-      if (options.count === 0 || (id && options.count !== undefined))
-        throw new CommandError('--count needs a service, and must be at least 1', CommandExit.USAGE);
+      if (id && options.count !== undefined)
+        throw new CommandError('--count needs a service, not an instance', CommandExit.USAGE);
+      if (options.count === 0) throw new CommandError('--count must be at least 1', CommandExit.USAGE);
       const wanted = options.count ?? 1;
       return withClient(command, terminal, async ({ client, printResult }) => {
         for (const endMs = performance.now() + options.wait; ; await pause(pollMs)) {
@@ -50,8 +52,12 @@ Examples:
               id ? `${full}: usable` : `${full}: ${counted(usable.length, 'usable instance')}`,
             );
           if (performance.now() < endMs) continue;
-          const shortfall = id ? 'is not usable' : `has ${usable.length} of ${counted(wanted, 'usable instance')}`;
-          throw new CommandError(`${full} ${shortfall} after ${formatDuration(options.wait)}: ${causeOf(instances)}`);
+          const shortfall = id
+            ? 'is not usable'
+            : `has ${counted(usable.length, 'usable instance')} instead of ${wanted}`;
+          throw new CommandError(
+            `${full} ${shortfall} after ${formatDuration(options.wait)}: ${causeOf(instances, listed)}`,
+          );
         }
       });
     });
@@ -62,9 +68,13 @@ function isServing(instance: Instance): boolean {
   return conditionOf(instance) === 'serving';
 }
 
-function causeOf(instances: readonly Instance[]): string {
+function causeOf(instances: readonly Instance[], [other]: readonly Instance[]): string {
+  if (!other) return 'no instances are registered';
   const unusable = instances.find((each) => !isServing(each));
-  if (!unusable) return instances.length === 0 ? 'it is not registered' : 'no other instance is registered';
+  if (!unusable)
+    return instances.length === 0
+      ? `it is not registered; the service has IDs such as ${escapeControls(other.id)}`
+      : 'no other instance is registered';
   const { id, status, health } = unusable;
   return escapeControls([`${id} is ${status} and ${health}`, unhealthyReason(unusable)].filter(Boolean).join(': '));
 }
