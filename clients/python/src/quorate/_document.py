@@ -164,7 +164,9 @@ class Document(Generic[T]):
         value = self._parse(version.body)
         self.value, self._applied = value, version
         for listener in [*self._listeners]:
-            listener(value)
+            if inspect.iscoroutine(result := listener(value)):
+                result.close()
+                raise TypeError("a listener returned a coroutine; pass the async function itself to on_change")
 
     def _load_cache(self) -> None:
         try:
@@ -192,7 +194,10 @@ class Document(Generic[T]):
 
 
 def _in_loop(listener: Callable[[T], Any]) -> Callable[[T], object]:
-    loop, pid = asyncio.get_running_loop(), os.getpid()
+    try:
+        loop, pid = asyncio.get_running_loop(), os.getpid()
+    except RuntimeError:
+        raise RuntimeError("add an async listener from its event loop, or pass a plain function") from None
 
     def run(value: T) -> None:
         # The loop does not run in a forked child.
