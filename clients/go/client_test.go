@@ -160,7 +160,7 @@ func TestServeCountsRequestsAndFinishesThemAfterTheDrain(t *testing.T) {
 		w.(http.Flusher).Flush()
 	})
 	go func() { served <- client.Serve(ctx, &http.Server{Handler: handler}, listener) }()
-	for _, each := range [][2]string{{"/", "curl"}, {"/", "quorate-health"}, {"/last", "curl"}} {
+	for _, each := range [][2]string{{"/", "curl"}, {"/", "quorate-health"}, {"/healthz", "curl"}, {"/last", "curl"}} {
 		req, _ := http.NewRequest(http.MethodGet, "http://"+listener.Addr().String()+each[0], nil)
 		req.Header.Set("User-Agent", each[1])
 		res, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(req)

@@ -16,6 +16,9 @@ import (
 // Health checks and scrapes say nothing about real requests, and would dilute their error rate.
 var monitor = regexp.MustCompile(`^(quorate-health|kube-probe/|Consul Health Check|ELB-HealthChecker/|GoogleHC/|Envoy/HC|Prometheus/)`)
 
+// A script that waits for a starting instance to become healthy must not count as failed requests.
+var monitorPath = regexp.MustCompile(`^/(actuator/)?(healthz?|readyz?|livez|metrics)(/(live|read)\w*)?/?$`)
+
 // ListenAndServe is Serve until SIGTERM or SIGINT. A second signal has its usual effect. The default for server.Addr is
 // QUORATE_LISTEN, or else the instance's address.
 func (c *Client) ListenAndServe(server *http.Server) error {
@@ -66,7 +69,8 @@ func (c *Client) Serve(ctx context.Context, server *http.Server, listener net.Li
 // Handler counts the requests of next for canary analysis. A status of 500 or more, or a panic, is an error.
 func (c *Client) Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if _, isCounted := w.(*statusWriter); isCounted || monitor.MatchString(r.UserAgent()) {
+		_, isCounted := w.(*statusWriter)
+		if isCounted || monitor.MatchString(r.UserAgent()) || monitorPath.MatchString(r.URL.Path) {
 			next.ServeHTTP(w, r)
 			return
 		}

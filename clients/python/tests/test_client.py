@@ -34,6 +34,18 @@ class DocumentTest(MemberTest):
         self.member.put("demo/app", "two", 2)
         self.reported(rejected="ZeroDivisionError: division by zero")
 
+    def test_a_coroutine_that_nothing_would_run_is_an_error(self):
+        async def listener(value):
+            pass
+
+        document = self.client().watch("demo/app", bytes.decode)
+        self.assertRaisesRegex(RuntimeError, "from its event loop", document.on_change, listener)
+        document.on_change(lambda value: listener(value))
+        self.member.put("demo/app", "two", 2)
+        self.reported(
+            rejected="TypeError: a listener returned a coroutine; pass the async function itself to on_change"
+        )
+
     def test_a_slow_listener_delays_the_confirmation_but_not_discovery(self):
         client, done = self.client(), threading.Event()
         client.watch("demo/app", bytes.decode).on_change(lambda value: done.wait())
@@ -99,6 +111,7 @@ class ServiceTest(MemberTest):
             list(quorate.WSGIMiddleware(wsgi, client)(environ, lambda *_: None))
             scope = {"type": "http", "status": status, "headers": [(b"user-agent", agent.encode())]}
             asyncio.run(quorate.ASGIMiddleware(asgi, client)(scope, None, lambda _: asyncio.sleep(0)))
+        list(quorate.WSGIMiddleware(wsgi, client)({"status": "503 X", "PATH_INFO": "/health"}, lambda *_: None))
         client.close()
         self.assertEqual(self.counts(), (6, 2))
 

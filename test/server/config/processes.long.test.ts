@@ -150,7 +150,7 @@ describe('the TypeScript client', () => {
 
   it("counts its picker's and its server's requests, but not health checks", async () => {
     const { client, reports } = await consumer();
-    const server = createServer(({ url }, response) => response.writeHead(Number(url?.slice(1))).end());
+    const server = createServer(({ url }, response) => response.writeHead(Number(url?.slice(1)) || 503).end());
     server.on('request', client.config.requestCounter());
     onTestFinished(() => void server.close().closeAllConnections());
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -162,6 +162,7 @@ describe('the TypeScript client', () => {
     const picker = new ServicePicker(client.registry, { namespace: 'prod' });
     for (const status of [200, 404, 500]) await (await picker.fetch('web', `/${status}`)).text();
     await fetch(`http://127.0.0.1:${port}/500`, { headers: { 'user-agent': 'quorate-health' } });
+    await fetch(`http://127.0.0.1:${port}/health?full`);
     await until('the release is confirmed', () => reports.revision > 0);
     await client.close();
     await until('the exit is reported', () => reports.exit);

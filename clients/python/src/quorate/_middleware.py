@@ -11,10 +11,12 @@ if TYPE_CHECKING:
 _MONITOR = re.compile(
     r"quorate-health|kube-probe/|Consul Health Check|ELB-HealthChecker/|GoogleHC/|Envoy/HC|Prometheus/"
 )
+# A script that waits for a starting instance to become healthy must not count as failed requests.
+_MONITOR_PATH = re.compile(r"/(actuator/)?(healthz?|readyz?|livez|metrics)(/(live|read)\w*)?/?(\?|$)")
 
 
-def is_monitor(user_agent: str) -> bool:
-    return _MONITOR.match(user_agent) is not None
+def is_monitor(user_agent: str, path: str) -> bool:
+    return bool(_MONITOR.match(user_agent) or _MONITOR_PATH.match(path))
 
 
 class WSGIMiddleware:
@@ -25,7 +27,7 @@ class WSGIMiddleware:
         self._client = client
 
     def __call__(self, environ: dict[str, Any], start_response: Any) -> Any:
-        if is_monitor(environ.get("HTTP_USER_AGENT", "")):
+        if is_monitor(environ.get("HTTP_USER_AGENT", ""), environ.get("PATH_INFO", "")):
             return self._app(environ, start_response)
         statuses: list[str] = []
 
@@ -63,7 +65,8 @@ class ASGIMiddleware:
         self._client = client
 
     async def __call__(self, scope: Any, receive: Any, send: Any) -> None:
-        if scope["type"] != "http" or is_monitor(dict(scope["headers"]).get(b"user-agent", b"").decode("latin-1")):
+        user_agent = dict(scope.get("headers", ())).get(b"user-agent", b"").decode("latin-1")
+        if scope["type"] != "http" or is_monitor(user_agent, scope.get("path", "")):
             await self._app(scope, receive, send)
             return
         status = 0

@@ -75,7 +75,7 @@ class _Tracked(BaseHTTPRequestHandler):
     def parse_request(self) -> bool:
         self.server.busy_until[self.request] = math.inf
         is_valid = super().parse_request()
-        self.__is_counted = is_valid and not is_monitor(self.headers.get("User-Agent", ""))
+        self.__is_counted = is_valid and not is_monitor(self.headers.get("User-Agent", ""), self.path)
         return is_valid
 
     def send_response_only(self, code: int, message: str | None = None) -> None:

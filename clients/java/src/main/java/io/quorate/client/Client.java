@@ -32,6 +32,9 @@ public final class Client implements AutoCloseable {
   // Health checks and scrapes say nothing about real requests, and would dilute their error rate.
   private static final Pattern MONITOR = Pattern.compile(
       "quorate-health|kube-probe/|Consul Health Check|ELB-HealthChecker/|GoogleHC/|Envoy/HC|Prometheus/");
+  // A script that waits for a starting instance to become healthy must not count as failed requests.
+  private static final Pattern MONITOR_PATH =
+      Pattern.compile("/(actuator/)?(healthz?|readyz?|livez|metrics)(/(live|read)\\w*)?/?");
 
   private final Instance me;
   private final String listen;
@@ -89,7 +92,7 @@ public final class Client implements AutoCloseable {
         handler.handle(exchange);
         status = exchange.getResponseCode();
       } finally {
-        countServed(exchange.getRequestHeaders().getFirst("User-Agent"), status);
+        countServed(exchange.getRequestHeaders().getFirst("User-Agent"), exchange.getRequestURI().getRawPath(), status);
       }
     });
     // The port accepts connections already. If this throws, no server thread keeps the process alive.
@@ -171,8 +174,8 @@ public final class Client implements AutoCloseable {
     closeBy(Deadline.NEVER, Exit.crash(failure.getClass().getName()));
   }
 
-  void countServed(String userAgent, int status) {
-    if (userAgent == null || !MONITOR.matcher(userAgent).lookingAt()) {
+  void countServed(String userAgent, String path, int status) {
+    if ((userAgent == null || !MONITOR.matcher(userAgent).lookingAt()) && !MONITOR_PATH.matcher(path).matches()) {
       poller.count(1, status >= 500 ? 1 : 0);
     }
   }

@@ -10,6 +10,7 @@ import jakarta.servlet.ServletResponse;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.util.Objects;
 
 /** Counts a servlet container's requests for canary analysis. A status of 500 or more, or an exception, is an error. */
 public final class CountingFilter implements Filter {
@@ -23,12 +24,14 @@ public final class CountingFilter implements Filter {
   @Override
   public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
       throws IOException, ServletException {
-    String userAgent = ((HttpServletRequest) request).getHeader("User-Agent");
-    Runnable count = () -> client.countServed(userAgent, ((HttpServletResponse) response).getStatus());
+    var http = (HttpServletRequest) request;
+    String userAgent = http.getHeader("User-Agent");
+    String path = http.getServletPath() + Objects.toString(http.getPathInfo(), "");
+    Runnable count = () -> client.countServed(userAgent, path, ((HttpServletResponse) response).getStatus());
     try {
       chain.doFilter(request, response);
     } catch (IOException | ServletException | RuntimeException | Error e) {
-      client.countServed(userAgent, 500);
+      client.countServed(userAgent, path, 500);
       throw e;
     }
     if (request.isAsyncStarted()) {

@@ -17,8 +17,8 @@ record Exit(String cause, String reason) {
   static Exit ofShutdown() {
     for (var entry : Thread.getAllStackTraces().entrySet()) {
       String name = entry.getKey().getName();
-      boolean runsHooks = Arrays.stream(entry.getValue())
-          .anyMatch(each -> each.getClassName().equals("java.lang.Shutdown") && each.getMethodName().equals("runHooks"));
+      boolean runsHooks = Arrays.stream(entry.getValue()).anyMatch(
+          each -> each.getClassName().equals("java.lang.Shutdown") && each.getMethodName().equals("runHooks"));
       if (runsHooks && name.matches("SIG\\w+ handler")) {
         return ORDERLY;
       }

@@ -60,7 +60,8 @@ final class Poller {
   Poller(Members members, String consumer, String zone) {
     polls = new Channel(members, failed -> {});
     control = new Channel(members, this::onFailover);
-    path = "processes/" + ProcessHandle.current().pid() + "-" + Long.toHexString(ThreadLocalRandom.current().nextLong());
+    path = "processes/" + ProcessHandle.current().pid() + "-"
+        + Long.toHexString(ThreadLocalRandom.current().nextLong());
     identity = Map.of("consumer", consumer, "zone", zone);
   }
 

@@ -99,8 +99,9 @@ class ClientTest {
     for (int n = 0; n < 3; n++) {
       assertNotEquals(failed, service.call(Instance::id));
     }
-    client.countServed("curl", 503);
-    client.countServed("quorate-health", 503);
+    client.countServed("curl", "/health/records", 503);
+    client.countServed("curl", "/actuator/health/readiness", 503);
+    client.countServed("quorate-health", "/", 503);
     client.close();
     assertEquals(List.of(5, 2), member.counts());
   }
