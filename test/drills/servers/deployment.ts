@@ -36,6 +36,7 @@ export class Deployment {
   readonly loaded = new Map<string, Set<string>>();
   requests = { sent: 0, failed: 0 };
   private readonly running = new Map<Place, Running>();
+  private readonly starting = new Set<Place>();
   private readonly loops: Promise<void>[] = [];
   private isStopped = false;
 
@@ -94,6 +95,7 @@ export class Deployment {
   private async start(place: Place): Promise<void> {
     const { around, recipe } = this;
     const cwd = path.join(around.directory, place.id);
+    if (recipe.warmsUp) this.starting.add(place);
     mkdirSync(cwd, { recursive: true });
     const own = { QUORATE_SERVICE: place.service, QUORATE_ADDRESS: '127.0.0.1', PORT: String(place.port) };
     const env = { PATH: process.env.PATH, HOME: cwd, ...around.env, ...recipe.env, ...own };
@@ -107,11 +109,14 @@ export class Deployment {
     if (recipe.warmsUp) await until('it is warm', responds('health'), waitMs, 50);
     else await runOrThrow(['sh', '-c', (recipe.wait ?? waitCommand)(place)], { env: around.env });
     await until('it responds', responds(''), waitMs, 100);
+    this.starting.delete(place);
     tree.track();
   }
 
   /** Records the instance's value, and makes it do what a bad value stands for. */
   private async observe(place: Place): Promise<void> {
+    // These requests bypass discovery, and a cold instance would count them as errors.
+    if (this.starting.has(place)) return;
     const [value = ''] = (await this.get(place, '').catch(() => '')).split(' ');
     if (value) this.loaded.set(value, (this.loaded.get(value) ?? new Set<string>()).add(place.id));
     if (value === 'error' || value === 'crash') await this.get(place, `do/${value}`).catch(() => {});

@@ -51,22 +51,26 @@ async function pythonRecipes(parent: string): Promise<Recipe[]> {
     const [command = ''] = page.blocks('sh', heading);
     return () => `cd '${directory}' && exec '${pythonOf(here('python'))}' -m ${command.trim()} ${options}`;
   };
-  const [flask = '', conf] = page.blocks('python', 'Gunicorn');
-  const gunicorn = (app: string, options?: string) =>
+  const [flask = '', conf = ''] = page.blocks('python', 'Gunicorn');
+  const gunicorn = (app: string, options?: string, config = conf) =>
     starter(
       'Gunicorn',
-      project(parent, { 'app.py': `${app}\n${faults('flask.py')}`, 'gunicorn.conf.py': conf }),
+      project(parent, { 'app.py': `${app}\n${faults('flask.py')}`, 'gunicorn.conf.py': config }),
       options,
     );
   const fastapi = project(parent, { 'app.py': `${page.blocks('python', 'uvicorn')[0]}\n${faults('fastapi.py')}` });
   return [
-    { name: 'Gunicorn, recycling', env, start: gunicorn(flask, '--max-requests 40 --max-requests-jitter 20') },
+    {
+      name: 'Gunicorn, recycling',
+      env,
+      start: gunicorn(flask, '--max-requests 40 --max-requests-jitter 20', conf.replace(/^preload_app.*$/m, '')),
+    },
     {
       name: 'Gunicorn, preload, warm-up',
       env: { ...env, WARM_UP: '6' },
       warmsUp: true,
       stop: { signal: 'SIGTERM', isForAll: true },
-      start: gunicorn(flask, '--preload'),
+      start: gunicorn(flask),
     },
     { name: 'uvicorn', env, start: starter('uvicorn', fastapi) },
     {
