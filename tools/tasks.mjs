@@ -49,7 +49,7 @@ const tasks = {
       ts('test/compat/main.ts'),
     ],
     install: [
-      "Both npm packages and the archive, installed in every documented way with npm 10, 11 and 12, and Go and Java code from the .proto files (10 min; needs a registry, Go, Java, Maven and Debian's protobuf-compiler and libarchive-tools)",
+      "Both npm packages and the archive, installed in every documented way with npm 10, 11 and 12, and Go and Java code from the .proto files (8 min; needs a registry, Go, Java, Maven and Debian's protobuf-compiler and libarchive-tools)",
       {
         needs: ['go', 'java', 'protoc', 'bsdtar'],
         reads: ['src/console', 'clients', 'demo', 'deploy', ...adapters('etcd')],
@@ -57,7 +57,7 @@ const tasks = {
       vitest('test/install/vitest.config.ts'),
     ],
     deploy: [
-      'docs/operations/deploy.md on hosts in network namespaces; parts: systemd, slow-links, container, compose, kubernetes (15 min; needs root)',
+      'docs/operations/deploy.md on hosts in network namespaces; parts: systemd, slow-links, container, compose, kubernetes (7 min; needs root)',
       {
         needs: ['root', 'iproute2', 'podman', 'compose', 'kubernetes'],
         reads: ['src/console', 'deploy', ...adapters('dns', 'etcd', 'nacos', 'xds')],
@@ -66,7 +66,7 @@ const tasks = {
       vitest('test/deploy/vitest.config.ts'),
     ],
     manifests: [
-      'The Helm chart and the sidecar on a real control plane, and the alert rules; parts: chart, rollout, pods, alerts; --update regenerates deploy/kubernetes (5 min; needs root, helm, promtool and Kubernetes)',
+      'The Helm chart and the sidecar on a real control plane, and the alert rules; parts: chart, rollout, pods, alerts; --update regenerates deploy/kubernetes (3 min; needs root, helm, promtool and Kubernetes)',
       {
         needs: ['root', 'iproute2', 'kubernetes', 'helm', 'promtool'],
         reads: ['deploy', 'src/cli/kubernetes', ...adapters('consul', 'dns', 'etcd', 'nacos', 'xds')],
@@ -74,12 +74,12 @@ const tasks = {
       vitest('test/deploy/manifests/vitest.config.ts'),
     ],
     identity: [
-      'Logins with real issuers, through a killed leader; parts: kubernetes, keycloak (3 min; needs root, Kubernetes, Keycloak and Chromium)',
+      'Logins with real issuers, through a killed leader; parts: kubernetes, keycloak (1.5 min; needs root, Kubernetes, Keycloak and Chromium)',
       { needs: ['root', 'iproute2', 'kubernetes', 'java', 'keycloak', 'chromium'], reads: ['src/console'] },
       vitest('test/identity/vitest.config.ts'),
     ],
     'kubernetes-sync': [
-      '`quorate kubernetes sync` on a real control plane with kube-proxy and CoreDNS; parts: objects, traffic (3 min; needs root, helm, Kubernetes, CoreDNS and nftables)',
+      '`quorate kubernetes sync` on a real control plane with kube-proxy and CoreDNS; parts: objects, traffic (2 min; needs root, helm, Kubernetes, CoreDNS and nftables)',
       {
         needs: ['root', 'iproute2', 'nftables', 'kubernetes', 'helm', 'coredns'],
         reads: ['deploy/helm', 'src/cli/kubernetes', ...adapters('consul', 'dns', 'eureka', 'nacos')],
@@ -97,12 +97,12 @@ const tasks = {
       vitest('test/drills/git/vitest.config.ts'),
     ],
     console: [
-      'Screenshots and accessibility checks of every view; --to DIR, --only NAMES, --readme (3 min; needs Chromium)',
+      'Screenshots and accessibility checks of every view; --to DIR, --only NAMES, --readme (2 min; needs Chromium)',
       { needs: ['chromium'], reads: ['src/console', 'test/console'] },
       ts('test/console/pictures/main.ts'),
     ],
     disk: [
-      'A member on a small file system that writes or another program fill up (2 min; needs root)',
+      'A member on a small file system that writes or another program fill up (5 min; needs root)',
       { needs: ['root'], reads: adapters('consul', 'etcd', 'eureka', 'zookeeper') },
       ['unshare', '--mount', ...vitest('test/disk/vitest.config.ts')],
     ],
@@ -139,7 +139,7 @@ const tasks = {
       vitest('test/protocols/xds/envoy/vitest.config.ts'),
     ],
     xds: [
-      'Load balancing, drains and failover with unmodified gRPC xDS clients, without and with authentication and TLS; parts: go, java, python, node; -t PATTERN selects tests (10 min; needs Linux, Go 1.26, Java 17, Maven and Python 3.10)',
+      'Load balancing, drains and failover with unmodified gRPC xDS clients, without and with authentication and TLS; parts: go, java, python, node; -t PATTERN selects tests (3 min; needs Linux, Go 1.26, Java 17, Maven and Python 3.10)',
       {
         needs: ['iproute2', 'go', 'java', 'python'],
         reads: [...suiteOf('xds'), 'docs/guides/go.md', 'docs/guides/java.md', 'docs/guides/python.md'],
@@ -147,7 +147,7 @@ const tasks = {
       ts('test/protocols/xds/clients/main.ts'),
     ],
     languages: [
-      'Linters and the conformance scenario for the Python, Go and Java libraries, without and with TLS and authentication; parts: python, go, java (4 min; needs Python 3.10, Go 1.26, Java 17 and Maven)',
+      'Linters and the conformance scenario for the Python, Go and Java libraries, without and with TLS and authentication; parts: python, go, java (3 min; needs Python 3.10, Go 1.26, Java 17 and Maven)',
       { needs: ['go', 'java', 'python'], reads: ['clients'] },
       [...ts('test/clients/main.ts'), '--lint', '--both'],
     ],
@@ -216,12 +216,12 @@ const tasks = {
       vitest('test/protocols/apollo/vitest.config.ts'),
     ],
     nacos: [
-      "Nacos' SDKs and frameworks, with authentication off and on; parts: java32, java25, java20, java14, go, python, rust08, rust05, node, spring, dubbo, tls; --auth off|on (10 min; needs Java 17, Maven, Go 1.24, Python 3.10 and Rust)",
+      "Nacos' SDKs and frameworks, with authentication off and on; parts: java32, java25, java20, java14, go, python, rust08, rust05, node, spring, dubbo, tls; --auth off|on (5 min; needs Java 17, Maven, Go 1.24, Python 3.10 and Rust)",
       { needs: ['go', 'java', 'python', 'rust'], reads: suiteOf('nacos', 'consul', 'eureka') },
       ts('test/protocols/nacos/clients/main.ts'),
     ],
     zookeeper: [
-      "kazoo, zkCli, Curator, Kafka, Spring Cloud, Dubbo, and a real ZooKeeper (7 min; needs Maven and Debian's zookeeper and python3-{kazoo,pure-sasl,pytest,mock,objgraph,gevent})",
+      "kazoo, zkCli, Curator, Kafka, Spring Cloud, Dubbo, and a real ZooKeeper (4.5 min; needs Maven and Debian's zookeeper and python3-{kazoo,pure-sasl,pytest,mock,objgraph,gevent})",
       { needs: ['java', 'zookeeper'], reads: suiteOf('zookeeper', 'apollo', 'consul', 'etcd', 'nacos') },
       vitest('test/protocols/zookeeper/vitest.config.ts'),
     ],
