@@ -38,7 +38,8 @@ function limitsFile(isBundled: boolean): string {
   if (!isBundled) return path.join(dist, 'base/limits.js');
   limitsChunk ??= withImports(['bin/quorate.cjs'])
     .map((chunk) => path.join(dist, chunk))
-    .find((chunk) => /module\.exports=\{[^}]*,\s*limits[,}]/.test(readFileSync(chunk, 'utf8')));
+    // The minifier breaks long lines anywhere.
+    .find((chunk) => /module\.exports=\{[^}]*,limits[,}]/.test(readFileSync(chunk, 'utf8').replaceAll('\n', '')));
   return present(limitsChunk, 'a chunk of the bundle exports the limits');
 }
 
