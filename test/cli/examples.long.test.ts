@@ -104,7 +104,7 @@ const firstCommands: Record<string, Runner> = {
   'kv watch': untilCtrlC,
   'service register': untilCtrlC,
   'service instances': after('service register prod/compute 10.0.0.5:8080 --id i1 --ttl 1h --detach'),
-  ...inOrder('service weight'),
+  ...inOrder('service wait', 'service weight'),
   'service watch': untilCtrlC,
   export: async (words) => save('everything.jsonl', await runToCompletion(words)),
   ...inOrder('snapshot save', 'certs ca', 'role add', 'grant', 'user add'),

@@ -31,8 +31,8 @@ rolling restart. Exit code 1 means that the wait ended first, and 5 that the clu
 unavailable.
 
 Examples:
-  ssh web-1 systemctl restart web && quorate service wait prod/web/web-1
-  quorate service wait prod/web --count 3 --wait 5m`,
+  ssh i1 systemctl restart compute && quorate service wait prod/compute/i1
+  quorate service wait prod/compute --count 3 --wait 5m`,
     )
     .action((name: ServiceName | InstanceName, options: Options, command: Command) => {
       const { namespace, service } = name;
