@@ -53,10 +53,12 @@ type update struct {
 	Version   int64
 	Value     []byte
 	Instances []*target
-	Error     *struct {
-		Status          int
-		Reason, Message string
-	}
+	Error     *failure
+}
+
+type failure struct {
+	Status          int
+	Reason, Message string
 }
 
 type updates struct{ Documents, Services []update }
@@ -80,6 +82,8 @@ type process struct {
 	dirty     chan struct{} // Holds a token while there is something that no poll has carried yet.
 	left      chan struct{} // Closed after the last poll.
 	wakes     sync.WaitGroup
+	// Only the goroutine that polls uses this.
+	fallbackUntil time.Time
 
 	mu                  sync.Mutex
 	next                poll
@@ -198,10 +202,7 @@ func (p *process) run() {
 	for p.ctx.Err() == nil {
 		ctx, interrupt := context.WithCancel(p.ctx)
 		next, documents, services := p.prepare(interrupt)
-		var received updates
-		req := request{method: http.MethodPost, path: p.path + "/poll", body: next, read: into(&received, isValid)}
-		req.wait = time.Duration(next.WaitMs) * time.Millisecond
-		err := p.transport.do(ctx, p.transport.polls, req)
+		received, err := p.send(ctx, next)
 		isInterrupted := err != nil && ctx.Err() != nil
 		p.mu.Lock()
 		p.interrupt = nil
@@ -213,6 +214,9 @@ func (p *process) run() {
 			continue
 		}
 		pause := p.retries.note(err, pollPause)
+		if time.Now().Before(p.fallbackUntil) {
+			pause = fallbackInterval
+		}
 		if statusOf(err) != 0 {
 			for _, each := range slices.Concat(documents, services) {
 				each.giveUpWaiting()
@@ -235,7 +239,7 @@ func (p *process) prepare(interrupt context.CancelFunc) (next poll, documents, s
 	next.Documents, next.Services = reportsOf(p.documents), reportsOf(p.services)
 	isNew := slices.ContainsFunc(slices.Concat(next.Documents, next.Services), func(r report) bool { return r.Tag == "" })
 	// A request that is not held finds a responsive member sooner.
-	if !isNew && !next.Leaving && p.retries.err() == nil {
+	if !isNew && !next.Leaving && p.retries.err() == nil && !time.Now().Before(p.fallbackUntil) {
 		next.WaitMs, p.interrupt = pollWait.Milliseconds(), interrupt
 	}
 	return next, p.documents, p.services

@@ -30,6 +30,9 @@ const (
 type object = map[string]any
 
 type request struct {
+	query, etag string
+	// If set, this reads the response in place of read.
+	readRaw      func(status int, etag string, content []byte) error
 	method, path string
 	body         any
 	read         func([]byte) error // Returns an error if the response is malformed.
@@ -157,7 +160,9 @@ func (t *transport) do(ctx context.Context, via *channel, r request) error {
 func (t *transport) send(ctx context.Context, via http.RoundTripper, target url.URL, r request, body []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, r.wait+requestTimeout)
 	defer cancel()
-	target.Path = "/api/v1/" + r.path
+	if target.Path, target.RawQuery = "/api/v1/"+r.path, r.query; r.method == http.MethodGet {
+		body = nil
+	}
 	req, err := http.NewRequestWithContext(ctx, r.method, target.String(), bytes.NewReader(body))
 	if err != nil {
 		return err
@@ -165,6 +170,9 @@ func (t *transport) send(ctx context.Context, via http.RoundTripper, target url.
 	req.Header.Set("Content-Type", "application/json")
 	// This header is not sent. It lets net/http retry if the member has closed the idle connection.
 	req.Header["Idempotency-Key"] = nil
+	if r.etag != "" {
+		req.Header.Set("If-None-Match", `"`+r.etag+`"`)
+	}
 	if token := t.token.Load().(string); token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
@@ -176,6 +184,9 @@ func (t *transport) send(ctx context.Context, via http.RoundTripper, target url.
 	content, err := io.ReadAll(http.MaxBytesReader(nil, res.Body, maxResponseBytes))
 	if err != nil {
 		return err
+	}
+	if r.readRaw != nil {
+		return r.readRaw(res.StatusCode, strings.Trim(res.Header.Get("ETag"), `"`), content)
 	}
 	return r.check(res.StatusCode, content)
 }

@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from http.client import HTTPException, HTTPResponse
-from typing import Any, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 from ._errors import QuorateError, rejection
 from ._members import Members, Target
@@ -19,6 +19,19 @@ T = TypeVar("T")
 
 TIMEOUT_SECONDS = 3
 MAX_RESPONSE_BYTES = 64 << 20
+
+
+class _Request(NamedTuple):
+    method: str
+    path: str
+    data: bytes
+    etag: str = ""
+
+
+class Response(NamedTuple):
+    status: int
+    content: bytes
+    etag: str
 
 
 class Interrupted(QuorateError):
@@ -45,12 +58,12 @@ class Channel:
 
         `read` converts the JSON response, and raises an exception if it is malformed. `end` is a monotonic deadline.
         """
-        if not self._lock.acquire(timeout=-1 if end == math.inf else max(0, end - time.monotonic())):
-            raise QuorateError("no member has responded", reason="UNREACHABLE")
-        try:
-            return self._try_members(method, f"/api/v1/{path}", json.dumps(body).encode(), read, wait, end)
-        finally:
-            self._lock.release()
+        request = _Request(method, path, json.dumps(body).encode())
+        return self._run(request, lambda response, hint: read(json_of(response, hint)), wait, end)
+
+    def get(self, path: str, etag: str, read: Callable[[Response, str], T]) -> T:
+        """Sends a conditional GET. `read` also gets a hint to add to a rejection."""
+        return self._run(_Request("GET", path, b"", etag), read, 0, math.inf)
 
     def interrupt(self) -> None:
         """Makes the request in progress fail. Any thread may call this."""
@@ -73,7 +86,15 @@ class Channel:
             with suppress(OSError):
                 os.close(self._socket.detach())
 
-    def _try_members(self, method: str, url: str, data: bytes, read: Callable[[Any], T], wait: float, end: float) -> T:
+    def _run(self, request: _Request, read: Callable[[Response, str], T], wait: float, end: float) -> T:
+        if not self._lock.acquire(timeout=-1 if end == math.inf else max(0, end - time.monotonic())):
+            raise QuorateError("no member has responded", reason="UNREACHABLE")
+        try:
+            return self._try_members(request, read, wait, end)
+        finally:
+            self._lock.release()
+
+    def _try_members(self, request: _Request, read: Callable[[Response, str], T], wait: float, end: float) -> T:
         token_problem = self._members.reread_token()
         failures: dict[Target, str] = {}
         # An endpoint may be listed more than once.
@@ -85,8 +106,7 @@ class Channel:
                 self._members.skip(target)
                 continue
             try:
-                status, content = self._exchange(target, method, url, data, wait, end)
-                return read(_json_of(status, content, token_problem))
+                return read(self._exchange(target, request, wait, end), token_problem)
             except QuorateError:
                 raise
             except Exception as error:
@@ -98,16 +118,14 @@ class Channel:
                 self._on_failover(target)
         raise QuorateError("; ".join(sorted(failures.values())) or "no member has responded", reason="UNREACHABLE")
 
-    def _exchange(
-        self, target: Target, method: str, url: str, data: bytes, wait: float, end: float
-    ) -> tuple[int, bytes]:
+    def _exchange(self, target: Target, request: _Request, wait: float, end: float) -> Response:
         if self._socket and self.target == target:
             # The member or a proxy may have closed the idle connection.
             with suppress(ConnectionError, ssl.SSLEOFError):
-                return self._send(self._socket, target, method, url, data, min(end, _after(wait)))
+                return self._send(self._socket, target, request, min(end, _after(wait)))
         self._disconnect()
         connection = self._connect(target, min(end, _after(0)))
-        return self._send(connection, target, method, url, data, min(end, _after(wait)))
+        return self._send(connection, target, request, min(end, _after(wait)))
 
     def _connect(self, target: Target, end: float) -> socket.socket:
         if target.family == socket.AF_UNSPEC:
@@ -124,10 +142,11 @@ class Channel:
             secure.do_handshake()
         return self._socket
 
-    def _send(
-        self, connection: socket.socket, target: Target, method: str, url: str, data: bytes, end: float
-    ) -> tuple[int, bytes]:
-        lines = [f"{method} {url} HTTP/1.1", f"Host: {target.url.netloc}", "Content-Type: application/json"]
+    def _send(self, connection: socket.socket, target: Target, request: _Request, end: float) -> Response:
+        method, path, data, etag = request
+        lines = [f"{method} /api/v1/{path} HTTP/1.1", f"Host: {target.url.netloc}", "Content-Type: application/json"]
+        if etag:
+            lines.append(f'If-None-Match: "{etag}"')
         if self._members.token:
             lines.append(f"Authorization: Bearer {self._members.token}")
         self._limit(connection, end)
@@ -145,7 +164,7 @@ class Channel:
                 raise HTTPException("the response is incomplete")
         if response.will_close:
             self._disconnect()
-        return response.status, bytes(body)
+        return Response(response.status, bytes(body), response.getheader("ETag", "").strip('"'))
 
     def _limit(self, connection: socket.socket, end: float) -> None:
         if self.is_interrupted:
@@ -164,8 +183,9 @@ def _after(wait: float) -> float:
     return time.monotonic() + wait + TIMEOUT_SECONDS
 
 
-def _json_of(status: int, content: bytes, token_problem: str) -> Any:
+def json_of(response: Response, token_problem: str) -> Any:
     """Raises QuorateError for a rejection, and another exception for a response that no working member sends."""
+    status, content, _ = response
     if status == 200:
         return json.loads(content)
     if 400 <= status < 500 and status not in (408, 429):

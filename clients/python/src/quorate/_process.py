@@ -6,11 +6,14 @@ import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
-from typing import Any, NamedTuple, Protocol
+from typing import Any, NamedTuple, Protocol, TypeVar
 
+from . import _fallback
 from ._channel import Channel, Interrupted
 from ._errors import QuorateError, Retries, log, rejection
 from ._members import Members, Target
+
+T = TypeVar("T")
 
 # Short enough to leave an unresponsive member before a drain or canary analysis stops waiting for it.
 POLL_SECONDS = 10
@@ -73,10 +76,15 @@ class Process:
         self._exit: Exit | None = None
         self._is_leaving = False
         self._is_stopped = False
+        self._fallback_until = 0.0
 
     @property
     def error(self) -> QuorateError | None:
         return self._retries.error
+
+    @property
+    def _is_falling_back(self) -> bool:
+        return time.monotonic() < self._fallback_until
 
     def add(self, subscription: Subscription) -> None:
         with self._lock:
@@ -158,7 +166,7 @@ class Process:
                 if self._poll():
                     return
                 self._retries.succeeded()
-                pause = PAUSE_SECONDS
+                pause = _fallback.INTERVAL_SECONDS if self._is_falling_back else PAUSE_SECONDS
             except Interrupted:
                 continue
             except Exception as error:
@@ -183,15 +191,13 @@ class Process:
             self._calls = self._errors = 0
             # A request that is not held finds a responsive member sooner.
             is_known = all(each["tag"] for kind in MAX_NAMES for each in body[kind])
-            self._is_held = is_known and not is_last and not self.error
+            self._is_held = is_known and not is_last and not self.error and not self._is_falling_back
             wait = POLL_SECONDS if self._is_held else 0
         if self._exit:
             body["exit"] = self._exit._asdict()
         body |= {"leaving": is_last, "waitMs": wait * 1000}
         try:
-            updates = self._polls.request(
-                "POST", f"{self._path}/poll", body, lambda response: _read_updates(response, subscriptions), wait
-            )
+            updates = self._send(body, lambda response: _read_updates(response, subscriptions), wait)
         finally:
             self._is_held = False
         for subscription, tag, content in updates:
@@ -200,6 +206,19 @@ class Process:
         for subscription, _, _ in updates:
             subscription._await_applied(max(0, end - time.monotonic()))
         return is_last
+
+    def _send(self, body: dict[str, Any], read: Callable[[Any], T], wait: float) -> T:
+        if not self._is_falling_back:
+            try:
+                return self._polls.request("POST", f"{self._path}/poll", body, read, wait)
+            except QuorateError as error:
+                if not _fallback.is_needed(error):
+                    raise
+        self._is_held = False
+        until, self._fallback_until = self._fallback_until, 0
+        updates = read(_fallback.poll(self._polls, body))
+        self._fallback_until = until if time.monotonic() < until else time.monotonic() + _fallback.RETRY_SECONDS
+        return updates
 
     def _run_wakes(self) -> None:
         """Asks the member to end a held poll. Closing the connection would do too, but costs a TLS handshake."""

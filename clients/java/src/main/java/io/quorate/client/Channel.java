@@ -19,7 +19,16 @@ final class Channel {
   static final Gson GSON = new Gson();
 
   /** A member may hold a request for {@code waitMs}. The response type's constructor rejects a malformed response. */
-  record Request<T>(String method, String path, Map<String, ?> body, long waitMs, Class<T> response) {}
+  record Request<T>(String method, String path, Map<String, ?> body, long waitMs, Class<T> response, String etag) {
+    Request(String method, String path, Map<String, ?> body, long waitMs, Class<T> response) {
+      this(method, path, body, waitMs, response, "");
+    }
+
+    /** A conditional GET. Its result is the response itself, even if that is a rejection. */
+    static Request<Connection.Response> get(String path, String etag) {
+      return new Request<>("GET", path, null, 0, Connection.Response.class, etag);
+    }
+  }
 
   /** An error as members send it. */
   record Failure(int status, String reason, String message) {
@@ -88,10 +97,17 @@ final class Channel {
       try {
         var response = exchange(target, request, end);
         int status = response.status();
-        if (status != 200) {
+        boolean isRaw = request.body() == null;
+        if (status != 200 && !(isRaw && status == 304)) {
           failure += "HTTP %d: %.200s: ".formatted(status, response.body().replaceAll("\\p{Cntrl}", " "));
           require(status / 100 == 4 && status != 408 && status != 429);
-          throw GSON.fromJson(response.body(), Failure.class).toException(status, tokenProblem);
+          var rejection = GSON.fromJson(response.body(), Failure.class).toException(status, tokenProblem);
+          if (!isRaw) {
+            throw rejection;
+          }
+        }
+        if (isRaw) {
+          return request.response().cast(response);
         }
         return Objects.requireNonNull(GSON.fromJson(response.body(), request.response()), "empty response");
       } catch (QuorateException e) {
@@ -126,8 +142,9 @@ final class Channel {
 
   private Connection.Response exchange(Request<?> request, Deadline end) throws IOException {
     require(!isInterrupted);
-    return connection.exchange(request.method(), "/api/v1/" + request.path(), members.token,
-        GSON.toJson(request.body()), end.orEarlier(Deadline.in(request.waitMs() + TIMEOUT_MS)));
+    return connection.exchange(request.method(), "/api/v1/" + request.path(), members.token, request.etag(),
+        request.body() == null ? "" : GSON.toJson(request.body()),
+        end.orEarlier(Deadline.in(request.waitMs() + TIMEOUT_MS)));
   }
 
   private void disconnect() {

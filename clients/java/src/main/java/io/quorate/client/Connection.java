@@ -28,7 +28,11 @@ final class Connection {
   private static final int MAX_LINE_BYTES = 16 << 10;
   private static final int MAX_HEADERS = 100;
 
-  record Response(int status, String body) {}
+  record Response(int status, byte[] content, String etag) {
+    String body() {
+      return new String(content, UTF_8);
+    }
+  }
 
   final Target target;
   private final Socket raw = new Socket(Proxy.NO_PROXY);
@@ -78,10 +82,12 @@ final class Connection {
     }
   }
 
-  Response exchange(String method, String path, String token, String json, Deadline end) throws IOException {
+  Response exchange(String method, String path, String token, String etag, String json, Deadline end)
+      throws IOException {
     deadline = end;
     String head = method + " " + path + " HTTP/1.1\r\nHost: " + target.uri().getRawAuthority()
         + (token == null ? "" : "\r\nAuthorization: Bearer " + token)
+        + (etag.isEmpty() ? "" : "\r\nIf-None-Match: \"" + etag + "\"")
         + "\r\nContent-Type: application/json\r\nContent-Length: " + json.getBytes(UTF_8).length + "\r\n\r\n";
     socket.getOutputStream().write((head + json).getBytes(UTF_8));
     String statusLine = readLine();
@@ -89,11 +95,12 @@ final class Connection {
       throw new IOException("the response is not HTTP");
     }
     var headers = readHeaders();
-    String body = readBody(headers).toString(UTF_8);
+    int status = Integer.parseInt(statusLine.substring(9, 12));
+    byte[] body = status == 304 ? new byte[0] : readBody(headers).toByteArray();
     if (statusLine.startsWith("HTTP/1.0") || headers.getOrDefault("connection", "").contains("close")) {
       close();
     }
-    return new Response(Integer.parseInt(statusLine.substring(9, 12)), body);
+    return new Response(status, body, headers.getOrDefault("etag", "").replace("\"", ""));
   }
 
   private Map<String, String> readHeaders() throws IOException {

@@ -41,6 +41,7 @@ final class Poller {
   final Channel control;
   final Retries retries = new Retries("the poll for documents and services");
   private final Channel polls;
+  private final Fallback fallback;
   private final String path;
   private final Map<String, String> identity;
   private final List<Subscription> documents = new CopyOnWriteArrayList<>();
@@ -59,6 +60,7 @@ final class Poller {
 
   Poller(Members members, String consumer, String zone) {
     polls = new Channel(members, failed -> {});
+    fallback = new Fallback(polls);
     control = new Channel(members, this::onFailover);
     path = "processes/" + ProcessHandle.current().pid() + "-"
         + Long.toHexString(ThreadLocalRandom.current().nextLong());
@@ -160,7 +162,7 @@ final class Poller {
     List<Report> documentReports = reportsOf(documents);
     List<Report> serviceReports = reportsOf(services);
     // A request that is not held finds a responsive member sooner.
-    isHeld = !isLeaving && exit == reportedExit && retries.error == null
+    isHeld = !isLeaving && exit == reportedExit && retries.error == null && !fallback.isActive()
         && Stream.concat(documentReports.stream(), serviceReports.stream()).allMatch(each -> each.tag() != null);
     int waitMs = isHeld ? POLL_MS : 0;
     var body = new HashMap<String, Object>(identity);
@@ -175,7 +177,7 @@ final class Poller {
   private long poll(Request<Updates> request) throws InterruptedException {
     Updates updates;
     try {
-      updates = polls.send(request, Deadline.NEVER);
+      updates = fallback.send(request);
     } catch (QuorateException e) {
       onPolled(request, e.status() != 0);
       if (e.reason().equals("CANCELLED")) {
@@ -191,7 +193,7 @@ final class Poller {
     retries.succeeded();
     deliver(updates.services(), services);
     deliver(updates.documents(), documents);
-    return PAUSE_MS;
+    return fallback.isActive() ? Fallback.INTERVAL_MS : PAUSE_MS;
   }
 
   private synchronized void onPolled(Request<Updates> request, boolean wasReceived) {
