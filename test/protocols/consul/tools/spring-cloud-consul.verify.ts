@@ -99,10 +99,11 @@ describe.skipIf(isMissing('spring-cloud-consul'))('Spring Cloud Consul with auth
     onTestFinished(() => void server.close().closeAllConnections());
     await once(server, 'listening');
     const { registry } = stage.client;
-    const second = { namespace: 'default', service: 'provider', id: 'second' };
     await registry.putService('default', 'provider', { minDrainMs: 3_000 });
     await stage.register({ name: 'provider', id: 'second', port });
     await callReturns('second');
+    const { id = '' } = (await registry.listInstances('default', 'provider')).find((each) => each.port === port) ?? {};
+    const second = { namespace: 'default', service: 'provider', id };
     await registry.drain(second);
     for (let call = 0; call < 6; call++) expect(await consumer.get('call')).toBe('good morning');
     await registry.deregister(second);
