@@ -1,7 +1,7 @@
 import type { Replica } from '../../../../replica/types.js';
 import type { Subscription } from '../../../../replica/watch/subscriptions.js';
 
-/** What the subscriptions of one process have in common. */
+/** The state that all subscriptions of one process share. */
 export interface Owner {
   readonly replica: Pick<Replica, 'hub' | 'machine' | 'subscribers'>;
   /** How the process is listed, which is the same on every member. */
