@@ -121,3 +121,14 @@ test('no expected difference excuses a lost write or a granted permission', () =
   ].filter(([call = '', line = '']) => explanation(call, line, { consul: '[]', quorate: '[]' }));
   expect(excused).toEqual([]);
 });
+
+test.each([
+  { service: 'web', denial: "'service:write'", isExcused: true },
+  { service: 'api', denial: "'service:write'", isExcused: false },
+  { service: 'web', denial: `'node:write' on "r-node"`, isExcused: false },
+])('a txn that writes a check of $service, where Consul misses $denial', ({ service, denial, isExcused }) => {
+  const call = 'as narrow: PUT /v1/txn [{"Check":{"Verb":"set","Check":{"CheckID":"c1","ServiceID":"i1"}}}]';
+  const consul = JSON.stringify({ Errors: [{ What: `Permission denied: token lacks permission ${denial}` }] });
+  const quorate = JSON.stringify({ Results: [{ Check: { ServiceName: service } }] });
+  expect(explanation(call, 'status: 409 | 200', { consul, quorate }) !== undefined).toBe(isExcused);
+});

@@ -153,6 +153,10 @@ describe('a service with permission to register itself', () => {
     ['catalog/deregister', here],
     ['txn', [{ Check: { Verb: 'get', Check: { ...here, CheckID: 'db' } } }]],
     ['txn', [{ Check: { Verb: 'set', Check: { ...here, CheckID: 'db', Status: 'critical' } } }]],
+    ['txn', [{ Check: { Verb: 'set', Check: { ...here, CheckID: 'db', ServiceName: 'web' } } }]],
+    ['txn', [{ Check: { Verb: 'set', Check: { ...here, CheckID: 'db', ServiceID: 'web', ServiceName: 'web' } } }]],
+    ['txn', [{ Check: { Verb: 'set', Check: { ...here, CheckID: 'new', ServiceID: 'db', ServiceName: 'web' } } }]],
+    ['txn', [{ Check: { Verb: 'delete', Check: { ...here, CheckID: 'db', ServiceID: 'web', ServiceName: 'web' } } }]],
   ])('is denied %s %j before anything reaches the log', async (path, body) => {
     const before = replica.submitted.length;
     await denied(web.put(path, body));

@@ -265,6 +265,19 @@ const errors: readonly Expected[] = [
 
 const permissions: readonly Expected[] = [
   {
+    call: /as narrow: .*PUT \/v1\/txn (?!.*"ServiceName").*"Check":/,
+    difference: /^status: 409 \| 200$/,
+    // The denial names no service, because the request names none.
+    consul: /^(?!.*"What":"(?![^"]*lacks permission 'service:write'")).*"What":/,
+    quorate: /^(?!.*"ServiceName":"(?!web"))/,
+    reason: 'A txn may write a check of a permitted service without ServiceName. Consul authorizes only that field.',
+  },
+  {
+    call: /as narrow: PUT \/v1\/txn .*"ServiceID": "api", "ServiceName": "web"/,
+    difference: /^status: 200 \| 403$/,
+    reason: "A txn needs permission for a check's real service. Consul trusts the ServiceName of the request.",
+  },
+  {
     call: /as narrow: PUT \/v1\/txn .*"(Service|Check)":\{"Verb":"delete",/,
     difference: /^status: 409 \| 200$/,
     consul: /^(?!.*"What":"(?!Permission denied))/,
