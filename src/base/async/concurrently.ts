@@ -20,6 +20,7 @@ export function breathe(): Promise<void> | undefined {
 export async function concurrently<Item, Result>(
   items: Iterable<Item>,
   work: (item: Item) => Promise<Result>,
+  limit = maxInFlight,
 ): Promise<Result[]> {
   const queue = [...items].entries();
   const results: Result[] = [];
@@ -29,7 +30,7 @@ export async function concurrently<Item, Result>(
       results[at] = await work(item);
     }
   };
-  await Promise.all(Array.from({ length: maxInFlight }, drain));
+  await Promise.all(Array.from({ length: limit }, drain));
   return results;
 }
 

@@ -9,7 +9,7 @@ import { freePort, until } from '../../../src/testing/index.js';
 import type { Greeter } from '../../clients/greeter.js';
 import { collect, hasEnded, launch, runOrThrow } from '../../compat/processes.js';
 import { httpGet } from '../../support/http-get.js';
-import { type Place, type Recipe, waitCommand } from './recipes.js';
+import { type Place, type Recipe, waitCommand } from './recipe.js';
 
 export interface Surroundings {
   readonly admin: QuorateClient;
@@ -87,6 +87,7 @@ export class Deployment {
   }
 
   async stop(): Promise<void> {
+    if (this.isStopped) return;
     this.isStopped = true;
     await Promise.all([...this.running.values()].map(({ tree }) => tree.stop('SIGKILL', 0)));
     await Promise.all(this.loops);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
+import { concurrently } from '../../../src/base/async/concurrently.js';
 import { Serial } from '../../../src/base/async/serial.js';
 import { connect, type Release } from '../../../src/client/index.js';
 import { freePort, until } from '../../../src/testing/index.js';
@@ -13,9 +14,11 @@ import { TestCluster } from '../../support/cluster.js';
 import { runDrill, type Verdict } from '../drill.js';
 import { rootLogin } from '../site.js';
 import { Deployment, type Surroundings, waitMs } from './deployment.js';
-import { buildRecipes, type Recipe } from './recipes.js';
+import type { Recipe } from './recipe.js';
+import { buildRecipes } from './recipes/all.js';
 
 const checkedStepMs = 47_000;
+const recipesAtOnce = Number(process.env.AT_ONCE ?? 6);
 
 async function release(deployment: Deployment, message: string): Promise<Release> {
   const { around, document, loaded, recipe } = deployment;
@@ -119,44 +122,51 @@ async function startSurroundings(): Promise<Surroundings> {
   return { admin, directory, env, callers };
 }
 
+const events = Object.entries<(deployment: Deployment) => Promise<Verdict>>({
+  restart: restartDuringRelease,
+  errors: (deployment) => releaseBad(deployment, 'error'),
+  crashes: (deployment) => releaseBad(deployment, 'crash'),
+}).filter(([name]) => new RegExp(process.env.EVENTS ?? '').test(name));
+
+/** Starting several servers at once would starve the members. */
+const starts = new Serial();
+
+/** Returns the verdicts by event. The events share the recipe's two instances, so they take turns. */
+async function runRecipe(deployment: Deployment): Promise<Map<string, Verdict>> {
+  const { name, notApplicable, isControl } = deployment.recipe;
+  const verdicts = new Map<string, Verdict>();
+  try {
+    await starts.run(() => deployment.prepare().then(() => checkDiscovery(deployment)));
+    for (const [event, happen] of events) {
+      if (notApplicable?.[event]) continue;
+      const verdict = await happen(deployment);
+      verdicts.set(event, verdict);
+      console.log(`${name}, ${event}: ${verdict.violation ?? verdict.summary}`);
+      if (verdict.violation && !isControl) console.error(deployment.logs);
+    }
+  } catch (error) {
+    // The remaining cells have no verdict, which fails the drill.
+    console.error(`${name}: ${error}\n${deployment.logs}`);
+  }
+  await deployment.stop();
+  return verdicts;
+}
+
 it('in every recipe, a bad value is rolled back, and a restart fails no request', async () => {
   const around = await startSurroundings();
-  const only = new RegExp(process.env.RECIPES ?? '');
-  const recipes = (await buildRecipes(around.directory)).filter(({ name, isControl }) => isControl || only.test(name));
-  const rows = new Map(
-    recipes.map((recipe, at) => {
-      const deployment = new Deployment(around, recipe, `app-${at}`);
-      onTestFinished(() => deployment.stop());
-      return [recipe, { deployment, events: new Serial() }] as const;
-    }),
-  );
-  const withLogs = (deployment: Deployment) => (error: unknown) => {
-    console.error(`${deployment.recipe.name}: ${error}\n${deployment.logs}`);
-    throw error;
-  };
-  // Starting all servers at once would starve the members.
-  for (const { deployment } of rows.values())
-    await deployment
-      .prepare()
-      .then(() => checkDiscovery(deployment))
-      .catch(withLogs(deployment));
-  // The events of a recipe share its two instances, so they take turns.
-  const column = (name: string, happen: (deployment: Deployment) => Promise<Verdict>) => ({
-    name,
-    async run(chosen: readonly Recipe[]) {
-      const cells = [...rows].flatMap(([recipe, { deployment, events }]) =>
-        chosen.includes(recipe)
-          ? events.run(async () => [recipe, await happen(deployment).catch(withLogs(deployment))] as const)
-          : [],
-      );
-      return new Map(await Promise.all(cells));
+  const recipes = await buildRecipes(around.directory, new RegExp(process.env.RECIPES ?? ''));
+  const deployments = recipes.map((recipe, at) => new Deployment(around, recipe, `app-${at}`));
+  const results = new Map(events.map(([name]) => [name, new Map<Recipe, Verdict>()]));
+  for (const deployment of deployments) onTestFinished(() => deployment.stop());
+  await concurrently(
+    deployments,
+    async (deployment) => {
+      for (const [event, verdict] of await runRecipe(deployment)) results.get(event)?.set(deployment.recipe, verdict);
     },
-  });
-  const { table, problems } = await runDrill(recipes, [
-    column('restart', restartDuringRelease),
-    column('errors', (deployment) => releaseBad(deployment, 'error')),
-    column('crashes', (deployment) => releaseBad(deployment, 'crash')),
-  ]);
+    recipesAtOnce,
+  );
+  const columns = [...results].map(([name, verdicts]) => ({ name, run: async () => verdicts }));
+  const { table, problems } = await runDrill(recipes, columns);
   console.log(`Failed/all requests, or the time until a bad value was rolled back:\n\n${table}`);
   expect(problems).toEqual([]);
 });

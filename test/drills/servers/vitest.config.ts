@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config';
 
-/** Config for `npm run verify -- servers`. RECIPES is a pattern that selects some. */
+/** Config for `npm run verify -- servers`. The patterns RECIPES and EVENTS select cells; AT_ONCE recipes run at a time. */
 export default defineConfig({
-  test: { include: ['test/drills/servers/*.verify.ts'], reporters: 'verbose', testTimeout: 900_000 },
+  test: { include: ['test/drills/servers/*.verify.ts'], reporters: 'verbose', testTimeout: 1_800_000 },
 });

@@ -1,0 +1,13 @@
+import type { Recipe } from '../recipe.js';
+import { goRecipe } from './go.js';
+import { springRecipe } from './java.js';
+import { pythonRecipes } from './python.js';
+import { systemdRecipe } from './run.js';
+
+/** Builds the recipes whose names match, and the controls. */
+export async function buildRecipes(parent: string, only: RegExp): Promise<Recipe[]> {
+  const all = [...(await pythonRecipes(parent)), goRecipe(parent), springRecipe(parent), systemdRecipe()];
+  const selected = all.filter(({ name, isControl }) => isControl || only.test(name));
+  for (const recipe of selected) await recipe.build?.();
+  return selected;
+}
