@@ -14,6 +14,7 @@ export const releases: readonly Release[] = [
   { version: '0.2.0', commit: '0d4a47452424a20324ea1f0db1f3ef98d6af1ba7', level: 9 },
   { version: '0.3.0', commit: 'ac54a0311ab8d90df17d4b78a3092f22f90a221e', level: 14 },
   { version: '0.4.0', commit: '4018d556137d8e145c582aa1e3678b16283ce675', level: 17 },
+  { version: '0.5.0', commit: '2c75416194743a222f52d6665b37534d98800b1e', level: 19 },
 ];
 
 /** Whether `release` is `version` or a later one. */

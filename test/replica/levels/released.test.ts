@@ -21,7 +21,9 @@ const levels = [1, ...Array.from({ length: frozen - 8 }, (_, i) => 9 + i)];
  * and the scenario covers later features.
  */
 const recordings = levels.flatMap((level) =>
-  level > 1 && highestLevels.includes(level) ? [`level-${level}`, `level-${level}-scenario`] : [`level-${level}`],
+  level > 1 && level < 19 && highestLevels.includes(level)
+    ? [`level-${level}`, `level-${level}-scenario`]
+    : [`level-${level}`],
 );
 
 interface Recorded {
@@ -93,5 +95,7 @@ test('no feature is added to a released level, or moved from one', () => {
     '15: instanceConditions sharedInstances minDrainTime agentLeave protectedZnodes',
     '16: releaseEvidence',
     '17: requestFingerprints messageIds tenantHistory quotaCeilings graveyard timelines issuers ssoUsers directories leaseExtension stepAside fairEviction tokenExpiry provenance origins weightOverrides proposalRejection chatBots nacosServices',
+    '18: canaryRules restoreInPlace leasedItems loginSettings namesakes nestedRules customSubjects partitionHolds',
+    '19: minUsable exportExpiry changeLog protocolFields freezes undo bulkContentTypes regions',
   ]);
 });
