@@ -12,6 +12,14 @@ import { quorate, RunningCommand } from '../support/command.js';
 import { recreate, restoreInPlace, saveBackup } from '../support/restore.js';
 import { until } from '../support/until.js';
 
+async function lineageAt(address: string): Promise<string | null> {
+  const response = await fetch(`http://${address}/api/v1/processes/p/poll`, {
+    method: 'POST',
+    body: '{"consumer":"c"}',
+  });
+  return response.headers.get('quorate-cluster');
+}
+
 describe('a backup that is restored twice', () => {
   let cluster: TestCluster;
   let address: string;
@@ -39,7 +47,8 @@ describe('a backup that is restored twice', () => {
       (await client.registry.putService('prod', 'new', {})).version,
     ];
     const created = { versions, etag: await etagOf('new') };
-    return { version, lease, fence, settings: settings.version, etag: await etagOf('mode'), created };
+    const lineage = await lineageAt(address);
+    return { lineage, version, lease, fence, settings: settings.version, etag: await etagOf('mode'), created };
   }
 
   beforeAll(async () => {
@@ -86,6 +95,16 @@ describe('a backup that is restored twice', () => {
     }
     expect((await poll(now.etag)).status).toBe(304);
     expect((await client.config.consumers('prod/mode')).consumers).toMatchObject([{ current: true }]);
+  });
+
+  it('is the same cluster to caches, unlike another one with its name', async () => {
+    expect(abandoned.map(({ lineage }) => lineage)).toEqual([now.lineage, now.lineage]);
+    const other = await TestCluster.start({ members: 1 });
+    onTestFinished(() => other.stop());
+    await other.client().config.put('prod/mode', 'other');
+    const lineage = await lineageAt(other.member('n1').client);
+    expect(lineage).toMatch(/^[0-9a-f]+-[0-9a-f]+$/);
+    expect(lineage).not.toBe(now.lineage);
   });
 
   it('keeps fencing tokens and versions increasing, and repeats no lease ID', async () => {

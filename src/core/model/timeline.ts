@@ -23,6 +23,8 @@ export interface Timeline {
   readonly restoreId?: number | undefined;
   /** True from a restore until the first leader starts the new timeline. */
   readonly isRestored?: true | undefined;
+  /** For the same time, the ID of the backup's timeline (see base/lineage.ts). */
+  readonly parentId?: number | undefined;
   /** True in a copy that was restored for a drill. It opens no connection except between its members. */
   readonly isDrill?: true | undefined;
 }
@@ -47,8 +49,10 @@ export const DRILL_MESSAGE = 'this cluster was restored with --drill, so it conn
 export const noTimeline: Timeline = { id: 0, startedAtMs: 0, term: 0, gaps: [], versionFloor: 0 };
 
 /** The record that a restore writes. It must be the same on every host. */
-export function restoredTimeline({ gaps, versionFloor }: Timeline, restoreId: number, isDrill: boolean): Timeline {
-  return { ...noTimeline, gaps, versionFloor, restoreId, isRestored: true, isDrill: isDrill || undefined };
+export function restoredTimeline(backup: Timeline, restoreId: number, isDrill: boolean): Timeline {
+  const { gaps, versionFloor } = backup;
+  const parentId = backup.id || backup.parentId;
+  return { ...noTimeline, gaps, versionFloor, restoreId, parentId, isRestored: true, isDrill: isDrill || undefined };
 }
 
 /** Returns true if a client can only have seen this revision on an abandoned timeline. */

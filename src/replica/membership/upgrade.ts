@@ -5,6 +5,7 @@
 
 import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL, since } from '../../base/levels.js';
+import { newTimelineId } from '../../base/lineage.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { wasLossAccepted } from '../../core/raft/accepted-loss.js';
 import { allMembers } from '../../core/raft/membership.js';
@@ -22,9 +23,6 @@ interface Seen {
   readonly since: number;
 }
 
-/** Timeline IDs have 48 bits, like cluster IDs. */
-const maxTimelineId = 2 ** 48 - 1;
-
 export class Upgrade {
   private readonly ownLevel: number;
   private readonly waitMs: number;
@@ -35,6 +33,8 @@ export class Upgrade {
   /** On the leader, true if its log has started a timeline, and no data has been lost since. */
   private isTimelineInLog = false;
   private followsLoss = false;
+  /** On the leader, the timeline that a new one would fork from, or 0. */
+  private parentId = 0;
   /** The feature level that the transport announces to peers. */
   private announced = 0;
 
@@ -50,12 +50,15 @@ export class Upgrade {
   /** Called on becoming leader. A previous leader may have raised the level in an entry that is not applied yet. */
   begin(raft: Raft, machine: StateMachine): void {
     this.inLog = machine.level;
+    this.parentId = machine.timeline.parentId ?? machine.timeline.id;
     let startedIn = machine.timeline.id === 0 ? undefined : machine.timeline.term;
     for (const { kind, data, term } of raft.tailAfter(machine.appliedIndex)) {
       if (kind !== 'level') continue;
       const { level, timelineId } = Level.decode(data);
       this.inLog = Math.max(this.inLog, level);
-      if (timelineId !== 0) startedIn = term;
+      if (timelineId === 0) continue;
+      startedIn = term;
+      this.parentId = timelineId;
     }
     this.followsLoss = wasLossAccepted(startedIn ?? 0, raft.status().term);
     this.isTimelineInLog = startedIn !== undefined && !this.followsLoss;
@@ -130,7 +133,7 @@ export class Upgrade {
   private append(raft: Raft, level: number): number | undefined {
     const { random, scheduler } = this.options;
     const timeline = this.needsTimeline(level) && {
-      timelineId: 1 + Math.floor(random() * maxTimelineId),
+      timelineId: newTimelineId(this.parentId, random),
       wallMs: Math.floor(scheduler.wall()),
       followsLoss: this.followsLoss,
     };

@@ -1,4 +1,5 @@
 import { limits } from '../../../../base/limits.js';
+import { lineageHeader, lineageOf } from '../../../../base/lineage.js';
 import { need } from '../../../../core/model/grant.js';
 import { checkLabel, checkLimit, invalidField } from '../../../../core/model/validate.js';
 import type { Access } from '../../../../server/call/access.js';
@@ -39,7 +40,12 @@ export function processRoutes({ replica, longWork, budgets, freshness }: Calls) 
     new Poll(call, process, input, jobs).run();
   });
   return {
-    'POST /processes/{id}/poll': (exchange) => onPoll(exchange, (updates) => updates.encode()),
+    'POST /processes/{id}/poll': (exchange) => {
+      // Errors carry it too, because they are what makes a process fall back to its cache.
+      const lineage = lineageOf(replica);
+      if (lineage) exchange.transport.response.setHeader(lineageHeader, lineage);
+      onPoll(exchange, (updates) => updates.encode());
+    },
     'POST /processes/{id}/wake': json(({ id }, call) => {
       const process = processes.get(keyOf(call, id));
       process?.wake();
