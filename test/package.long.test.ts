@@ -62,7 +62,7 @@ const dependencies = Object.keys(read<Manifest>('package.json').dependencies);
 test('the server is published only in the bundle, in one format', () => {
   const files = published();
   expect(files).toEqual(expect.arrayContaining(['bin/quorate.cjs', 'cli/main.js', 'client/index.js']));
-  expect(files.filter((file) => !/^(?:base|bin|cjs|client|console|net|testing|wire)\//.test(file))).toEqual([
+  expect(files.filter((file) => !/^(?:base|bin|cjs|client|console|lib|net|testing|wire)\//.test(file))).toEqual([
     'LICENSES.txt',
     'cli/main.js',
     'sbom.cdx.json',
@@ -112,9 +112,9 @@ test.each(['cjs', 'esm'] as const)('the client runs in an esbuild bundle in %s f
   onTestFinished(() => rm(directory, { recursive: true, force: true }));
   const outfile = path.join(directory, format === 'cjs' ? 'app.cjs' : 'app.mjs');
   const contents = `
-    import { connect } from './dist/client/index.js';
-    import { useClient } from './dist/client/grpc/index.js';
-    import { parseYaml } from './dist/client/parsers.js';
+    import { connect } from './dist/lib/index.js';
+    import { useClient } from './dist/lib/grpc.js';
+    import { parseYaml } from './dist/lib/parsers.js';
     const quorate = connect({ endpoints: '127.0.0.1:${await freePort()}' });
     useClient(quorate);
     console.log(parseYaml({ value: Buffer.from('a: 1') }).a);
@@ -143,6 +143,17 @@ test('CommonJS code can require every entry point, and gets the ES module where 
   expect(await node('--no-experimental-require-module', '-e', program)).toBe('1\ntrue\n');
   const isShared = "import('quorate').then(({ connect }) => console.log(connect === require('quorate').connect))";
   expect(await node('-e', isShared)).toBe('true\n');
+});
+
+test('the bundled entry points share their classes, keep their names, and define no global', async () => {
+  const program = `
+    const entries = await Promise.all(['', '/grpc', '/parsers', '/testing'].map((entry) => import('quorate' + entry)));
+    const renamed = entries.flatMap(Object.entries).filter(([name, value]) => value instanceof Function && /^_|\\d$/.test(value.name) && value.name !== name);
+    console.log(renamed.map(([name]) => name), typeof globalThis.require);`;
+  const output = await runOrThrow([process.execPath, '--input-type=module', '-e', program], { cwd: packageFile('.') });
+  expect(output).toBe('[] undefined\n');
+  const chunks = published().filter((file) => file.startsWith('lib/'));
+  expect(chunks.filter((file) => /\bQuorateError = class\b/.test(text(`dist/${file}`)))).toHaveLength(1);
 });
 
 test('every public .proto file has Go and Java options', () => {

@@ -1,70 +1,116 @@
 /**
- * Builds `dist`, or only the named steps. A step runs if one of its inputs has changed or one of its outputs is
- * missing.
+ * Builds `dist`, or only the named steps and those that they need. A step runs if one of its inputs has changed or one of
+ * its outputs is missing. Independent steps run concurrently.
  */
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { installedPackages, nativeLibraries } from './components.mjs';
 import { licensesOf } from './licenses.mjs';
 import { manifest, root } from './project.mjs';
 import { sbomOf } from './sbom.mjs';
-import { dist, libraryModules, shippedFiles } from './shipped.mjs';
+import { dist, shippedFiles } from './shipped.mjs';
 
-/** The steps, in order. `reads` and `makes` are files or directories; `state` is the tool's incremental build file. */
+/**
+ * `reads` are files or directories, and `needs` must include every step that writes to them. `makes` returns the output
+ * files. `state` is the tool's incremental build file.
+ */
 const steps = {
-  types: { reads: ['proto'], makes: ['src/wire/proto/gen'], run: generateTypes },
-  modules: {
-    reads: ['src', 'tsconfig.json', 'tsconfig.build.json'],
-    makes: ['dist/client', 'dist/testing', 'dist/cli/start.js'],
+  types: { needs: [], reads: ['proto'], makes: () => filesIn('src/wire/proto/gen'), run: generateTypes },
+  declarations: {
+    needs: ['types'],
+    reads: ['src'],
+    makes: () => filesIn('dist/client', 'dist/testing').filter((file) => file.endsWith('.d.ts')),
     state: 'dist/.tsbuildinfo',
     run: () => node('node_modules/typescript/bin/tsc', '-p', 'tsconfig.build.json'),
   },
-  commonjs: {
-    reads: ['src', 'tsconfig.json', 'tsconfig.build.json'],
-    makes: ['dist/cjs'],
-    run: async () => (await import('./commonjs.mjs')).writeCommonJs(dist, libraryModules()),
-  },
-  console: {
+  modules: {
+    needs: ['types'],
     reads: ['src'],
-    makes: ['dist/console'],
+    makes: () => sourceModules().map((file) => file.replace(/^src(.+)\.ts$/, 'dist$1.js')),
+    run: compileModules,
+  },
+  library: { needs: ['modules'], reads: ['src'], makes: () => filesIn('dist/lib', 'dist/cjs'), run: buildLibrary },
+  console: {
+    needs: ['types'],
+    reads: ['src'],
+    makes: () => filesIn('dist/console'),
     run: () => node('tools/console.mjs'),
   },
   command: {
+    needs: ['types'],
     reads: ['src'],
-    makes: ['dist/cli/main.js', 'dist/bin'],
+    makes: () => filesIn('dist/cli/main.js', 'dist/bin'),
     run: () => node('tools/bundle.mjs'),
   },
   sbom: {
+    needs: ['command', 'console'],
     reads: ['dist/bin/packages.json', 'dist/console/packages.json'],
-    makes: ['dist/sbom.cdx.json', 'dist/LICENSES.txt'],
+    makes: () => ['dist/sbom.cdx.json', 'dist/LICENSES.txt'],
     run: listComponents,
   },
-  published: { reads: ['src'], makes: ['dist/.npmignore'], run: listPublishedFiles },
+  published: {
+    needs: ['declarations', 'library', 'command', 'console'],
+    reads: ['src'],
+    makes: () => ['dist/.npmignore'],
+    run: listPublishedFiles,
+  },
 };
 
-const readByAll = ['package.json', 'package-lock.json', 'tools'];
+const readByAll = ['package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json', 'tools'];
 const records = 'dist/.built';
 
-function generateTypes() {
+async function generateTypes() {
   const generator = 'node_modules/@grpc/proto-loader/build/bin/proto-loader-gen-types.js';
   const common = '--defaults --oneofs --includeComments --importFileExtension=.js -I proto -O src/wire/proto/gen'.split(
     ' ',
   );
   const protos = (...folders) =>
-    filesIn(folders)
+    filesIn(...folders)
       .filter((file) => file.endsWith('.proto'))
       .map((file) => path.relative('proto', file));
-  node(generator, '--longs=Number', ...common, ...protos('proto/quorate', 'proto/google'));
-  node(generator, '--keepCase', '--longs=String', ...common, ...protos('proto/etcd'));
-  node(generator, ...common, ...protos('proto/nacos'));
-  node(generator, '--longs=Number', ...common, ...protos('proto/xds'));
-  node('tools/definitions.mjs', 'native', 'camel', ...protos('proto/quorate', 'proto/google'));
-  node('tools/definitions.mjs', 'etcd', 'keep', ...protos('proto/etcd'));
-  node('tools/definitions.mjs', 'nacos', 'camel', ...protos('proto/nacos'));
-  node('tools/definitions.mjs', 'xds', 'camel', ...protos('proto/xds'));
-  node('tools/definitions.mjs', 'reflection', 'camel', ...protos('proto/grpc/reflection/v1'));
+  // These run in order, because several write Google's well-known types, with different options.
+  const writeInterfaces = async () => {
+    await node(generator, '--longs=Number', ...common, ...protos('proto/quorate', 'proto/google'));
+    await node(generator, '--keepCase', '--longs=String', ...common, ...protos('proto/etcd'));
+    await node(generator, ...common, ...protos('proto/nacos'));
+    await node(generator, '--longs=Number', ...common, ...protos('proto/xds'));
+  };
+  mkdirSync('src/wire/proto/gen', { recursive: true });
+  await Promise.all([
+    writeInterfaces(),
+    node('tools/definitions.mjs', 'native', 'camel', ...protos('proto/quorate', 'proto/google')),
+    node('tools/definitions.mjs', 'etcd', 'keep', ...protos('proto/etcd')),
+    node('tools/definitions.mjs', 'nacos', 'camel', ...protos('proto/nacos')),
+    node('tools/definitions.mjs', 'xds', 'camel', ...protos('proto/xds')),
+    node('tools/definitions.mjs', 'reflection', 'camel', ...protos('proto/grpc/reflection/v1')),
+  ]);
+}
+
+function sourceModules() {
+  return filesIn('src').filter((file) => /(?<!\.d)\.ts$/.test(file) && file.split(path.sep)[1] !== 'console');
+}
+
+/** Compiles each module by itself. tsc would take ten times as long. */
+async function compileModules() {
+  const esbuild = await import('esbuild');
+  await esbuild.build({
+    absWorkingDir: root,
+    entryPoints: sourceModules(),
+    outbase: 'src',
+    outdir: 'dist',
+    target: 'node20',
+    sourcemap: true,
+    sourcesContent: false,
+    logLevel: 'warning',
+  });
+}
+
+async function buildLibrary() {
+  const { bundleLibrary } = await import('./library.mjs');
+  await bundleLibrary(dist, Object.values(manifest.exports), { external: Object.keys(manifest.dependencies) });
 }
 
 function listComponents() {
@@ -85,30 +131,41 @@ function listPublishedFiles() {
   writeFileSync('dist/.npmignore', ['*', '!*/', ...shippedFiles().map((file) => `!/${file}`), ''].join('\n'));
 }
 
-function node(...line) {
-  const { status, error } = spawnSync(process.execPath, line, { stdio: 'inherit' });
-  if (error) throw error;
-  if (status !== 0) process.exit(status ?? 1);
+async function node(...line) {
+  const [code] = await once(spawn(process.execPath, line, { stdio: 'inherit' }), 'exit');
+  if (code !== 0) throw new Error(`${line[0]} failed`);
 }
 
-function filesIn(places) {
-  return places.filter(existsSync).flatMap((place) => {
-    if (!statSync(place).isDirectory()) return [place];
-    return filesIn(readdirSync(place).map((name) => path.join(place, name))).sort();
-  });
+function filesIn(...places) {
+  const filesAt = (place, entry) =>
+    entry.isDirectory()
+      ? readdirSync(place, { withFileTypes: true }).flatMap((child) => filesAt(path.join(place, child.name), child))
+      : [place];
+  return places.filter(existsSync).flatMap((place) => filesAt(place, statSync(place)).sort());
+}
+
+function memoize(compute) {
+  const results = new Map();
+  return (key) => {
+    if (!results.has(key)) results.set(key, compute(key));
+    return results.get(key);
+  };
 }
 
 /** Hashes file contents, because Git changes the modification times of unchanged files. */
-function digestOf(places) {
-  const hash = createHash('sha256').update(process.version);
-  for (const file of filesIn(places)) hash.update(`\0${file}\0`).update(readFileSync(file));
+const digestOf = memoize((place) => {
+  const hash = createHash('sha256');
+  for (const file of filesIn(place)) hash.update(`\0${file}\0`).update(readFileSync(file));
   return hash.digest('hex');
-}
+});
 
-async function build(name, { reads, makes, state, run }) {
+const build = memoize(async (name) => {
+  if (!steps[name]) throw new Error(`unknown step ${name}; the steps are ${Object.keys(steps).join(', ')}`);
+  const { needs, reads, makes, state, run } = steps[name];
+  await Promise.all(needs.map(build));
   const record = path.join(records, name);
   const [before, ...made] = existsSync(record) ? readFileSync(record, 'utf8').split('\n') : [];
-  const digest = digestOf([...readByAll, ...reads]);
+  const digest = [process.version, ...[...readByAll, ...reads].map(digestOf)].join(' ');
   const isWhole = made.every(existsSync);
   if (isWhole && digest === before) return;
   if (!isWhole && state) rmSync(state, { force: true });
@@ -116,12 +173,15 @@ async function build(name, { reads, makes, state, run }) {
   rmSync(record, { force: true });
   await run();
   mkdirSync(records, { recursive: true });
-  writeFileSync(record, [digest, ...filesIn(makes)].join('\n'));
-}
+  writeFileSync(record, [digest, ...makes()].join('\n'));
+});
 
 process.chdir(root);
 const named = process.argv.slice(2);
-for (const name of named.length > 0 ? named : Object.keys(steps)) {
-  if (!steps[name]) throw new Error(`unknown step ${name}; the steps are ${Object.keys(steps).join(', ')}`);
-  await build(name, steps[name]);
+// After a failure, let the other steps finish, so that they do not write into the next build.
+const results = await Promise.allSettled((named.length > 0 ? named : Object.keys(steps)).map(build));
+const failure = results.find(({ status }) => status === 'rejected');
+if (failure) {
+  console.error(`error: ${failure.reason.message}`);
+  process.exit(1);
 }

@@ -5,9 +5,8 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
 import path from 'node:path';
-import { build } from 'esbuild';
-import { writeCommonJs } from './commonjs.mjs';
 import { bundledPackages, installedPackages } from './components.mjs';
+import { bundleLibrary } from './library.mjs';
 import { licensesOf } from './licenses.mjs';
 import { manifest, npm, root } from './project.mjs';
 import { sbomOf } from './sbom.mjs';
@@ -58,22 +57,11 @@ function write(file, text) {
 }
 
 rmSync(target, { recursive: true, force: true });
-const { metafile } = await build({
-  absWorkingDir: root,
-  entryPoints: entryPoints.map((entry) => entry.default),
-  outdir: path.join(target, 'dist/client'),
-  bundle: true,
-  // The entry points must share classes such as QuorateError.
-  splitting: true,
-  format: 'esm',
-  platform: 'node',
-  target: 'node20',
+const inputs = await bundleLibrary(path.join(target, 'dist'), entryPoints, {
   external: dependencies,
   plugins: [importBuiltins],
-  metafile: true,
-  logLevel: 'warning',
 });
-const bundled = bundledPackages(Object.keys(metafile.inputs));
+const bundled = bundledPackages(inputs);
 write('dist/client/LICENSES.txt', licensesOf(bundled));
 
 for (const file of withImports(entryPoints.map(({ types }) => path.posix.relative('dist', types)))) {
@@ -94,10 +82,6 @@ const clientManifest = {
 };
 write('package.json', `${JSON.stringify(clientManifest, undefined, 2)}\n`);
 write('dist/sbom.cdx.json', sbomOf(clientManifest, { client: bundled, dependency: installedPackages(dependencies) }));
-await writeCommonJs(
-  path.join(target, 'dist'),
-  Object.keys(metafile.outputs).map((file) => path.relative(path.join(target, 'dist'), path.join(root, file))),
-);
 write('README.md', readme);
 cpSync(path.join(root, 'LICENSE'), path.join(target, 'LICENSE'));
 process.stdout.write(npm(['pack', target, '--loglevel=error'], process.cwd()));

@@ -28,18 +28,19 @@ function filesIn(directory) {
 }
 
 /** Returns the modules that the package's entry points load, relative to `dist`. */
-export function libraryModules() {
+function libraryModules() {
   return withImports(Object.values(manifest.exports).map((entry) => path.posix.relative('dist', entry.default)));
 }
 
 /** Returns the published files, relative to `dist`. */
 export function shippedFiles() {
-  // tsc leaves the output of deleted sources behind.
+  // The build leaves the output of deleted sources behind.
   const hasSource = (file) => existsSync(path.join(root, 'src', file.replace(/\.(?:js|d\.ts)$/, '.ts')));
   const client = filesIn('client').filter((file) => /\.(?:js|d\.ts)$/.test(file) && hasSource(file));
   const testing = ['testing/index.js', 'testing/index.d.ts', 'testing/reaper.js'];
   return [
     ...withImports([...client, ...testing, 'bin/quorate.cjs', 'bin/reading-thread.js', 'bin/content-thread.js']),
+    ...libraryModules(),
     ...[...libraryModules(), 'package.json'].map((file) => `cjs/${file}`),
     'LICENSES.txt',
     'sbom.cdx.json',
