@@ -93,6 +93,14 @@ export interface TestClusterOptions {
     | { readonly clients?: 'optional' | 'required'; readonly plain?: readonly string[]; readonly xds?: object };
 }
 
+interface BootOptions {
+  readonly clockAheadMs?: number;
+  readonly flags?: readonly string[];
+  readonly preload?: URL;
+  /** The `quorate` command of another version. */
+  readonly script?: string | undefined;
+}
+
 export class TestCluster {
   private readonly processes = new MemberProcesses();
   private readonly clients: QuorateClient[] = [];
@@ -241,14 +249,11 @@ export class TestCluster {
   }
 
   /** Starts the process of a member. */
-  boot(
-    name: string,
-    { clockAheadMs, flags = [], preload }: { clockAheadMs?: number; flags?: readonly string[]; preload?: URL } = {},
-  ): void {
+  boot(name: string, { clockAheadMs, flags = [], preload, script }: BootOptions = {}): void {
     const { client, peer } = this.member(name);
     const joining = this.joins(name) ? ['--join', this.endpoints.join(','), '--client', client, '--peer', peer] : [];
     const args = [
-      this.faults ? unbundledMain : main,
+      script ?? (this.faults ? unbundledMain : main),
       'member',
       '--name',
       name,

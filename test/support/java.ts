@@ -38,16 +38,25 @@ const jarsIn = (directory: string) => readFileSync(path.join(directory, 'classpa
  * @param overrides Maven properties, as `-Dname=value`, that select other dependencies for run time
  */
 export async function buildProject(project: string, ...overrides: string[]): Promise<void> {
-  for (const build of new Set(buildsOf(project, overrides))) {
-    const cached = directoryOf(build);
-    // The jars are in Maven's repository, which may have been deleted.
-    if (existsSync(cached) && !jarsIn(cached).every(existsSync)) rmSync(cached, { recursive: true, force: true });
-    await buildOnce(build, async (directory) => {
-      const environment = { MAVEN_OPTS: lightJvm.join(' '), ...process.env };
-      const { code, output } = await runTool('mvn', ['-q', '-B', '-f', directory, ...build.settings], environment);
-      if (code !== 0) throw new Error(output);
-    });
-  }
+  for (const build of new Set(buildsOf(project, overrides))) await runMaven(build);
+}
+
+/** Returns the jars that a project's main sources need, without compiling them. */
+export async function dependenciesOf(project: string): Promise<string[]> {
+  const build = { project, inputs: ['pom.xml'], settings: [...listJars, '-DincludeScope=compile'] };
+  await runMaven(build);
+  return jarsIn(directoryOf(build));
+}
+
+async function runMaven(build: Build): Promise<void> {
+  const cached = directoryOf(build);
+  // The jars are in Maven's repository, which may have been deleted.
+  if (existsSync(cached) && !jarsIn(cached).every(existsSync)) rmSync(cached, { recursive: true, force: true });
+  await buildOnce(build, async (directory) => {
+    const environment = { MAVEN_OPTS: lightJvm.join(' '), ...process.env };
+    const { code, output } = await runTool('mvn', ['-q', '-B', '-f', directory, ...build.settings], environment);
+    if (code !== 0) throw new Error(output);
+  });
 }
 
 /** Returns the class path that `buildProject()` has built with the same arguments. */

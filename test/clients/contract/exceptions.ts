@@ -1,0 +1,25 @@
+/** Where a library departs from the contract. docs/reference/libraries.md has the same list, and says how. */
+import type { LibraryName } from './libraries.js';
+
+/** A library, or one of its servers. */
+type Subject = LibraryName | `${LibraryName} (${string})`;
+
+export const exceptions = {
+  'Uses gRPC': ['TypeScript'],
+  'No built-in server': ['TypeScript'],
+  'Explicit instance': ['TypeScript'],
+  'Explicit drain': ['TypeScript'],
+  'Replacement is final': ['TypeScript'],
+  'Ejection backs off': ['TypeScript'],
+  'No default consumer': ['TypeScript'],
+  'Fails fast at startup': ['TypeScript'],
+  'Synchronous listeners': ['TypeScript'],
+  'Cannot see disconnects': ['Java', 'Python (wsgiref)'],
+} as const satisfies Record<string, readonly Subject[]>;
+
+export type ExceptionName = keyof typeof exceptions;
+
+export function applies(name: ExceptionName, library: LibraryName, server: string): boolean {
+  const subjects: readonly Subject[] = exceptions[name];
+  return subjects.includes(library) || subjects.includes(`${library} (${server})`);
+}

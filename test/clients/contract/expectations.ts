@@ -1,0 +1,48 @@
+/** Assertions about time. */
+import { setTimeout as pause } from 'node:timers/promises';
+
+const patienceMs = 40_000;
+
+/** A failure that a busy host can cause too. The scenario runs again, and fails only if that happens every time. */
+export class TimingError extends Error {}
+
+/** Repeats an assertion until it passes. */
+export async function eventually<T>(check: () => T | Promise<T>): Promise<T> {
+  for (const startedMs = performance.now(); ; ) {
+    try {
+      return await check();
+    } catch (error) {
+      const waitedMs = performance.now() - startedMs;
+      if (waitedMs > patienceMs) throw error;
+      await pause(Math.min(50 + waitedMs / 5, 400));
+    }
+  }
+}
+
+/** Checks that an assertion stays true. */
+export async function throughout(durationMs: number, check: () => unknown): Promise<void> {
+  const endMs = performance.now() + durationMs;
+  do {
+    await pause(400);
+    await check();
+  } while (performance.now() < endMs);
+}
+
+/** Checks how long an action takes. */
+export async function takes<T>(minMs: number, maxMs: number, action: () => Promise<T>): Promise<T> {
+  const startedMs = performance.now();
+  const result = await action();
+  const tookMs = Math.round(performance.now() - startedMs);
+  if (tookMs < minMs || tookMs > maxMs) throw new TimingError(`took ${tookMs} ms, expected ${minMs} to ${maxMs} ms`);
+  return result;
+}
+
+/** Marks assertions that hold only if the host keeps up with the library's own timeouts. */
+export async function ifPrompt<T>(check: () => T | Promise<T>): Promise<T> {
+  try {
+    return await check();
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    throw Object.assign(new TimingError(error.message), { stack: error.stack });
+  }
+}

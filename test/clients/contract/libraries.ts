@@ -1,0 +1,102 @@
+/** The four libraries, and how to build the test program against a version of each. */
+import { spawnSync } from 'node:child_process';
+import { cpSync, readdirSync } from 'node:fs';
+import path from 'node:path';
+import { build as bundle } from 'esbuild';
+import { present } from '../../../src/base/assert.js';
+import { packageFile } from '../../../src/base/package.js';
+import { languages } from '../../compat/languages.js';
+import { runOrThrow } from '../../compat/processes.js';
+import { buildOnce, directoryOf } from '../../support/cached-build.js';
+import { dependenciesOf, lightJvm } from '../../support/java.js';
+import { installRequirements, pythonOf } from '../../support/virtual-environment.js';
+import type { Launch } from '../languages.js';
+import type { Protocol } from './proxy.js';
+
+export const libraryNames = ['TypeScript', 'Python', 'Go', 'Java'] as const;
+export type LibraryName = (typeof libraryNames)[number];
+
+/** One version of the libraries. */
+export interface Sources {
+  /** The directory with `python`, `go` and `java`. */
+  readonly clients: string;
+  /** The entry point of the TypeScript client. */
+  readonly typescript: string;
+}
+
+export function sourcesIn(checkout: string): Sources {
+  return { clients: path.resolve(checkout, 'clients'), typescript: path.resolve(checkout, 'src/client/index.ts') };
+}
+
+export const checkout = sourcesIn(packageFile('.'));
+
+interface Library {
+  readonly protocol: Protocol;
+  /** The servers and middleware that count requests. The first is the default. */
+  readonly servers: readonly [string, ...string[]];
+  /** A shell command that succeeds if the language is installed. */
+  readonly probe: string;
+  /** @param directory an empty directory for the result */
+  build(sources: Sources, directory: string): Promise<Launch>;
+}
+
+const programOf = (file: string) => path.join(import.meta.dirname, 'programs', file);
+
+export const libraries: Readonly<Record<LibraryName, Library>> = {
+  TypeScript: {
+    protocol: 'grpc',
+    servers: ['node:http'],
+    probe: 'exit 0',
+    async build({ typescript }, directory) {
+      const outfile = path.join(directory, 'program.cjs');
+      const entryPoints = [programOf('typescript/program.ts')];
+      const resolution = { alias: { quorate: typescript }, nodePaths: [packageFile('node_modules')] };
+      await bundle({ entryPoints, outfile, bundle: true, platform: 'node', logLevel: 'error', ...resolution });
+      return { command: [process.execPath, outfile] };
+    },
+  },
+  Python: {
+    protocol: 'http',
+    servers: ['built-in', 'werkzeug', 'wsgiref', 'uvicorn'],
+    probe: 'python3 -c "import sys, ensurepip; sys.exit(sys.version_info < (3, 10))"',
+    async build({ clients }, directory) {
+      await installRequirements(programOf('python'));
+      // Python writes its bytecode beside the copy.
+      cpSync(path.join(clients, 'python/src'), directory, { recursive: true });
+      const command = [pythonOf(programOf('python')), programOf('python/program.py')];
+      return { command, env: { PYTHONPATH: directory } };
+    },
+  },
+  Go: {
+    protocol: 'http',
+    servers: ['built-in'],
+    probe: 'go version',
+    build: ({ clients }, directory) =>
+      present(languages.go, 'the Go build').build(path.join(clients, 'go'), directory, programOf('go/main.go')),
+  },
+  Java: {
+    protocol: 'http',
+    servers: ['built-in', 'servlet'],
+    probe: 'command -v mvn && command -v javac',
+    async build({ clients }, directory) {
+      const [library, project] = [path.join(clients, 'java'), path.join(directory, 'contract')];
+      const jars = [...(await dependenciesOf(programOf('java'))), ...(await dependenciesOf(library))];
+      for (const source of [programOf('java'), path.join(library, 'src/main/java')])
+        cpSync(source, path.join(project, 'src'), { recursive: true });
+      const options = ['-encoding', 'UTF-8', '--release', '17', '-cp', jars.join(path.delimiter), '-d', 'classes'];
+      const build = { project, inputs: ['src'], settings: options };
+      await buildOnce(build, (cwd) => {
+        const files = readdirSync(cwd, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.java'));
+        const sources = files.filter((file) => !file.endsWith('module-info.java'));
+        return runOrThrow(['javac', ...lightJvm.map((flag) => `-J${flag}`), ...options, ...sources], { cwd });
+      });
+      const classpath = [path.join(directoryOf(build), 'classes'), ...jars].join(path.delimiter);
+      const flags = [...lightJvm, '-XX:-UsePerfData', '-Dfile.encoding=UTF-8'];
+      return { command: ['java', ...flags, '-cp', classpath, 'Program'] };
+    },
+  },
+};
+
+export function isInstalled(name: LibraryName): boolean {
+  return spawnSync(libraries[name].probe, { shell: true }).status === 0;
+}

@@ -1,0 +1,248 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { connect, createServer } from 'node:net';
+import { pipeline } from 'node:stream';
+import { authority } from '../../../support/certificates.js';
+import { freePort } from '../../../support/ports.js';
+import { eventually, ifPrompt, takes, throughout } from '../expectations.js';
+import type { Fault, MemberProxy } from '../proxy.js';
+import type { Scenario } from '../scenario.js';
+import type { Stage } from '../stage.js';
+
+function responding(status: number, body: string): Fault {
+  return (response) => {
+    response.writeHead(status);
+    response.end(body);
+  };
+}
+
+const unavailable = responding(503, '{"reason": "NO_QUORUM", "message": "no quorum"}');
+
+function malformedResponses({ document, db }: Stage): Record<string, Fault> {
+  const updates = (documents: unknown[], services: unknown[]) =>
+    responding(200, JSON.stringify({ documents, services }));
+  return {
+    "another server's 404": responding(404, '<h1>Not Found</h1>'),
+    'an unexpected 304': responding(304, ''),
+    'JSON null': responding(200, 'null'),
+    'an empty object': responding(200, '{}'),
+    'a document without a tag': updates([{ name: document, version: 9, value: btoa('wrong') }], []),
+    'a null instance': updates([], [{ name: db, tag: 'x', instances: [null] }]),
+    'an incomplete instance': updates([], [{ name: db, tag: 'x', instances: [{ id: 'wrong' }] }]),
+    'a truncated body': (response) => {
+      response.writeHead(200, { 'content-length': 999 });
+      response.write('{"documents": [], "services": []}', () => response.destroy());
+    },
+  };
+}
+
+/** Each member fails in turn, so the client's own is among them. */
+async function checkFailover(s: Stage, failures: Record<string, (member: MemberProxy) => void>): Promise<void> {
+  const via = [s.member, await s.proxy()];
+  const program = await s.watching({ via });
+  for (const [name, fail] of Object.entries(failures))
+    for (const member of via) {
+      fail(member);
+      await s.put(`${name} at ${member.endpoint}`);
+      await program.untilValue(s.document, `${name} at ${member.endpoint}`);
+      await member.recover();
+    }
+}
+
+const fromEnvironment = { EXPLICIT_ENDPOINTS: undefined };
+
+export const connecting: readonly Scenario[] = [
+  {
+    name: 'reads QUORATE_ENDPOINTS, and an explicit option wins',
+    covers: ['Every member, separated by commas', 'An explicit option wins'],
+    after: { libraries: '0.5.0' },
+    async run(s) {
+      const [down, other] = [await s.proxy(), await s.fixtures.other()];
+      down.refuse();
+      await s.put('explicit', other.admin);
+      const program = await s.start({ via: [down, s.member], env: fromEnvironment });
+      assert.equal(await program.run('watch', { name: s.document }), 'one');
+      await program.run('connect', { endpoints: [other.endpoint] });
+      assert.equal(await program.run('watch', { name: s.document }), 'explicit');
+    },
+  },
+  {
+    name: 'QUORATE_CACERT enables TLS, and is reread',
+    covers: ['It is reread for every connection'],
+    after: { libraries: '0.5.0' },
+    async run(s) {
+      const { env } = await s.login([`config read ${s.document}`]);
+      await s.write('ca.crt', (await authority()).cert);
+      const via = [await s.fixtures.secure()];
+      const program = await s.start({ via, env: { ...env, ...fromEnvironment, QUORATE_CACERT: 'ca.crt' } });
+      const rotate = async () => {
+        await program.untilLogged(/certif|PKIX/i);
+        await s.write('ca.crt', await readFile(env.QUORATE_CACERT));
+      };
+      const [value] = await Promise.all([program.run('watch', { name: s.document }), rotate()]);
+      assert.equal(value, 'one');
+    },
+  },
+  {
+    name: 'rereads the token file',
+    covers: ['rotate it without a restart'],
+    async run(s) {
+      const { admin, via, env } = await s.login([`config read ${s.document}`]);
+      await s.write('token', `${env.QUORATE_TOKEN}\n`);
+      const program = await s.start({ via, env: { ...env, QUORATE_TOKEN: undefined, QUORATE_TOKEN_FILE: 'token' } });
+      await program.run('watch', { name: s.document });
+      await s.write('token', (await admin.auth.createToken('second', { user: s.namespace })).secret);
+      await admin.auth.revokeToken('first', { user: s.namespace });
+      for (const value of ['two', 'three']) {
+        await s.put(value, admin);
+        await program.untilValue(s.document, value);
+      }
+    },
+  },
+  {
+    name: "a rejected call fails with the member's reason, and affects no other",
+    covers: ['The cluster rejects the instance', 'An explicit option wins'],
+    async run(s) {
+      const { via, env } = await s.login([`config read ${s.document}`]);
+      const token = env.QUORATE_TOKEN;
+      const program = await s.start({ via, env: { ...env, QUORATE_TOKEN: 'wrong' }, token, service: s.web });
+      const denied = { reason: 'PERMISSION_DENIED' };
+      await assert.rejects(program.run('watch', { name: `${s.namespace}/private` }), denied);
+      await assert.rejects(program.picks(s.db), denied);
+      await ifPrompt(() => assert.rejects(program.run('register'), denied));
+      assert.equal(await program.run('watch', { name: s.document }), 'one');
+    },
+  },
+  {
+    name: 'uses two connections to one member, and no proxy',
+    covers: ['at most two connections', 'It uses no proxy', 'It stays with one member'],
+    async run(s) {
+      const [via, proxy] = [await s.threeMembers(), await s.proxy()];
+      const url = `http://${proxy.endpoint}`;
+      const JAVA_TOOL_OPTIONS = `-Dhttp.proxyHost=127.0.0.1 -Dhttp.proxyPort=${new URL(url).port} -Dhttp.nonProxyHosts=`;
+      const env = { http_proxy: url, HTTP_PROXY: url, JAVA_TOOL_OPTIONS };
+      const program = await s.watching({ via, service: s.web, env });
+      for (const service of ['a', 'b', 'c']) {
+        await s.add('only', { service });
+        await s.admin.config.put(`${s.namespace}/${service}`, service);
+        await program.picks(`${s.namespace}/${service}`);
+        await program.run('watch', { name: `${s.namespace}/${service}` });
+      }
+      assert.equal(proxy.connections.total, 0);
+      const used = via.map(({ connections }) => connections.total).filter(Boolean);
+      await ifPrompt(() => assert.match(used.join(), /^[12]$/));
+    },
+  },
+  {
+    name: 'tries every address of a DNS name',
+    covers: ['tries every address of a DNS name'],
+    async run(s) {
+      await s.write('hosts', [1, 2, 9, 17].map((host) => `127.0.0.${host} members.test\n`).join(''));
+      const launcher = s.unshare('--mount', 'sh', '-c', 'mount --bind "$0" /etc/hosts && exec "$@"', s.path('hosts'));
+      const [port, target] = [await freePort(), Number(s.member.endpoint.split(':')[1])];
+      const relay = createServer((socket) => pipeline(socket, connect(target, '127.0.0.1'), socket, () => {}));
+      s.defer(() => relay.close());
+      await once(relay.listen(port, '127.0.0.9'), 'listening');
+      await s.watching({ launcher, via: [{ endpoint: `members.test:${port}` }] });
+    },
+  },
+  {
+    name: 'fails over after a connection error, or status 429 or 503',
+    covers: ['fails over after a connection error'],
+    run: (s) =>
+      checkFailover(s, {
+        refused: (member) => member.refuse(),
+        429: (member) => member.inject(responding(429, '{"reason": "RATE_LIMITED", "message": "slow down"}')),
+        503: (member) => member.inject(unavailable),
+      }),
+  },
+  {
+    name: 'fails over after a timeout',
+    covers: ['a timeout, status 429'],
+    isSlow: true,
+    run: (s) => checkFailover(s, { frozen: (member) => member.freeze() }),
+  },
+  {
+    name: 'fails over after a malformed response, and keeps its state',
+    covers: ['or a malformed response'],
+    except: ['Uses gRPC'],
+    async run(s) {
+      await s.add('a');
+      const via = [s.member, await s.proxy()];
+      const program = await s.watching({ via });
+      await program.run('listen', { name: s.document });
+      await program.picks(s.db);
+      for (const [name, fault] of Object.entries(malformedResponses(s))) {
+        const before = via.map(({ requests }) => requests.length);
+        for (const member of via) member.inject(fault);
+        const isTried = ({ requests }: MemberProxy, at: number) => requests.length > (before[at] ?? 0);
+        await eventually(() => assert.ok(via.every(isTried), `no failover after ${name}`));
+        assert.deepEqual(await program.picks(s.db), ['a'], `picks changed after ${name}`);
+      }
+      await s.member.recover();
+      await s.put('two');
+      await eventually(async () => assert.deepEqual(await program.run('heard'), ['two']));
+    },
+  },
+  {
+    name: 'logs an outage, and retries about once a second',
+    covers: ['retries about once a second'],
+    except: ['Uses gRPC'],
+    async run(s) {
+      const program = await s.watching();
+      s.member.inject(unavailable);
+      await program.untilLogged(/WARN.*(503|no quorum)/);
+      const { requests } = s.member;
+      const goal = requests.length + 5;
+      await takes(1_500, 9_000, () => eventually(() => assert.ok(requests.length >= goal)));
+    },
+  },
+  {
+    name: 'keeps its value and instances through an outage, and then catches up',
+    covers: ['The last list stays in use'],
+    async run(s) {
+      await s.add('a');
+      const program = await s.watching();
+      await program.picks(s.db);
+      s.member.refuse();
+      await Promise.all([s.put('two'), s.add('b'), s.remove('a')]);
+      await throughout(4_000, async () => {
+        assert.deepEqual([await program.run('value', { name: s.document }), await program.picks(s.db)], ['one', ['a']]);
+      });
+      await s.member.recover();
+      await program.untilValue(s.document, 'two');
+      await program.untilPicks(s.db, ['b']);
+    },
+  },
+  {
+    name: 'converges on a rebuilt cluster that reuses version numbers',
+    covers: [],
+    async run(s) {
+      const { admin, endpoint } = await s.fixtures.other();
+      await Promise.all([s.add('a'), s.add('b', {}, admin), s.put('rebuilt', admin)]);
+      const program = await s.watching({ service: s.web });
+      await program.picks(s.db);
+      await s.member.recover(endpoint);
+      await program.untilValue(s.document, 'rebuilt');
+      await program.untilPicks(s.db, ['b']);
+      await eventually(async () => assert.equal((await admin.registry.listInstances(s.namespace, 'web')).length, 1));
+    },
+  },
+  {
+    name: 'a poll that fails over carries the services that were added meanwhile',
+    covers: [],
+    except: ['Uses gRPC'],
+    async run(s) {
+      const via = [s.member, await s.proxy()];
+      for (const member of via) member.freeze();
+      const program = await s.start({ via });
+      await program.run('follow', { name: s.db });
+      await eventually(() => assert.ok(via.some(({ requests }) => requests.length > 0)));
+      await program.run('follow', { name: s.web });
+      const firstPolls = () => via.map(({ requests }) => requests.find(({ path }) => path.endsWith('/poll'))?.body);
+      await eventually(() => assert.ok(firstPolls().every(Boolean)));
+      await ifPrompt(() => assert.ok(firstPolls().join().includes(s.web)));
+    },
+  },
+];

@@ -1,0 +1,157 @@
+import assert from 'node:assert/strict';
+import type { OutgoingHttpHeaders } from 'node:http';
+import { setTimeout as pause } from 'node:timers/promises';
+import { eventually, ifPrompt } from '../expectations.js';
+import type { Program } from '../program.js';
+import type { Scenario } from '../scenario.js';
+
+const monitorPaths = '/health /healthz /ready /readyz /livez /metrics /actuator/health/readiness /health/liveness';
+const monitorAgents = [
+  ...['quorate-health', 'kube-probe/1.30', 'Consul Health Check', 'Envoy/HC'],
+  ...['Prometheus/3.0', 'ELB-HealthChecker/2.0', 'GoogleHC/1.0'],
+];
+
+/** The handler does not return during the scenario. */
+const forever = 'ms=600000';
+const longLived: readonly (readonly [path: string, headers?: OutgoingHttpHeaders])[] = [
+  [`/?${forever}`, { accept: 'text/event-stream' }],
+  [`/?${forever}`, { prefer: 'wait=60' }],
+  [`/?${forever}`, { upgrade: 'websocket' }],
+  [`/orders/poll?${forever}`],
+  [`/watch/orders?${forever}`],
+  [`/orders?wait=60s&${forever}`],
+  [`/socket.io/?transport=polling&${forever}`],
+];
+
+let requests = 0;
+
+/** Sends a request, and disconnects this long after its handler has started. */
+async function abandon(program: Program, afterMs: number, path: string, headers?: OutgoingHttpHeaders): Promise<void> {
+  const [caller, mark] = [new AbortController(), `request=${++requests}x`];
+  const response = program.request(`${path}&${mark}`, { headers, signal: caller.signal });
+  await program.untilLogged(new RegExp(mark));
+  await pause(afterMs);
+  caller.abort();
+  await response;
+}
+
+export const counts: readonly Scenario[] = [
+  {
+    name: 'a server counts exceptions and server errors, but not health checks',
+    covers: ['a status of 500 or more', 'Health checks and scrapes are not counted', '`/healthz`', 'The `User-Agent`'],
+    servers: 'all',
+    async run(s) {
+      const program = await s.serving();
+      for (const path of monitorPaths.split(' ')) assert.equal(await program.request(`${path}?status=503`), 503);
+      for (const agent of monitorAgents) await program.request('/?status=503', { headers: { 'user-agent': agent } });
+      await s.expectCounts(0, 0, 'health checks');
+      for (const path of ['/', '/?status=404', '/health/records', '/?ms=1500']) await program.request(path);
+      await s.expectCounts(4, 0, 'successes');
+      for (const path of ['/?status=500', '/?status=503', '/?mode=throw']) await program.request(path);
+      await s.expectCounts(3, 3, 'failures');
+    },
+  },
+  {
+    name: 'a stream is an error if its body fails, but not if its caller leaves',
+    covers: ['after the response has started', 'also in the middle of the body'],
+    after: { libraries: '0.5.0' },
+    servers: 'all',
+    async run(s) {
+      const program = await s.serving();
+      await abandon(program, 1_500, '/?mode=stream&ms=3000');
+      await s.expectCounts(1, 0, 'a stream whose caller has left');
+      await program.request('/?mode=break', { signal: AbortSignal.timeout(5_000) });
+      await s.expectCounts(1, 1, 'a body that fails');
+    },
+  },
+  {
+    name: 'requests that hang until their callers time out are errors',
+    covers: ['900 ms or more', 'counted at most once'],
+    after: { libraries: '0.5.0' },
+    except: ['Cannot see disconnects'],
+    servers: 'all',
+    async run(s) {
+      const program = await s.serving();
+      const hanging = [`/?${forever}`, `/?mode=wait&${forever}`, '/?ms=3000', `/pollution?await=1&${forever}`];
+      await Promise.all([
+        ...hanging.flatMap((path) => [abandon(program, 1_500, path), program.request('/?ms=3500')]),
+        abandon(program, 1_500, `/?${forever}`, { upgrade: 'h2c' }),
+      ]);
+      await ifPrompt(() => s.expectCounts(9, 5, 'five of nine requests hang'));
+    },
+  },
+  {
+    name: 'early disconnects and abandoned long polls are not counted',
+    covers: ['disconnects sooner', 'is *long-lived*'],
+    after: { libraries: '0.5.0' },
+    except: ['Cannot see disconnects'],
+    servers: 'all',
+    async run(s) {
+      const program = await s.serving();
+      const early = [`/?${forever}`, `/?mode=wait&${forever}`, '/?ms=1500&status=502'];
+      await Promise.all([...early.map((path) => abandon(program, 0, path)), program.request('/?ms=2000')]);
+      await ifPrompt(() => s.expectCounts(1, 0, 'early disconnects and a success'));
+      const polls = longLived.map((request) => abandon(program, 1_500, ...request));
+      await Promise.all([...polls, program.request('/poll?ms=3000')]);
+      await s.expectCounts(1, 0, 'abandoned long polls and a completed one');
+    },
+  },
+  {
+    name: 'requests that hang for 35 s are errors, but not streams, long polls or early disconnects',
+    covers: [],
+    after: { libraries: '0.5.0' },
+    only: 'Cannot see disconnects',
+    servers: 'all',
+    isSlow: true,
+    async run(s) {
+      const program = await s.serving();
+      await Promise.all(longLived.map((request) => abandon(program, 0, ...request)));
+      await abandon(program, 0, '/?ms=500');
+      const hanging = [`/?${forever}`, '/?ms=37000'].map((path) => abandon(program, 1_500, path));
+      await Promise.all([...hanging, program.request('/?mode=stream&ms=38000')]);
+      await ifPrompt(() => s.expectCounts(4, 2, 'two hung requests, a stream and an early disconnect'));
+    },
+  },
+  {
+    name: 'a WSGI body is closed exactly once',
+    covers: ['`close()` is always called'],
+    after: { libraries: '0.5.0' },
+    servers: 'wsgiref',
+    async run(s) {
+      const program = await s.serving();
+      for (const path of ['/', '/lazy']) {
+        await program.request(`${path}?mode=plain`);
+        await program.request(`${path}?mode=break`);
+        await abandon(program, 300, `${path}?mode=stream&${forever}`);
+      }
+      await s.expectCounts(6, 2, 'bodies that end, fail and are abandoned');
+      await eventually(() => assert.equal(program.log().match(/closed the body of mode/g)?.length, 6));
+    },
+  },
+  {
+    name: 'calls to services are counted, and a timeout is an error',
+    covers: ['A call to a service is an error'],
+    after: { libraries: '0.5.0' },
+    async run(s) {
+      await Promise.all([s.addServer('a'), s.add('refusing', { service: 'web' })]);
+      const program = await s.watching();
+      for (const path of ['/', '/', '/fail']) await program.call(s.db, path);
+      await program.call(s.web);
+      await s.expectCounts(4, 2, 'two successes, a server error and a refusal');
+      await program.call(s.db, '/hang', 1_000);
+      await s.expectCounts(1, 1, 'a timeout');
+    },
+  },
+  {
+    name: "the program's own counts are reported, at the latest when it closes",
+    covers: ['adds any others'],
+    async run(s) {
+      const program = await s.watching();
+      await program.run('count', { calls: 5, errors: 2 });
+      await s.expectCounts(5, 2, 'counts');
+      await program.run('count', { calls: 7, errors: 1 });
+      await program.end('orderly');
+      await eventually(() => assert.deepEqual(s.member.counts, { calls: 7, errors: 1 }));
+    },
+  },
+];

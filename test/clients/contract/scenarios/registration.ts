@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { freePort } from '../../../support/ports.js';
+import { ifPrompt, takes, throughout } from '../expectations.js';
+import { libraries } from '../libraries.js';
+import type { Scenario } from '../scenario.js';
+
+export const registration: readonly Scenario[] = [
+  {
+    name: 'the environment describes the instance, and where its server listens',
+    covers: ['`QUORATE_SERVICE`', 'The ID is made of both', 'Its zone and version', '`QUORATE_LISTEN`'],
+    except: ['Explicit instance', 'No built-in server'],
+    async run(s) {
+      const port = await freePort();
+      const place = { QUORATE_ADDRESS: '127.0.0.2', PORT: String(port), QUORATE_LISTEN: `127.0.0.1:${port}` };
+      const env = { ...place, QUORATE_SERVICE: s.web, QUORATE_ZONE: 'eu-1', QUORATE_VERSION: '1.2' };
+      const { id, address, zone, version } = await s.untilRegistered(await s.serving({ service: s.db, env }));
+      assert.deepEqual([id, address, zone, version], [`127.0.0.2-${port}`, '127.0.0.2', 'eu-1', '1.2']);
+    },
+  },
+  {
+    name: 'renews its lease',
+    covers: ['renews a 10 s lease', 'A client registers one instance'],
+    async run(s) {
+      const program = await s.start({ service: s.web, id: 'mine' });
+      await program.run('register');
+      const { id, weight, metadata, revision } = await s.untilRegistered(program);
+      assert.deepEqual([id, weight, { ...metadata }], ['mine', 7, { tier: 'gold' }]);
+      await ifPrompt(() => throughout(13_000, async () => assert.equal((await s.instances())[0]?.revision, revision)));
+      const renewals = s.member.requests.filter(({ path }) => /\/(renew|KeepAlive)/.test(path));
+      assert.ok(renewals.length >= (libraries[s.library].protocol === 'grpc' ? 1 : 3), 'too few renewals');
+    },
+  },
+  {
+    name: 'registers in the background if no member responds',
+    covers: ['retries in the background'],
+    async run(s) {
+      s.member.freeze();
+      const program = await s.start({ service: s.web });
+      await takes(0, 6_000, () => program.run('register'));
+      await program.untilLogged(/WARN/);
+      await s.member.recover();
+      await s.untilRegistered(program);
+    },
+  },
+  {
+    name: 'registers again after it was removed',
+    covers: ['The instance expired or was removed'],
+    async run(s) {
+      const program = await s.watching({ service: s.web });
+      await s.remove(program.id, 'web');
+      await program.untilLogged(/WARN.*(lost|expired)/);
+      await s.untilRegistered(program);
+    },
+  },
+  {
+    name: 'leaves its ID to a process that has taken it, also when it closes',
+    covers: ['takes the ID'],
+    async run(s) {
+      const [program, port] = [await s.watching({ service: s.web }), await freePort()];
+      await s.add(program.id, { service: 'web', port });
+      await program.untilLogged(/WARN/);
+      await program.end('orderly');
+      const [successor] = await s.instances();
+      await ifPrompt(() => assert.deepEqual([successor?.port, successor?.status], [port, 'UP']));
+    },
+  },
+  {
+    name: 'takes its ID back only after its own lease has ended',
+    covers: ['only after its own lease has ended'],
+    except: ['Replacement is final'],
+    isSlow: true,
+    async run(s) {
+      const program = await s.watching({ service: s.web });
+      await s.add(program.id, { service: 'web' });
+      await takes(5_000, 40_000, () => s.untilRegistered(program));
+    },
+  },
+];
