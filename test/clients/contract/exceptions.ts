@@ -1,7 +1,7 @@
 /** Where a library departs from the contract. docs/reference/libraries.md has the same list, and says how. */
 import type { LibraryName } from './libraries.js';
 
-/** A library, or one of its servers. */
+/** A library, or one of its servers or callers. */
 type Subject = LibraryName | `${LibraryName} (${string})`;
 
 export const exceptions = {
@@ -19,7 +19,7 @@ export const exceptions = {
 
 export type ExceptionName = keyof typeof exceptions;
 
-export function applies(name: ExceptionName, library: LibraryName, server: string): boolean {
+export function applies(name: ExceptionName, library: LibraryName, variant: string): boolean {
   const subjects: readonly Subject[] = exceptions[name];
-  return subjects.includes(library) || subjects.includes(`${library} (${server})`);
+  return subjects.includes(library) || subjects.includes(`${library} (${variant})`);
 }

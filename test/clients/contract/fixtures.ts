@@ -37,7 +37,7 @@ export class Fixtures {
   /** @param script the `quorate` command that runs the members */
   constructor(private readonly script = packageFile('dist/cli/main.js')) {}
 
-  readonly main = lazily(() => this.start({}));
+  readonly main = lazily(() => this.start({ settings: 'http: { hosts: [members.test] }' }));
 
   /** Has the same name as `main`, as two clusters with the default name do. */
   readonly other = lazily(() => this.start({}));
@@ -55,7 +55,7 @@ export class Fixtures {
 
   /** Requires TLS and authentication. */
   readonly secure = lazily(async (): Promise<Site> => {
-    const site = await this.start({ tls: { clients: 'required' } });
+    const site = await this.start({ tls: true });
     const root = { user: 'root', password: 'only an example' };
     await site.admin.auth.enable(root.user, root.password);
     return { ...site, admin: this.adminOf(site.cluster, root) };

@@ -34,6 +34,8 @@ interface Library {
   readonly protocol: Protocol;
   /** The servers and middleware that count requests. The first is the default. */
   readonly servers: readonly [string, ...string[]];
+  /** The ways to call a service with a timeout. The first is the default. */
+  readonly callers: readonly [string, ...string[]];
   /** A shell command that succeeds if the language is installed. */
   readonly probe: string;
   /** @param directory an empty directory for the result */
@@ -46,6 +48,7 @@ export const libraries: Readonly<Record<LibraryName, Library>> = {
   TypeScript: {
     protocol: 'grpc',
     servers: ['node:http'],
+    callers: ['signal', 'attemptMs'],
     probe: 'exit 0',
     async build({ typescript }, directory) {
       const outfile = path.join(directory, 'program.cjs');
@@ -58,6 +61,7 @@ export const libraries: Readonly<Record<LibraryName, Library>> = {
   Python: {
     protocol: 'http',
     servers: ['built-in', 'werkzeug', 'wsgiref', 'uvicorn'],
+    callers: ['urllib', 'requests'],
     probe: 'python3 -c "import sys, ensurepip; sys.exit(sys.version_info < (3, 10))"',
     async build({ clients }, directory) {
       await installRequirements(programOf('python'));
@@ -70,6 +74,7 @@ export const libraries: Readonly<Record<LibraryName, Library>> = {
   Go: {
     protocol: 'http',
     servers: ['built-in'],
+    callers: ['Client.Timeout', 'Transport'],
     probe: 'go version',
     build: ({ clients }, directory) =>
       present(languages.go, 'the Go build').build(path.join(clients, 'go'), directory, programOf('go/main.go')),
@@ -77,6 +82,7 @@ export const libraries: Readonly<Record<LibraryName, Library>> = {
   Java: {
     protocol: 'http',
     servers: ['built-in', 'servlet'],
+    callers: ['URLConnection', 'HttpClient'],
     probe: 'command -v mvn && command -v javac',
     async build({ clients }, directory) {
       const [library, project] = [path.join(clients, 'java'), path.join(directory, 'contract')];

@@ -1,7 +1,9 @@
 /**
  * Runs the cells of the contract whose titles match every PATTERN, ignoring case. It needs a build.
  *
- *   npx tsx test/clients/contract/main.ts [PATTERN...] [--list] [--libraries CHECKOUT] [--members CHECKOUT]
+ *   npx tsx test/clients/contract/main.ts [PATTERN...] [--list] [--once] [--libraries CHECKOUT] [--members CHECKOUT]
+ *
+ * --once does not repeat a cell after a failure that a busy host could explain.
  */
 import path from 'node:path';
 import { parseArgs } from 'node:util';
@@ -10,7 +12,12 @@ import { Runner } from './runner.js';
 import { cells } from './table.js';
 
 const { values, positionals } = parseArgs({
-  options: { list: { type: 'boolean' }, libraries: { type: 'string' }, members: { type: 'string' } },
+  options: {
+    list: { type: 'boolean' },
+    once: { type: 'boolean' },
+    libraries: { type: 'string' },
+    members: { type: 'string' },
+  },
   allowPositionals: true,
 });
 const chosen = cells.filter(({ title }) => positionals.every((pattern) => new RegExp(pattern, 'i').test(title)));
@@ -19,6 +26,7 @@ if (values.list) console.log(chosen.map(({ title }) => title).join('\n'));
 else {
   const runner = new Runner({
     sources: values.libraries === undefined ? undefined : sourcesIn(values.libraries),
+    attempts: values.once ? 1 : undefined,
     members: values.members && path.resolve(values.members, 'dist/cli/main.js'),
   });
   const totals = { passed: 0, failed: 0, skipped: 0 };

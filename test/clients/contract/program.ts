@@ -46,7 +46,7 @@ export interface Commands {
   follow(service: Named): void;
   /** Returns instance IDs. */
   pick(service: Named & { readonly times: number }): string[];
-  /** Sends one request with the language's standard HTTP client. Returns the body, or fails unless the status is 200. */
+  /** Sends one request in the way that the variable CALLER names. Returns the body, or fails unless the status is 200. */
   call(service: Named & { readonly path: string; readonly timeoutMs: number }): string;
   count(counts: { readonly calls: number; readonly errors: number }): void;
   /**

@@ -2,6 +2,8 @@
 import { mkdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { setTimeout as pause } from 'node:timers/promises';
 import { memoized } from '../../../src/base/async/concurrently.js';
 import { errorMessage } from '../../../src/base/thrown.js';
 import { removeDirectory, temporaryDirectory } from '../../../src/testing/cleanup.js';
@@ -12,7 +14,9 @@ import { Stage, Unsupported } from './stage.js';
 import type { Cell } from './table.js';
 
 const maxCells = 40;
-const maxAttempts = 4;
+const defaultAttempts = 4;
+/** The libraries' request timeout. */
+const maxStallMs = 3_000;
 const attemptMs = 180_000;
 
 export interface Outcome {
@@ -26,6 +30,8 @@ export interface RunnerOptions {
   readonly sources?: Sources | undefined;
   /** The `quorate` command that runs the members. */
   readonly members?: string | undefined;
+  /** How often a cell may run while it fails with a `TimingError`. */
+  readonly attempts?: number | undefined;
 }
 
 /** Returns a function that runs at most `limit` jobs at a time, in order. */
@@ -79,18 +85,22 @@ export class Runner {
         });
         return outcome('passed');
       } catch (error) {
-        const cause = error instanceof Error ? error.cause : undefined;
         message = errorMessage(error);
-        if (cause instanceof Unsupported) return outcome('skipped');
-        if (!(cause instanceof TimingError) || attempt === maxAttempts) return outcome('failed');
+        if (error instanceof Unsupported) return outcome('skipped');
+        if (!(error instanceof TimingError) || attempt >= (this.options.attempts ?? defaultAttempts))
+          return outcome('failed');
       }
     }
   }
 
-  private async attempt({ scenario, library, server }: Cell): Promise<void> {
+  private async attempt({ scenario, library, variant }: Cell): Promise<void> {
     const { fixtures, throttle } = this;
     const [launch, directory] = [await this.build(library), this.subdirectory(`stage-${++this.stages}`)];
-    const stage = await Stage.create({ library, server, launch, fixtures, directory, throttle });
+    const choose = (kind: 'servers' | 'callers') => (scenario.each === kind ? variant : libraries[library][kind][0]);
+    const [server, caller] = [choose('servers'), choose('callers')];
+    const stage = await Stage.create({ library, server, caller, launch, fixtures, directory, throttle });
+    const stalls = monitorEventLoopDelay({ resolution: 500 });
+    stalls.enable();
     let timer: NodeJS.Timeout | undefined;
     const deadline = new Promise<never>((_, reject) => {
       timer = setTimeout(() => reject(new Error(`the scenario has not ended after ${attemptMs} ms`)), attemptMs);
@@ -98,10 +108,17 @@ export class Runner {
     try {
       await Promise.race([scenario.run(stage), deadline]);
     } catch (cause) {
+      // The histogram needs a turn of the event loop to record a stall that has just ended.
+      await pause(10);
+      const stallMs = Math.round(stalls.max / 1e6);
+      const note = stallMs > maxStallMs ? [`the host stalled for ${stallMs} ms`] : [];
       const places = (cause instanceof Error && cause.stack?.match(/scenarios\/\w+\.ts:\d+/g)) || [];
-      throw new Error([errorMessage(cause), ...places, stage.logs()].join('\n'), { cause });
+      const message = [...note, errorMessage(cause), ...places, stage.logs()].join('\n');
+      if (cause instanceof Unsupported) throw cause;
+      throw cause instanceof TimingError || stallMs > maxStallMs ? new TimingError(message) : new Error(message);
     } finally {
       clearTimeout(timer);
+      stalls.disable();
       await stage.close();
     }
   }

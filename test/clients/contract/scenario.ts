@@ -10,8 +10,10 @@ export interface Scenario {
   readonly except?: readonly ExceptionName[];
   /** Makes it the check of an exception: only those libraries run it. */
   readonly only?: ExceptionName;
-  /** Runs it with each server of a library, or with one that only some have, and not with the default. */
-  readonly servers?: 'all' | 'wsgiref';
+  /** Runs it with each of a library's servers or HTTP clients, instead of only the first. */
+  readonly each?: 'servers' | 'callers';
+  /** Limits `each` to these. */
+  readonly among?: readonly string[];
   /** The last release whose libraries, or whose members, fail it. */
   readonly after?: { readonly libraries?: string; readonly members?: string };
   /** Starts it early, because it waits for more than 15 s. */

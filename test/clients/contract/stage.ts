@@ -25,6 +25,7 @@ export interface StartOptions extends ClientOptions {
 export interface Setup {
   readonly library: LibraryName;
   readonly server: string;
+  readonly caller: string;
   readonly launch: Launch;
   readonly fixtures: Fixtures;
   readonly directory: string;
@@ -74,6 +75,7 @@ export class Stage {
       const program = new Program([...launcher, ...launch.command], directory, {
         ...{ QUORATE_ENDPOINTS: endpoints, EXPLICIT_ENDPOINTS: endpoints, PORT: String(await freePort()) },
         ...(options.service === undefined && { QUORATE_CONSUMER: `worker-${this.programs.length + 1}` }),
+        CALLER: this.setup.caller,
         ...launch.env,
         ...env,
       });

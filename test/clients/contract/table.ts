@@ -17,15 +17,15 @@ export interface Cell {
   readonly title: string;
   readonly scenario: Scenario;
   readonly library: LibraryName;
-  readonly server: string;
+  /** One of the library's servers or callers. */
+  readonly variant: string;
 }
 
-function serversOf({ servers, except = [], only }: Scenario, library: LibraryName): string[] {
-  const all = libraries[library].servers;
-  return all
-    .filter((server) => servers === 'all' || server === (servers ?? all[0]))
-    .filter((server) => !except.some((name) => applies(name, library, server)))
-    .filter((server) => only === undefined || applies(only, library, server));
+function variantsOf({ each, among, except = [], only }: Scenario, library: LibraryName): string[] {
+  return (each ? libraries[library][each] : [''])
+    .filter((variant) => among?.includes(variant) ?? true)
+    .filter((variant) => !except.some((name) => applies(name, library, variant)))
+    .filter((variant) => only === undefined || applies(only, library, variant));
 }
 
 /** In the order in which they should start. */
@@ -34,9 +34,9 @@ export const cells: readonly Cell[] = Object.entries(scenarios)
   .sort((a, b) => Number(b.scenario.isSlow ?? false) - Number(a.scenario.isSlow ?? false))
   .flatMap(({ section, scenario }) =>
     libraryNames.flatMap((library) =>
-      serversOf(scenario, library).map((server) => {
-        const title = `${library}${scenario.servers ? ` (${server})` : ''}: ${section}: ${scenario.name}`;
-        return { title, scenario, library, server };
+      variantsOf(scenario, library).map((variant) => {
+        const title = `${library}${variant ? ` (${variant})` : ''}: ${section}: ${scenario.name}`;
+        return { title, scenario, library, variant };
       }),
     ),
   );

@@ -60,17 +60,13 @@ export const caches: readonly Scenario[] = [
     after: { libraries: '0.5.0' },
     async run(s) {
       await s.add('a');
-      const job = await startWithCache(s);
-      await load(s, job);
-      await s.add('b');
-      await job.untilPicks(s.db, ['a', 'b']);
-      // Both commands are sent at once, so that no time passes between them.
-      const last = { name: s.document, file: 'last.cache' };
-      await Promise.all([job.run('watch', last), job.end('close')]);
-      assert.ok(statSync(s.path(last.file)).size > 0);
+      // A job gets its last two commands together, so that no time passes between them.
+      const env = { QUORATE_CONSUMER: undefined };
+      const [reader, caller] = await Promise.all([startWithCache(s, { env }), startWithCache(s, { env })]);
+      await Promise.all([watchWithCache(s, reader), reader.end('close'), caller.picks(s.db), caller.end('close')]);
+      assert.ok(statSync(s.path(cacheFile)).size > 0);
       s.member.refuse();
-      const program = await startWithCache(s);
-      assert.deepEqual([await program.run('watch', last), await program.picks(s.db)], ['one', ['a', 'b']]);
+      assert.deepEqual(await load(s, await startWithCache(s)), ['one', 'a']);
     },
   },
   {

@@ -39,7 +39,7 @@ export const counts: readonly Scenario[] = [
   {
     name: 'a server counts exceptions and server errors, but not health checks',
     covers: ['a status of 500 or more', 'Health checks and scrapes are not counted', '`/healthz`', 'The `User-Agent`'],
-    servers: 'all',
+    each: 'servers',
     async run(s) {
       const program = await s.serving();
       for (const path of monitorPaths.split(' ')) assert.equal(await program.request(`${path}?status=503`), 503);
@@ -55,7 +55,7 @@ export const counts: readonly Scenario[] = [
     name: 'a stream is an error if its body fails, but not if its caller leaves',
     covers: ['after the response has started', 'also in the middle of the body'],
     after: { libraries: '0.5.0' },
-    servers: 'all',
+    each: 'servers',
     async run(s) {
       const program = await s.serving();
       await abandon(program, 1_500, '/?mode=stream&ms=3000');
@@ -69,7 +69,7 @@ export const counts: readonly Scenario[] = [
     covers: ['900 ms or more', 'counted at most once'],
     after: { libraries: '0.5.0' },
     except: ['Cannot see disconnects'],
-    servers: 'all',
+    each: 'servers',
     async run(s) {
       const program = await s.serving();
       const hanging = [`/?${forever}`, `/?mode=wait&${forever}`, '/?ms=3000', `/pollution?await=1&${forever}`];
@@ -85,7 +85,7 @@ export const counts: readonly Scenario[] = [
     covers: ['disconnects sooner', 'is *long-lived*'],
     after: { libraries: '0.5.0' },
     except: ['Cannot see disconnects'],
-    servers: 'all',
+    each: 'servers',
     async run(s) {
       const program = await s.serving();
       const early = [`/?${forever}`, `/?mode=wait&${forever}`, '/?ms=1500&status=502'];
@@ -101,7 +101,7 @@ export const counts: readonly Scenario[] = [
     covers: [],
     after: { libraries: '0.5.0' },
     only: 'Cannot see disconnects',
-    servers: 'all',
+    each: 'servers',
     isSlow: true,
     async run(s) {
       const program = await s.serving();
@@ -116,7 +116,8 @@ export const counts: readonly Scenario[] = [
     name: 'a WSGI body is closed exactly once',
     covers: ['`close()` is always called'],
     after: { libraries: '0.5.0' },
-    servers: 'wsgiref',
+    each: 'servers',
+    among: ['wsgiref'],
     async run(s) {
       const program = await s.serving();
       for (const path of ['/', '/lazy']) {
@@ -131,6 +132,7 @@ export const counts: readonly Scenario[] = [
   {
     name: 'calls to services are counted, and a timeout is an error',
     covers: ['A call to a service is an error'],
+    each: 'callers',
     after: { libraries: '0.5.0' },
     async run(s) {
       await Promise.all([s.addServer('a'), s.add('refusing', { service: 'web' })]);

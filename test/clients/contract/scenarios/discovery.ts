@@ -170,6 +170,7 @@ export const discovery: readonly Scenario[] = [
   {
     name: 'ejects an instance that drops connection attempts',
     covers: ['times out while connecting'],
+    each: 'callers',
     after: { libraries: '0.5.0' },
     async run(s) {
       await eject(s, { port: await s.fixtures.deadPort() });
@@ -178,6 +179,7 @@ export const discovery: readonly Scenario[] = [
   {
     name: 'ejects an instance that it has no route to, unless all are ejected',
     covers: ['no route', 'unless all others are ejected too'],
+    each: 'callers',
     after: { libraries: '0.5.0' },
     async run(s) {
       const launcher = s.unshare('--net');
@@ -196,6 +198,7 @@ export const discovery: readonly Scenario[] = [
   {
     name: 'a slow response or a server error never ejects',
     covers: ['A slow response never ejects'],
+    each: 'callers',
     async run(s) {
       await Promise.all([s.addServer('a'), s.addServer('b')]);
       const program = await s.start();

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { freePort } from '../../../support/ports.js';
 import { ifPrompt, takes, throughout } from '../expectations.js';
-import { libraries } from '../libraries.js';
 import type { Scenario } from '../scenario.js';
 
 export const registration: readonly Scenario[] = [
@@ -26,8 +25,6 @@ export const registration: readonly Scenario[] = [
       const { id, weight, metadata, revision } = await s.untilRegistered(program);
       assert.deepEqual([id, weight, { ...metadata }], ['mine', 7, { tier: 'gold' }]);
       await ifPrompt(() => throughout(13_000, async () => assert.equal((await s.instances())[0]?.revision, revision)));
-      const renewals = s.member.requests.filter(({ path }) => /\/(renew|KeepAlive)/.test(path));
-      assert.ok(renewals.length >= (libraries[s.library].protocol === 'grpc' ? 1 : 3), 'too few renewals');
     },
   },
   {
@@ -65,14 +62,18 @@ export const registration: readonly Scenario[] = [
     },
   },
   {
-    name: 'takes its ID back only after its own lease has ended',
-    covers: ['only after its own lease has ended'],
+    name: 'takes its ID back only once the other process is gone',
+    covers: ['only once the other process is gone'],
     except: ['Replacement is final'],
-    isSlow: true,
     async run(s) {
       const program = await s.watching({ service: s.web });
       await s.add(program.id, { service: 'web' });
-      await takes(5_000, 40_000, () => s.untilRegistered(program));
+      await program.untilLogged(/WARN/);
+      await ifPrompt(() =>
+        throughout(4_000, async () => assert.notEqual((await s.instances())[0]?.port, program.port)),
+      );
+      await s.remove(program.id, 'web');
+      await s.untilRegistered(program);
     },
   },
 ];

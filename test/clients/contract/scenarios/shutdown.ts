@@ -20,7 +20,7 @@ const expectDraining = async (s: Stage) => assert.equal((await s.instances())[0]
 
 /** Adds a consumer of `web` that acknowledges no drain. Returns a function that removes it. */
 async function holdDrains(s: Stage): Promise<() => void> {
-  const watch = s.admin.registry.watch({ namespace: s.namespace, services: ['web'], subscriber: 'slow' });
+  const watch = s.admin.registry.watch({ namespace: s.namespace, services: ['web'], subscriber: s.namespace });
   s.defer(() => watch.close());
   await watch[Symbol.asyncIterator]().next();
   return () => watch.close();

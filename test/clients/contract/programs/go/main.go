@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"log"
+	"net"
 	"net/http"
 	"os"
 	"regexp"
@@ -157,6 +158,11 @@ func pick(c command) (ids []string, err error) {
 
 func call(c command) (string, error) {
 	caller := http.Client{Transport: client.Service(c.Name), Timeout: c.TimeoutMs * time.Millisecond}
+	if os.Getenv("CALLER") == "Transport" {
+		base := &http.Transport{DialContext: (&net.Dialer{Timeout: caller.Timeout}).DialContext}
+		base.ResponseHeaderTimeout = caller.Timeout
+		caller = http.Client{Transport: client.Service(c.Name).Transport(base)}
+	}
 	res, err := caller.Get("http://localhost" + c.Path)
 	if err != nil {
 		return "", err

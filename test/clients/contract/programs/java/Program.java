@@ -70,7 +70,7 @@ public final class Program {
         while (ids.size() < c.times) ids.add(client.service(c.name).pick().id());
         yield ids;
       }
-      case "call" -> call(c);
+      case "call" -> System.getenv("CALLER").equals("HttpClient") ? send(c) : open(c);
       case "threads" -> Thread.getAllStackTraces().keySet().stream().map(Thread::getName)
           .filter(name -> name.startsWith("quorate") || name.startsWith("pool-")).toList();
       default -> {
@@ -122,7 +122,18 @@ public final class Program {
     });
   }
 
-  private String call(Command c) throws Exception {
+  private String open(Command c) throws Exception {
+    return client.service(c.name).call(peer -> {
+      var connection = peer.uri(c.path).toURL().openConnection();
+      connection.setConnectTimeout(c.timeoutMs);
+      connection.setReadTimeout(c.timeoutMs);
+      try (var body = connection.getInputStream()) {
+        return new String(body.readAllBytes());
+      }
+    });
+  }
+
+  private String send(Command c) throws Exception {
     if (http == null) http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     var request = HttpRequest.newBuilder().timeout(Duration.ofMillis(c.timeoutMs));
     var response =

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import logging
+import os
 import socketserver
 import sys
 import threading
@@ -87,6 +88,17 @@ async def asgi(scope, receive, send):
     await send({"type": "http.response.body"})
 
 
+def get(url, timeout):
+    if os.environ["CALLER"] == "urllib":
+        with urlopen(url, timeout=timeout) as response:
+            return response.read().decode()
+    import requests
+
+    response = requests.get(url, timeout=timeout)
+    response.raise_for_status()
+    return response.text
+
+
 def in_background(target):
     threading.Thread(target=target, daemon=True).start()
 
@@ -139,8 +151,7 @@ class Program:
 
     def call(self, name, path, timeoutMs):
         with self.client.service(name).call() as peer:
-            with urlopen(f"http://{peer.authority}{path}", timeout=timeoutMs / 1000) as response:
-                return response.read().decode()
+            return get(f"http://{peer.authority}{path}", timeoutMs / 1000)
 
     def count(self, calls, errors):
         self.client.count(calls, errors)

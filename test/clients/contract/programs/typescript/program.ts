@@ -98,8 +98,8 @@ const commands: Omit<Handlers, 'resume'> = {
     return ids;
   },
   async call({ name, path, timeoutMs }) {
-    const signal = AbortSignal.timeout(timeoutMs);
-    const response = await pickerOf(name).fetch(split(name)[1], path, { attempts: 1, signal });
+    const timeout = env.CALLER === 'signal' ? { signal: AbortSignal.timeout(timeoutMs) } : { attemptMs: timeoutMs };
+    const response = await pickerOf(name).fetch(split(name)[1], path, { attempts: 1, ...timeout });
     const body = await response.text();
     if (!response.ok) throw new Error(`HTTP ${response.status}`);
     return body;
