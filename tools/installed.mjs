@@ -2,7 +2,8 @@
 import { homedir } from 'node:os';
 import path from 'node:path';
 
-const cache = path.join(process.env.XDG_CACHE_HOME || path.join(homedir(), '.cache'), 'quorate-verify');
+const caches = process.env.XDG_CACHE_HOME || path.join(homedir(), '.cache');
+const cache = path.join(caches, 'quorate-verify');
 
 export const condaPrefix = path.join(cache, 'conda');
 export const envoyPrefix = path.join(cache, 'envoy');
@@ -10,6 +11,9 @@ export const keycloakPrefix = path.join(cache, 'keycloak');
 
 /** Under root, Patroni runs as `nobody`, who cannot read root's home directory. */
 export const patroniPrefix = process.getuid?.() === 0 ? '/var/cache/quorate-patroni' : path.join(cache, 'patroni');
+
+/** .ci/install-go fills this directory if the host's Go is missing or too old, so it goes first in PATH. */
+export const goDirectory = path.join(caches, 'quorate-go/bin');
 
 /** Directories to append to PATH. Debian installs servers in sbin, which is not on an ordinary user's PATH. */
 export const programDirectories = [

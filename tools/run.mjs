@@ -1,7 +1,7 @@
 /** Runs a task of tasks.mjs: `node tools/run.mjs GROUP [NAME] [OPTIONS]`. Without a name, lists the group's tasks. */
 import path from 'node:path';
 import { runInForeground } from './foreground.mjs';
-import { programDirectories } from './installed.mjs';
+import { goDirectory, programDirectories } from './installed.mjs';
 import { takeLock } from './lock.mjs';
 import { defaults, tasksOf } from './tasks.mjs';
 
@@ -16,7 +16,7 @@ else if (task === undefined) {
   console.error(`unknown name ${JSON.stringify(name)}\n\n${usage()}`);
   process.exitCode = 2;
 } else {
-  process.env.PATH = [process.env.PATH, ...programDirectories].join(path.delimiter);
+  process.env.PATH = [goDirectory, process.env.PATH, ...programDirectories].join(path.delimiter);
   const onlyPrints = options.some((option) => ['--help', '-h', '--list'].includes(option));
   if (group !== 'example' && !task.isRunner && !onlyPrints) await takeLock(`${group} ${name}`);
   const commands = task.isRunner ? [...task.commands] : [['node', 'tools/build.mjs'], ...task.commands];

@@ -168,8 +168,8 @@ const tasks = {
       ts('test/protocols/xds/clients/main.ts'),
     ],
     languages: [
-      'Linters and the conformance scenario for the Python, Go and Java libraries, without and with TLS and authentication; parts: python, go, java (3 min; needs Python 3.10, Go 1.26, Java 17 and Maven)',
-      { needs: ['go', 'java', 'python'], reads: ['clients'] },
+      'Linters and the conformance scenario for the Python, Go and Java libraries, without and with TLS and authentication; parts: python, go, java (3 min; needs Python 3.10, Go 1.26, a C compiler, Java 17 and Maven)',
+      { needs: ['go', 'c-compiler', 'java', 'python'], reads: ['clients'] },
       [...ts('test/clients/main.ts'), '--lint', '--both'],
     ],
     spring: [
@@ -314,7 +314,7 @@ const tasks = {
     nginx: ['Three nginx servers go through a bad and a good canary release', ts('examples/nginx/main.ts')],
     patroni: ['PostgreSQL failover with Patroni', ts('examples/patroni/main.ts')],
     python: languageExample('python', 'Python 3.10'),
-    go: languageExample('go', 'Go 1.22'),
+    go: languageExample('go', 'Go 1.23'),
     java: languageExample('java', 'Java 17 and Maven'),
   },
 };

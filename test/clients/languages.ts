@@ -73,12 +73,14 @@ export const languages = {
       return { command: [path.join(cwd, 'greeter')] };
     },
     async lint(directory) {
-      const { run } = await copyOf('clients/go', directory);
+      const { cwd, run } = await copyOf('clients/go', directory);
       const unformatted = await run('gofmt', '-l', '.');
       if (unformatted) throw new Error(`run gofmt on ${unformatted}`);
       await run('go', 'vet', './...');
       await run('go', 'run', 'honnef.co/go/tools/cmd/staticcheck@v0.7.0', './...');
-      await run('go', 'test', '-race', '-trimpath');
+      // The race detector needs cgo, which conda-forge's Go disables by default.
+      const env = { CGO_ENABLED: '1', CC: process.env.CC ?? 'cc' };
+      await runOrThrow(['go', 'test', '-race', '-trimpath'], { cwd, env });
     },
     test: () => runOrThrow(['go', 'test', '-count=1'], { cwd: packageFile('clients/go') }),
   },

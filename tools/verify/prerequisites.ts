@@ -37,6 +37,7 @@ const recipes: Record<string, Recipe> = {
   'full-clone': { check: shell('test "$(git rev-parse --is-shallow-repository)" = false') },
 
   bsdtar: debian('libarchive-tools', onPath('bsdtar')),
+  'c-compiler': debian('gcc libc6-dev', shell(`echo '#include <stdlib.h>' | cc -E - > /dev/null`)),
   chromium: debian('chromium', shell('test -x "$CHROMIUM_PROGRAM" || command -v chromium')),
   'debian-etcd': debian('etcd-server etcd-client', onPath('etcd etcdctl')),
   'dns-programs': debian('bind9 bind9-dnsutils haproxy nginx', onPath('named dig haproxy nginx')),
@@ -55,7 +56,7 @@ const recipes: Record<string, Recipe> = {
   actionlint: conda('actionlint=1 shellcheck', onPath('actionlint shellcheck')),
   compose: conda('docker-compose=5', onPath('docker-compose')),
   coredns: conda('coredns=1', onPath('coredns')),
-  go: conda('go-nocgo=1.26', onPath('go')),
+  go: { install: [['bash', '.ci/install-go']] },
   helm: conda('kubernetes-helm=4', onPath('helm')),
   rust: conda('rust=1', onPath('cargo')),
   rclone: conda('rclone=1', onPath('rclone')),
