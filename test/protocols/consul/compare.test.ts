@@ -132,3 +132,16 @@ test.each([
   const quorate = JSON.stringify({ Results: [{ Check: { ServiceName: service } }] });
   expect(explanation(call, 'status: 409 | 200', { consul, quorate }) !== undefined).toBe(isExcused);
 });
+
+test.each([
+  [{ KV: { Key: 'r/ab' } }, true],
+  [{ KV: { Key: 'r/b' } }, false],
+  [{ Service: { Service: 'web' } }, true],
+  [{ Service: { Service: 'api' } }, false],
+  [{ Check: { ServiceName: 'api' } }, false],
+])('a txn that deletes a missing service and returns %j is excused: %s', (result, isExcused) => {
+  const call = 'as narrow: PUT /v1/txn [{"Service":{"Verb":"delete","Node":"r-node"}},…]';
+  const consul = JSON.stringify({ Errors: [{ What: 'Permission denied' }] });
+  const quorate = JSON.stringify({ Results: [result] });
+  expect(explanation(call, 'status: 409 | 200', { consul, quorate }) !== undefined).toBe(isExcused);
+});

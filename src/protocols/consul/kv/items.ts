@@ -176,7 +176,8 @@ export class Items {
   private write(key: Key, item: Partial<Item> & Pick<Item, 'value' | 'flags'>, lease: LeaseId): void {
     const { value, flags, lockIndex = 0, session } = item;
     // Use 0 as a placeholder, because new create and modify indexes are assigned only when the txn is applied.
-    const [createIndex, modifyIndex] = [item.createIndex ?? 0, 0];
+    // A txn writes each key once, so a key that it deletes and sets again keeps its create index.
+    const [createIndex, modifyIndex] = [item.createIndex ?? current(this.txn.machine, key)?.createRevision ?? 0, 0];
     this.changed.set(key, { key, value, flags, lockIndex, session, lease, createIndex, modifyIndex });
     this.txn.put(key, value, lease);
     const record = companionKey(itemRoot, key);

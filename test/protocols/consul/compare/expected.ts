@@ -8,6 +8,8 @@ export interface Expected {
   readonly consul?: RegExp;
   /** Matches the body of Quorate's response. */
   readonly quorate?: RegExp;
+  /** True if both servers accept the write, but hold different data afterward. This ends a random round. */
+  readonly diverges?: boolean;
   readonly reason: string;
 }
 
@@ -71,6 +73,12 @@ const indexes: readonly Expected[] = [
     call: /\/v1\/txn .*"Node":\{"Verb":"delete.*"Node":\{"Verb":"(set|cas)"/,
     difference: /^body\.Results\[\d\]\.Node\.CreateIndex: higher \| as before$/,
     reason: 'A txn writes each record once, so a node that it deletes and sets again keeps its CreateIndex.',
+  },
+  {
+    call: /\/v1\/txn .*"Verb":"delete.*"KV":\{"Verb":"(set|cas|lock)"/,
+    difference: /^body\.Results\[\d+\]\.KV( was changed: false \| true|\.CreateIndex: higher \| as before)$/,
+    diverges: true,
+    reason: 'A txn writes each key once, so a key that it deletes and sets again keeps its CreateIndex.',
   },
   {
     call: /\/v1\/(kv|txn)/,
@@ -281,7 +289,8 @@ const permissions: readonly Expected[] = [
     call: /as narrow: PUT \/v1\/txn .*"(Service|Check)":\{"Verb":"delete",/,
     difference: /^status: 409 \| 200$/,
     consul: /^(?!.*"What":"(?!Permission denied))/,
-    quorate: /^(?!.*"(KV|Service|Check)":)/,
+    // The other operations must be within the token's permissions.
+    quorate: /^(?!.*("Key":"(?!r\/a)|"Service(Name)?":"(?!web")))/,
     reason:
       'Deleting a service or check that does not exist succeeds and changes nothing, where Consul denies it first.',
   },
@@ -351,9 +360,9 @@ const permissions: readonly Expected[] = [
     reason: 'A session can depend only on checks that its creator may read.',
   },
   {
-    call: /as narrow: PUT \/v1\/session\/destroy/,
+    call: /as narrow: PUT \/v1\/session\/(renew|destroy)/,
     difference: /^status: 200 \| 403$/,
-    reason: 'Destroying a session needs permission to write the keys that it holds.',
+    reason: 'Renewing or destroying a session needs permission to write the keys that it holds.',
   },
   {
     call: /as narrow: PUT \/v1\/catalog\/deregister/,

@@ -85,7 +85,8 @@ export class Comparer {
     const shown = all ? lines : unexpected;
     if (shown.length > 0) this.report(area, call, results, shown);
     const wrote = [first, second].filter(({ answer }) => call.method !== 'GET' && answer.status === 200).length;
-    return wrote === 1 || (wrote === 2 && unexpected.length > 0) ? 'diverged' : 'in step';
+    const differs = entries.some((entry) => !entry || entry.diverges);
+    return wrote === 1 || (wrote === 2 && differs) ? 'diverged' : 'in step';
   }
 
   private report(area: string, call: Call, results: readonly (CallResult | Error)[], lines: readonly string[]): void {

@@ -31,6 +31,12 @@ describe('a txn', () => {
     expect((await consul.get('kv/b')).json).toMatchObject([{ ModifyIndex: b.ModifyIndex, CreateIndex: a.ModifyIndex }]);
   });
 
+  it.each(['delete', 'delete-tree'])('returns the stored indexes of a key that it sets after a %s', async (Verb) => {
+    await consul.put('kv/a?flags=5', 'old');
+    const { json } = await run({ Verb, Key: 'a' }, { Verb: 'set', Key: 'a' });
+    expect([json.Results[0].KV]).toEqual((await consul.get('kv/a')).json);
+  });
+
   it('reads its own writes', async () => {
     await consul.put('kv/t/b', 'old');
     const { json } = await run(
