@@ -211,6 +211,7 @@ function safeguardsOf({ snapshots, scrapes, checkTargets = {} }: Mount): () => M
     lastBackupMs: snapshots?.lastAtMs,
     lastScrapeMs: scrapes.lastAtMs,
     restrictsChecks,
+    nodeVersion: process.versions.node,
   });
 }
 

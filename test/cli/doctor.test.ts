@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
+import { noteEndOfLife } from '../../src/cli/doctor/end-of-life.js';
 import type { Finding } from '../../src/cli/doctor/findings.js';
 import { examineProduction } from '../../src/cli/doctor/production.js';
 import { checkQuorum, checkSafeguards } from '../../src/cli/doctor/safeguards.js';
@@ -64,6 +65,35 @@ it('the advice on quotas fixes them', async () => {
   expect(await states('quotas')).toEqual(['ok']);
 });
 
+describe('Node.js past its end of life', () => {
+  it.each([
+    ['20.20.2', '2026-04-29', false],
+    ['20.20.2', '2026-05-01', true],
+    ['25.1.0', '2026-12-31', true],
+    ['22.1.0', '2026-12-31', false],
+    ['22.1.0', '2027-05-01', true],
+    ['99.0.0', '2027-05-01', false],
+    ['', '2027-05-01', false],
+  ])('"%s" on %s: %s', (version, day, isNoted) => {
+    expect(noteEndOfLife([], version, Date.parse(day))).toHaveLength(Number(isNoted));
+  });
+
+  it('is noted for the members and the CLI, and fails no check', async () => {
+    const runOn = (value: string) => void Object.defineProperty(process.versions, 'node', { value });
+    const actual = process.versions.node;
+    onTestFinished(() => runOn(actual));
+    runOn('99.0.0');
+    const supported = await quorate('doctor --timeout 1m --production');
+    runOn('21.7.3');
+    const { output, errors } = await quorate('doctor --timeout 1m --production');
+    for (const subject of ['n1', 'this machine'])
+      expect(output).toMatch(new RegExp(`^note +versions +${subject} +Node.js 21.7.3 reached its end of life`, 'm'));
+    expect(output).toMatch(/^ {2}versions: .*no security fixes/m);
+    expect(errors).toMatch(/\d+ checks failed/);
+    expect(errors).toBe(supported.errors);
+  });
+});
+
 it('notices a scrape', async () => {
   expect(await states('monitoring')).toEqual(['warning']);
   await httpGet(`http://${address()}/metrics`);
@@ -116,7 +146,13 @@ it.each([
 describe("the members' safeguards", () => {
   type Safeguards = NonNullable<MemberStatus['safeguards']>;
   const now = 1_000 * hourMs;
-  const good = { backupIntervalMs: hourMs, lastBackupMs: now - hourMs, lastScrapeMs: now, restrictsChecks: true };
+  const good = {
+    backupIntervalMs: hourMs,
+    lastBackupMs: now - hourMs,
+    lastScrapeMs: now,
+    restrictsChecks: true,
+    nodeVersion: '',
+  };
 
   async function membersWith(...changes: (Partial<Safeguards> | null)[]): Promise<MemberView[]> {
     const views = await memberViews(servers(), 60_000, false);

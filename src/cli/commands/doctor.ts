@@ -10,6 +10,7 @@ import { paintRows } from '../../terminal/output/colors.js';
 import { counted, escapeControls, table } from '../../terminal/output/table.js';
 import type { Terminal } from '../../terminal/terminal.js';
 import { examineCluster, isOutOfConnections } from '../doctor/cluster.js';
+import { noteEndOfLife } from '../doctor/end-of-life.js';
 import { checkCertificate, type Finding, finding } from '../doctor/findings.js';
 import { examineHost, membersHere, thisHost } from '../doctor/host.js';
 import { examineProduction } from '../doctor/production.js';
@@ -55,11 +56,13 @@ async function examine(call: CallSettings, statusTimeoutMs: number, isStrict: bo
   const settings = call.settingsFile === undefined ? undefined : settingsIn(call.settingsFile);
   const servers = await loggedIn(call, call.timeoutMs);
   const members = await memberViews(servers, statusTimeoutMs, false);
+  const notes = isStrict ? noteEndOfLife(members) : [];
   const cluster = [
     ...examineCluster(members, isStrict),
     ...(await examineRecords(servers, members, call.timeoutMs)),
     ...(await examineTokens(servers, members, call.timeoutMs)),
     ...(await examineProduction(servers, members, { timeoutMs: call.timeoutMs, isStrict })),
+    ...notes,
   ];
   const localMembers = settings ? await membersHere(settings) : [];
   if (!settings || localMembers.length === 0) return cluster;
@@ -73,7 +76,7 @@ async function examine(call: CallSettings, statusTimeoutMs: number, isStrict: bo
   const isUnstarted = members.every(({ failure }) => failure?.includes('ECONNREFUSED'));
   if (!isUnstarted) return [...hostFindings, ...cluster];
   const advice = 'start the members with "quorate up" or "quorate member"; their clocks can then be compared too';
-  return [...hostFindings, finding('members', 'cluster', 'warning', 'none is running', advice)];
+  return [...hostFindings, ...notes, finding('members', 'cluster', 'warning', 'none is running', advice)];
 }
 
 /** Loads the settings file, or the defaults that `quorate up` would write if it does not exist. */
@@ -89,10 +92,10 @@ function ownCertificate({ tls }: CallSettings): Finding[] {
 function report(findings: readonly Finding[], { colours }: Terminal): string {
   const rows = table(
     ['STATE', 'CHECK', 'SUBJECT', 'RESULT'],
-    findings.map(({ state, check, of, found }) => [state, check, of, found]),
+    findings.map(({ state, check, of, found, note }) => [note ? 'note' : state, check, of, found]),
   );
   const advice = new Set(
-    findings.flatMap(({ check, advice }) => (advice ? `  ${check}: ${escapeControls(advice)}` : [])),
+    findings.flatMap(({ check, note, advice = note }) => (advice ? `  ${check}: ${escapeControls(advice)}` : [])),
   );
   const painted = paintRows(
     rows,

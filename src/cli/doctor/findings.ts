@@ -30,6 +30,8 @@ export interface Finding {
   readonly found: string;
   /** Advice for the operator. Absent if the state is ok. */
   readonly advice?: string;
+  /** A recommendation despite the state ok. It is not a state of its own, because scripts treat every other as a problem. */
+  readonly note?: string;
 }
 
 export const MiB = 1024 * 1024;
