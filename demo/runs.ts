@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { cleanUps } from './story.js';
 
-const quorate = fileURLToPath(new URL('../dist/cli/main.js', import.meta.url));
+export const quorate = fileURLToPath(new URL('../dist/cli/main.js', import.meta.url));
 const provider = fileURLToPath(new URL('provider.ts', import.meta.url));
 /** The Node.js options that load TypeScript here. Under npx, tsx cannot be imported by name. */
 const loader = process.execArgv.filter((option) => !option.startsWith('--inspect'));

@@ -1,9 +1,12 @@
 /** `npm run demo -- --broken`: runs the shop until Ctrl-C and reports when a fault is fixed. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { startCluster } from 'quorate/testing';
+import { quorate } from '../runs.js';
 import { cleanUps, say } from '../story.js';
 import { breakShop, faults } from './faults.js';
 import { Shop } from './shop.js';
+
+const shellWord = (text: string) => (/^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 export async function brokenShop(): Promise<never> {
   say("starting a cluster of three members and the shop's services");
@@ -21,7 +24,7 @@ Each one follows a change. Find it in the timeline and undo it, in the console: 
 or in another terminal:
 
   export QUORATE_ENDPOINTS=${cluster.endpoints.join(',')}
-  npx quorate changes --since 1h
+  node ${shellWord(quorate)} changes --since 1h
 
 The guide docs/guides/investigate-an-outage.md shows how.`);
   console.log('Press Ctrl-C to stop the demo and remove its data.\n');

@@ -3,7 +3,7 @@ import { Command, CommanderError } from 'commander';
 import { packageVersion } from '../base/package.js';
 import { addCallOptions, loginAdviceOf, prepareCall } from '../terminal/call.js';
 import { CommandExit, errorLine, exitCodeOf, nextStep, ProgramExit, suggestions } from '../terminal/exit-codes.js';
-import { hint, type Terminal, withNpx } from '../terminal/terminal.js';
+import { hint, type Terminal, withCommandPath } from '../terminal/terminal.js';
 import { formatHelp } from './help.js';
 import { withHints } from './hints.js';
 import { addOldFlags } from './renamed-option.js';
@@ -41,7 +41,7 @@ export async function runWith(root: Command, line: readonly string[], terminal: 
     if (error instanceof ProgramExit) return error.exitCode;
     if (error instanceof UsageError) {
       await loadSubcommands(root, [], terminal);
-      terminal.writeError(withNpx(terminal, withHints(error.message, error.command)));
+      terminal.writeError(withCommandPath(terminal, withHints(error.message, error.command)));
       return CommandExit.USAGE;
     }
     terminal.writeError(errorLine(error, tree(root).map(loginAdviceOf).find(Boolean)));
@@ -92,8 +92,8 @@ export async function rootCommand(
       })
       .enablePositionalOptions()
       .configureOutput({
-        writeOut: (text) => terminal.write(withNpx(terminal, text)),
-        writeErr: (text) => terminal.writeError(withNpx(terminal, text.trimEnd())),
+        writeOut: (text) => terminal.write(withCommandPath(terminal, text)),
+        writeErr: (text) => terminal.writeError(withCommandPath(terminal, text.trimEnd())),
         outputError: () => {},
       })
       .configureHelp({ formatHelp });

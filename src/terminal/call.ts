@@ -26,7 +26,7 @@ import { type Layout, unlimited, withLayout } from './output/table.js';
 import { contextName, duration, endpoints, filePath } from './parse.js';
 import type { Terminal } from './terminal.js';
 
-const defaultEndpoints = ['127.0.0.1:7101', '127.0.0.1:7102', '127.0.0.1:7103'];
+export const defaultEndpoints = ['127.0.0.1:7101', '127.0.0.1:7102', '127.0.0.1:7103'];
 const defaultTimeoutMs = 10_000;
 /** A running member reports its status much sooner, unless it has to hash a large state. */
 export const defaultStatusTimeoutMs = 2_000;

@@ -1,7 +1,10 @@
 /** A command's interface to its process: I/O, environment and signals. Tests supply a fake. */
 import { readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
+import path from 'node:path';
+import { packageFile } from '../base/package.js';
 import { onFirstTerminationSignal } from '../base/system/termination-signals.js';
+import { shellWord } from '../base/text/shell-word.js';
 
 export interface Terminal {
   /**
@@ -38,14 +41,18 @@ export interface Terminal {
 
 /** Prints a suggested next step, but only in a terminal. */
 export function hint(terminal: Terminal, text: string): void {
-  if (terminal.interactive) terminal.writeError(`hint: ${withNpx(terminal, text)}`);
+  if (terminal.interactive) terminal.writeError(`hint: ${withCommandPath(terminal, text)}`);
 }
 
 /**
- * Under npm, `quorate` may not be on the PATH. Prefixes `npx` to commands that are quoted, indented or follow a colon.
+ * Under npm, `quorate` may not be on the PATH. Spells out its path in commands that are quoted, indented or follow a
+ * colon. npx is no alternative, because in another directory it would ask the registry for a package of that name.
  */
-export function withNpx({ interactive, environment }: Terminal, text: string): string {
-  return interactive && environment.npm_command ? text.replace(/(?<="|: |^ {2})quorate /gm, 'npx $&') : text;
+export function withCommandPath({ interactive, environment }: Terminal, text: string): string {
+  if (!interactive || !environment.npm_command) return text;
+  // Windows accepts forward slashes, which need no quotes in any of its shells.
+  const script = shellWord(packageFile('dist/bin/quorate.cjs').replaceAll(path.sep, '/'));
+  return text.replace(/(?<="|: |^ {2})quorate /gm, () => `node ${script} `);
 }
 
 /** Returns the terminal of the current process. */

@@ -1,5 +1,5 @@
 /** Behavior common to all commands, and the operator commands. */
-import { execFile } from 'node:child_process';
+import { execFile, execSync } from 'node:child_process';
 import { cpSync, readFileSync, statSync, symlinkSync, truncateSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
@@ -56,15 +56,17 @@ describe('output', () => {
 
 describe('hints', () => {
   it.each([
-    ['config put prod/a 1', '"npx quorate config watch prod"'],
-    ['config namespaces', ': npx quorate config put'],
-    ['config set', '"npx quorate config put"'],
-    ['help', '  npx quorate up'],
-  ])('of "%s" include npx when the CLI was run through npx', async (line, command) => {
+    ['config put prod/a 1', /"(node .*) config watch prod"/],
+    ['config namespaces', /: (node .*) config put/],
+    ['config set', /"(node .*?) config put"/],
+    ['help', /^ {2}(node .*?) up/m],
+  ])('of "%s" work in any directory when the CLI was run through npm', async (line, pattern) => {
     const environment = { npm_command: 'exec', QUORATE_ENDPOINTS: address() };
     const { output, errors } = await quorate(line, { interactive: true, environment });
-    expect(output + errors).toContain(command);
-    expect(JSON.stringify(await quorate(line, { interactive: true }))).not.toContain('npx');
+    expect(output + errors).toMatch(pattern);
+    const command = pattern.exec(output + errors)?.[1];
+    expect(execSync(`${command} --version`, { cwd: '/', encoding: 'utf8' })).toMatch(/^\d+\.\d+\.\d+$/m);
+    expect(JSON.stringify(await quorate(line, { interactive: true }))).not.toContain('quorate.cjs');
   });
 
   it.each([

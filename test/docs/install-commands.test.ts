@@ -1,5 +1,5 @@
 /** Quorate is in no registry, so a command that asks one for it would fail, or install a stranger's package. */
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, it } from 'vitest';
 import { allPages } from './manual.js';
@@ -36,6 +36,13 @@ const pages = [...allPages(), ...['CONTRIBUTING.md', 'SECURITY.md', ...readmes].
 
 it('no page installs Quorate from a registry', () => {
   expect(pages.flatMap(({ file, text }) => registryCommandsIn(text).map((line) => `${file}: ${line}`))).toEqual([]);
+});
+
+it('no message runs Quorate through a registry', () => {
+  const sources = ['src', 'demo']
+    .flatMap((top) => readdirSync(path.join(root, top), { recursive: true }).map((file) => `${top}/${file}`))
+    .filter((file) => /\.tsx?$/.test(file));
+  expect(sources.filter((file) => /npx +quorate/.test(readFileSync(path.join(root, file), 'utf8')))).toEqual([]);
 });
 
 it("a page with the jar's coordinates says how to get it", () => {

@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
+import path from 'node:path';
 import { Command, Option } from 'commander';
 import { shellWord } from '../../base/text/shell-word.js';
 import { loadSettings, type Settings } from '../../member/settings/settings.js';
 import { aborted } from '../../programs/run/signals.js';
-import { defaultSettingsFile } from '../../terminal/call.js';
+import { defaultEndpoints, defaultSettingsFile } from '../../terminal/call.js';
 import { selectedContext } from '../../terminal/contexts/selection.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { filePath, list, positive } from '../../terminal/parse.js';
@@ -73,7 +74,7 @@ async function up(named: string | undefined, terminal: Terminal): Promise<void> 
     AbortSignal.any([interrupted, stopped.signal]),
   ).then((seen) => {
     fleet.markReady();
-    if (seen) announce(seen, settings, named, terminal);
+    if (seen) announce(seen, settings, terminal);
   });
   await Promise.race([fleet.finished, aborted(interrupted)]);
   stopped.abort();
@@ -91,20 +92,15 @@ async function up(named: string | undefined, terminal: Terminal): Promise<void> 
   );
 }
 
-function announce(
-  { leader, endpoints }: Ready,
-  { tls }: Settings,
-  named: string | undefined,
-  terminal: Terminal,
-): void {
+function announce({ leader, endpoints }: Ready, { tls, file }: Settings, terminal: Terminal): void {
   const address = consoleAddress(endpoints[0] ?? '', tls !== undefined);
   terminal.write(`ready: leader ${leader}, endpoints ${endpoints.join(',')}\nconsole: ${address}\n`);
-  // A context would take these commands to another cluster.
-  const file = named ?? (mayUseContext(terminal) ? defaultSettingsFile : undefined);
-  const quorate = `quorate${file === undefined ? '' : ` --settings ${shellWord(file)}`}`;
+  // In another directory, the CLI finds only the default cluster, and a context would take it to another one.
+  const isDefault = !tls && endpoints.join() === defaultEndpoints.join() && !mayUseContext(terminal);
+  const quorate = isDefault ? 'quorate' : `quorate --settings ${shellWord(path.resolve(file))}`;
   hint(
     terminal,
-    `Press Ctrl-C to stop the cluster. In another terminal, in this directory, try:
+    `Press Ctrl-C to stop the cluster. In another terminal, try:
   ${quorate} config put prod/greeting hello
   ${quorate} ui`,
   );

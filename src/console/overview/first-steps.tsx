@@ -23,7 +23,7 @@ export function FirstSteps() {
       </ol>
       <section class="quiet">
         <p>
-          In a source checkout, run <code>quorate</code> as <code>npx quorate</code>.
+          In a source checkout, first run <code>alias quorate="node $PWD/dist/bin/quorate.cjs"</code>.
         </p>
         <p>
           Migrating from etcd? <code>quorate import --from-etcd 10.0.0.1:2379</code> imports all keys.
