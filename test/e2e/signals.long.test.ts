@@ -1,11 +1,12 @@
 /** Signal handling of CLI processes, as PID 1 in a container and when their terminal closes. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { TestCluster } from '../support/cluster.js';
+import { freePort } from '../support/ports.js';
 import { until } from '../support/until.js';
 
 const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
@@ -45,7 +46,11 @@ let cluster: TestCluster;
 const runs: Run[] = [];
 
 const start = (file: string, line: readonly string[]): Run => {
-  const environment = { ...process.env, QUORATE_ENDPOINTS: cluster.endpoints.join(',') };
+  const environment = {
+    ...process.env,
+    QUORATE_ENDPOINTS: cluster.endpoints.join(','),
+    XDG_CONFIG_HOME: cluster.directory,
+  };
   const run = new Run(
     spawn(file, line, { cwd: cluster.directory, env: environment, stdio: ['ignore', 'pipe', 'pipe'], detached: true }),
   );
@@ -72,10 +77,10 @@ const insideOf = (run: Run): Promise<number> =>
 const listens = (pid: number): boolean =>
   BigInt(`0x${/SigCgt:\s+(\w+)/.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]}`) % 2n === 1n;
 
-/** Sends SIGTERM and asserts that the process exits with the code within Docker's grace period. */
-async function expectStop(run: Run, code: number): Promise<void> {
+/** Sends the signal and asserts that the process exits with the code within Docker's grace period. */
+async function expectStop(run: Run, code: number, signal = 'SIGTERM'): Promise<void> {
   const told = performance.now();
-  process.kill(await insideOf(run), 'SIGTERM');
+  process.kill(await insideOf(run), signal);
   expect({ code: await run.ended(), output: run.output }).toEqual({ code, output: run.output });
   expect(performance.now() - told).toBeLessThan(dockerMs);
 }
@@ -153,6 +158,62 @@ describe.skipIf(noNamespaces)('as PID 1', () => {
     await run.says('program is up');
     expect(run.output).toMatch(/start the container with an init process \(docker run --init\)/);
     await expectStop(run, 7);
+  });
+});
+
+describe.skipIf(noNamespaces)('as PID 1, beside a running cluster', () => {
+  let running: TestCluster;
+  const command = (line: string): Run => asProcess1('--endpoints', running.endpoints.join(), ...line.split(' '));
+  const succeeds = async (run: Run) => expect(await run.ended(), run.output).toBe(0);
+
+  beforeAll(async () => {
+    running = await TestCluster.start({ members: 1 });
+    await running.client().config.put('app/greeting', 'hello');
+    await writeFile(file('program.sh'), "trap 'exit 7' TERM; trap 'exit 8' QUIT; echo started; sleep 600 & wait");
+    await succeeds(asProcess1('context', 'set', 'eu', '--endpoints', cluster.endpoints.join()));
+  });
+  afterAll(() => running.stop());
+
+  const agent = 'agent --address 127.0.0.1 --http 127.0.0.1:PORT --no-dns --cache-dir cache';
+  it.each([
+    { line: 'config watch app', ready: 'greeting' },
+    { line: 'config watch app', ready: 'greeting', signal: 'SIGQUIT', code: 131 },
+    { line: 'kv watch /quorate/ --prefix', ready: 'greeting', signal: 'SIGINT' },
+    { line: 'status --watch', ready: 'n1', signal: 'SIGHUP' },
+    { line: 'service register app/web 127.0.0.1:9', ready: 'registered' },
+    { line: 'service watch app/web --json', ready: '\n' },
+    { line: 'config sync app plain', ready: 'synced' },
+    { line: 'config sync app hooked --reload true', ready: 'synced', warns: true },
+    { line: 'config env app -- sh program.sh', ready: 'started', code: 7, warns: true },
+    { line: 'config env app -- sh program.sh', ready: 'started', signal: 'SIGQUIT', code: 8, warns: true },
+    { line: `${agent} --node a --enable-local-script-checks`, ready: 'is ready', warns: true },
+    { line: `${agent} --node b`, ready: 'is ready', signal: 'SIGUSR2' },
+    { line: 'region sync --name eu --source-context eu --services app/*', ready: '"msg"' },
+    { line: 'kubernetes sync --name k --namespace app --api-server http://127.0.0.1:PORT', ready: '"msg"' },
+  ])('%$: $line stops on a signal', async ({ line, ready, signal, code = 0, warns = false }) => {
+    const run = command(line.replace('PORT', String(await freePort())));
+    await until(`it says ${ready}`, () => run.output.includes(ready) || run.child.exitCode !== null);
+    expect(run.child.exitCode, run.output).toBeNull();
+    await expectStop(run, code, signal);
+    expect(run.output.includes('cannot reap orphaned processes')).toBe(warns);
+  });
+
+  it('up --temp runs without a parent, and removes its data', async () => {
+    const run = asProcess1('up', '--temp');
+    await run.says('\n');
+    await expectStop(run, 0);
+    expect(existsSync(JSON.parse(run.output).directory)).toBe(false);
+  });
+
+  it('a backup, a restore and a rescue ignore what a killed run with the same process ID has left', async () => {
+    await writeFile(file('.saved.partial-1'), 'partial');
+    for (const name of ['restored/n1.restoring-1', '.rescued.rescue-1']) {
+      await mkdir(file(name), { recursive: true });
+      await writeFile(file(`${name}/CURRENT`), 'partial');
+    }
+    await succeeds(command('snapshot save saved'));
+    await succeeds(asProcess1(...'snapshot restore saved --settings cluster.yml --name n1 --data restored'.split(' ')));
+    await succeeds(asProcess1('data', 'rescue', 'restored/n1', 'rescued'));
   });
 });
 

@@ -1,15 +1,14 @@
 import { open, rm } from 'node:fs/promises';
 import { renamePath } from './platform.js';
+import { uniqueSuffix } from './unique-suffix.js';
 
 /**
  * Atomically creates or replaces a file. Only the owner can read it, because files written for users may contain
  * secrets.
  */
 export async function replaceFile(target: string, content: string | Uint8Array): Promise<void> {
-  const temporary = `${target}.${process.pid}.tmp`;
+  const temporary = `${target}.${uniqueSuffix()}.tmp`;
   try {
-    // Remove any temporary file left by a killed process, which would keep its old permissions.
-    await rm(temporary, { force: true });
     const file = await open(temporary, 'wx', 0o600);
     try {
       await file.writeFile(content);

@@ -11,6 +11,9 @@ import { platform } from './platform.js';
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 export type TerminationSignal = (typeof signals)[number];
 
+/** These end any other process by default. Images such as nginx's make SIGQUIT the container's stop signal. */
+const otherFatalSignals = ['SIGQUIT', 'SIGUSR2'] as const;
+
 export interface TerminationListener {
   end(signal: TerminationSignal): void;
   /** Called for a SIGHUP that was sent explicitly, not by a closing terminal. By default it also ends the process. */
@@ -26,6 +29,7 @@ export function installSignalHandlers(): void {
   if (listening) return;
   listening = true;
   for (const signal of signals) process.on(signal, onSignal);
+  if (process.pid === 1) for (const signal of otherFatalSignals) process.on(signal, exitUnlessHandled);
 }
 
 /** Routes termination signals to `next` instead of exiting. Returns a function that restores the default. */
@@ -73,4 +77,9 @@ function exitNow(signal: TerminationSignal): void {
   process.off(signal, onSignal);
   if (platform.hasSignals) process.kill(process.pid, signal);
   process.exit(128 + constants.signals[signal]);
+}
+
+/** This is the signal's first listener, so it also counts those that were added with once(). */
+function exitUnlessHandled(signal: NodeJS.Signals): void {
+  if (process.listenerCount(signal) === 1) process.exit(128 + constants.signals[signal]);
 }

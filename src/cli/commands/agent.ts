@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import path from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type Address, isHost, isLoopback, isUnspecified } from '../../base/settings/address.js';
+import { warnIfOrphansLeak } from '../../base/system/orphans.js';
 import { checkNodeName } from '../../core/model/validate.js';
 import type { LogOptions } from '../../member/log.js';
 import { parseRecursor } from '../../programs/agent/recursor-address.js';
@@ -85,6 +86,7 @@ Examples:
       const { createLog } = await import('../../member/log.js');
       const self = { node, address: options.address ?? (await ownAddress(cluster.endpoints)), meta: options.nodeMeta };
       const log = createLog({ level: options.logLevel, format: 'auto', role: 'agent', name: node });
+      if (enableLocalScriptChecks) warnIfOrphansLeak((message) => log.warn({}, message));
       const exitCode = await runAgent(
         {
           host: self,

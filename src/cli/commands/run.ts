@@ -1,4 +1,5 @@
 import { Argument, type Command, Option } from 'commander';
+import { warnIfOrphansLeak } from '../../base/system/orphans.js';
 import { consumerOf, consumerVariable } from '../../client/config/consumer.js';
 import type { InstanceData } from '../../client/index.js';
 import { QuorateClient } from '../../client/quorate-client.js';
@@ -134,11 +135,7 @@ async function run(file: string, arguments_: string[], options: Options, self: C
   const name = `${namespace}/${service}/${id}`;
   const report = (event: RunEvent, message: string) =>
     terminal.writeError(format ? eventText(format, { event, instance: name, text: message }) : `${name}: ${message}`);
-  if (process.pid === 1)
-    report(
-      'trouble',
-      'quorate is running as PID 1 and cannot reap orphaned processes: start the container with an init process (docker run --init)',
-    );
+  warnIfOrphansLeak((message) => report('trouble', message));
   const consumer = consumerOf(instance);
   const connection = openConnection({ ...settings, consumer: options.sync || options.env ? consumer : false });
   const client = new QuorateClient(connection);

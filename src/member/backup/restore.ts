@@ -15,6 +15,7 @@ import { term as termOf } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { renamePath } from '../../base/system/platform.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
+import { uniqueSuffix } from '../../base/system/unique-suffix.js';
 import { AUDIT_HEAD_RECORDS } from '../../core/model/audit-head.js';
 import { noTimeline, restoredTimeline, TIMELINE_RECORD, type Timeline } from '../../core/model/timeline.js';
 import type { HardState, Membership, SnapshotMeta } from '../../core/raft/types.js';
@@ -79,7 +80,10 @@ export async function restoreSnapshot({
 }: RestoreOptions): Promise<Restored> {
   const selected = settings.members.filter((member) => name === undefined || member.name === name);
   if (selected.length === 0) throw unknownMember(name, settings);
-  const targets = selected.map((member) => ({ member, directory: directoryOf(member, data) }));
+  const targets = selected.map((member) => {
+    const directory = directoryOf(member, data);
+    return { member, directory, staging: stagingPath(directory) };
+  });
   for (const { directory } of targets) await assertEmpty(directory);
   const survey = new OutboundSurvey();
   const revived = new RevivedSurvey();
@@ -101,15 +105,15 @@ export async function restoreSnapshot({
   };
   const created: string[] = [];
   try {
-    for (const { member, directory } of targets) {
-      created.push(stagingPath(directory));
-      await writeDataDirectory(stagingPath(directory), await SnapshotFile.verified(file), start, settings, member);
+    for (const { member, staging } of targets) {
+      created.push(staging);
+      await writeDataDirectory(staging, await SnapshotFile.verified(file), start, settings, member);
     }
   } catch (error) {
     for (const directory of created) await rm(directory, { recursive: true, force: true });
     throw error;
   }
-  for (const { directory } of targets) await moveIntoPlace(directory);
+  for (const { staging, directory } of targets) await moveIntoPlace(staging, directory);
   return {
     summary,
     outbound: survey.result(settings),
@@ -124,7 +128,7 @@ function directoryOf({ name, dataDirectory }: MemberSettings, data: string | und
 
 /** The staging directory is next to the target, so that a rename completes the restore. */
 function stagingPath(directory: string): string {
-  return `${directory}.restoring-${process.pid}`;
+  return `${directory}.restoring-${uniqueSuffix()}`;
 }
 
 async function assertEmpty(directory: string): Promise<void> {
@@ -223,13 +227,13 @@ function rewriteRecord(record: RawRecord, state: StoredMeta): Buffer[] {
   return isAuditHead || record.key[0] === Kind.origin || record.key[0] === Kind.bulk ? [] : [frameRecord(record)];
 }
 
-async function moveIntoPlace(directory: string): Promise<void> {
+async function moveIntoPlace(staging: string, directory: string): Promise<void> {
   try {
     // The target may exist as an empty directory. If it has gained files in the meantime, rmdir fails and keeps them.
     await rmdir(directory).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
     });
-    await renamePath(stagingPath(directory), directory);
+    await renamePath(staging, directory);
     await syncDirectory(path.dirname(directory));
   } catch (error) {
     throw fileFailure(directory, 'write', error);

@@ -5,6 +5,7 @@ import { type FileHandle, open, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { renamePath } from '../../base/system/platform.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
+import { uniqueSuffix } from '../../base/system/unique-suffix.js';
 import { footerOf, type SnapshotFileMetadata } from '../../storage/snapshot-file-layout.js';
 import { inspectSnapshot, type SnapshotSummary } from './inspect.js';
 import { fileFailure, invalidSnapshot } from './snapshot-error.js';
@@ -29,7 +30,7 @@ export async function writeVerified<Summary>(
   metadata: SnapshotFileMetadata,
   verify: (written: string) => Promise<Summary>,
 ): Promise<Summary> {
-  const partial = path.join(path.dirname(file), `.${path.basename(file)}.partial-${process.pid}`);
+  const partial = path.join(path.dirname(file), `.${path.basename(file)}.partial-${uniqueSuffix()}`);
   // Mode 0600, because the file contains every secret in the cluster.
   const handle = await open(partial, 'wx', 0o600).catch((error: unknown) => {
     throw fileFailure(file, 'write', error);

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { asBuffer } from '../../base/bytes.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { type ClusterId, type Key, type MemberId, revision } from '../../base/ids.js';
+import { uniqueSuffix } from '../../base/system/unique-suffix.js';
 import { decodeStoredMeta, encodeStoredMeta } from '../../storage/records.js';
 import { Kind } from '../../storage/schema.js';
 import type { Identity, Snapshot } from '../../storage/store.js';
@@ -35,7 +36,7 @@ export interface Rescued extends Rebuilt {
 
 /** @throws FatalError if the rescue fails; no file is created in that case */
 export async function rescue(directory: string, file: string, version: string): Promise<Rescued> {
-  const scratch = path.join(path.dirname(file), `.${path.basename(file)}.rescue-${process.pid}`);
+  const scratch = path.join(path.dirname(file), `.${path.basename(file)}.rescue-${uniqueSuffix()}`);
   return readUnused(directory, async () => {
     const { files, contents } = await readDirectory(directory);
     if (contents.log.last === 0 && contents.machine.versions === 0)

@@ -11,13 +11,20 @@ describe('replaceFile', () => {
   });
   afterEach(() => rm(directory, { recursive: true, force: true }));
 
-  it('makes the file owner-only, regardless of the old file or a leftover temporary file', async () => {
+  it('makes the file owner-only, regardless of the old file', async () => {
     const file = path.join(directory, 'state.json');
     await writeFile(file, 'older', { mode: 0o644 });
-    await writeFile(`${file}.${process.pid}.tmp`, 'left over and longer', { mode: 0o644 });
     await replaceFile(file, 'newer');
     expect(await readFile(file, 'utf8')).toBe('newer');
     expect((await stat(file)).mode & 0o777).toBe(0o600);
+    expect(await readdir(directory)).toEqual(['state.json']);
+  });
+
+  it('works for concurrent writers with one process ID, as in containers that share a volume', async () => {
+    const file = path.join(directory, 'state.json');
+    const texts = ['a', 'bb', 'ccc'];
+    await Promise.all(texts.map((text) => replaceFile(file, text)));
+    expect(texts).toContain(await readFile(file, 'utf8'));
     expect(await readdir(directory)).toEqual(['state.json']);
   });
 

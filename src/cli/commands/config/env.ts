@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { warnIfOrphansLeak } from '../../../base/system/orphans.js';
 import { spawnProgram } from '../../../base/system/platform.js';
 import { shellWord } from '../../../base/text/shell-word.js';
 import type { BindingScope, Documents } from '../../../client/binding/document-tree.js';
@@ -53,6 +54,7 @@ Examples:
       const allowEnv = options.allowEnv ?? (options.expand ? [] : 'all');
       const variables = variablesOf(documents.values(), scope, { ...options, allowEnv });
       if (program !== undefined) {
+        warnIfOrphansLeak((text) => terminal.writeError(text));
         const env = { ...terminal.environment, ...variables };
         const start = () => spawnProgram(program, words, { stdio: 'inherit', env });
         throw new ProgramExit(await runInForeground(program, start));

@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import type { Command } from 'commander';
 import { isDenial, QuorateError } from '../../../base/errors.js';
+import { warnIfOrphansLeak } from '../../../base/system/orphans.js';
 import type { ConsumerOptions } from '../../../client/options.js';
 import { QuorateClient } from '../../../client/quorate-client.js';
 import { aborted } from '../../../programs/run/signals.js';
@@ -71,6 +72,7 @@ async function syncFiles(from: DocumentName, to: string, options: Options, self:
     else if (event === 'synced') terminal.write(`${text}\n`);
     else terminal.writeError(text);
   };
+  if (!options.once && (options.check || options.reload)) warnIfOrphansLeak((text) => report('trouble', text));
   const interrupted = aborted(terminal.interrupted());
   const scope = { namespace: from.namespace, prefix: from.key };
   const { mode, secretMode, owner, secrets } = options;
