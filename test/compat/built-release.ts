@@ -22,6 +22,15 @@ export async function releasedModules(release: Release): Promise<string> {
   return cached(release, 'node_modules', (checkout) => build(release, checkout));
 }
 
+/** Like releasedModules(), but without a build. The package has only its .proto files and cluster.yml. */
+export async function releasedDefinitions(release: Release): Promise<string> {
+  return cached(release, 'definitions', (checkout) => {
+    const target = path.join(checkout, 'definitions/quorate');
+    mkdirSync(target, { recursive: true });
+    return extract(release, target, 'proto', 'cluster.yml');
+  });
+}
+
 /** Returns the release's `clients` directory, with the sources of its other libraries. Do not modify it. */
 export async function releasedLibraries(release: Release): Promise<string> {
   return cached(release, 'clients', (checkout) => extract(release, checkout, 'clients'));

@@ -13,29 +13,32 @@ export interface Program {
 interface Language {
   /** The commands that it needs, with their Debian packages. */
   readonly tools: Readonly<Record<string, string>>;
+  /** Its programs in programs/libraries, by the release that they were written for. */
+  readonly programs: Readonly<Record<string, string>>;
   /**
    * @param directory an empty directory for the result
-   * @param source by default, the language's program in programs/libraries
+   * @param source the program's file
    */
-  build(library: string, directory: string, source?: string): Promise<Program>;
+  build(library: string, directory: string, source: string): Promise<Program>;
 }
 
-const programs = path.join(import.meta.dirname, 'programs/libraries');
 /** These options make a short-lived JVM cheaper. */
 const lightJvm = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 
 /** By the name of the library's directory in `clients`. */
 export const languages: Readonly<Record<string, Language>> = {
   python: {
+    programs: { '0.4.0': 'surface.py', '0.5.0': 'surface050.py' },
     tools: { python3: 'python3' },
-    build: async (library, _directory, source = path.join(programs, 'surface.py')) => ({
+    build: async (library, _directory, source) => ({
       command: ['python3', '-B', source],
       env: { PYTHONPATH: path.join(library, 'src') },
     }),
   },
   go: {
-    tools: { go: 'golang' },
-    async build(library, cwd, source = path.join(programs, 'surface.go')) {
+    programs: { '0.4.0': 'surface.go', '0.5.0': 'surface050.go' },
+    tools: { go: 'golang from backports, or run .ci/install-go' },
+    async build(library, cwd, source) {
       cpSync(source, path.join(cwd, 'main.go'));
       const dependency = `require quorate/client v0.0.0\nreplace quorate/client => ${JSON.stringify(library)}`;
       writeFileSync(path.join(cwd, 'go.mod'), `module surface\ngo 1.23\n${dependency}\n`);
@@ -44,8 +47,9 @@ export const languages: Readonly<Record<string, Language>> = {
     },
   },
   java: {
+    programs: { '0.4.0': 'Surface.java', '0.5.0': 'Surface050.java' },
     tools: { javac: 'default-jdk-headless', mvn: 'maven' },
-    async build(library, directory, source = path.join(programs, 'Surface.java')) {
+    async build(library, directory, source) {
       const root = path.join(library, 'src/main/java');
       const sources = readdirSync(root, { recursive: true, encoding: 'utf8' })
         .filter((file) => file.endsWith('.java') && file !== 'module-info.java')

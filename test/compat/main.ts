@@ -8,49 +8,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
+import { releasedDefinitions, releasedModules } from './built-release.js';
 import { Checks, type Count } from './checks.js';
-import type { Group } from './group.js';
-import { cli } from './groups/cli.js';
-import { client } from './groups/client.js';
-import { data } from './groups/data.js';
-import { publicInterface } from './groups/interface.js';
-import { libraries } from './groups/libraries.js';
-import { masterKey } from './groups/master-key.js';
-import { poisoned } from './groups/poisoned.js';
-import { protocol, protoFilesStay } from './groups/protocol.js';
-import { quota } from './groups/quota.js';
-import { rolling } from './groups/rolling.js';
-import { state } from './groups/state.js';
+import { applies, groups, needsBuild } from './plan.js';
 import { takeRecordedPorts } from './ports.js';
 import { killAll } from './processes.js';
-import { settingsFiles } from './protocol/settings-files.js';
-import { type Release, releaseOf, releases } from './releases.js';
+import { releaseOf, releases } from './releases.js';
 import { installCheckout, installRelease, type Versions } from './versions.js';
 
-interface Entry {
-  readonly play: Group;
-  /** The releases that the group checks (see Release.isRecorded). Defaults to all. */
-  readonly only?: 'recorded' | 'live';
-  /** The releases that the group checks with --short. Defaults to all. */
-  readonly short?: 'newest' | 'none';
-}
-
-/** The longest first, so that the workers finish together. */
-const groups: Readonly<Record<string, Entry>> = {
-  rolling: { play: rolling, short: 'newest' },
-  state: { play: state, only: 'live', short: 'newest' },
-  interface: { play: publicInterface, only: 'live', short: 'newest' },
-  client: { play: client, short: 'newest' },
-  cli: { play: cli, only: 'recorded', short: 'none' },
-  libraries: { play: libraries, only: 'live', short: 'newest' },
-  data: { play: data, only: 'recorded' },
-  protocol: { play: protocol, only: 'recorded' },
-  poisoned: { play: poisoned, only: 'live' },
-  'master-key': { play: masterKey, only: 'live' },
-  quota: { play: quota, only: 'live', short: 'newest' },
-  settings: { play: settingsFiles },
-  proto: { play: protoFilesStay },
-};
 /** The number of concurrent groups, which equals the number of CPUs in CI. */
 const atOnce = 2;
 
@@ -100,12 +65,15 @@ async function play(): Promise<void> {
   const pairs: Versions[] = [];
   for (const release of chosen.toReversed())
     await checksOf('setup').check(`${release.version} is installed`, async () => {
-      pairs.push(await installRelease(work, release, checkout));
+      const modules = needsBuild(release, values.short, names) ? releasedModules : releasedDefinitions;
+      pairs.push(await installRelease(work, release, checkout, modules));
     });
   const left = Object.entries(groups)
     .filter(([name]) => names.includes(name))
     .flatMap(([name, entry]) =>
-      pairs.filter(({ release }) => applies(entry, release)).map((versions) => ({ name, entry, versions })),
+      pairs
+        .filter(({ release }) => applies(entry, release, values.short))
+        .map((versions) => ({ name, entry, versions })),
     );
   const worker = async () => {
     for (let next = left.shift(); next !== undefined; next = left.shift()) {
@@ -121,11 +89,6 @@ async function play(): Promise<void> {
     }
   };
   await Promise.all(Array.from({ length: atOnce }, worker));
-}
-
-function applies({ only, short }: Entry, release: Release): boolean {
-  if (only === (release.isRecorded ? 'live' : 'recorded')) return false;
-  return !values.short || short === undefined || (short === 'newest' && release === releases.at(-1));
 }
 
 function checksOf(group: string): Checks {

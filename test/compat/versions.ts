@@ -29,11 +29,16 @@ const root = path.join(home, '../..');
 /** The programs' own dependencies. They are compiled with the new version's declarations. */
 const programDependencies = ['typescript', '@types/node', 'zod'];
 
-export async function installRelease(parent: string, release: Release, checkout: Installed): Promise<Versions> {
+export async function installRelease(
+  parent: string,
+  release: Release,
+  checkout: Installed,
+  modulesOf = releasedModules,
+): Promise<Versions> {
   const work = path.join(parent, release.version);
   const directory = path.join(work, 'old');
   mkdirSync(directory, { recursive: true });
-  symlinkSync(await releasedModules(release), path.join(directory, 'node_modules'));
+  symlinkSync(await modulesOf(release), path.join(directory, 'node_modules'));
   // The programs import zod, which releases from 0.3.0 on bundle instead of installing.
   mkdirSync(path.join(work, 'node_modules'));
   symlinkSync(path.join(root, 'node_modules/zod'), path.join(work, 'node_modules/zod'));

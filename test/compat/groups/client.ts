@@ -21,6 +21,7 @@ const programs = [
   { name: 'features', file: 'features.mjs', since: '0.2.0' },
   { name: 'tenants', file: 'tenants.mjs', since: '0.3.0' },
   { name: 'identity', file: 'identity.mjs', since: '0.4.0' },
+  { name: 'timeline', file: 'timeline.mjs', since: '0.5.0' },
 ];
 
 /** The programs that have run with this version on both sides, where the release makes no difference. */

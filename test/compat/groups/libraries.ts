@@ -4,24 +4,31 @@
  *
  * A program runs in an empty directory. Its arguments are a namespace of its own and the cluster's CA file. The
  * environment has the member's address, which accepts TLS and plain text, a token, and an instance with a free port.
+ *
+ * From 0.5.0 on, a program caches the document cached/limit and the service cached/web. Once the members have stopped,
+ * it runs again in that directory with the other version of its library. Its namespace is then `offline`, for which it
+ * only reads the two. The TypeScript client and `config sync` do the same.
  */
-import { accessSync, constants, mkdirSync, mkdtempSync } from 'node:fs';
+import { accessSync, constants, mkdtempSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
+import { shellWord } from '../../../src/base/text/shell-word.js';
 import { freePort } from '../../support/ports.js';
 import { releasedLibraries } from '../built-release.js';
 import { certify } from '../certify.js';
+import { type Checks, expectEqual } from '../checks.js';
 import { expectContains } from '../difference.js';
 import type { Play } from '../group.js';
 import { languages, type Program } from '../languages.js';
 import { MixedCluster, membersOnFreePorts } from '../mixed-cluster.js';
-import { run } from '../processes.js';
+import { type Ran, run } from '../processes.js';
 import { isAtLeast } from '../releases.js';
+import { registerRemote } from '../scenario/added-in-050.js';
 import { enableAuth } from '../scenario/resume.js';
 import { Session } from '../scenario/session.js';
 import { password } from '../scenario/write.js';
 import { expectSteps } from '../steps.js';
-import type { Version } from '../versions.js';
+import type { Installed, Version } from '../versions.js';
 
 const clients = path.join(import.meta.dirname, '../../../clients');
 
@@ -32,32 +39,87 @@ interface Server {
   readonly token: string;
 }
 
+/** One program with both versions of its library. */
+interface Subject extends Readonly<Record<Version, Program>> {
+  readonly name: string;
+  readonly writesCaches: boolean;
+  check(checks: Checks, title: string, ran: Ran, cwd: string): Promise<void>;
+}
+
+interface Run {
+  readonly subject: Subject;
+  readonly library: Version;
+  readonly server: Server;
+  readonly cwd: string;
+}
+
 export async function libraries(play: Play): Promise<void> {
   const { versions, checks } = play;
   if (!isAtLeast(versions.release, '0.4.0')) return;
-  const sources = { new: clients, old: await releasedLibraries(versions.release) };
+  const subjects = await buildPrograms(play);
+  if (isAtLeast(versions.release, '0.5.0')) subjects.push(...nodePrograms(play));
   const [fresh, old] = await Promise.all([startServer(play, 'new'), startServer(play, 'old')]);
-  const servers = { new: [fresh, old], old: [fresh] };
+  const pairs = [
+    { library: 'new', server: fresh },
+    { library: 'new', server: old },
+    { library: 'old', server: fresh },
+  ] as const;
+  const runs = subjects.map((subject) =>
+    pairs.map((pair) => ({ ...pair, subject, cwd: mkdtempSync(path.join(versions.work, `${subject.name}-`)) })),
+  );
+  for (const ofSubject of runs) await Promise.all(ofSubject.map((each) => runOnline(checks, each)));
+  await Promise.all([fresh.cluster.down(), old.cluster.down()]);
+  // These mostly wait for a member.
+  const cached = runs.flat().filter(({ subject }) => subject.writesCaches);
+  await Promise.all(cached.map((each) => runOffline(checks, each)));
+}
 
-  for (const [name, { tools, build }] of Object.entries(languages)) {
+async function buildPrograms({ versions: { release, work }, checks }: Play): Promise<Subject[]> {
+  const sources = { new: clients, old: await releasedLibraries(release) };
+  const subjects: Subject[] = [];
+  for (const [language, { tools, programs, build }] of Object.entries(languages)) {
     const missing = Object.keys(tools).find((tool) => !isInstalled(tool));
     if (missing !== undefined) {
-      console.log(`NOT TRIED WITH ${missing}: the ${name} library needs it (Debian: ${tools[missing]})`);
+      console.log(`NOT TRIED WITH ${missing}: the ${language} library needs it (Debian: ${tools[missing]})`);
       continue;
     }
-    const runs: (() => Promise<void>)[] = [];
-    for (const version of ['new', 'old'] as const) {
-      const directory = path.join(versions.work, `${name}-${version}`);
-      mkdirSync(directory);
-      const program = await checks.check(`${name}: the program builds with the ${version} library`, () =>
-        build(path.join(sources[version], name), directory),
-      );
-      if (program)
-        runs.push(...servers[version].map((server) => () => runProgram(play, name, version, program, server)));
+    for (const [since, file] of Object.entries(programs).filter(([since]) => isAtLeast(release, since))) {
+      const name = `${language}-${since.replaceAll('.', '')}`;
+      const source = path.join(import.meta.dirname, '../programs/libraries', file);
+      const buildWith = (version: Version) =>
+        checks.check(`${name}: the program builds with the ${version} library`, () =>
+          build(path.join(sources[version], language), mkdtempSync(path.join(work, `${name}-${version}-`)), source),
+        );
+      const [fresh, old] = [await buildWith('new'), await buildWith('old')];
+      if (fresh && old) subjects.push({ name, new: fresh, old, writesCaches: since !== '0.4.0', check: expectSteps });
     }
-    await Promise.all(runs.map((start) => start()));
   }
-  await Promise.all([fresh.cluster.down(), old.cluster.down()]);
+  return subjects;
+}
+
+function nodePrograms({ versions }: Play): Subject[] {
+  const both = (commandOf: (installed: Installed) => string[]) => ({
+    new: { command: commandOf(versions.new) },
+    old: { command: commandOf(versions.old) },
+    writesCaches: true,
+  });
+  return [
+    {
+      name: 'typescript',
+      ...both(({ directory }) => [process.execPath, path.join(directory, 'programs/libraries/caches.mjs')]),
+      check: expectSteps,
+    },
+    {
+      name: 'sync',
+      // The shell takes the arguments that are meant for a program.
+      ...both(({ command }) => ['sh', '-c', `${command.map(shellWord).join(' ')} config sync cached files --once`]),
+      check: (checks, title, { code, errors }, cwd) =>
+        checks.check(title, () => {
+          expectEqual(code, 0, `${errors}: exit code`);
+          expectEqual(readFileSync(path.join(cwd, 'files/limit'), 'utf8'), '42');
+        }),
+    },
+  ];
 }
 
 function isInstalled(tool: string): boolean {
@@ -78,32 +140,46 @@ async function startServer({ versions }: Play, version: Version): Promise<Server
   const cluster = new MixedCluster(versions, directory, await membersOnFreePorts(1), { tls: {} });
   await cluster.up(version);
   const session = new Session(versions[version].command, cluster, 'n1');
+  if (isAtLeast(versions.release, '0.5.0')) {
+    await session.http('PUT /api/v1/documents/cached/limit', { value: { text: '42' } });
+    await registerRemote(session, 'cached', 'web');
+  }
   await enableAuth(session);
   const login = `root:${password}`;
   const created = await session.http('POST /api/v1/tokens', { user: 'root', name: 'programs' }, { login });
   return { version, cluster, session, token: z.object({ secret: z.string() }).parse(created).secret };
 }
 
-async function runProgram(
-  { versions, checks }: Play,
-  language: string,
-  library: Version,
-  { command, env }: Program,
-  { version, cluster, session, token }: Server,
-): Promise<void> {
-  const title = `${language}: ${library} library, ${version} server`;
-  const namespace = `${language}-${library}`;
-  const ran = await run([...command, namespace, path.join(cluster.directory, 'certs/ca.crt')], {
-    cwd: mkdtempSync(path.join(versions.work, `${namespace}-`)),
+async function runOnline(checks: Checks, online: Run): Promise<void> {
+  const { subject, library, server, cwd } = online;
+  const title = `${subject.name}: ${library} library, ${server.version} server`;
+  const namespace = `${subject.name}-${library}`;
+  await subject.check(checks, title, await runProgram(online, namespace), cwd);
+  // Only the programs of 0.4.0 end in the built-in server.
+  if (subject.writesCaches) return;
+  await checks.check(`${title}: the built-in server deregisters when the program exits`, async () => {
+    const { session, token } = server;
+    const served = await session.http(`GET /api/v1/services/${namespace}/served`, undefined, { token });
+    expectContains(served, { instances: [] });
+  });
+}
+
+async function runOffline(checks: Checks, online: Run): Promise<void> {
+  const { subject, server, cwd } = online;
+  const library = online.library === 'new' ? 'old' : 'new';
+  const title = `${subject.name}: ${library} library, files of the ${online.library} one from the ${server.version} server`;
+  await subject.check(checks, title, await runProgram({ ...online, library }, 'offline'), cwd);
+}
+
+async function runProgram({ subject, library, server, cwd }: Run, namespace: string): Promise<Ran> {
+  const { command, env } = subject[library];
+  const { cluster, session, token } = server;
+  return run([...command, namespace, path.join(cluster.directory, 'certs/ca.crt')], {
+    cwd,
     env: {
       ...env,
       ...{ QUORATE_ENDPOINTS: session.address, QUORATE_TOKEN: token, QUORATE_TOKEN_FILE: '', QUORATE_CACERT: '' },
       ...{ PORT: String(await freePort()), QUORATE_ZONE: 'eu-1', QUORATE_VERSION: '1.2.3' },
     },
-  });
-  await expectSteps(checks, title, ran);
-  await checks.check(`${title}: the built-in server deregisters when the program exits`, async () => {
-    const served = await session.http(`GET /api/v1/services/${namespace}/served`, undefined, { token });
-    expectContains(served, { instances: [] });
   });
 }

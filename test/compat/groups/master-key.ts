@@ -11,7 +11,6 @@ interface Status {
 }
 
 export async function masterKey({ versions, checks }: Play): Promise<void> {
-  if (versions.release.version !== '0.2.0') return;
   const directory = path.join(versions.work, 'master-key');
   const cluster = new MixedCluster(versions, directory, await membersOnFreePorts());
   const file = (name: string) => path.join(directory, name);

@@ -14,7 +14,6 @@ import { run } from '../processes.js';
 const register = 'agent/service/register';
 
 export const poisoned: Group = async ({ versions, checks }) => {
-  if (versions.release.version !== '0.2.0') return;
   const [client, peer, targetPort] = await otherPorts(3);
   const member = {
     name: 'n1',

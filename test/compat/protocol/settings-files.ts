@@ -140,6 +140,14 @@ disk: {reserve: false, warning: false}
 retention: {compaction: false, deletedDocuments: false}
 `,
   },
+  {
+    release: '0.5.0',
+    title: 'every added key',
+    ...{ member: 'n1', host: '127.0.0.1', data: 'data/n1' },
+    text: (ports) => `cluster: ${certifiedCluster}
+${plainMember(ports)}dns: {maxStale: 30s}
+`,
+  },
 ];
 
 export async function settingsFiles({ versions, checks }: Play): Promise<void> {
