@@ -49,6 +49,8 @@ const recipes: Record<string, Recipe> = {
   promtool: debian('prometheus', onPath('promtool')),
   protoc: debian('protobuf-compiler libprotobuf-dev'),
   python: debian('python3-venv', ['/usr/bin/python3', '-c', 'import ensurepip']),
+  'python-headers': debian('python3-dev'),
+  redis: debian('redis-server', onPath('redis-server')),
   zookeeper: debian(
     'zookeeper python3-kazoo python3-pure-sasl python3-pytest python3-mock python3-objgraph python3-gevent',
   ),
