@@ -1,5 +1,5 @@
 /**
- * Installs the Python, Go or Java library, and runs the conformance scenario with its guide's program.
+ * Installs the Python, Go or Java library, and runs its guide's program.
  *
  *   npm run example -- python|go|java [--secure]     --secure: with TLS and authentication
  *   npm run verify -- languages [NAME...]            lints, and runs without and with --secure; by default, all languages
@@ -7,8 +7,8 @@
 import { parseArgs } from 'node:util';
 import { errorMessage } from '../../src/base/thrown.js';
 import { removeDirectory, temporaryDirectory } from '../../src/testing/cleanup.js';
+import { runScenario } from './example.js';
 import { type Language, languages } from './languages.js';
-import { runFaults, runScenario } from './scenario.js';
 
 const interrupted = new AbortController();
 for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => interrupted.abort());
@@ -58,10 +58,7 @@ try {
         runScenario(launch, exitCode, { secure, signal, report }),
       );
   });
-  const faults = (values.both ? installed : []).map(({ name, launch }) =>
-    titled(`${name} with faults`, (report) => runFaults(launch, { signal, report })),
-  );
-  await allOf([...scenarios, ...faults]);
+  await allOf(scenarios);
 } catch (error) {
   if (!signal.aborted) console.error(`error: ${errorMessage(error)}`);
   process.exitCode = 1;

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { grants } from '../clients/scenario.js';
+import { grants } from '../clients/example.js';
 import { Page, root } from './page.js';
 
 describe.each([

@@ -31,7 +31,6 @@ class ProcessTest(MemberTest):
 
     def test_exits(self):
         for code, expected in {
-            "with client: pass": "orderly",
             "with client: sys.exit(0)": "orderly",
             "with client: raise KeyboardInterrupt": "orderly",
             "with client: {}['secret']": "crash KeyError",
@@ -40,7 +39,6 @@ class ProcessTest(MemberTest):
             "1 / 0": "crash ZeroDivisionError",
             "client.close(); sys.exit(1)": "unknown",
             "sys.exit(1)": "unknown",
-            "os.kill(os.getpid(), signal.SIGTERM); time.sleep(60)": "orderly",
         }.items():
             with self.subTest(code):
                 self.member.requests.clear()

@@ -76,8 +76,12 @@ export const libraries: Readonly<Record<LibraryName, Library>> = {
     servers: ['built-in'],
     callers: ['Client.Timeout', 'Transport'],
     probe: 'go version',
-    build: ({ clients }, directory) =>
-      present(languages.go, 'the Go build').build(path.join(clients, 'go'), directory, programOf('go/main.go')),
+    async build({ clients }, directory) {
+      const { build } = present(languages.go, 'the Go build');
+      const { command } = await build(path.join(clients, 'go'), directory, programOf('go/main.go'));
+      // This takes effect in a build with GOFLAGS=-race.
+      return { command, env: { GORACE: 'halt_on_error=1 atexit_sleep_ms=0' } };
+    },
   },
   Java: {
     protocol: 'http',

@@ -12,7 +12,10 @@ export type Protocol = 'http' | 'grpc';
 
 /** Responds in place of the member. */
 export type Fault = (
-  response: Writable & { writeHead(status: number, headers?: http.OutgoingHttpHeaders): unknown },
+  response: Writable & {
+    readonly socket: Socket | null;
+    writeHead(status: number, headers?: http.OutgoingHttpHeaders): unknown;
+  },
 ) => unknown;
 
 interface Report {

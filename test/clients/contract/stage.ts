@@ -18,6 +18,8 @@ export interface StartOptions extends ClientOptions {
   /** The members in QUORATE_ENDPOINTS. The default is the stage's `member`. */
   readonly via?: readonly { readonly endpoint: string }[];
   readonly env?: NodeJS.ProcessEnv;
+  /** Another build of a test program. */
+  readonly launch?: Launch;
   /** A command that runs the program. */
   readonly launcher?: readonly string[];
 }
@@ -68,8 +70,14 @@ export class Stage {
   }
 
   /** Starts a program, and creates its client. */
-  start({ via = [this.member], env, launcher = [], ...options }: StartOptions = {}): Promise<Program> {
-    const { launch, directory, throttle } = this.setup;
+  start({
+    via = [this.member],
+    env,
+    launch = this.setup.launch,
+    launcher = [],
+    ...options
+  }: StartOptions = {}): Promise<Program> {
+    const { directory, throttle } = this.setup;
     const endpoints = via.map(({ endpoint }) => endpoint).join();
     return throttle(async () => {
       const program = new Program([...launcher, ...launch.command], directory, {

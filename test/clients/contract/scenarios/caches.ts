@@ -41,7 +41,7 @@ async function down(s: Stage) {
 export const caches: readonly Scenario[] = [
   {
     name: 'a program starts from its files without the cluster, and then catches up',
-    covers: ['`QUORATE_CACHE_DIR`', 'only its owner can read'],
+    covers: ['`QUORATE_CACHE_DIR`', 'A watch can have a cache file', 'only its owner can read'],
     async run(s) {
       await fillCache(s);
       assert.equal(statSync(s.path(cacheFile)).mode & 0o077, 0);

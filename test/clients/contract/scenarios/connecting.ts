@@ -17,6 +17,10 @@ function responding(status: number, body: string): Fault {
   };
 }
 
+function* endless() {
+  for (;;) yield Buffer.alloc(1 << 16, ' ');
+}
+
 const unavailable = responding(503, '{"reason": "NO_QUORUM", "message": "no quorum"}');
 
 function malformedResponses({ document, db }: Stage): Record<string, Fault> {
@@ -30,6 +34,7 @@ function malformedResponses({ document, db }: Stage): Record<string, Fault> {
     'a document without a tag': updates([{ name: document, version: 9, value: btoa('wrong') }], []),
     'a null instance': updates([], [{ name: db, tag: 'x', instances: [null] }]),
     'an incomplete instance': updates([], [{ name: db, tag: 'x', instances: [{ id: 'wrong' }] }]),
+    'bytes that are not HTTP': ({ socket }) => socket?.end('\x00\xff\r\n\r\n'),
     'a truncated body': (response) => {
       response.writeHead(200, { 'content-length': 999 });
       response.write('{"documents": [], "services": []}', () => response.destroy());
@@ -183,6 +188,22 @@ export const connecting: readonly Scenario[] = [
       await s.member.recover();
       await s.put('two');
       await eventually(async () => assert.deepEqual(await program.run('heard'), ['two']));
+    },
+  },
+  {
+    name: 'survives an endless response, and malformed ones to its registration and drain',
+    covers: [],
+    except: ['Uses gRPC'],
+    async run(s) {
+      s.member.inject(responding(200, '{"lease": [null]}'));
+      const program = await s.start({ service: s.web });
+      await program.run('register');
+      await new Promise((resolve) => s.member.inject((response) => pipeline(endless(), response, resolve)));
+      await s.member.recover();
+      await eventually(() => assert.match(s.member.requests.at(-1)?.path ?? '', /renew$/));
+      s.member.inject(responding(200, '{"remainingMs": 1e12, "missing": [], "done": false}'));
+      await takes(0, 15_000, () => program.run('close', {}));
+      assert.doesNotMatch(program.log(), /Traceback|Exception in thread/);
     },
   },
   {

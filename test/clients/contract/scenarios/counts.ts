@@ -91,9 +91,10 @@ export const counts: readonly Scenario[] = [
       const early = [`/?${forever}`, `/?mode=wait&${forever}`, '/?ms=1500&status=502'];
       await Promise.all([...early.map((path) => abandon(program, 0, path)), program.request('/?ms=2000')]);
       await ifPrompt(() => s.expectCounts(1, 0, 'early disconnects and a success'));
+      const upload = abandon(program, 1_500, `/?${forever}`, { 'content-length': 100 });
       const polls = longLived.map((request) => abandon(program, 1_500, ...request));
-      await Promise.all([...polls, program.request('/poll?ms=3000')]);
-      await s.expectCounts(1, 0, 'abandoned long polls and a completed one');
+      await Promise.all([...polls, upload, program.request('/poll?ms=3000')]);
+      await s.expectCounts(1, 0, 'an abandoned upload, abandoned long polls and a completed one');
     },
   },
   {

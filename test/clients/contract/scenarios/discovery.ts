@@ -54,7 +54,7 @@ export const discovery: readonly Scenario[] = [
   },
   {
     name: 'a program without an instance has a zone too',
-    covers: ['`QUORATE_ZONE` in a program without one'],
+    covers: ['`QUORATE_ZONE` in a program without an instance'],
     after: { libraries: '0.5.0' },
     async run(s) {
       await Promise.all([s.add('near', { zone: 'a' }), s.add('far', { zone: 'b' })]);

@@ -55,7 +55,7 @@ const withCaches = (outage: Outage): Scenario => ({
 
 const withoutCaches = (outage: Outage): Scenario => ({
   name: `without a cache, a watch fails after 30 s and names the cause if every member ${outage.name}`,
-  covers: ['A watch waits up to 30 s', 'The message says'],
+  covers: ['a watch waits up to 30 s', 'The message says'],
   after: { libraries: '0.5.0' },
   isSlow: true,
   async run(s) {

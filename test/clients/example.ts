@@ -1,4 +1,4 @@
-/** The conformance scenario: runs a guide's program on a temporary cluster, and checks what every library promises. */
+/** Runs a guide's program on a temporary cluster through releases, failovers and outages. */
 import assert from 'node:assert/strict';
 import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,7 +11,6 @@ import { freePort, until } from '../../src/testing/index.js';
 import { hasEnded, stop } from '../compat/processes.js';
 import { authority } from '../support/certificates.js';
 import { TestCluster, type TestClusterOptions } from '../support/cluster.js';
-import { checkFaults } from './faults.js';
 import { Greeter } from './greeter.js';
 import type { Launch } from './languages.js';
 
@@ -81,16 +80,6 @@ async function withStage(
     await stopAll();
     await cluster.stop();
   }
-}
-
-/** Runs the steps in `faults.ts`, which need plain HTTP and only one member. */
-export function runFaults(
-  launch: Launch,
-  { report = () => {}, signal }: Omit<ScenarioOptions, 'secure'>,
-): Promise<void> {
-  return withStage(launch, { members: 1 }, signal, ({ cluster: { endpoints, directory }, admin, start }) =>
-    checkFaults({ admin, member: endpoints[0] ?? '', directory, start, report }),
-  );
 }
 
 /** @param exitCode the program's exit code after a clean shutdown on SIGTERM */
