@@ -24,7 +24,7 @@ const tasks = {
       [...ts('tools/verify/main.ts'), 'all'],
     ],
     soak: [
-      'The same for mutants, planted, fuzz and etcd-fuzz (2 h)',
+      'The same for mutants, library-mutants, planted, fuzz and etcd-fuzz (2 h)',
       { isRunner: true },
       [...ts('tools/verify/main.ts'), 'soak'],
     ],
@@ -32,6 +32,11 @@ const tasks = {
       'The simulator or a unit test detects every mutant (1 h)',
       { tier: 'soak', reads: ['src', 'test'] },
       [...ts('test/sim/main.ts'), '--mutants'],
+    ],
+    'library-mutants': [
+      "The libraries' contract detects broken rules in each library (1 min)",
+      { tier: 'soak', needs: ['go', 'java', 'python'], reads: ['clients'] },
+      ts('test/clients/contract/mutants.ts'),
     ],
     planted: [
       'The chaos tests detect every planted bug (6 min)',
@@ -168,7 +173,7 @@ const tasks = {
       ts('test/protocols/xds/clients/main.ts'),
     ],
     languages: [
-      'Linters and the conformance scenario for the Python, Go and Java libraries, without and with TLS and authentication; parts: python, go, java (3 min; needs Python 3.10, Go 1.26, a C compiler, Java 17 and Maven)',
+      "Linters and the guides' programs for the Python, Go and Java libraries, without and with TLS and authentication; parts: python, go, java (3 min; needs Python 3.10, Go 1.26, a C compiler, Java 17 and Maven)",
       { needs: ['go', 'c-compiler', 'java', 'python'], reads: ['clients'] },
       [...ts('test/clients/main.ts'), '--lint', '--both'],
     ],

@@ -81,6 +81,8 @@ export const languages = {
       // The race detector needs cgo, which conda-forge's Go disables by default.
       const env = { CGO_ENABLED: '1', CC: process.env.CC ?? 'cc' };
       await runOrThrow(['go', 'test', '-race', '-trimpath'], { cwd, env });
+      const contract = [process.execPath, '--import', 'tsx', 'test/clients/contract/main.ts', '^go', '--quiet'];
+      await runOrThrow(contract, { cwd: packageFile('.'), env: { ...env, GOFLAGS: '-race' } });
     },
     test: () => runOrThrow(['go', 'test', '-count=1'], { cwd: packageFile('clients/go') }),
   },

@@ -9,8 +9,8 @@ import { cells, scenarios } from './contract/table.js';
 const testedElsewhere = {
   '**Fork.**': 'clients/python/tests/test_process.py',
   'Python delays SIGTERM': 'clients/python/tests/test_process.py',
-  '| `quorate run` |': 'test/drills/releases/run.ts',
-  '| `config sync` |': 'test/drills/releases/run.ts',
+  '| `quorate run` |': 'test/drills/releases/releases.long.test.ts',
+  '| `config sync` |': 'test/drills/releases/releases.long.test.ts',
 };
 
 const read = (file: string) => readFileSync(packageFile(file), 'utf8');

@@ -2,6 +2,7 @@
 import type { Group } from './group.js';
 import { cli } from './groups/cli.js';
 import { client } from './groups/client.js';
+import { libraryUpgrade, oldLibraries, oldMembers } from './groups/contract.js';
 import { data } from './groups/data.js';
 import { publicInterface } from './groups/interface.js';
 import { libraries } from './groups/libraries.js';
@@ -28,12 +29,15 @@ interface Entry {
 
 /** The longest first, so that the workers finish together. */
 export const groups: Readonly<Record<string, Entry>> = {
+  'old-members': { play: oldMembers, only: 'live', short: 'none' },
   rolling: { play: rolling, short: 'newest' },
   state: { play: state, only: 'live', short: 'newest' },
   interface: { play: publicInterface, only: 'live', short: 'newest' },
+  'old-libraries': { play: oldLibraries, only: 'live', short: 'none' },
   client: { play: client, short: 'newest' },
   cli: { play: cli, only: 'recorded', short: 'none' },
   libraries: { play: libraries, only: 'live', short: 'newest' },
+  'library-upgrade': { play: libraryUpgrade, only: 'live', short: 'none' },
   data: { play: data, only: 'recorded' },
   protocol: { play: protocol, only: 'recorded' },
   poisoned: { play: poisoned, version: '0.2.0' },

@@ -27,7 +27,9 @@ export async function fillCache(s: Stage, options: StartOptions = {}, admin = s.
   const job = await startWithCache(s, options);
   assert.deepEqual(await load(s, job), ['one', 'a']);
   // A release's client may write its files after it is closed.
-  await eventually(() => assert.ok(existsSync(s.path(cacheFile)) && serviceFiles(s).length > 0));
+  await eventually(() =>
+    assert.ok(existsSync(s.path(cacheFile)) && serviceFiles(s).length > 0, 'the files are not written'),
+  );
   await job.end('orderly');
 }
 

@@ -6,7 +6,10 @@ const patienceMs = 40_000;
 /** A failure that a busy host can cause too. The scenario runs again, and fails only if that happens every time. */
 export class TimingError extends Error {}
 
-/** Repeats an assertion until it passes. */
+/**
+ * Repeats an assertion until it passes. Always give `assert.ok` a message: without one, a failure makes Node.js parse the
+ * source file for the expression, which can block the event loop for a minute in transpiled code.
+ */
 export async function eventually<T>(check: () => T | Promise<T>): Promise<T> {
   for (const startedMs = performance.now(); ; ) {
     try {

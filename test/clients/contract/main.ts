@@ -1,7 +1,7 @@
 /**
  * Runs the cells of the contract whose titles match every PATTERN, ignoring case. It needs a build.
  *
- *   npx tsx test/clients/contract/main.ts [PATTERN...] [--list] [--once] [--libraries CHECKOUT] [--members CHECKOUT]
+ *   npx tsx test/clients/contract/main.ts [PATTERN...] [--list] [--once] [--quiet] [--libraries CHECKOUT] [--members CHECKOUT]
  *
  * --once does not repeat a cell after a failure that a busy host could explain.
  */
@@ -15,6 +15,7 @@ const { values, positionals } = parseArgs({
   options: {
     list: { type: 'boolean' },
     once: { type: 'boolean' },
+    quiet: { type: 'boolean' },
     libraries: { type: 'string' },
     members: { type: 'string' },
   },
@@ -33,6 +34,7 @@ else {
   const reports = [...(await runner.start(chosen))].map(async ([{ title }, outcome]) => {
     const { state, message, tookMs } = await outcome;
     totals[state]++;
+    if (values.quiet && state === 'passed') return;
     console.log(`${state}  ${title} (${Math.round(tookMs / 1_000)} s)`);
     if (state !== 'passed') console.log(message.replace(/^/gm, '    '));
     else if (message) console.log(`    repeated after: ${message.split('\n')[0]}`);

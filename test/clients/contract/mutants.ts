@@ -53,7 +53,7 @@ const mutants: readonly Mutant[] = [
     failure: /the canary version is in the file/,
     edits: {
       TypeScript: ['binding/stable-documents.ts', '({ release }) => release !== 0', '() => false'],
-      Python: ['_document.py', '@@', '@@'],
+      Python: ['_document.py', 'bool(update.get("release"))', 'False'],
       Go: ['document_cache.go', ' || u.Release != 0', ''],
       Java: ['Document.java', 'update.release() == 0', 'true'],
     },

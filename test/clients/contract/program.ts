@@ -89,7 +89,7 @@ export class Program {
     // Do not inherit proxy or QUORATE_* variables, which could send requests elsewhere.
     const { PATH, HOME, NODE_COMPILE_CACHE } = process.env;
     this.child = launch(command, { cwd, env: { PATH, HOME, NODE_COMPILE_CACHE, ...env } });
-    assert.ok(this.child.stdout);
+    assert.ok(this.child.stdout, 'the program has no pipe');
     this.port = Number(env.PORT);
     this.log = collect(this.child.stderr);
     this.replies = createInterface(this.child.stdout)[Symbol.asyncIterator]();

@@ -64,7 +64,7 @@ export const caches: readonly Scenario[] = [
       const env = { QUORATE_CONSUMER: undefined };
       const [reader, caller] = await Promise.all([startWithCache(s, { env }), startWithCache(s, { env })]);
       await Promise.all([watchWithCache(s, reader), reader.end('close'), caller.picks(s.db), caller.end('close')]);
-      assert.ok(statSync(s.path(cacheFile)).size > 0);
+      assert.ok(statSync(s.path(cacheFile)).size > 0, 'the file is empty');
       s.member.refuse();
       assert.deepEqual(await load(s, await startWithCache(s)), ['one', 'a']);
     },

@@ -216,7 +216,7 @@ export const connecting: readonly Scenario[] = [
       await program.untilLogged(/WARN.*(503|no quorum)/);
       const { requests } = s.member;
       const goal = requests.length + 5;
-      await takes(1_500, 9_000, () => eventually(() => assert.ok(requests.length >= goal)));
+      await takes(1_500, 9_000, () => eventually(() => assert.ok(requests.length >= goal, 'too few retries')));
     },
   },
   {
@@ -259,11 +259,16 @@ export const connecting: readonly Scenario[] = [
       for (const member of via) member.freeze();
       const program = await s.start({ via });
       await program.run('follow', { name: s.db });
-      await eventually(() => assert.ok(via.some(({ requests }) => requests.length > 0)));
+      await eventually(() =>
+        assert.ok(
+          via.some(({ requests }) => requests.length > 0),
+          'no member has a request',
+        ),
+      );
       await program.run('follow', { name: s.web });
       const firstPolls = () => via.map(({ requests }) => requests.find(({ path }) => path.endsWith('/poll'))?.body);
-      await eventually(() => assert.ok(firstPolls().every(Boolean)));
-      await ifPrompt(() => assert.ok(firstPolls().join().includes(s.web)));
+      await eventually(() => assert.ok(firstPolls().every(Boolean), 'not every member has a poll'));
+      await ifPrompt(() => assert.ok(firstPolls().join().includes(s.web), 'the poll lacks the new service'));
     },
   },
 ];

@@ -69,7 +69,12 @@ export const discovery: readonly Scenario[] = [
       const [a, b] = [await s.addServer('a', { checks }), await s.addServer('b', { checks })];
       await s.addServer('c', { checks });
       s.defer(() => Promise.all(['a', 'b', 'c'].map((id) => s.remove(id))));
-      await eventually(async () => assert.ok((await s.instances('db')).every(({ health }) => health === 'PASSING')));
+      await eventually(async () =>
+        assert.ok(
+          (await s.instances('db')).every(({ health }) => health === 'PASSING'),
+          'not all instances pass',
+        ),
+      );
       const program = await s.start();
       a.isHealthy = false;
       await program.untilPicks(s.db, ['b', 'c']);

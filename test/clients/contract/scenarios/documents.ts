@@ -63,7 +63,12 @@ export const documents: readonly Scenario[] = [
       assert.match(`${state}: ${why}`, /^TAKEN_BACK: .*the value is invalid/);
       await s.untilConfirmed();
       const good = await config.release(s.document, 'two', { steps: [{ count: 1 }], manual: true });
-      await eventually(async () => assert.ok((await s.consumers()).some(({ release }) => release === good.id)));
+      await eventually(async () =>
+        assert.ok(
+          (await s.consumers()).some(({ release }) => release === good.id),
+          'no consumer has the canary version',
+        ),
+      );
       await config.releases.promote(good);
       for (const program of all) await program.untilValue(s.document, 'two');
     },
