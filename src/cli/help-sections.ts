@@ -129,7 +129,7 @@ export const optionSections: Readonly<Record<string, Sections>> = {
   'quorate issuer set': issuer,
   'quorate run': {
     Instance: flags('address id port-name weight zone version meta'),
-    'Startup and shutdown': flags('ttl startup-timeout drain-wait stop-timeout'),
+    'Startup and shutdown': flags('ttl startup-timeout drain-wait stop-signal stop-timeout'),
     'Configuration files': flags('sync sync-dir sync-mode sync-secret-mode sync-owner sync-check sync-check-timeout'),
     'Environment variables': flags('env expand allow-env'),
     'Applying changes': flags('reload reload-signal restart reload-timeout'),

@@ -159,6 +159,33 @@ describe('quorate run', () => {
     await until('what it has started is gone', () => !alive(Number(pid)));
   });
 
+  it.each(['SIGTERM', 'SIGQUIT'] as const)('drains on %s, and then sends the --stop-signal', async (signal) => {
+    const code =
+      "process.on('SIGQUIT', () => process.exit(5)); net.createServer().listen(process.env.PORT, '127.0.0.1')";
+    const run = running(
+      cluster,
+      'quits',
+      '--port',
+      'auto',
+      '--stop-signal',
+      'quit',
+      '--',
+      process.execPath,
+      '-e',
+      code,
+    );
+    await until('it is registered', () => run.errors.includes(': registered'));
+    run.signal(signal);
+    expect((await run.ended()).code).toBe(5);
+    expect(run.errors).toContain(': drained');
+  });
+
+  it('rejects a --stop-signal that a program cannot handle', async () => {
+    const run = running(cluster, 'quits', '--port', '1', '--stop-signal', '9', '--', 'true');
+    expect((await run.ended()).code).toBe(2);
+    expect(run.errors).toContain('such as QUIT');
+  });
+
   it('gives the child processes --stop-timeout to finish their requests', async () => {
     const child = (onTerm: string) =>
       `process.on('SIGTERM', () => ${onTerm}); console.log('pid', process.pid); setInterval(() => {}, 1000)`;

@@ -1,4 +1,4 @@
-import { Argument, type Command, Option } from 'commander';
+import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
 import { warnIfOrphansLeak } from '../../base/system/orphans.js';
 import { consumerOf, consumerVariable } from '../../client/config/consumer.js';
 import type { InstanceData } from '../../client/index.js';
@@ -16,14 +16,14 @@ import { Program, shellExitCode } from '../../programs/run/program.js';
 import { ProgramToken } from '../../programs/run/program-token.js';
 import { Reloader } from '../../programs/run/reloader.js';
 import { type RunEvent, type RunOptions, runRegistered } from '../../programs/run/runner.js';
-import { Signals } from '../../programs/run/signals.js';
+import { parseSignal, Signals } from '../../programs/run/signals.js';
 import { startChecks } from '../../programs/run/start-check.js';
 import { Supervisor } from '../../programs/run/supervisor.js';
 import { jwtOf } from '../../terminal/auth/derived-token.js';
 import { callCommand, callSettings, eventText } from '../../terminal/call.js';
 import { openConnection } from '../../terminal/connect/connect.js';
 import { withoutConnectionVariables } from '../../terminal/contexts/selection.js';
-import { ProgramExit } from '../../terminal/exit-codes.js';
+import { CommandError, CommandExit, ProgramExit } from '../../terminal/exit-codes.js';
 import { duration, port, shortServiceName } from '../../terminal/parse.js';
 import { announceCluster } from '../../terminal/session.js';
 import type { Terminal } from '../../terminal/terminal.js';
@@ -40,6 +40,7 @@ interface Options extends InstanceOptions, ConfigurationOptions {
   readonly ttl: number;
   readonly startWithin?: number;
   readonly drainWait?: number;
+  readonly stopSignal?: NodeJS.Signals;
   readonly stopTimeout: number;
   readonly xds?: boolean;
 }
@@ -72,6 +73,11 @@ export function runCommand(terminal: Terminal): Command {
       'the longest wait on shutdown for consumers to stop sending requests (default: 15s, or as long as their caches last)',
       duration,
     )
+    .option(
+      '--stop-signal <signal>',
+      'signal that stops the program gracefully, such as QUIT for nginx (default: TERM, or INT after Ctrl-C)',
+      stopSignal,
+    )
     .addOption(
       durationOption(
         '--stop-timeout <duration>',
@@ -95,7 +101,8 @@ deregistered. Only then does the program receive the signal. A second signal ski
 and all other kinds of signal, are forwarded immediately. Processes that the program leaves behind receive the
 signal too, and are killed after --stop-timeout. The exit code is the program's, or 128 plus the number of the
 signal that ended it. Quorate's own messages go to standard error. Under systemd, set KillMode=mixed, so that only
-this command receives SIGTERM.
+this command receives SIGTERM. With --stop-signal, the program receives that signal instead, also for a restart,
+and this command treats it like SIGTERM.
 
 Canary releases select the program by its name, zone, version and metadata, which it receives in
 QUORATE_CONSUMER.
@@ -128,6 +135,8 @@ Examples:
 
 async function run(file: string, arguments_: string[], options: Options, self: Command, terminal: Terminal) {
   checkConfigurationOptions(options);
+  if (options.stopSignal && options.stopSignal === options.reloadSignal)
+    throw new CommandError('--stop-signal and --reload-signal must differ', CommandExit.USAGE);
   const settings = callSettings(self, terminal);
   const { endpoints, tls, tlsEnvironment, format } = settings;
   const instance = await describe(options, endpoints);
@@ -143,14 +152,14 @@ async function run(file: string, arguments_: string[], options: Options, self: C
   void announceCluster(client, settings, terminal);
   // Install the signal handlers before starting the program, or a signal in between would orphan it.
   let program: Supervisor | undefined;
-  const signals = new Signals((signal) => program?.signal(signal));
+  const signals = new Signals((signal) => program?.signal(signal), options.stopSignal);
   const onTrouble = (message: string) => report('trouble', message);
   const jwt = jwtOf(settings);
   const token = jwt && new ProgramToken(client, jwt);
   const relay = options.xds ? new XdsRelay(settings, onTrouble) : undefined;
   let credentials = inheritedCredentials(settings, terminal.environment);
   let xdsVariables: NodeJS.ProcessEnv | undefined;
-  const start = () => new Program(file, arguments_, variables(), options.stopTimeout);
+  const start = () => new Program(file, arguments_, variables(), options.stopTimeout, options.stopSignal);
   const variables = (): NodeJS.ProcessEnv => ({
     // The program gets this command's cluster and credentials below, and must not mix them with others.
     ...withoutConnectionVariables(terminal.environment),
@@ -214,6 +223,12 @@ async function describe(options: Options, endpoints: readonly string[]): Promise
 
 function portOrAuto(text: string): number | 'auto' {
   return text === 'auto' ? text : port(text);
+}
+
+function stopSignal(text: string): NodeJS.Signals {
+  const signal = parseSignal(text);
+  if (!signal) throw new InvalidArgumentError('Expected a signal that the program can handle, such as QUIT or WINCH.');
+  return signal;
 }
 
 function durationOption(flags: string, description: string, defaultMs: number, shown: string): Option {

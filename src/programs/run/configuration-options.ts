@@ -1,11 +1,11 @@
 /** The options of `quorate run` that give the program files and environment variables. */
-import { constants } from 'node:os';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { type DocumentName, documentFolder, documentPrefix, filePath } from '../../terminal/parse.js';
 import { commandOption, timeoutOption } from '../sync/hook-options.js';
 import { type Owner, permissionOptions } from '../sync/permissions.js';
 import { secretsOption } from '../sync/secret-files.js';
+import { parseSignal } from './signals.js';
 import { type VariableOptions, variableOptions } from './variables.js';
 
 export interface ConfigurationOptions extends VariableOptions {
@@ -75,12 +75,8 @@ export function checkConfigurationOptions(options: ConfigurationOptions): void {
 }
 
 function signalName(text: string): NodeJS.Signals {
-  const name = `SIG${text.toUpperCase().replace(/^SIG/, '')}`;
-  if (!isSignal(name) || ['SIGKILL', 'SIGSTOP', 'SIGTERM', 'SIGINT'].includes(name))
+  const name = parseSignal(text);
+  if (!name || name === 'SIGTERM' || name === 'SIGINT')
     throw new InvalidArgumentError('Expected a signal such as HUP or USR2. To stop the program, use --restart.');
   return name;
-}
-
-function isSignal(name: string): name is NodeJS.Signals {
-  return Object.hasOwn(constants.signals, name);
 }

@@ -31,12 +31,14 @@ export class Program {
    * Starts the program with this process's stdio. It runs in its own session, so that Ctrl-C reaches only `quorate
    * run`, which drains the instance first. Not on Windows, where a detached program would lose its console.
    * @param stopMs how long its processes may take to finish their requests after a termination signal
+   * @param stopSignal is sent in place of SIGTERM and SIGINT
    */
   constructor(
     file: string,
     arguments_: readonly string[],
     environment: NodeJS.ProcessEnv,
     private readonly stopMs: number,
+    private readonly stopSignal?: NodeJS.Signals,
   ) {
     this.child = startProgram(file, arguments_, { stdio: 'inherit', detached: platform.hasSignals, env: environment });
     this.tree = new ProcessTree(this.child.pid);
@@ -63,14 +65,16 @@ export class Program {
 
   signal(signal: NodeJS.Signals): void {
     if (!this.running) return;
-    if (signal === 'SIGTERM' || signal === 'SIGINT') {
-      this.terminationSignal = signal;
+    const isTermination = signal === 'SIGTERM' || signal === 'SIGINT';
+    const sent = isTermination && platform.hasSignals ? (this.stopSignal ?? signal) : signal;
+    if (isTermination) {
+      this.terminationSignal = sent;
       this.tree.track();
     }
-    signalChild(this.child, signal);
+    signalChild(this.child, sent);
   }
 
-  /** Sends SIGTERM, and waits for the whole process tree. Kills whatever is still running after `graceMs`. */
+  /** Sends the stop signal, and waits for the whole process tree. Kills whatever is still running after `graceMs`. */
   async stop(graceMs = this.stopMs): Promise<void> {
     this.signal('SIGTERM');
     const killing = setTimeout(() => this.tree.signal('SIGKILL'), graceMs);
