@@ -29,18 +29,19 @@
       <artifactId>gson</artifactId>
       <version>2.13.2</version>
     </dependency>
-    <!-- Only for CountingFilter. The servlet container supplies it. -->
+    <!-- Only for CountingFilter and WebApp. The servlet container supplies it. -->
     <dependency>
       <groupId>jakarta.servlet</groupId>
       <artifactId>jakarta.servlet-api</artifactId>
       <version>6.0.0</version>
       <scope>provided</scope>
     </dependency>
+    <!-- Only for TomcatLifecycle: the Servlet API has no event that comes early enough for a drain. -->
     <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <version>5.12.2</version>
-      <scope>test</scope>
+      <groupId>org.apache.tomcat.embed</groupId>
+      <artifactId>tomcat-embed-core</artifactId>
+      <version>11.0.29</version>
+      <scope>provided</scope>
     </dependency>
   </dependencies>
 

@@ -5,18 +5,18 @@ import io.quorate.client.Members.Target;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketException;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /** Sends requests to /api/v1 over one keep-alive connection, one at a time, and fails over between members. */
 final class Channel {
   static final int TIMEOUT_MS = 3_000;
   static final Gson GSON = new Gson();
+  private static final Pattern CLUSTER = Pattern.compile("[0-9a-z-]{1,64}");
 
   /** A member may hold a request for {@code waitMs}. The response type's constructor rejects a malformed response. */
   record Request<T>(String method, String path, Map<String, ?> body, long waitMs, Class<T> response, String etag) {
@@ -41,6 +41,11 @@ final class Channel {
     }
   }
 
+  /** How long a member has to respond, beyond the time for which it may hold the request. */
+  record Timeouts(int eachMs, int lastMemberMs) {
+    static final Timeouts DEFAULT = new Timeouts(TIMEOUT_MS, TIMEOUT_MS);
+  }
+
   private final Members members;
   private final Consumer<Target> onFailover;
   private final ReentrantLock turn = new ReentrantLock(true);
@@ -61,11 +66,17 @@ final class Channel {
 
   /** Tries each member once, so the request must be idempotent. */
   <T> T send(Request<T> request, Deadline end) throws QuorateException, InterruptedException {
+    return send(request, end, new Round(members), Timeouts.DEFAULT);
+  }
+
+  /** Tries the members that have not failed in this round yet. */
+  <T> T send(Request<T> request, Deadline end, Round round, Timeouts timeouts)
+      throws QuorateException, InterruptedException {
     if (!turn.tryLock(end.remainingMs(), TimeUnit.MILLISECONDS)) {
       throw QuorateException.unreachable("");
     }
     try {
-      return tryMembers(request, end);
+      return tryMembers(request, end, round, timeouts);
     } finally {
       turn.unlock();
     }
@@ -76,9 +87,8 @@ final class Channel {
     return current != null && current.target.equals(target);
   }
 
-  /** Makes the next request go to another member than the last one. */
-  void skipMember() {
-    members.skip(connection.target);
+  Target lastTarget() {
+    return connection.target;
   }
 
   /** Closes the connection, and makes the request in progress fail. */
@@ -87,24 +97,21 @@ final class Channel {
     disconnect();
   }
 
-  private <T> T tryMembers(Request<T> request, Deadline end) throws QuorateException {
+  private <T> T tryMembers(Request<T> request, Deadline end, Round round, Timeouts timeouts) throws QuorateException {
     String tokenProblem = members.rereadToken();
-    var failures = new HashMap<Target, String>();
-    // An endpoint may be listed more than once.
-    for (int repeats = 0; repeats < members.size() && !end.hasPassed(); ) {
-      Target target = members.current();
-      if (failures.containsKey(target)) {
-        repeats++;
-        members.skip(target);
-        continue;
-      }
-      String failure = target.uri() + ": ";
+    for (Target target = round.next(); target != null && !end.hasPassed(); target = round.next()) {
+      int timeoutMs = round.isAtLastMember() ? timeouts.lastMemberMs() : timeouts.eachMs();
+      String failure = "";
       try {
-        var response = exchange(target, request, end);
+        var response = exchange(target, request, end, timeoutMs);
+        if (CLUSTER.matcher(response.cluster()).matches()) {
+          members.cluster = response.cluster();
+        }
         int status = response.status();
         boolean isRaw = request.body() == null;
         if (status != 200 && !(isRaw && status == 304)) {
-          failure += "HTTP %d: %.200s: ".formatted(status, response.body().replaceAll("\\p{Cntrl}", " "));
+          round.lacksQuorum |= response.body().contains("\"NO_QUORUM\"");
+          failure = "HTTP %d: %.200s: ".formatted(status, response.body().replaceAll("\\p{Cntrl}", " "));
           require(status / 100 == 4 && status != 408 && status != 429);
           var rejection = GSON.fromJson(response.body(), Failure.class).toException(status, tokenProblem);
           if (!isRaw) {
@@ -122,18 +129,18 @@ final class Channel {
         if (isInterrupted) {
           throw new QuorateException("the request was canceled", 0, "CANCELLED");
         }
-        failures.put(target, failure + (e.getCause() == null ? e : e.getCause()));
+        round.failed(target, failure + (e.getCause() == null ? e : e.getCause()));
       }
-      members.skip(target);
       onFailover.accept(target);
     }
-    throw QuorateException.unreachable(String.join("; ", new TreeSet<>(failures.values())));
+    throw round.failure();
   }
 
-  private Connection.Response exchange(Target target, Request<?> request, Deadline end) throws IOException {
+  private Connection.Response exchange(Target target, Request<?> request, Deadline end, int timeoutMs)
+      throws IOException {
     if (isUsing(target) && connection.isOpen()) {
       try {
-        return exchange(request, end);
+        return exchange(request, end, timeoutMs);
       } catch (EOFException | SocketException e) {
         // The member or a proxy may have closed the idle connection.
       }
@@ -141,15 +148,15 @@ final class Channel {
     disconnect();
     connection = new Connection(target);
     require(!isInterrupted);
-    connection.open(members.tls(), end.orEarlier(Deadline.in(TIMEOUT_MS)));
-    return exchange(request, end);
+    connection.open(members.tls(), end.orEarlier(Deadline.in(timeoutMs)));
+    return exchange(request, end, timeoutMs);
   }
 
-  private Connection.Response exchange(Request<?> request, Deadline end) throws IOException {
+  private Connection.Response exchange(Request<?> request, Deadline end, int timeoutMs) throws IOException {
     require(!isInterrupted);
     return connection.exchange(request.method(), "/api/v1/" + request.path(), members.token, request.etag(),
         request.body() == null ? "" : GSON.toJson(request.body()),
-        end.orEarlier(Deadline.in(request.waitMs() + TIMEOUT_MS)));
+        end.orEarlier(Deadline.in(request.waitMs() + timeoutMs)));
   }
 
   private void disconnect() {

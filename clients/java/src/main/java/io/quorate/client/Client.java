@@ -1,8 +1,11 @@
 package io.quorate.client;
 
+import static io.quorate.client.Retries.LOG;
+
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
@@ -17,7 +20,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -29,13 +31,8 @@ import javax.net.ssl.SSLContext;
 public final class Client implements AutoCloseable {
   // How long the report of the exit may take. This covers one unresponsive member.
   private static final int LEAVE_MS = 5_000;
-  // Health checks and scrapes say nothing about real requests, and would dilute their error rate.
-  private static final Pattern MONITOR = Pattern.compile(
-      "quorate-health|kube-probe/|Consul Health Check|ELB-HealthChecker/|GoogleHC/|Envoy/HC|Prometheus/");
-  // A script that waits for a starting instance to become healthy must not count as failed requests.
-  private static final Pattern MONITOR_PATH =
-      Pattern.compile("/(actuator/)?(healthz?|readyz?|livez|metrics)(/(live|read)\\w*)?/?");
 
+  final ServedRequests requests;
   private final Instance me;
   private final String listen;
   private final Duration grace;
@@ -47,6 +44,8 @@ public final class Client implements AutoCloseable {
   private final ReentrantLock lock = new ReentrantLock();
   private Registration registration;
   private volatile ExecutorService serverThreads;
+  /** True from the registration until the program or its server drains. The shutdown hook does not clear it. */
+  private volatile boolean awaitsDrain;
   private volatile boolean isCutOff;
   private volatile boolean isClosed;
 
@@ -71,6 +70,7 @@ public final class Client implements AutoCloseable {
             Map.of("service", me.service(), "instance", me.id(), "zone", me.zone(), "version", me.version()));
     String zone = me == null ? settings.getOrDefault("QUORATE_ZONE", "") : me.zone();
     poller = new Poller(new Members(settings, builder.sslContext), consumer, zone);
+    requests = new ServedRequests(poller);
     changeHooks(() -> Runtime.getRuntime().addShutdownHook(hook));
   }
 
@@ -85,17 +85,23 @@ public final class Client implements AutoCloseable {
    */
   public void serve(HttpHandler handler) throws IOException, InterruptedException {
     URI uri = listen == null ? instance().uri("/") : URI.create("http://" + listen);
+    // The JDK writes headers and body separately, so Nagle's algorithm would delay each response by 40 ms.
+    System.getProperties().putIfAbsent("sun.net.httpserver.nodelay", "true");
     var server = HttpServer.create(new InetSocketAddress(uri.getHost(), uri.getPort()), 1_024);
     serverThreads = Executors.newCachedThreadPool();
     server.setExecutor(serverThreads);
     server.createContext("/", exchange -> {
-      int status = 500;
+      URI target = exchange.getRequestURI();
+      var request = requests.begin(target.getRawPath(), target.getRawQuery(), exchange.getRequestHeaders()::getFirst,
+          () -> exchange.getResponseCode() > 0);
       try (exchange) {
         handler.handle(exchange);
-        status = exchange.getResponseCode();
-      } finally {
-        countServed(exchange.getRequestHeaders().getFirst("User-Agent"), exchange.getRequestURI().getRawPath(), status);
+      } catch (Throwable e) {
+        request.end(exchange.getResponseCode(), e);
+        throw e;
       }
+      // Without a status, the caller got a closed connection.
+      request.end(exchange.getResponseCode() > 0 ? exchange.getResponseCode() : 500, null);
     });
     // The port accepts connections already. If this throws, no server thread keeps the process alive.
     register();
@@ -107,13 +113,18 @@ public final class Client implements AutoCloseable {
    * instance. If no member responds, it retries in the background.
    */
   public void register() throws QuorateException, InterruptedException {
+    if (isCalledFrom("contextInitialized")) {
+      LOG.log(Level.WARNING, "the container does not serve the application yet during contextInitialized, so the first "
+          + "requests may fail. In Tomcat 10 or later, register with WebApp.register.");
+    }
     lock.lockInterruptibly();
     try {
       if (isClosed) {
         throw new IllegalStateException("the client is closed");
       }
-      registration = registration == null ? new Registration(poller.control, instance()) : registration;
+      registration = registration == null ? new Registration(poller.control, instance(), poller.outage) : registration;
       registration.awaitResult();
+      awaitsDrain = true;
     } catch (QuorateException e) {
       registration = null;
       throw e;
@@ -156,6 +167,10 @@ public final class Client implements AutoCloseable {
    * drain needs, and gives up after 7 s without a response from the cluster.
    */
   public void drain() {
+    if (reportIfLate()) {
+      // An undeployed application must not go on confirming versions.
+      close();
+    }
     interruptibly(() -> drainBy(Deadline.NEVER, false));
   }
 
@@ -176,10 +191,34 @@ public final class Client implements AutoCloseable {
     closeBy(Deadline.NEVER, Exit.crash(failure.getClass().getName()));
   }
 
-  void countServed(String userAgent, String path, int status) {
-    if ((userAgent == null || !MONITOR.matcher(userAgent).lookingAt()) && !MONITOR_PATH.matcher(path).matches()) {
-      poller.count(1, status >= 500 ? 1 : 0);
+  /** Drains the instance of a server that is about to stop, and lets its requests finish. */
+  void beforeServerStops(Exit exit) {
+    awaitsDrain = false;
+    poller.announce(exit);
+    interruptibly(() -> {
+      drainBy(Deadline.NEVER, exit.isCrash());
+      requests.awaitFinished(Deadline.in(graceMs(exit)));
+    });
+  }
+
+  /** The thread that has called System.exit may be serving a request, and never ends. */
+  private long graceMs(Exit exit) {
+    return exit.isCrash() ? 1_000 : grace.toMillis();
+  }
+
+  private boolean reportIfLate() {
+    boolean isLate = awaitsDrain && isCalledFrom("contextDestroyed");
+    if (isLate) {
+      LOG.log(Level.ERROR, "contextDestroyed is too late to drain, because the container has stopped serving, so "
+          + "requests may have failed. In Tomcat 10 or later, register with WebApp.register. In an embedded server, "
+          + "call drain() before stopping it. Otherwise, let `quorate run` register the container.");
     }
+    awaitsDrain = false;
+    return isLate;
+  }
+
+  private static boolean isCalledFrom(String method) {
+    return StackWalker.getInstance().walk(frames -> frames.anyMatch(each -> each.getMethodName().equals(method)));
   }
 
   /** An empty variable counts as unset. */
@@ -196,11 +235,11 @@ public final class Client implements AutoCloseable {
     poller.announce(exit);
     interruptibly(() -> {
       drainBy(Deadline.NEVER, exit.isCrash());
+      flushCaches(exit);
       poller.awaitAnnounced(leaveBy(Deadline.NEVER));
       if (serverThreads != null) {
         serverThreads.shutdown();
-        // The thread that has called System.exit may be one of these, and never ends.
-        serverThreads.awaitTermination(exit.isCrash() ? 1_000 : grace.toMillis(), TimeUnit.MILLISECONDS);
+        serverThreads.awaitTermination(graceMs(exit), TimeUnit.MILLISECONDS);
       }
     });
   }
@@ -217,12 +256,22 @@ public final class Client implements AutoCloseable {
   }
 
   private void closeBy(Deadline end, Exit exit) {
+    reportIfLate();
     poller.announce(exit);
     interruptibly(() -> drainBy(end, exit.isCrash()));
     isClosed = true;
     interruptibly(() -> poller.close(leaveBy(end)));
+    flushCaches(exit);
+    interruptibly(requests::close);
     if (serverThreads == null) {
       changeHooks(() -> Runtime.getRuntime().removeShutdownHook(hook));
+    }
+  }
+
+  private void flushCaches(Exit exit) {
+    // A value whose listener has not returned may be the cause of a crash.
+    if (!exit.isCrash()) {
+      poller.flushCaches();
     }
   }
 
@@ -310,7 +359,7 @@ public final class Client implements AutoCloseable {
       return this;
     }
 
-    /** Sets how long the built-in server gives requests in progress to finish. The default is one minute. */
+    /** Sets how long requests in progress have to finish, in the built-in server or Tomcat. The default is 1 minute. */
     public Builder grace(Duration duration) {
       grace = Objects.requireNonNull(duration);
       return this;

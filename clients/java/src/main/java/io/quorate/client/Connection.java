@@ -28,7 +28,7 @@ final class Connection {
   private static final int MAX_LINE_BYTES = 16 << 10;
   private static final int MAX_HEADERS = 100;
 
-  record Response(int status, byte[] content, String etag) {
+  record Response(int status, byte[] content, String etag, String cluster) {
     String body() {
       return new String(content, UTF_8);
     }
@@ -97,20 +97,21 @@ final class Connection {
     var headers = readHeaders();
     int status = Integer.parseInt(statusLine.substring(9, 12));
     byte[] body = status == 304 ? new byte[0] : readBody(headers).toByteArray();
-    if (statusLine.startsWith("HTTP/1.0") || headers.getOrDefault("connection", "").contains("close")) {
+    if (statusLine.startsWith("HTTP/1.0") || headers.getOrDefault("connection", "").matches("(?i).*close.*")) {
       close();
     }
-    return new Response(status, body, headers.getOrDefault("etag", "").replace("\"", ""));
+    return new Response(status, body, headers.getOrDefault("etag", "").replace("\"", ""),
+        headers.getOrDefault("quorate-cluster", ""));
   }
 
   private Map<String, String> readHeaders() throws IOException {
     var headers = new HashMap<String, String>();
     for (int count = 0; count < MAX_HEADERS; count++) {
-      String[] pair = readLine().toLowerCase(Locale.ROOT).split(":", 2);
+      String[] pair = readLine().split(":", 2);
       if (pair.length < 2) {
         return headers;
       }
-      headers.put(pair[0], pair[1].strip());
+      headers.put(pair[0].toLowerCase(Locale.ROOT), pair[1].strip());
     }
     throw new IOException("the response has too many headers");
   }

@@ -2,8 +2,10 @@ package io.quorate.client;
 
 import jakarta.servlet.AsyncEvent;
 import jakarta.servlet.AsyncListener;
+import jakarta.servlet.DispatcherType;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
+import jakarta.servlet.FilterConfig;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.ServletRequest;
 import jakarta.servlet.ServletResponse;
@@ -12,7 +14,10 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.Objects;
 
-/** Counts a servlet container's requests for canary analysis. A status of 500 or more, or an exception, is an error. */
+/**
+ * Counts the requests of a Jakarta servlet container for canary analysis. A status of 500 or more, an exception or a
+ * hang is an error. In Tomcat, it also drains the instance before the server or the application stops.
+ */
 public final class CountingFilter implements Filter {
   private final Client client;
 
@@ -22,29 +27,41 @@ public final class CountingFilter implements Filter {
   }
 
   @Override
-  public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
-      throws IOException, ServletException {
-    var http = (HttpServletRequest) request;
-    String userAgent = http.getHeader("User-Agent");
-    String path = http.getServletPath() + Objects.toString(http.getPathInfo(), "");
-    Runnable count = () -> client.countServed(userAgent, path, ((HttpServletResponse) response).getStatus());
-    try {
-      chain.doFilter(request, response);
-    } catch (IOException | ServletException | RuntimeException | Error e) {
-      client.countServed(userAgent, path, 500);
-      throw e;
-    }
-    if (request.isAsyncStarted()) {
-      request.getAsyncContext().addListener(new Completion(count));
-    } else {
-      count.run();
+  public void init(FilterConfig config) {
+    if (WebApp.isInTomcat(config.getServletContext())) {
+      TomcatLifecycle.attach(client, config.getServletContext());
     }
   }
 
-  private record Completion(Runnable count) implements AsyncListener {
+  @Override
+  public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
+      throws IOException, ServletException {
+    if (request.getDispatcherType() != DispatcherType.REQUEST) {
+      chain.doFilter(request, response);
+      return;
+    }
+    var http = (HttpServletRequest) request;
+    var httpResponse = (HttpServletResponse) response;
+    String path = http.getServletPath() + Objects.toString(http.getPathInfo(), "");
+    var served = client.requests.begin(path, http.getQueryString(), http::getHeader, response::isCommitted);
+    try {
+      chain.doFilter(request, response);
+      if (request.isAsyncStarted()) {
+        served.onAsync();
+        request.getAsyncContext().addListener(new Completion(served, httpResponse));
+      } else {
+        served.end(httpResponse.getStatus(), null);
+      }
+    } catch (Throwable e) {
+      served.end(httpResponse.getStatus(), e);
+      throw e;
+    }
+  }
+
+  private record Completion(ServedRequests.Served served, HttpServletResponse response) implements AsyncListener {
     @Override
     public void onComplete(AsyncEvent event) {
-      count.run();
+      served.end(response.getStatus(), null);
     }
 
     @Override

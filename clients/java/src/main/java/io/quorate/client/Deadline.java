@@ -1,5 +1,7 @@
 package io.quorate.client;
 
+import java.util.function.BooleanSupplier;
+
 /** A point on the monotonic clock, in milliseconds. */
 record Deadline(long atMs) {
   static final Deadline NEVER = in(Long.MAX_VALUE);
@@ -26,6 +28,17 @@ record Deadline(long atMs) {
 
   Deadline orEarlier(Deadline other) {
     return atMs <= other.atMs ? this : other;
+  }
+
+  /** Waits on a monitor that the caller holds. Returns false if the deadline passes before the condition is true. */
+  boolean await(Object monitor, BooleanSupplier condition) throws InterruptedException {
+    while (!condition.getAsBoolean()) {
+      if (hasPassed()) {
+        return false;
+      }
+      monitor.wait(Math.max(1, remainingMs()));
+    }
+    return true;
   }
 
   /** Returns false if the thread is still running at the deadline. */

@@ -7,16 +7,17 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 
 /** A configuration document. */
 public final class Document<T> extends Subscription {
-  private static final int CACHE_AFTER_SECONDS = 3;
-  private static final int FIRST_VALUE_SECONDS = 30;
+  private static final int FIRST_VALUE_MS = 30_000;
 
   /** Converts a version's UTF-8 text, or throws to reject it. */
   @FunctionalInterface
@@ -33,12 +34,12 @@ public final class Document<T> extends Subscription {
   }
 
   private final Parser<T> parser;
-  private final Path cacheFile;
   private final List<Listener<? super T>> listeners = new CopyOnWriteArrayList<>();
-  // These open after the first update, and once waiting longer cannot bring a first value.
-  private final CountDownLatch settled = new CountDownLatch(1);
-  private final CountDownLatch isFinal = new CountDownLatch(1);
   private final Object lock = new Object();
+  // These are set after the first update, and once waiting longer cannot bring a first value.
+  private volatile boolean isSettled;
+  private volatile boolean isFinal;
+  private volatile boolean isFromCluster;
   private volatile T value;
   // The text and number of the version in use. The cache file's is 0.
   private volatile String text;
@@ -47,14 +48,13 @@ public final class Document<T> extends Subscription {
   private volatile QuorateException error;
   /** True if a listener failed with the version in use, which is then tried again if it is sent again. */
   private volatile boolean hasFailed;
-  private String tag;
+  private volatile String tag;
   private Update next;
   private Thread applier;
 
   Document(Poller poller, String name, Parser<T> parser, Path cacheFile) {
-    super(poller, name);
+    super(poller, name, cacheFile);
     this.parser = parser;
-    this.cacheFile = cacheFile == null ? null : cacheFile.toAbsolutePath();
   }
 
   /** Returns the last valid version. */
@@ -71,25 +71,42 @@ public final class Document<T> extends Subscription {
   /** Stops following the document. It keeps its last value. */
   public void stop() {
     poller.remove(this);
+    cache.flush();
   }
 
   void awaitFirstValue() throws QuorateException, InterruptedException {
-    loadCache();
+    cache.load(this::loadCache);
     poller.add(this);
     try {
-      settled.await(CACHE_AFTER_SECONDS, TimeUnit.SECONDS);
+      var end = Deadline.in(FIRST_VALUE_MS);
+      if (cache.isLoaded() && settlesForCache()) {
+        cache.logUse(failure());
+        return;
+      }
       // Keep waiting after an invalid version, because the rejection rolls a bad canary back.
-      isFinal.await(text == null ? FIRST_VALUE_SECONDS - CACHE_AFTER_SECONDS : 0, TimeUnit.SECONDS);
-      if (text == null) {
-        throw QuorateException.failureOf("watch of " + name, error, poller.retries.error);
+      poller.outage.await(() -> isFinal, end);
+      if (!isFromCluster) {
+        throw QuorateException.failureOf("watch of " + name, failure());
       }
     } catch (QuorateException | InterruptedException e) {
       stop();
       throw e;
     }
-    if (version == 0) {
-      LOG.log(Level.WARNING, name + " starts from the cache file " + cacheFile);
+  }
+
+  /** Waits briefly for the cluster, and returns true if the program must start from the cache. */
+  private boolean settlesForCache() throws InterruptedException {
+    Outage outage = poller.outage;
+    var end = Deadline.in(Outage.CACHE_AFTER_MS);
+    if (!outage.await(() -> isSettled || (tag == null && outage.isActive()), end) && tag == null) {
+      outage.set(true);
     }
+    checkCache();
+    return cache.isLoaded();
+  }
+
+  private QuorateException failure() {
+    return Objects.requireNonNullElseGet(error, poller::failure);
   }
 
   @Override
@@ -127,17 +144,17 @@ public final class Document<T> extends Subscription {
 
   @Override
   void giveUpWaiting() {
-    settled.countDown();
-    isFinal.countDown();
+    isSettled = isFinal = true;
   }
 
   private void applyAll() {
     for (Update update = takeNext(); update != null; update = takeNext()) {
       error = apply(update);
-      settled.countDown();
+      isSettled = true;
       if (error == null || error.status() != 0) {
-        isFinal.countDown();
+        isFinal = true;
       }
+      poller.outage.wake();
     }
     poller.reportSoon();
   }
@@ -162,22 +179,25 @@ public final class Document<T> extends Subscription {
       return failure;
     }
     try {
-      use(new String(Base64.getDecoder().decode(update.value()), UTF_8), update.version());
+      use(new String(Base64.getDecoder().decode(update.value()), UTF_8), update);
     } catch (Exception | Error e) {
+      cache.stage(null);
       LOG.log(Level.WARNING, "watch of " + name + " rejected version " + update.version() + ": " + e);
       return new QuorateException(e.toString(), 0, "INVALID_CONFIG");
     }
-    // A release may be rolled back while this process is down.
-    if (cacheFile != null && update.release() == 0) {
-      saveCache(text);
-    }
+    cache.flush();
     return null;
   }
 
-  private void use(String newText, long newVersion) throws Exception {
+  private void use(String newText, Update update) throws Exception {
     boolean isNew = hasFailed || !newText.equals(text);
-    value = isNew ? parser.parse(newText) : value;
-    version = newVersion;
+    T parsed = isNew ? parser.parse(newText) : value;
+    // A release may be rolled back while this process is down.
+    cache.stage(update.release() == 0 ? file -> saveCache(file, newText) : null);
+    value = parsed;
+    isFromCluster = true;
+    cache.onSuperseded();
+    version = update.version();
     text = newText;
     hasFailed = true;
     for (var listener : isNew ? listeners : List.<Listener<? super T>>of()) {
@@ -186,21 +206,35 @@ public final class Document<T> extends Subscription {
     hasFailed = false;
   }
 
-  private void loadCache() {
-    try {
-      if (cacheFile != null && Files.exists(cacheFile)) {
-        use(Files.readString(cacheFile), 0);
-      }
-    } catch (Exception | AssertionError | StackOverflowError e) {
-      LOG.log(Level.WARNING, name + " cannot use the cache file " + cacheFile + ": " + e);
+  private void loadCache(Path file) throws Exception {
+    String content = Files.readString(file);
+    var origin = new Cache.Origin(name, null, null, Files.getLastModifiedTime(file).toMillis(), null);
+    if (Files.exists(labelOf(file))) {
+      var label = Channel.GSON.fromJson(Files.readString(labelOf(file)), Cache.Origin.class);
+      // An older library or a person may have replaced the file.
+      origin = label.sha256().equals(sha256(content)) ? label : origin;
     }
+    // Another document need not parse, and its label is the better explanation.
+    if (name.equals(origin.name()) || origin.endpoints() == null) {
+      value = parser.parse(content);
+      text = content;
+    }
+    cache.onLoaded(origin);
   }
 
-  private void saveCache(String text) {
-    try {
-      CacheFiles.replace(cacheFile, text);
-    } catch (IOException e) {
-      LOG.log(Level.WARNING, name + " cannot write the cache file: " + e);
-    }
+  /** The file holds the bare value, which 0.5.0 can read, so its origin goes into a second one. */
+  private void saveCache(Path file, String content) throws IOException, NoSuchAlgorithmException {
+    Members members = poller.members;
+    var origin = new Cache.Origin(name, members.cluster, members.names(), System.currentTimeMillis(), sha256(content));
+    Cache.replace(file, content);
+    Cache.replace(labelOf(file), Channel.GSON.toJson(origin));
+  }
+
+  private static Path labelOf(Path file) {
+    return file.resolveSibling(file.getFileName() + ".origin");
+  }
+
+  private static String sha256(String content) throws NoSuchAlgorithmException {
+    return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content.getBytes(UTF_8)));
   }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 record Exit(String cause, String reason) {
   static final Exit ORDERLY = new Exit("orderly", "");
   static final Exit UNKNOWN = new Exit("unknown", "");
+  private static final Exit SYSTEM_EXIT = crash("System.exit was called before the client was closed");
   private static final List<String> WEAKEST_FIRST = List.of("unknown", "orderly", "crash");
 
   static Exit crash(String reason) {
@@ -15,6 +16,11 @@ record Exit(String cause, String reason) {
 
   /** Call this in a shutdown hook. The JVM does not reveal the exit status, but the thread that waits for the hooks. */
   static Exit ofShutdown() {
+    return ofShutdown(SYSTEM_EXIT);
+  }
+
+  /** Returns the default if no thread is seen to shut the JVM down. */
+  static Exit ofShutdown(Exit otherwise) {
     for (var entry : Thread.getAllStackTraces().entrySet()) {
       String name = entry.getKey().getName();
       boolean runsHooks = Arrays.stream(entry.getValue()).anyMatch(
@@ -22,12 +28,12 @@ record Exit(String cause, String reason) {
       if (runsHooks && name.matches("SIG\\w+ handler")) {
         return ORDERLY;
       }
-      // The last thread has ended, by returning or by throwing.
-      if (runsHooks && name.equals("DestroyJavaVM")) {
-        return UNKNOWN;
+      // DestroyJavaVM runs them once the last thread has ended, by returning or by throwing.
+      if (runsHooks) {
+        return name.equals("DestroyJavaVM") ? UNKNOWN : SYSTEM_EXIT;
       }
     }
-    return crash("System.exit was called before the client was closed");
+    return otherwise;
   }
 
   boolean isCrash() {

@@ -29,11 +29,11 @@ final class Fallback {
   }
 
   /** Sends the poll, unless the members lack its route. */
-  <T> T send(Request<T> poll) throws QuorateException, InterruptedException {
+  <T> T send(Request<T> poll, Round round, Channel.Timeouts timeouts) throws QuorateException, InterruptedException {
     Deadline next = until;
     if (!isActive()) {
       try {
-        return channel.send(poll, Deadline.NEVER);
+        return channel.send(poll, Deadline.NEVER, round, timeouts);
       } catch (QuorateException e) {
         if (e.status() != 0 || !e.getMessage().contains("404 page not found")) {
           throw e;

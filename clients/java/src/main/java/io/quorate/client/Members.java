@@ -13,6 +13,7 @@ import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
@@ -42,6 +43,8 @@ final class Members {
   private final Path caFile;
   private volatile SSLSocketFactory tls;
   volatile String token;
+  /** The cluster's identity, or null until a member has sent it. */
+  volatile String cluster;
 
   Members(Map<String, String> settings, SSLContext context) throws IOException {
     String list = settings.getOrDefault("QUORATE_ENDPOINTS", "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103");
@@ -66,6 +69,16 @@ final class Members {
 
   int size() {
     return endpoints.size();
+  }
+
+  /** Returns the endpoints as cache files name them. */
+  List<String> names() {
+    return endpoints.stream()
+        .map(uri -> uri.getHost().toLowerCase(Locale.ROOT) + ":" + new Target(uri, null).port()).toList();
+  }
+
+  synchronized boolean hasMoreAddresses() {
+    return targets.size() > 1;
   }
 
   synchronized Target current() {

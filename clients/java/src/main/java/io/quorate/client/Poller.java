@@ -3,6 +3,7 @@ package io.quorate.client;
 import static io.quorate.client.Retries.LOG;
 
 import io.quorate.client.Channel.Request;
+import io.quorate.client.Channel.Timeouts;
 import io.quorate.client.Members.Target;
 import io.quorate.client.Subscription.Report;
 import io.quorate.client.Subscription.Update;
@@ -14,7 +15,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /** One long poll, which carries all subscriptions and reports of this process. */
@@ -25,6 +25,9 @@ final class Poller {
   private static final int PAUSE_MS = 50;
   // How long the next poll waits for documents to be applied, so that it can confirm them.
   private static final int APPLY_MS = 500;
+  // While the program waits, one dead host must not use up the time that all members have.
+  private static final Timeouts WHILE_CACHE_WAITS = new Timeouts(1_000, Channel.TIMEOUT_MS);
+  private static final Timeouts WHILE_SEEKING_FRESHER = new Timeouts(500, 500);
   private static final int MAX_DOCUMENTS = 256;
   private static final int MAX_SERVICES = 1_000;
 
@@ -40,13 +43,18 @@ final class Poller {
 
   /** Carries all other requests. */
   final Channel control;
-  final Retries retries = new Retries("the poll for documents and services");
+  final Members members;
+  final Outage outage = new Outage();
+  private final Retries retries = new Retries("the poll for documents and services");
   private final Channel polls;
   private final Fallback fallback;
   private final String path;
   private final Map<String, String> identity;
   private final List<Subscription> documents = new CopyOnWriteArrayList<>();
   private final List<Subscription> services = new CopyOnWriteArrayList<>();
+  /** It lasts until a member sends a current response, or all have been tried. */
+  private volatile Round round;
+  private volatile boolean lastRoundLackedQuorum;
   private List<Thread> threads = List.of();
   /** True while there is something that no poll has carried yet. */
   private boolean isDirty;
@@ -62,6 +70,8 @@ final class Poller {
   private Exit reportedExit;
 
   Poller(Members members, String consumer, String zone) {
+    this.members = members;
+    round = new Round(members);
     polls = new Channel(members, this::onPollFailover);
     fallback = new Fallback(polls);
     control = new Channel(members, this::onFailover);
@@ -91,6 +101,21 @@ final class Poller {
     reportSoon();
   }
 
+  boolean lacksQuorum() {
+    return round.lacksQuorum || lastRoundLackedQuorum;
+  }
+
+  /** Returns why there is no current response. */
+  QuorateException failure() {
+    QuorateException last = retries.error;
+    return last == null || round.lacksQuorum ? round.failure() : last;
+  }
+
+  /** Writes what the program has seen, even if a listener is still running. */
+  void flushCaches() {
+    subscriptions().forEach(each -> each.cache.flush());
+  }
+
   synchronized void count(long moreCalls, long moreErrors) {
     // Without polls, nothing takes the counts away.
     if (moreCalls < Integer.MAX_VALUE - calls) {
@@ -108,7 +133,7 @@ final class Poller {
   }
 
   synchronized void awaitAnnounced(Deadline end) throws InterruptedException {
-    await(() -> threads.isEmpty() || isStopped || exit == reportedExit, end);
+    end.await(this, () -> threads.isEmpty() || isStopped || exit == reportedExit);
   }
 
   synchronized void reportSoon() {
@@ -123,7 +148,7 @@ final class Poller {
       synchronized (this) {
         isLeaving = true;
         reportSoon();
-        await(() -> threads.isEmpty() || isStopped, end);
+        end.await(this, () -> threads.isEmpty() || isStopped);
       }
     } finally {
       stop();
@@ -141,8 +166,13 @@ final class Poller {
     notifyAll();
   }
 
+  private Stream<Subscription> subscriptions() {
+    return Stream.concat(documents.stream(), services.stream());
+  }
+
   private void giveUpWaiting() {
-    Stream.concat(documents.stream(), services.stream()).forEach(Subscription::giveUpWaiting);
+    subscriptions().forEach(Subscription::giveUpWaiting);
+    outage.wake();
   }
 
   private void runPolls() {
@@ -157,7 +187,7 @@ final class Poller {
 
   /** Returns null once the poller has stopped. */
   private synchronized Request<Updates> nextPoll(long pauseMs) throws InterruptedException {
-    await(() -> isDirty || isStopped, Deadline.in(pauseMs));
+    Deadline.in(pauseMs).await(this, () -> isDirty || isStopped);
     if (isStopped) {
       return null;
     }
@@ -166,16 +196,21 @@ final class Poller {
     List<Report> serviceReports = reportsOf(services);
     // A request that is not held finds a responsive member sooner.
     isHeld = !isLeaving && exit == reportedExit && retries.error == null && !fallback.isActive()
-        && serviceReports.size() == polledServices
+        && serviceReports.size() == polledServices && !round.lacksQuorum && timeouts() == Timeouts.DEFAULT
         && Stream.concat(documentReports.stream(), serviceReports.stream()).allMatch(each -> each.tag() != null);
+    if (serviceReports.size() > polledServices && round.lacksQuorum) {
+      // A member that was stale may still have the freshest list of the new service.
+      startRound(true);
+    }
     polledServices = serviceReports.size();
     int waitMs = isHeld ? POLL_MS : 0;
     var body = new HashMap<String, Object>(identity);
     body.putAll(Map.of("documents", documentReports, "services", serviceReports, "calls", calls, "errors", errors,
         "leaving", isLeaving, "waitMs", waitMs));
     body.put("exit", exit);
-    // An exit must reach a member that has a quorum.
-    body.put("allowStale", exit == null && !services.isEmpty() ? true : null);
+    // An exit must reach a member that has a quorum. For a new document, a member without one says so at once.
+    boolean allowsStale = !services.isEmpty() || documentReports.stream().anyMatch(each -> each.tag() == null);
+    body.put("allowStale", exit == null && allowsStale ? true : null);
     calls = errors = 0;
     return new Request<>("POST", path + "/poll", body, waitMs, Updates.class);
   }
@@ -186,30 +221,68 @@ final class Poller {
     var polled = List.copyOf(services).subList(0, polledServices);
     Updates updates;
     try {
-      updates = fallback.send(request);
+      updates = fallback.send(request, round, timeouts());
     } catch (QuorateException e) {
       onPolled(request, e.status() != 0);
       if (e.reason().equals("CANCELLED")) {
         return 0;
       }
-      long pauseMs = retries.failed(e);
-      polled.forEach(each -> each.onPolled(null));
-      if (e.status() != 0) {
-        giveUpWaiting();
+      if (e.status() != 0 || members.cluster != null) {
+        subscriptions().forEach(Subscription::checkCache);
       }
-      return pauseMs;
+      polled.forEach(each -> each.onPolled(null));
+      return failRound(e);
     }
     onPolled(request, true);
+    subscriptions().forEach(Subscription::checkCache);
+    if (updates.staleMs() > 0) {
+      // Another member may be fresher, and this one serves no documents.
+      round.lacksQuorum = true;
+      round.failed(polls.lastTarget(), "no quorum");
+    } else {
+      startRound(false);
+      retries.succeeded();
+      outage.set(false);
+    }
     deliver(updates.services(), services);
     polled.forEach(each -> each.onPolled(updates.staleMs()));
     deliver(updates.documents(), documents);
-    if (updates.staleMs() > 0) {
-      // Another member may be fresher, and this one serves no documents.
-      polls.skipMember();
-      return retries.failed(QuorateException.unreachable("the member has no quorum"));
+    return updates.staleMs() > 0 ? pauseAfterStale() : fallback.isActive() ? Fallback.INTERVAL_MS : PAUSE_MS;
+  }
+
+  private Timeouts timeouts() {
+    if (services.stream().anyMatch(Subscription::seeksFresher)) {
+      return WHILE_SEEKING_FRESHER;
     }
-    retries.succeeded();
-    return fallback.isActive() ? Fallback.INTERVAL_MS : PAUSE_MS;
+    boolean isWaiting = !outage.isActive() && subscriptions().anyMatch(each -> each.cache.isWaiting());
+    return isWaiting ? WHILE_CACHE_WAITS : Timeouts.DEFAULT;
+  }
+
+  private long pauseAfterStale() {
+    if (round.next() == null) {
+      return failRound(round.failure());
+    }
+    boolean isStarting = services.stream().anyMatch(Subscription::seeksFresher)
+        || (!outage.isActive() && documents.stream().anyMatch(each -> each.report().tag() == null));
+    return isStarting ? 0 : retries.failed(round.failure());
+  }
+
+  /** Returns the milliseconds to wait before the next round. */
+  private long failRound(QuorateException error) {
+    final long pauseMs = retries.failed(error);
+    startRound(round.lacksQuorum);
+    if (error.status() == 0) {
+      services.forEach(Subscription::onRoundFailed);
+      outage.set(true);
+    } else {
+      giveUpWaiting();
+    }
+    return pauseMs;
+  }
+
+  private void startRound(boolean lackedQuorum) {
+    lastRoundLackedQuorum = lackedQuorum;
+    round = new Round(members);
   }
 
   private synchronized void onPolled(Request<Updates> request, boolean wasReceived) {
@@ -267,7 +340,7 @@ final class Poller {
   }
 
   private synchronized boolean awaitWake() throws InterruptedException {
-    await(() -> mustWake || isStopped, Deadline.NEVER);
+    Deadline.NEVER.await(this, () -> mustWake || isStopped);
     mustWake = false;
     return !isStopped;
   }
@@ -288,13 +361,6 @@ final class Poller {
   private synchronized void onPollFailover(Target failed) {
     if (services.size() > polledServices) {
       polls.interrupt();
-    }
-  }
-
-  /** Needs this object's monitor. */
-  private void await(BooleanSupplier condition, Deadline end) throws InterruptedException {
-    while (!condition.getAsBoolean() && !end.hasPassed()) {
-      wait(Math.max(1, end.remainingMs()));
     }
   }
 }

@@ -15,7 +15,7 @@ public final class QuorateException extends IOException {
   }
 
   static QuorateException unreachable(String details) {
-    return new QuorateException(details.isEmpty() ? "no member has responded" : details, 0, "UNREACHABLE");
+    return new QuorateException(details.isEmpty() ? "timed out: no member has responded" : details, 0, "UNREACHABLE");
   }
 
   /** Names the operation that failed, for the first of the causes that is not null. */

@@ -40,14 +40,16 @@ final class Registration {
   private final Instance instance;
   private final String path;
   private final Retries retries;
-  private final CountDownLatch settled = new CountDownLatch(1);
+  private final Outage outage;
   private final CountDownLatch stopped = new CountDownLatch(1);
   private final Thread thread;
   private String requestId = UUID.randomUUID().toString();
   private volatile String lease;
+  private volatile boolean hasTried;
   private Deadline giveUpAt;
 
-  Registration(Channel channel, Instance instance) {
+  Registration(Channel channel, Instance instance, Outage outage) {
+    this.outage = outage;
     this.channel = channel;
     this.instance = instance;
     name = "registration of " + instance.service() + "/" + instance.id();
@@ -59,7 +61,7 @@ final class Registration {
 
   /** Throws if the cluster rejects the instance. */
   void awaitResult() throws QuorateException, InterruptedException {
-    settled.await(Channel.TIMEOUT_MS, TimeUnit.MILLISECONDS);
+    outage.await(() -> hasTried || outage.isActive(), Deadline.in(Channel.TIMEOUT_MS));
     QuorateException error = retries.error;
     if (lease == null && error != null && error.status() != 0) {
       stopped.countDown();
@@ -97,13 +99,11 @@ final class Registration {
           step();
           retries.succeeded();
           pauseMs = HEARTBEAT_MS;
-          settled.countDown();
         } catch (QuorateException e) {
           pauseMs = stopped.getCount() == 0 ? 0 : retries.failed(e);
-          if (e.status() != 0) {
-            settled.countDown();
-          }
         }
+        hasTried = true;
+        outage.wake();
       }
     } catch (InterruptedException e) {
       LOG.log(Level.WARNING, name + " was interrupted, and will expire");

@@ -1,29 +1,26 @@
 package io.quorate.client;
 
-import static io.quorate.client.Retries.LOG;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
-import java.lang.System.Logger.Level;
-import java.net.ConnectException;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /** The instances of a service that get traffic. The last list survives an outage of the cluster. */
 public final class Service extends Subscription {
   private static final int FIRST_LIST_MS = 10_000;
-  private static final int CACHE_AFTER_MS = 3_000;
+  // How long the other members have to improve on a stale first list.
+  private static final int FRESHER_MS = 1_000;
   private static final int EJECTION_MS = 10_000;
   // A longer time without a response than any poll takes.
   private static final int OUTAGE_MS = 12_000;
@@ -31,7 +28,8 @@ public final class Service extends Subscription {
   private static final int HEALING_MS = 15_000;
 
   /** The content of the cache file. */
-  private record Cached(String name, String tag, long asOfMs, List<Endpoint> instances) {
+  private record Cached(String name, String tag, long asOfMs, List<Endpoint> instances, String cluster,
+      List<String> endpoints) {
     Cached {
       Channel.require(!tag.isEmpty() && tag.length() <= 64 && asOfMs >= 0);
       instances = List.copyOf(instances);
@@ -61,15 +59,20 @@ public final class Service extends Subscription {
     }
   }
 
-  private final CountDownLatch settled = new CountDownLatch(1);
   private final Map<String, Deadline> ejectedUntil = new HashMap<>();
   private List<Target> targets;
   private QuorateException error;
   private String tag;
-  private final Path cacheFile;
   /** When picks stop waiting for the cluster, and use the cached list. */
-  private final Deadline waitUntil;
-  private List<Endpoint> unsaved;
+  private final Deadline cacheAt = Deadline.in(Outage.CACHE_AFTER_MS);
+  /** When picks settle for a stale list. Null until there is one. */
+  private volatile Deadline staleAt;
+  // Picks wait until one of these is set.
+  private volatile boolean isSettled;
+  private volatile boolean hasGivenUp;
+  private List<Endpoint> rows;
+  private boolean isUnsaved;
+  private boolean hasBeenCurrent;
   /** When the list was last known to be current, in Unix time. */
   private long asOfMs;
   /** The last list that had instances. It replaces an empty one that arrives just after an outage. */
@@ -79,22 +82,23 @@ public final class Service extends Subscription {
   private boolean isCutOff;
 
   Service(Poller poller, String name, Path cacheDir) {
-    super(poller, name);
-    cacheFile = cacheDir == null ? null : cacheDir.resolve(URLEncoder.encode(name, UTF_8) + ".json").toAbsolutePath();
-    loadCache();
-    waitUntil = targets == null ? Deadline.NEVER : Deadline.in(CACHE_AFTER_MS);
+    super(poller, name, cacheDir == null ? null : cacheDir.resolve(URLEncoder.encode(name, UTF_8) + ".json"));
+    cache.load(this::loadCache);
   }
 
   /** Returns the instance for one request, or throws if there is none. Waits up to 10 s for the first list. */
   public Instance pick() throws QuorateException {
     try {
-      settled.await(Math.min(FIRST_LIST_MS, waitUntil.remainingMs()), TimeUnit.MILLISECONDS);
+      awaitFirstList();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
     synchronized (this) {
+      if (cache.isWaiting()) {
+        settleForCache();
+      }
       if (targets == null) {
-        throw QuorateException.failureOf("discovery of " + name, error, poller.retries.error);
+        throw QuorateException.failureOf("discovery of " + name, error, poller.failure());
       }
       var all = targets.isEmpty() && !vanishedUntil.hasPassed() ? vanished : targets;
       if (all.isEmpty()) {
@@ -113,18 +117,20 @@ public final class Service extends Subscription {
 
   /**
    * Picks an instance, sends one request to it, and counts that for canary analysis. An exception is an error, as is an
-   * {@link HttpResponse} with a status of 500 or more. An instance that refuses the connection is ejected.
+   * {@link HttpResponse} with a status of 500 or more. An instance that cannot be connected to is ejected.
    */
   public <T> T call(Call<T> call) throws IOException, InterruptedException {
     Instance instance = pick();
+    long startNanos = System.nanoTime();
     try {
       T result = call.send(instance);
       poller.count(1, result instanceof HttpResponse<?> response && response.statusCode() >= 500 ? 1 : 0);
       return result;
     } catch (IOException | RuntimeException e) {
-      poller.count(1, 1);
-      var causes = Stream.<Throwable>iterate(e, each -> each != null, Throwable::getCause).limit(10);
-      if (causes.anyMatch(ConnectException.class::isInstance)) {
+      if (!Failures.isCancellation(e)) {
+        poller.count(1, 1);
+      }
+      if (Failures.isConnectFailure(e, Duration.ofNanos(System.nanoTime() - startNanos))) {
         eject(instance);
       }
       throw e;
@@ -134,6 +140,65 @@ public final class Service extends Subscription {
   /** Reports that an instance did not respond. It is not picked for 10 s, unless all others are ejected too. */
   public synchronized void eject(Instance instance) {
     ejectedUntil.put(instance.id(), Deadline.in(EJECTION_MS));
+  }
+
+  private void awaitFirstList() throws InterruptedException {
+    if (canPick()) {
+      return;
+    }
+    Outage outage = poller.outage;
+    var end = Deadline.in(FIRST_LIST_MS);
+    BooleanSupplier hasResponse = () -> canPick() || staleAt != null;
+    if (cache.isLoaded()) {
+      // Members without a quorum still have lists, which may be fresher than the cache.
+      if (!outage.await(() -> hasResponse.getAsBoolean() || (outage.isActive() && !poller.lacksQuorum()), cacheAt)) {
+        outage.set(true);
+      }
+      if (staleAt == null) {
+        settleForCache();
+      }
+    }
+    outage.await(hasResponse, end);
+    Deadline limit = staleAt;
+    if (limit != null && !outage.await(this::canPick, limit)) {
+      isSettled = true;
+    }
+  }
+
+  private boolean canPick() {
+    return isSettled || hasGivenUp;
+  }
+
+  private synchronized void settleForCache() {
+    checkCache();
+    if (cache.isLoaded()) {
+      cache.logUse(poller.failure());
+      isSettled = true;
+    }
+  }
+
+  @Override
+  synchronized void checkCache() {
+    if (cache.discardIfForeign()) {
+      targets = null;
+      tag = null;
+      asOfMs = 0;
+      staleAt = null;
+      isSettled = false;
+    }
+  }
+
+  @Override
+  boolean seeksFresher() {
+    Deadline limit = staleAt;
+    return !isSettled && limit != null && !limit.hasPassed();
+  }
+
+  @Override
+  synchronized void onRoundFailed() {
+    if (staleAt != null) {
+      isSettled = true;
+    }
   }
 
   private static List<Target> prefer(List<Target> all, Predicate<Target> matches) {
@@ -150,9 +215,10 @@ public final class Service extends Subscription {
   synchronized void receive(Update update) {
     error = update.failure();
     tag = update.tag();
+    cache.onSuperseded();
     if (error != null) {
       // The cache does not stand in for a service that the cluster withholds.
-      targets = settled.getCount() == 0 ? targets : null;
+      targets = isSettled ? targets : null;
       return;
     }
     noteRecovery();
@@ -161,64 +227,67 @@ public final class Service extends Subscription {
       vanishedUntil = healingUntil;
     }
     use(update.instances());
-    unsaved = update.instances();
+    isUnsaved = true;
   }
 
   @Override
   void onPolled(Long staleMs) {
-    Cached content;
     synchronized (this) {
-      if (staleMs != null) {
-        noteRecovery();
-        asOfMs = Math.max(asOfMs, System.currentTimeMillis() - staleMs);
+      if (staleMs != null && tag != null) {
+        onResponse(staleMs);
       }
       isCutOff = staleMs == null || staleMs > 0;
-      if (tag != null) {
-        settled.countDown();
-      }
-      content = unsaved == null || cacheFile == null ? null : new Cached(name, tag, asOfMs, unsaved);
-      unsaved = null;
     }
-    if (content != null) {
-      saveCache(content);
+    poller.outage.wake();
+    cache.flush();
+  }
+
+  private void onResponse(long staleMs) {
+    noteRecovery();
+    asOfMs = Math.max(asOfMs, System.currentTimeMillis() - staleMs);
+    if (staleMs == 0) {
+      // Every start renews the file's origin, even if the list is unchanged.
+      isUnsaved |= !hasBeenCurrent && error == null;
+      cache.onSuperseded();
+      isSettled = hasBeenCurrent = true;
+    } else if (staleAt == null) {
+      staleAt = Deadline.in(FRESHER_MS);
+    }
+    if (isUnsaved) {
+      isUnsaved = false;
+      cache.stage(writerOf(new Cached(name, tag, asOfMs, rows, poller.members.cluster, poller.members.names())));
     }
   }
 
   private void use(List<Endpoint> instances) {
+    rows = instances;
     targets = instances.stream().map(each -> new Target(name, each)).toList();
   }
 
   private void noteRecovery() {
-    if (isCutOff || (settled.getCount() == 0 && System.currentTimeMillis() - asOfMs > OUTAGE_MS)) {
+    if (isCutOff || (isSettled && System.currentTimeMillis() - asOfMs > OUTAGE_MS)) {
       healingUntil = Deadline.in(HEALING_MS);
     }
   }
 
-  private void loadCache() {
-    try {
-      if (cacheFile != null && Files.exists(cacheFile)) {
-        Cached content = Channel.GSON.fromJson(Files.readString(cacheFile), Cached.class);
-        Channel.require(name.equals(content.name()));
-        use(content.instances());
-        tag = content.tag();
-        asOfMs = Math.min(content.asOfMs(), System.currentTimeMillis());
-      }
-    } catch (IOException | RuntimeException e) {
-      LOG.log(Level.WARNING, name + " cannot use the cache file " + cacheFile + ": " + e);
-    }
+  private void loadCache(Path file) throws IOException {
+    Cached content = Channel.GSON.fromJson(Files.readString(file), Cached.class);
+    Channel.require(content.endpoints() != null || name.equals(content.name()));
+    cache.onLoaded(new Cache.Origin(content.name(), content.cluster(), content.endpoints(), content.asOfMs(), null));
+    use(content.instances());
+    tag = content.tag();
+    asOfMs = Math.min(content.asOfMs(), System.currentTimeMillis());
   }
 
-  private void saveCache(Cached content) {
-    try {
-      Files.createDirectories(cacheFile.getParent());
-      CacheFiles.replace(cacheFile, Channel.GSON.toJson(content));
-    } catch (IOException | RuntimeException e) {
-      LOG.log(Level.WARNING, name + " cannot write the cache file: " + e);
-    }
+  private static Cache.Access writerOf(Cached content) {
+    return file -> {
+      Files.createDirectories(file.getParent());
+      Cache.replace(file, Channel.GSON.toJson(content));
+    };
   }
 
   @Override
   void giveUpWaiting() {
-    settled.countDown();
+    hasGivenUp = true;
   }
 }

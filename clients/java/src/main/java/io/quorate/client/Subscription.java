@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
@@ -32,10 +33,12 @@ abstract class Subscription {
 
   final String name;
   final Poller poller;
+  final Cache cache;
 
-  Subscription(Poller poller, String name) {
+  Subscription(Poller poller, String name, Path cacheFile) {
     this.poller = poller;
     this.name = checkName(name);
+    cache = new Cache(name, cacheFile, poller.members);
   }
 
   static String checkName(String name) {
@@ -51,6 +54,19 @@ abstract class Subscription {
 
   /** Called after each poll, with the age of the member's state, or null if no member has served it. */
   void onPolled(Long staleMs) {}
+
+  /** Drops cached content that belongs to another cluster. */
+  void checkCache() {
+    cache.discardIfForeign();
+  }
+
+  /** Returns true while the program waits for something fresher than a stale response. */
+  boolean seeksFresher() {
+    return false;
+  }
+
+  /** Called when every member in turn has failed or was stale. */
+  void onRoundFailed() {}
 
   void awaitApplied(Deadline end) throws InterruptedException {}
 

@@ -1,0 +1,151 @@
+package io.quorate.client;
+
+import static io.quorate.client.Retries.LOG;
+
+import java.lang.System.Logger.Level;
+import java.util.HashSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+
+/**
+ * The requests that a server is handling, and their outcomes. Neither servlets nor the JDK's server reveal that a
+ * caller has left until a write fails, so a thread looks for requests that hang.
+ */
+final class ServedRequests {
+  private static final int HUNG_MS = 35_000;
+  // A caller that leaves sooner has not timed out.
+  private static final int PATIENCE_MS = 900;
+  private static final int SAMPLE_MS = 200;
+  // Health checks and scrapes say nothing about real requests, and would dilute their error rate.
+  private static final Pattern MONITOR = Pattern.compile(
+      "quorate-health|kube-probe/|Consul Health Check|ELB-HealthChecker/|GoogleHC/|Envoy/HC|Prometheus/");
+  // A script that waits for a starting instance to become healthy must not count as failed requests.
+  private static final Pattern MONITOR_PATH =
+      Pattern.compile("/(actuator/)?(healthz?|readyz?|livez|metrics)(/(live|read)\\w*)?/?");
+  private static final Pattern LONG_POLL = Pattern.compile(
+      "(?i)/(long[-_]?)?poll(ing)?(/|\\?|$)|/watch(/|\\?|$)|[?&](wait|waitMs|watch)(=|&|$)|[?&]transport=polling");
+
+  private final Poller poller;
+  private final Set<Served> active = new HashSet<>();
+  private Thread sampler;
+  private boolean isSampling;
+  private boolean isClosed;
+
+  ServedRequests(Poller poller) {
+    this.poller = poller;
+  }
+
+  /** Starts tracking a request. Another thread calls {@code hasStarted} to learn whether the response has begun. */
+  Served begin(String path, String query, UnaryOperator<String> headers, BooleanSupplier hasStarted) {
+    UnaryOperator<String> header = name -> Objects.toString(headers.apply(name), "");
+    boolean isMonitor = MONITOR.matcher(header.apply("User-Agent")).lookingAt() || MONITOR_PATH.matcher(path).matches();
+    String upgrade = header.apply("Upgrade");
+    // Java's client offers h2c with ordinary requests.
+    boolean asksToWait = !(upgrade.isEmpty() || upgrade.equalsIgnoreCase("h2c"))
+        || header.apply("Accept").contains("text/event-stream") || header.apply("Prefer").contains("wait=");
+    var request = new Served(() -> asksToWait || LONG_POLL.matcher(path + "?" + query).find(), hasStarted);
+    if (!isMonitor) {
+      add(request);
+    }
+    return request;
+  }
+
+  /** Waits for all requests but long polls and event streams. */
+  synchronized void awaitFinished(Deadline end) throws InterruptedException {
+    while (!end.hasPassed() && !active.stream().allMatch(each -> each.isLongLived.getAsBoolean())) {
+      wait(50);
+    }
+  }
+
+  void close() throws InterruptedException {
+    synchronized (this) {
+      isClosed = true;
+      notifyAll();
+    }
+    if (sampler != null) {
+      Deadline.in(500).join(sampler);
+    }
+  }
+
+  private synchronized void add(Served request) {
+    active.add(request);
+    if (!isSampling && !isClosed) {
+      isSampling = true;
+      sampler = sampler == null ? Retries.start("requests", this::runSampler) : sampler;
+      notifyAll();
+    }
+  }
+
+  private synchronized boolean remove(Served request) {
+    return active.remove(request);
+  }
+
+  /** This holds the monitor, so that the server cannot recycle a response while it is being sampled. */
+  private synchronized void runSampler() {
+    try {
+      while (!Deadline.in(SAMPLE_MS).await(this, () -> isClosed)) {
+        active.forEach(Served::sample);
+        isSampling = !active.isEmpty();
+        Deadline.NEVER.await(this, () -> isSampling || isClosed);
+      }
+    } catch (InterruptedException e) {
+      LOG.log(Level.WARNING, "the check for hung requests was interrupted");
+    }
+  }
+
+  /** One request, which is counted at most once. */
+  final class Served {
+    private final Deadline arrived = Deadline.in(0);
+    private final BooleanSupplier isLongLived;
+    private final BooleanSupplier hasStarted;
+    /** The last time at which the caller was seen waiting for the response to start. */
+    private Deadline waiting = arrived;
+    private boolean isSampled = true;
+    private boolean isHung;
+
+    private Served(BooleanSupplier isLongLived, BooleanSupplier hasStarted) {
+      this.isLongLived = isLongLived;
+      this.hasStarted = hasStarted;
+    }
+
+    /** An asynchronous request may wait for as long as it likes. */
+    void onAsync() {
+      synchronized (ServedRequests.this) {
+        isSampled = false;
+      }
+    }
+
+    /** Counts the request. The failure is the handler's exception, or null. */
+    void end(int status, Throwable failure) {
+      if (!remove(this) || isHung) {
+        return;
+      }
+      if (failure == null || !Failures.isDisconnect(failure)) {
+        poller.count(1, failure != null || status >= 500 ? 1 : 0);
+      } else if (!Failures.isInUpload(failure)) {
+        // If the first writes of a late response fail, the caller has given up waiting for it.
+        boolean hasTimedOut = arrived.plus(PATIENCE_MS).hasPassed() && !waiting.plus(2 * SAMPLE_MS).hasPassed()
+            && !isLongLived.getAsBoolean();
+        poller.count(1, hasTimedOut || status >= 500 ? 1 : 0);
+      }
+    }
+
+    private void sample() {
+      isSampled = isSampled && !hasStarted.getAsBoolean();
+      if (!isSampled) {
+        return;
+      }
+      waiting = Deadline.in(0);
+      if (arrived.plus(HUNG_MS).hasPassed()) {
+        isSampled = false;
+        isHung = !isLongLived.getAsBoolean();
+        if (isHung) {
+          poller.count(1, 1);
+        }
+      }
+    }
+  }
+}
