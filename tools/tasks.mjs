@@ -148,12 +148,14 @@ const tasks = {
       ts('test/drills/regions/main.ts'),
     ],
     servers: [
-      'The recipes for Gunicorn, uvicorn, Spring Boot, net/http and systemd through bad releases and restarts (4 min; needs Linux, Python, Go, Java 17 and Maven)',
+      "The guides' recipes for servers and job runners through bad releases and restarts (15 min; needs Linux, Python, Go, Java 17, Maven, nginx and Redis)",
       {
-        needs: ['go', 'java', 'python'],
+        needs: ['go', 'java', 'nginx', 'python'],
         reads: [
           'clients',
-          ...['go', 'python-servers', 'spring-boot', 'systemd'].map((name) => `docs/guides/${name}.md`),
+          ...['go', 'java', 'python-servers', 'spring-boot', 'systemd', 'typescript'].map(
+            (name) => `docs/guides/${name}.md`,
+          ),
         ],
       },
       vitest('test/drills/servers/vitest.config.ts'),

@@ -17,6 +17,7 @@ export const versionFields: readonly (readonly [file: string, pattern: RegExp])[
   ['examples/go/go.mod', /^require quorate\/client v(.*)/m],
   ['examples/java/pom.xml', mavenVersion],
   ['test/drills/servers/spring/pom.xml', mavenVersion],
+  ['test/drills/servers/servlets/pom.xml', mavenVersion],
 ];
 
 const read = (root: string, file: string) => readFileSync(path.join(root, file), 'utf8');

@@ -44,6 +44,7 @@ const recipes: Record<string, Recipe> = {
   iproute2: debian('iproute2', onPath('ip')),
   java: debian('default-jdk-headless maven', onPath('javac mvn')),
   nftables: debian('nftables', onPath('nft')),
+  nginx: debian('nginx', onPath('nginx')),
   podman: debian('podman runc catatonit debootstrap vde2 netavark aardvark-dns iptables'),
   postgresql: debian('postgresql', shell('test -x "$(pg_config --bindir)/postgres"')),
   promtool: debian('prometheus', onPath('promtool')),

@@ -1,6 +1,6 @@
 /** Two instances of a recipe, their traffic, and the record of what they have loaded and which requests have failed. */
 import type { ChildProcess } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ProcessTree } from '../../../src/base/system/process-tree.js';
@@ -28,6 +28,11 @@ interface Running {
 
 export const waitMs = 120_000;
 const pauseMs = 150;
+const inPidNamespace = ['unshare', '--map-root-user', '--pid', '--fork', '--kill-child', '--mount-proc'];
+
+function onlyChildOf({ pid }: ChildProcess): number {
+  return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'), 10);
+}
 
 export class Deployment {
   readonly document: string;
@@ -50,7 +55,7 @@ export class Deployment {
 
   async prepare(): Promise<void> {
     const { admin, callers } = this.around;
-    await admin.config.put(this.document, { message: 'stable' });
+    await admin.config.put(this.document, this.contentOf('stable'));
     const checks = [{ kind: 'http', path: '/health', fall: 1 } as const];
     if (this.recipe.warmsUp) await admin.registry.putService('demo', this.name, { checks });
     const ports = [await freePort(), await freePort()];
@@ -73,8 +78,18 @@ export class Deployment {
     const { child, tree } = this.running.get(place) as Running;
     const { signal = 'SIGTERM', isForAll = false } = this.recipe.stop ?? {};
     if (isForAll) tree.signal(signal);
+    else if (this.recipe.isProcess1) process.kill(onlyChildOf(child), signal);
     else child.kill(signal);
     await until(`${this.name} has stopped`, () => hasEnded(child), waitMs, 100);
+  }
+
+  async redeploy(place: Place, command: string): Promise<void> {
+    const options = this.optionsOf(place);
+    await runOrThrow(['timeout', `${waitMs / 1_000}`, 'sh', '-ec', `${command}\n${waitCommand(place)}`], options);
+  }
+
+  contentOf(message: string): string | { message: string } {
+    return this.recipe.content?.(message) ?? { message };
   }
 
   get(place: Place, route: string): Promise<string> {
@@ -93,14 +108,19 @@ export class Deployment {
     await Promise.all(this.loops);
   }
 
+  private optionsOf(place: Place) {
+    const cwd = path.join(this.around.directory, place.id);
+    const own = { QUORATE_SERVICE: place.service, QUORATE_ADDRESS: '127.0.0.1', PORT: String(place.port) };
+    return { cwd, env: { PATH: process.env.PATH, HOME: cwd, ...this.around.env, ...this.recipe.env, ...own } };
+  }
+
   private async start(place: Place): Promise<void> {
     const { around, recipe } = this;
-    const cwd = path.join(around.directory, place.id);
+    const { cwd, env } = this.optionsOf(place);
     if (recipe.warmsUp) this.starting.add(place);
     mkdirSync(cwd, { recursive: true });
-    const own = { QUORATE_SERVICE: place.service, QUORATE_ADDRESS: '127.0.0.1', PORT: String(place.port) };
-    const env = { PATH: process.env.PATH, HOME: cwd, ...around.env, ...recipe.env, ...own };
-    const child = launch(['sh', '-c', `exec 2>&1; ${recipe.start(place)}`], { cwd, env, detached: true });
+    const command = [...(recipe.isProcess1 ? inPidNamespace : []), 'sh', '-c', `exec 2>&1; ${recipe.start(place)}`];
+    const child = launch(command, { cwd, env, detached: true });
     const tree = new ProcessTree(child.pid);
     this.running.set(place, { child, tree, log: collect(child.stdout) });
     const responds = (route: string) => async () => {

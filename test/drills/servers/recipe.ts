@@ -21,6 +21,12 @@ export interface Recipe extends Row {
   readonly warmsUp?: boolean;
   /** The signal that stops it, and whether its child processes get that too. */
   readonly stop?: { readonly signal: NodeJS.Signals; readonly isForAll: boolean };
+  /** It runs as process 1 of a PID namespace, as in a container without an init process. */
+  readonly isProcess1?: boolean;
+  /** Returns the document that has this message. The default is JSON. */
+  content?(message: string): string;
+  /** Shell commands that each replace the application while its server keeps running. They precede the restart. */
+  readonly redeployments?: readonly string[];
   /** Installs or compiles what the recipe needs. It runs only if the recipe is selected. */
   build?(): Promise<unknown>;
   /** Shell commands: one that runs an instance, and one that waits until it is usable. */

@@ -1,5 +1,6 @@
 /** The release and traffic drills for the recipes of real servers, with TLS and authentication. */
 import assert from 'node:assert/strict';
+import { hostname } from 'node:os';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
@@ -14,7 +15,7 @@ import { TestCluster } from '../../support/cluster.js';
 import { runDrill, type Verdict } from '../drill.js';
 import { rootLogin } from '../site.js';
 import { Deployment, type Surroundings, waitMs } from './deployment.js';
-import type { Recipe } from './recipe.js';
+import type { Place, Recipe } from './recipe.js';
 import { buildRecipes } from './recipes/all.js';
 
 const checkedStepMs = 47_000;
@@ -23,7 +24,7 @@ const recipesAtOnce = Number(process.env.AT_ONCE ?? 6);
 async function release(deployment: Deployment, message: string): Promise<Release> {
   const { around, document, loaded, recipe } = deployment;
   const steps = [{ count: 1, forMs: recipe.wait ? checkedStepMs : 30_000 }];
-  const begun = await around.admin.config.release(document, { message }, { steps });
+  const begun = await around.admin.config.release(document, deployment.contentOf(message), { steps });
   await until(`a canary has loaded "${message}"`, () => loaded.has(message), waitMs, 200);
   return begun;
 }
@@ -54,7 +55,7 @@ async function releaseBad(deployment: Deployment, message: 'error' | 'crash'): P
     why,
     message === 'crash'
       ? /crashed|exited (?:unexpectedly|with 1)|keeps restarting|disconnected|DOWN|lost/
-      : /errors|failed/,
+      : /errors|failed|not ready/,
   );
   const violation = loaded.get(message)?.size === 1 ? undefined : 'both instances loaded the value';
   return { summary: `back ${Math.round((movedAtMs - begun.beganAtMs) / 1_000)}s`, violation };
@@ -63,15 +64,22 @@ async function releaseBad(deployment: Deployment, message: 'error' | 'crash'): P
 /** Restarts both instances during a good release, each while it serves a request that takes 12 s. */
 async function restartDuringRelease(deployment: Deployment): Promise<Verdict> {
   const { around, places, recipe } = deployment;
-  const begun = await release(deployment, 'good');
-  const following = recipe.isControl ? undefined : follow(deployment, begun);
   const requests = { sent: 0, failed: 0 };
   deployment.requests = requests;
-  for (const place of places) {
-    requests.sent++;
-    const slow = deployment.get(place, 'do/slow').catch(() => requests.failed++);
+  async function whileBusy<T>(busy: readonly Place[], change: () => Promise<T>): Promise<T> {
+    requests.sent += busy.length;
+    const slow = busy.map((place) => deployment.get(place, 'do/slow').catch(() => requests.failed++));
     await pause(500);
-    await Promise.all([deployment.terminate(place), slow]);
+    const [result] = await Promise.all([change(), ...slow]);
+    return result;
+  }
+  // Under `quorate run --restart`, the release itself restarts the canary.
+  const begun = await whileBusy(recipe.wait ? places : [], () => release(deployment, 'good'));
+  const following = recipe.isControl ? undefined : follow(deployment, begun);
+  for (const place of places) {
+    for (const command of recipe.redeployments ?? [])
+      await whileBusy([place], () => deployment.redeploy(place, command));
+    await whileBusy([place], () => deployment.terminate(place));
     await deployment.startMissing();
   }
   const seen = (await following) ?? [];
@@ -89,10 +97,13 @@ async function checkDiscovery(deployment: Deployment): Promise<void> {
   const { around, places, recipe } = deployment;
   const [place] = places;
   if (recipe.wait || !place) return;
+  const names = async () =>
+    (await around.admin.registry.listSubscribers('demo', 'greeter')).subscribers.map(({ name }) => name);
+  const before = await names();
   assert.match(await deployment.get(place, 'call/demo/greeter'), /^Hello from/);
-  const { subscribers } = await around.admin.registry.listSubscribers('demo', 'greeter');
+  // The TypeScript client names a subscriber after its host.
   assert(
-    subscribers.some(({ name }) => name.includes(place.id)),
+    (await names()).some((name) => name.includes(place.id) || (name.includes(hostname()) && !before.includes(name))),
     'it is not listed as a subscriber',
   );
 }

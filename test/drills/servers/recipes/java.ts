@@ -1,26 +1,113 @@
-import { cpSync, readFileSync } from 'node:fs';
-import path from 'node:path';
+import { readFileSync } from 'node:fs';
 import { installJavaLibrary, lightJvm, maven } from '../../../clients/languages.js';
+import { runOrThrow } from '../../../compat/processes.js';
 import { Page } from '../../../docs/page.js';
 import { faults, here, project, type Recipe } from '../recipe.js';
 
-export function springRecipe(parent: string): Recipe {
-  const page = new Page('docs/guides/spring-boot.md');
+type Step = () => Promise<unknown>;
+
+const page = new Page('docs/guides/spring-boot.md');
+const read = (name: string) => readFileSync(here(name), 'utf8');
+const java = `exec java ${lightJvm.join(' ')}`;
+const shell = (cwd: string, ...lines: string[]) => runOrThrow(['sh', '-ec', lines.join('\n')], { cwd });
+
+function once(step: Step): Step {
+  let result: Promise<unknown> | undefined;
+  return () => (result ??= step());
+}
+
+function springRecipes(parent: string, installLibrary: Step): Recipe[] {
+  const recipe = (name: string, pom: string, source: string): Recipe => {
+    const cwd = project(parent, {
+      'pom.xml': pom,
+      'src/main/java/example/Greeter.java': source,
+      'src/main/java/example/Faults.java': faults('Faults.java'),
+      'src/main/resources/application.properties': page.blocks('properties')[0],
+    });
+    const quiet = '--logging.level.org.apache.catalina=off';
+    return {
+      name,
+      build: () => installLibrary().then(() => maven(cwd, 'compile', 'dependency:copy-dependencies')),
+      start: () => `${java} -cp '${cwd}/target/classes:${cwd}/target/dependency/*' example.Greeter ${quiet}`,
+    };
+  };
+  const [pom, source = ''] = [read('spring/pom.xml'), page.blocks('java', 'Spring Boot')[0]];
+  return [
+    recipe('Spring Boot 4', pom, source),
+    recipe(
+      'Spring Boot 3',
+      pom.replace(/(?<=<version>)[^<]+/, '3.5.16'),
+      source.replace('tools.jackson', 'com.fasterxml.jackson'),
+    ),
+  ];
+}
+
+/** Changes a deployment, and waits until Tomcat has logged the message once more. */
+function untilLogged(change: string, message: string): string {
+  const count = `$(cat logs/catalina.* | grep '${message}' | wc -l)`;
+  return `before=${count}; ${change}; while [ ${count} = $before ]; do sleep 0.5; done`;
+}
+
+function serverRecipes(parent: string, installLibrary: Step): Recipe[] {
+  const [greeter = ''] = new Page('docs/guides/java.md').blocks('java', 'A complete program');
   const cwd = project(parent, {
-    'src/main/java/example/Greeter.java': page.blocks('java')[0],
-    'src/main/java/example/Faults.java': faults('Faults.java'),
-    'src/main/resources/application.properties': page.blocks('properties')[0],
+    'pom.xml': read('servlets/pom.xml'),
+    'Routes.java': read('servlets/Routes.java'),
+    'Manual.java': read('servlets/Manual.java'),
+    'Embedded.java': read('servlets/Embedded.java').replace(
+      "// The guide's code",
+      page.blocks('java', 'Jetty').join(''),
+    ),
+    'Startup.java': page.blocks('java', 'Tomcat')[0],
+    'Greeter.java': greeter.replace('byte[] body', 'PathFaults.inject(path); $&'),
+    'PathFaults.java': faults('PathFaults.java'),
   });
-  cpSync(here('spring/pom.xml'), path.join(cwd, 'pom.xml'));
-  const build = async () => {
-    await installJavaLibrary(parent);
-    await maven(cwd, 'compile', 'dependency:build-classpath', '-Dmdep.outputFile=classpath');
+  const compile = once(async () => {
+    await installLibrary();
+    await maven(cwd, 'dependency:copy-dependencies', '-DoutputDirectory=lib');
+    await shell(
+      cwd,
+      "javac -cp 'lib/*' -d classes *.java",
+      'mkdir tomcat',
+      'tar -xf lib/tomcat-*.tar.gz -C tomcat --strip-components 1',
+      `cp '${here('servlets/server.xml')}' tomcat/conf`,
+    );
+  });
+  const tomcat = (name: string, listener: string): Recipe => {
+    const classes = [listener, 'Routes', 'PathFaults'].map((each) => `classes/example/${each}.class`);
+    const deploy = `cp '${cwd}/${listener}.war' next && mv next webapps/ROOT.war`;
+    const reload = untilLogged('touch conf/web.xml', 'Reloading .* is completed');
+    const replace = untilLogged(deploy, 'Deployment of .* has finished');
+    return {
+      name,
+      env: { CATALINA_HOME: `${cwd}/tomcat` },
+      async build() {
+        await compile();
+        await shell(
+          cwd,
+          `mkdir -p ${listener}/WEB-INF`,
+          `cp --parents lib/quorate-* lib/gson-* ${classes.join(' ')} ${listener}/WEB-INF`,
+          `jar -cf ${listener}.war -C ${listener} .`,
+        );
+      },
+      start: ({ port }) => `
+        mkdir -p webapps logs temp && cp -r "$CATALINA_HOME/conf" . && ${deploy}
+        export CATALINA_BASE="$PWD" CATALINA_OPTS='${lightJvm.join(' ')} -Dport=${port}'
+        exec "$CATALINA_HOME/bin/catalina.sh" run`,
+      // The manual listener registers before a new application has routes, which the library warns about.
+      redeployments: listener === 'Manual' ? [reload] : [reload, replace],
+    };
   };
-  const classpath = () => `${cwd}/target/classes:${readFileSync(path.join(cwd, 'classpath'), 'utf8')}`;
-  const quiet = '--logging.level.org.apache.catalina=off';
-  return {
-    name: 'Spring Boot',
-    build,
-    start: () => `exec java ${lightJvm.join(' ')} -cp '${classpath()}' example.Greeter ${quiet}`,
-  };
+  const main = (name: string) => () => `${java} -cp '${cwd}/classes:${cwd}/lib/*' example.${name}`;
+  return [
+    tomcat('Tomcat', 'Startup'),
+    tomcat('Tomcat, drain in contextDestroyed', 'Manual'),
+    { name: 'Jetty', build: compile, start: main('Embedded') },
+    { name: 'JDK server, process 1', isProcess1: true, build: compile, start: main('Greeter') },
+  ];
+}
+
+export function javaRecipes(parent: string): Recipe[] {
+  const installLibrary = once(() => installJavaLibrary(parent));
+  return [...serverRecipes(parent, installLibrary), ...springRecipes(parent, installLibrary)];
 }

@@ -1,0 +1,63 @@
+/** Behavior of the Java library in real servers that the drill's table does not show. */
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import path from 'node:path';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { present } from '../../../src/base/assert.js';
+import { until } from '../../../src/testing/index.js';
+import { TestCluster } from '../../support/cluster.js';
+import { Deployment } from './deployment.js';
+import type { Recipe } from './recipe.js';
+import { javaRecipes } from './recipes/java.js';
+
+let cluster: TestCluster;
+let recipes: Recipe[];
+let deployed = 0;
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 1 });
+  recipes = javaRecipes(cluster.directory);
+}, 60_000);
+afterAll(() => cluster?.stop());
+
+async function deploy(name: string, variables: Record<string, string> = {}) {
+  const recipe = present(
+    recipes.find((each) => each.name === name),
+    name,
+  );
+  await recipe.build?.();
+  const env = { QUORATE_ENDPOINTS: cluster.endpoints.join(), ...variables };
+  const around = { admin: cluster.client(), directory: cluster.directory, env, callers: [] };
+  const deployment = new Deployment(around, recipe, `app-${deployed++}`);
+  onTestFinished(() => deployment.stop());
+  await deployment.prepare();
+  return { deployment, place: present(deployment.places[0], 'an instance') };
+}
+
+it("the built-in server's responses do not wait for a delayed ACK", async () => {
+  const { deployment, place } = await deploy('JDK server, process 1');
+  let delayed = 0;
+  for (let sent = 0; sent < 100; sent++) {
+    const startMs = performance.now();
+    await deployment.get(place, '');
+    if (performance.now() - startMs >= 40) delayed++;
+  }
+  expect(delayed).toBeLessThan(50);
+});
+
+it.each<[string, Record<string, string>, boolean]>([
+  ['Tomcat', {}, false],
+  ['Tomcat, drain in contextDestroyed', {}, false],
+  ['Tomcat, drain in contextDestroyed', { NO_FILTER: '1' }, true],
+])('%s, %o: an undeployed application leaves no client running', async (name, variables, isTooLate) => {
+  const { deployment, place } = await deploy(name, variables);
+  const directory = path.join(cluster.directory, place.id);
+  rmSync(`${directory}/webapps/ROOT.war`);
+  await until('it is undeployed', () => !existsSync(`${directory}/webapps/ROOT`), 60_000, 200);
+  const { consumers } = await cluster.client().config.consumers(deployment.document);
+  expect(consumers.map((each) => each.name.endsWith(place.id))).toEqual([false]);
+  await deployment.terminate(place);
+  const log = readdirSync(`${directory}/logs`)
+    .map((file) => readFileSync(`${directory}/logs/${file}`, 'utf8'))
+    .join('');
+  expect(log).not.toContain('appears to have started a thread');
+  expect(/SEVERE .*too late to drain.*WebApp\.register/.test(log)).toBe(isTooLate);
+});
