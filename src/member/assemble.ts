@@ -49,6 +49,7 @@ import { boundAddress } from './settings/listening.js';
 import type { MemoryBudget } from './settings/memory-budget.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
 import { auditDirectoryOf } from './settings/settings.js';
+import { stateAge } from './state-age.js';
 
 /** How long a stopping leader waits for the leadership transfer. */
 const transferTimeoutMs = 2_500;
@@ -59,8 +60,6 @@ const heartbeatTicks = 4;
 
 const clock = { now: () => performance.now(), wall: Date.now };
 const heapBytes = heapLimit();
-
-import { stateAge } from './state-age.js';
 
 export interface MemberContext {
   readonly settings: Settings;
@@ -189,6 +188,7 @@ async function openReplica(
     identity,
     members,
     bootstraps,
+    isLocalCluster: process.connected,
     incarnation: stored.incarnation,
     store,
     stored,

@@ -29,6 +29,11 @@ export interface ReplicaOptions {
   readonly members: readonly MemberInfo[];
   /** Whether `members` are the initial voters of a new cluster. False for a joining member. */
   readonly bootstraps?: boolean;
+  /**
+   * True if one parent process starts all members, so that a sole member can campaign at once. Otherwise it waits for its
+   * election timer, because its data may be lost or outdated, and members that it does not know of need time to connect.
+   */
+  readonly isLocalCluster?: boolean;
   readonly incarnation: number;
   readonly store: Store;
   /** The result of store.open(). */

@@ -6,6 +6,7 @@ import type { Index, MemberId } from '../base/ids.js';
 import { MEMBER } from '../base/ids.js';
 import type { Command } from '../core/machine/commands/all.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
+import { allMembers } from '../core/raft/membership.js';
 import type { EntriesWanted, RaftMessage, Ready, SnapshotMeta } from '../core/raft/types.js';
 import { replicaBounds } from './bounds.js';
 import type { AlarmKind } from './monitor/alarms.js';
@@ -53,6 +54,7 @@ export class MemberReplica extends ServingReplica {
       onRemoved: () => this.options.onRemoved?.(),
     });
     this.peers.propagate();
+    if (this.options.isLocalCluster) this.campaignOnceConnected();
     this.schedule();
   }
 
@@ -234,6 +236,7 @@ export class MemberReplica extends ServingReplica {
     this.reports.send();
     this.clocks?.onConnected(peer, this.now());
     this.raft.peerConnected(peer);
+    this.campaignOnceConnected();
     this.leadership.steady.interrupt(peer);
     this.drains.onConnected(peer);
     this.peerQueries.onConnected(peer);
@@ -241,6 +244,11 @@ export class MemberReplica extends ServingReplica {
     this.peers.upgrade.run(this.raft, this.machine, this.now());
     if (peer === this.raftStatus.leader) this.pendingWrites.resendAll();
     this.schedule();
+  }
+
+  private campaignOnceConnected(): void {
+    const peers = allMembers(this.raftStatus.membership).filter((id) => id !== this.memberId);
+    if (this.firstContact.completes(peers) && !this.isPaused) this.raft.campaignEarly();
   }
 
   private onDisconnected(peer: MemberId, refused: boolean): void {

@@ -8,7 +8,6 @@
  * from voters that it does not know (missing-voters.ts).
  */
 import type { Index, Term } from '../../base/ids.js';
-import { allVoters } from './membership.js';
 import { hasUnknownVoters } from './missing-voters.js';
 import type { RaftState } from './state.js';
 import type { AppendRequest, Entry } from './types.js';
@@ -45,7 +44,7 @@ export function mustWaitForVoters(raft: RaftState): boolean {
   if (hasUnknownVoters(raft)) return true;
   const elections = raft.now / raft.options.electionTicks;
   if (elections < DISCOVERY_TIMEOUTS) return true;
-  return elections < UNANIMITY_TIMEOUTS && allVoters(raft.membership).some((voter) => raft.votes.get(voter) !== true);
+  return elections < UNANIMITY_TIMEOUTS && !raft.hasAllVotes;
 }
 
 /**

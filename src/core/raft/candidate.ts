@@ -17,6 +17,20 @@ export function onElectionTimeout(raft: RaftState): void {
 }
 
 /**
+ * Starts a pre-vote without waiting for the election timer, which keeps running. This round needs every voter: members
+ * that have just started may not have heard from a live leader yet, or from a peer that knows that they have lost data.
+ * That leader or peer rejects the request.
+ */
+export function campaignEarly(raft: RaftState): void {
+  if (raft.role !== 'follower' || raft.leader !== undefined || raft.supported !== undefined) return;
+  const { electionElapsed, electionTimeout } = raft;
+  onElectionTimeout(raft);
+  raft.isEarlyRound = true;
+  raft.electionElapsed = electionElapsed;
+  raft.electionTimeout = electionTimeout;
+}
+
+/**
  * Resends the pre-vote request to voters that have not granted it. The request may have been lost, or the voter may
  * have stopped hearing from the leader since. Waiting for the next election timeout would cost seconds.
  */
@@ -87,6 +101,7 @@ function countVotes(raft: RaftState): void {
   if (result === 'lost') becomeFollower(raft, raft.term, undefined);
   else if (result === 'won') {
     if (raft.role === 'candidate') becomeLeader(raft);
+    else if (raft.isEarlyRound && !raft.hasAllVotes) return;
     else if (!mustWaitForVoters(raft)) startElection(raft, false);
   }
 }

@@ -8,6 +8,7 @@
 import { assert, unreachable } from '../../base/assert.js';
 import type { Index, MemberId, Term } from '../../base/ids.js';
 import {
+  campaignEarly,
   onElectionTimeout,
   onOwnVotePersisted,
   onPreCandidateTick,
@@ -153,6 +154,11 @@ export class Raft {
     const progress = raft.progress.get(id);
     if (raft.role === 'leader' && progress) progress.heardAt = raft.now;
     else if (raft.role === 'follower' && raft.leader === id) onLeaderSending(raft, id);
+  }
+
+  /** Campaigns now, but only if every voter agrees. Call it after a start, once all members are connected. */
+  campaignEarly(): void {
+    campaignEarly(this.state);
   }
 
   /** Becomes a follower that knows no leader. Call it before withholding ticks and messages for a while. */

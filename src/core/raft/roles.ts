@@ -97,6 +97,7 @@ export function trackMembers(raft: RaftState): void {
 /** Clears the state of the previous role. */
 function resetRoleState(raft: RaftState): void {
   raft.votes.clear();
+  raft.isEarlyRound = false;
   raft.progress.clear();
   raft.replicationDue = false;
   if (raft.transferTarget !== undefined) {

@@ -6,6 +6,7 @@
 import { assert } from '../../base/assert.js';
 import type { Index, MemberId, Term } from '../../base/ids.js';
 import { Log } from './log.js';
+import { allVoters } from './membership.js';
 import { MembershipLog } from './membership-log.js';
 import { Persistence } from './persistence.js';
 import type { Progress } from './progress.js';
@@ -66,6 +67,8 @@ export class RaftState {
    * Candidates only: this election is a leadership transfer, so leader stickiness does not apply (dissertation §3.10).
    */
   byTransfer = false;
+  /** Pre-candidates only: this round began before the election timer expired. See campaignEarly. */
+  isEarlyRound = false;
   /** The number of pre-vote rounds started since the last contact with a leader. */
   preVoteRounds = 0;
   /**
@@ -164,6 +167,10 @@ export class RaftState {
 
   get recovering(): boolean {
     return this.recovery !== undefined;
+  }
+
+  get hasAllVotes(): boolean {
+    return allVoters(this.membership).every((voter) => this.votes.get(voter) === true);
   }
 
   /** True if this member is allowed to become leader. */

@@ -8,6 +8,7 @@ import type { Ready } from '../../core/raft/types.js';
 
 export class FirstContact {
   private readonly heard = new Set<MemberId>();
+  private isComplete = false;
 
   /** @param pristine true if this member has no stored vote and no log entries */
   constructor(private pristine: boolean) {}
@@ -21,6 +22,13 @@ export class FirstContact {
   onConnected(peer: MemberId, bootstrapped: boolean): boolean {
     this.heard.add(peer);
     return this.pristine && bootstrapped;
+  }
+
+  /** Returns true once, when each of these peers has had the chance to expose an empty or outdated data directory. */
+  completes(peers: readonly MemberId[]): boolean {
+    if (this.isComplete) return false;
+    this.isComplete = peers.every((peer) => this.heard.has(peer));
+    return this.isComplete;
   }
 
   onReady(ready: Ready): void {

@@ -215,3 +215,38 @@ describe('when the leader is gone', () => {
     for (const member of network.running) expect(member.core.status()).toMatchObject({ term, leader: leader.id });
   });
 });
+
+describe('an early campaign', () => {
+  const reply = (node: TestNode, from: number, granted: boolean) =>
+    node.step(node.from('preVoteReply', from, { granted, requestTerm: inTerm(node.status.term + 1) }));
+
+  it('raises the term only once every voter has agreed', () => {
+    const node = new TestNode({ term: 1 });
+    node.raft.campaignEarly();
+    expect(only(node.flush(), 'preVoteRequest')).toHaveLength(2);
+    reply(node, 2, true);
+    reply(node, 3, false);
+    expect(node.status.term).toBe(1);
+    reply(node, 3, true);
+    expect(node.status).toMatchObject({ role: 'candidate', term: 2 });
+  });
+
+  it('does not delay the ordinary one, which needs only a majority', () => {
+    const node = new TestNode({ term: 1 });
+    node.tick(node.raft.state.electionTimeout - 1);
+    node.raft.campaignEarly();
+    node.tick();
+    reply(node, 2, true);
+    expect(node.status.role).toBe('candidate');
+  });
+
+  it('is left out by a member that has a leader, supports a rival, or is recovering', () => {
+    const [led, supporter] = [new TestNode({ term: 1 }), new TestNode({ term: 1 })];
+    led.step(heartbeat(led, 2));
+    supporter.step(ask(supporter, 2, 2));
+    for (const node of [led, supporter, new TestNode({ recovering: true })]) {
+      node.raft.campaignEarly();
+      expect(node.status.role).toBe('follower');
+    }
+  });
+});
