@@ -1,5 +1,6 @@
 /** Runs one member until a signal, its removal from the cluster, or a fatal failure. */
 
+import { channel } from 'node:diagnostics_channel';
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { startInOrder, stopInReverse } from '../base/components.js';
@@ -7,6 +8,7 @@ import { ExitCode, FatalError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
 import { heapLimit } from '../base/system/memory.js';
 import { notifyReady } from '../base/system/service-manager.js';
+import { memberLoadedChannel } from '../base/system/startup-channel.js';
 import { openMemberTls } from '../net/tls/member-tls.js';
 import type { Verified } from '../storage/leveldb-files/open-files.js';
 import { assertNotOutdated } from '../storage/outdated.js';
@@ -84,6 +86,7 @@ export class Member {
       isRemoved,
     });
 
+    channel(memberLoadedChannel).publish(undefined);
     this.hasStarted = true;
     await startInOrder(components);
     log.info({ client: self.clientAddress, peer: self.peerAddress, pid: process.pid }, 'member is up');

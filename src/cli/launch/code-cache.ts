@@ -8,7 +8,7 @@ import { openCache, writeCache } from '../../base/system/cache-file.js';
 
 interface Header {
   readonly stamp: string;
-  readonly lengths: readonly (readonly [name: string, code: number, all: number])[];
+  readonly lengths: readonly (readonly [name: string, code: number, all: number, checksum: number])[];
 }
 
 interface Part {
@@ -16,18 +16,22 @@ interface Part {
   readonly source: string;
 }
 
-const maxHeaderBytes = 32 * 1024;
+const maxHeaderBytes = 64 * 1024;
 
 export class CodeCache {
-  /** A reader for each chunk. The code buffer that it returns is valid only until the next chunk is read. */
-  private readonly parts = new Map<string, () => Part>();
+  /** A reader for each chunk, which returns undefined if it is damaged. Its buffer is valid until the next read. */
+  private readonly parts = new Map<string, () => Part | undefined>();
   private readonly scripts: Script[] = [];
   private readonly file: number | undefined;
 
-  /** @param stamp identifies the bundle and the Node.js version */
+  /**
+   * @param stamp identifies the bundle and the Node.js version
+   * @param checksum detects damaged code, which V8 would run
+   */
   constructor(
     private readonly name: string,
     private readonly stamp: string,
+    private readonly checksum: (bytes: Buffer) => number = () => 0,
   ) {
     try {
       this.file = openCache(name);
@@ -47,19 +51,22 @@ export class CodeCache {
     return script;
   }
 
-  /** Call this at exit, because V8 compiles each function lazily on its first call. */
+  /** Call this once, as late as possible, because V8 compiles each function lazily on its first call. */
   save(): void {
     if (this.scripts.every(({ cachedDataRejected }) => cachedDataRejected === false)) return;
     writeCache(this.name, () => {
-      const parts = [...this.parts].map(([name, read]) => {
-        const { code, source } = read();
+      const parts = [...this.parts].flatMap(([name, read]) => {
+        const part = read();
+        if (!part) return [];
+        const { code, source } = part;
         return { name, codeBytes: code.length, bytes: Buffer.concat([code, Buffer.from(source)]) };
       });
+      this.parts.clear();
       // Windows cannot replace a file that is open.
       if (this.file !== undefined) closeSync(this.file);
       const head: Header = {
         stamp: this.stamp,
-        lengths: parts.map(({ name, codeBytes, bytes }) => [name, codeBytes, bytes.length]),
+        lengths: parts.map(({ name, codeBytes, bytes }) => [name, codeBytes, bytes.length, this.checksum(bytes)]),
       };
       return Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), ...parts.map(({ bytes }) => bytes)]);
     });
@@ -76,12 +83,17 @@ export class CodeCache {
     const read = (at: number, length: number) => buffer.subarray(0, readSync(file, buffer, 0, length, at));
     let end = read(0, Math.min(size, maxHeaderBytes)).indexOf('\n') + 1;
     const { stamp, lengths }: Header = JSON.parse(buffer.toString('utf8', 0, end));
-    for (const [name, code, all] of lengths) {
+    for (const [name, code, all, checksum] of lengths) {
       const at = end;
       end += all;
       this.parts.set(name, () => {
-        const bytes = read(at, all);
-        return { code: bytes.subarray(0, code), source: bytes.toString('utf8', code) };
+        try {
+          const bytes = read(at, all);
+          if (this.checksum(bytes) !== checksum) return undefined;
+          return { code: bytes.subarray(0, code), source: bytes.toString('utf8', code) };
+        } catch {
+          return undefined;
+        }
       });
     }
     if (stamp !== this.stamp || end !== size) this.parts.clear();

@@ -1,9 +1,10 @@
 #!/usr/bin/env node
-import { CodeCache } from './code-cache.js';
 /**
  * Source of dist/bin/quorate.cjs, which runs the bundle of start.ts. Most commands take less time to run than to
- * compile, so compiled code is cached between runs. A member runs too long to gain from that, and uses Node's loader.
+ * compile, so compiled code is cached between runs. That also shortens a member's start.
  */
+import { memberLoadedChannel } from '../../base/system/startup-channel.js';
+import { CodeCache } from './code-cache.js';
 import { runBundle } from './loader.js';
 
 /** The entry chunk, defined by the build. Its name contains a hash of the entire bundle. */
@@ -21,12 +22,35 @@ function requireLazily(name: string): object {
   return new Proxy({}, { get: (_, key) => require(name)[key], ownKeys: () => Object.keys(require(name)) });
 }
 
-function runCommand(cache: CodeCache): void {
+/** Stands in for the global `performance`, for which Node loads nine modules. */
+const clock = {
+  now: () => process.uptime() * 1_000,
+  get timeOrigin() {
+    return performance.timeOrigin;
+  },
+};
+
+const stamp = `${entryChunk} ${process.version} ${process.arch}`;
+
+function runCommand(line: readonly string[]): void {
+  const cache = new CodeCache(`${cacheName(line)}.code`, stamp);
   process.once('exit', (code) => code === 0 && cache.save());
   // Exit as soon as the event loop is empty. All output is written by then, and this is faster than Node's own
   // teardown.
   process.once('beforeExit', () => process.exit());
-  runBundle(entryChunk, cache, requireLazily);
+  // The package `long` would compile a WebAssembly module while loading, and works without it.
+  runBundle(entryChunk, cache, { require: requireLazily, globals: { performance: clock, WebAssembly: undefined } });
+}
+
+function runMember(): void {
+  const { subscribe }: typeof import('node:diagnostics_channel') = require('node:diagnostics_channel');
+  const { cachedDataVersionTag }: typeof import('node:v8') = require('node:v8');
+  const { crc32 }: typeof import('node:zlib') = require('node:zlib');
+  // V8 rejects code that was compiled with other flags, such as another heap size. The tag covers them.
+  const cache = new CodeCache(`member-${cachedDataVersionTag()}.code`, stamp, crc32);
+  // Saving blocks the process, so it happens before the member serves anything.
+  subscribe(memberLoadedChannel, () => cache.save());
+  runBundle(entryChunk, cache, { require, globals: {} });
 }
 
 /**
@@ -39,5 +63,5 @@ function cacheName(line: readonly string[]): string {
 }
 
 const line = process.argv.slice(2);
-if (line[0] === 'member') require(entryChunk);
-else runCommand(new CodeCache(`${cacheName(line)}.code`, `${entryChunk} ${process.version} ${process.arch}`));
+if (line[0] === 'member') runMember();
+else runCommand(line);

@@ -6,39 +6,37 @@ import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import type { CodeCache } from './code-cache.js';
 
-/** `WebAssembly` is shadowed because the package `long` would compile a module while loading, and works without it. */
-const asFunction = (source: string) =>
-  `(function (module, exports, require, __filename, performance, WebAssembly) {${source}\n})`;
-
-/** Stands in for the global `performance`, for which Node loads nine modules. */
-const clock = {
-  now: () => process.uptime() * 1_000,
-  get timeOrigin() {
-    return performance.timeOrigin;
-  },
-};
+/** What the loaded modules get from Node.js. */
+export interface Runtime {
+  /** Loads the built-in modules and other packages that a chunk imports. */
+  readonly require: (name: string) => object;
+  /** Values that shadow the globals of the same name. */
+  readonly globals: Readonly<Record<string, unknown>>;
+}
 
 /** Dependencies that many commands load. */
 const cachedPackages = /^(?:protobufjs|yaml)(?:\/|$)/;
 
-/** @param requireOther loads the built-in modules and other packages that a chunk imports */
-export function runBundle(entry: string, cache: CodeCache, requireOther: (name: string) => object): void {
+export function runBundle(entry: string, cache: CodeCache, runtime: Runtime): void {
+  const parameters = ['module', 'exports', 'require', '__filename', ...Object.keys(runtime.globals)].join(', ');
+  const asFunction = (source: string) => `(function (${parameters}) {${source}\n})`;
   const modules = new Map<string, { exports: object }>();
 
   function load(file: string, keyOf: () => string, requireHere: (name: string) => object): object {
-    let found = modules.get(file);
+    // A preload script may have loaded the module already.
+    let found = modules.get(file) ?? require.cache[file];
     if (!found) {
       found = { exports: {} };
       modules.set(file, found);
       const run = cache.compile(keyOf(), file, asFunction).runInThisContext();
-      run.call(found.exports, found, found.exports, requireHere, file, clock);
+      run.call(found.exports, found, found.exports, requireHere, file, ...Object.values(runtime.globals));
     }
     return found.exports;
   }
 
   function requireInChunk(name: string): object {
     if (name.startsWith('./')) return load(path.join(__dirname, name), () => name, requireInChunk);
-    return cachedPackages.test(name) ? requireInPackage(__dirname, name) : requireOther(name);
+    return cachedPackages.test(name) ? requireInPackage(__dirname, name) : runtime.require(name);
   }
 
   function requireInPackage(directory: string, name: string): object {
