@@ -169,7 +169,7 @@ export function assembleApi(options: ApiOptions): Api {
     freshness: new Freshness(replica, options.freshness),
     prometheus: options.releases && new Prometheus(options.releases.prometheus, isDrill),
   });
-  const security = new PortSecurity({ port: 'client', tls, log });
+  const security = new PortSecurity({ port: 'client', tls, log, onSlow: () => options.connections.onSlowAccepts?.() });
   const port = new ClientPort({ ...options, calls, security });
   const releaseMetrics = new ReleaseMetrics(replica, calls.pollers);
   const scrapes = { lastAtMs: 0 };

@@ -6,6 +6,7 @@ import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import type { Log } from '../../base/log.js';
 import { ThrottledLog } from '../../base/throttled-log.js';
+import { ConnectionPacer } from '../connections/pacer.js';
 import { detectProtocol, type Protocol } from '../connections/protocol.js';
 import { ConnectionRejector } from './connection-rejector.js';
 import type { Credentials } from './credentials.js';
@@ -30,6 +31,8 @@ export interface PortSecurityOptions {
   /** Undefined if TLS is disabled on this port. */
   readonly tls: PortTls | undefined;
   readonly log: Log;
+  /** Called repeatedly while new connections wait long to be served. */
+  readonly onSlow?: () => void;
 }
 
 /** Receives an accepted connection, positioned at the first byte of its application protocol. */
@@ -43,11 +46,13 @@ export class PortSecurity {
   private readonly server: Server | undefined;
   private readonly throttledLog: ThrottledLog;
   private readonly rejector: ConnectionRejector;
+  private readonly pacer: ConnectionPacer;
   /** The handlers of connections that are in the TLS handshake, by remote address. */
   private readonly handshakes = new Map<string, ConnectionHandler>();
 
   constructor(private readonly options: PortSecurityOptions) {
     this.throttledLog = new ThrottledLog(options.log);
+    this.pacer = new ConnectionPacer(options.onSlow);
     const { tls, log } = options;
     this.rejector = new ConnectionRejector((thrown) =>
       log.error({ err: thrown }, 'failed to reject a connection; this is a bug'),
@@ -56,12 +61,14 @@ export class PortSecurity {
   }
 
   accept(socket: Socket, accept: ConnectionHandler): void {
-    detectProtocol(socket, (protocol) => {
-      if (protocol === 'tls') this.startHandshake(socket, accept);
-      else if (this.options.tls?.allowsPlaintext(socket.remoteAddress ?? '') === false)
-        this.rejectPlaintext(socket, protocol);
-      else accept(socket, protocol);
-    });
+    detectProtocol(socket, (protocol) => this.pacer.add(socket, () => this.serve(socket, protocol, accept)));
+  }
+
+  private serve(socket: Socket, protocol: Protocol, accept: ConnectionHandler): void {
+    if (protocol === 'tls') this.startHandshake(socket, accept);
+    else if (this.options.tls?.allowsPlaintext(socket.remoteAddress ?? '') === false)
+      this.rejectPlaintext(socket, protocol);
+    else accept(socket, protocol);
   }
 
   private open(tls: PortTls): Server {
