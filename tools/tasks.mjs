@@ -307,6 +307,10 @@ const tasks = {
     changes: ['Pages of a full timeline, and what recording it adds to a write (1 min)', ts('bench/changes.ts')],
     jwt: ["A member's CPU time per request with a cached JWT and with a token (1 min)", ts('bench/jwt.ts')],
     cli: ['CPU time of `quorate config get` beside `node -e 0` (30 s)', ts('bench/command.ts')],
+    startup: [
+      'The time from `quorate up` and `npm start` to the first write, and the import (1 min)',
+      ts('bench/startup.ts'),
+    ],
     endurance: ['Memory, latency and data size under full load (10 min)', ts('bench/endurance/main.ts')],
     checker: ['Speed of the linearizability checker (1 min)', ts('test/chaos/linearizability/bench.ts')],
   },
