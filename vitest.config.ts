@@ -1,5 +1,6 @@
 import path from 'node:path';
-import { configDefaults, defineConfig } from 'vitest/config';
+import { configDefaults, defineConfig, type TestUserConfig } from 'vitest/config';
+import { compiledModules } from './test/support/compiled-modules.js';
 
 // A file's suffix chooses how it runs (see docs/internals/testing.md).
 const all = 'test/**/*.test.ts';
@@ -11,9 +12,14 @@ const isolatedLong = 'test/**/*.isolated.long.test.ts';
 /** A drill's programs lose their leases if other tests starve them, so drills run last and alone. */
 const drills = 'test/drills/**/*.long.test.ts';
 
-const project = (name: string, include: string[], exclude: string[], options = {}) =>
+/** Watch mode and coverage follow the source files. */
+const needsSources = !process.argv.includes('run') || process.argv.some((word) => word.startsWith('--coverage'));
+
+const project = (name: string, include: string[], exclude: string[], options: TestUserConfig = {}) =>
   ({
     extends: true,
+    // Vitest can mock only the imports of modules that it has compiled itself.
+    plugins: needsSources || options.isolate ? [] : [compiledModules()],
     test: { name, include, exclude: [...configDefaults.exclude, ...exclude], ...options },
   }) as const;
 
@@ -35,8 +41,7 @@ export default defineConfig({
     expect: { poll: { timeout: 60_000 } },
     // Reloading all modules for each file would take as long as most tests.
     isolate: false,
-    // Later runs reuse the compiled modules.
-    experimental: { fsModuleCache: true },
+    server: { deps: { external: [/\/dist\/.+\.js$/] } },
     // Code that runs only in child processes, such as real members, is not counted.
     coverage: {
       include: ['src/**/*.ts'],

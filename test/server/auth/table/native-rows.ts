@@ -28,7 +28,7 @@ const value = Buffer.from('1');
 const jwks = JSON.stringify({ keys: [new SigningKey().jwk] });
 /** Permissions on an existing release are tested in test/server/config/releases.long.test.ts. */
 export const noRelease = { fails: /has no release/, lists: true } as const;
-/** Permissions on an existing proposal are tested in test/server/config/review.test.ts. */
+/** Permissions on an existing proposal are tested in test/server/config/review.long.test.ts. */
 export const noProposal = { fails: /proposal \d+ does not exist/, lists: true } as const;
 export const approves = ['config approve prod'];
 export const document = { namespace: 'prod', key: 'web/a' };
