@@ -88,7 +88,7 @@ describe('Node.js past its end of life', () => {
     const { output, errors } = await quorate('doctor --timeout 1m --production');
     for (const subject of ['n1', 'this machine'])
       expect(output).toMatch(new RegExp(`^note +versions +${subject} +Node.js 21.7.3 reached its end of life`, 'm'));
-    expect(output).toMatch(/^ {2}versions: .*no security fixes/m);
+    expect(output).toMatch(/^Note: .*no security fixes.*\nWhat to do:/m);
     expect(errors).toMatch(/\d+ checks failed/);
     expect(errors).toBe(supported.errors);
   });

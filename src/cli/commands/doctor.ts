@@ -95,12 +95,13 @@ function report(findings: readonly Finding[], { colours }: Terminal): string {
     findings.map(({ state, check, of, found, note }) => [note ? 'note' : state, check, of, found]),
   );
   const advice = new Set(
-    findings.flatMap(({ check, note, advice = note }) => (advice ? `  ${check}: ${escapeControls(advice)}` : [])),
+    findings.flatMap(({ check, advice }) => (advice ? `  ${check}: ${escapeControls(advice)}` : [])),
   );
+  const notes = new Set(findings.flatMap(({ note }) => (note ? `Note: ${note}` : [])));
   const painted = paintRows(
     rows,
     findings.map(({ state }) => colorOf[state]),
     colours,
   );
-  return [...painted, '', advice.size > 0 ? 'What to do:' : 'Nothing to do.', ...advice].join('\n');
+  return [...painted, '', ...notes, advice.size > 0 ? 'What to do:' : 'Nothing to do.', ...advice].join('\n');
 }
