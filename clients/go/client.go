@@ -110,6 +110,7 @@ func (c *Client) close(ctx context.Context, e exit) error {
 		cancel()
 	}
 	err = errors.Join(err, c.process.close(leaving))
+	c.process.flush(ctx)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.calls != nil {

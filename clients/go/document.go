@@ -15,13 +15,15 @@ import (
 	"time"
 )
 
-const cacheAfter, firstValueWait = 3 * time.Second, 30 * time.Second
+const firstValueWait = 30 * time.Second
 
 // Document is a configuration document.
 type Document[T any] struct {
 	process   *process
 	log       *slog.Logger
 	cacheFile string
+	cache     *cache // Nil without a valid cache file.
+	cached    *T     // The value in that file.
 	parse     func([]byte) (T, error)
 	value     atomic.Pointer[T]
 	body      []byte // The content of value.
@@ -41,7 +43,8 @@ type Document[T any] struct {
 
 // Watch follows the document "namespace/key" until the client is closed, and takes part in its canary releases. parse
 // converts each version, or returns an error to reject it. cacheFile, unless empty, keeps the last valid stable version
-// for a start without the cluster. Watch waits for a valid value for up to 30 s, or until ctx ends.
+// for a start without the cluster, and cacheFile+".origin" names that cluster.
+// Watch waits for a valid value for up to 30 s, or until ctx ends.
 func Watch[T any](
 	ctx context.Context, c *Client, name string, parse func([]byte) (T, error), cacheFile string,
 ) (*Document[T], error) {
@@ -50,10 +53,7 @@ func Watch[T any](
 	d.state.Name = name
 	d.final, d.setFinal = context.WithCancel(context.Background())
 	d.settled, d.settle = context.WithCancel(d.final)
-	cached, err := os.ReadFile(cacheFile)
-	if err == nil {
-		err = d.use(update{Value: cached})
-	}
+	err := d.loadCache()
 	if err != nil && !os.IsNotExist(err) {
 		d.log.Warn("quorate: cannot use the cache file", "file", cacheFile, "error", err)
 	}
@@ -63,21 +63,37 @@ func Watch[T any](
 	if err != nil {
 		return nil, fmt.Errorf("quorate: cannot load %s: %w", name, err)
 	}
-	await(ctx, d.settled.Done(), cacheAfter)
+	deadline := time.Now().Add(firstValueWait)
+	if d.cache != nil {
+		d.awaitCluster(ctx)
+	}
 	// Keep waiting after an invalid version, because the rejection rolls a bad canary back.
 	if d.value.Load() == nil {
-		await(ctx, d.final.Done(), firstValueWait-cacheAfter)
+		await(ctx, d.final.Done(), time.Until(deadline))
 	}
-	d.mu.Lock()
-	version, err := d.version, d.err
-	d.mu.Unlock()
 	if d.value.Load() == nil {
 		d.Close()
-		return nil, fmt.Errorf("quorate: cannot load %s: %w", name, cmp.Or(ctx.Err(), err, p.retries.err(), ErrUnreachable))
-	} else if version == 0 {
-		d.log.Warn("quorate: starts from the cache file", "file", cacheFile)
+		return nil, fmt.Errorf("quorate: cannot load %s: %w", name, withContext(ctx, d.failure()))
 	}
 	return d, nil
+}
+
+// awaitCluster uses the cached value if the cluster provides none.
+func (d *Document[T]) awaitCluster(ctx context.Context) {
+	defer d.settle()
+	if outage := &d.process.outage; !outage.await(ctx, d.settled.Done()) && d.report().Tag == "" {
+		outage.set(true)
+	}
+	if d.value.Load() == nil && d.cache.check() && d.value.CompareAndSwap(nil, d.cached) {
+		d.cache.logUse(d.failure())
+	}
+}
+
+// failure says why the cluster has provided no valid version.
+func (d *Document[T]) failure() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return cmp.Or(d.err, d.process.failure())
 }
 
 // Value returns the last valid version.
@@ -110,7 +126,31 @@ func (d *Document[T]) report() report {
 	return d.state
 }
 
-func (d *Document[T]) onPolled(time.Duration, error) {}
+func (d *Document[T]) onPolled(pollResult) {}
+
+func (d *Document[T]) checkCache() {
+	if d.cache != nil && d.report().Tag == "" {
+		d.cache.check()
+	}
+}
+
+func (d *Document[T]) patience() time.Duration {
+	if d.settled.Err() != nil {
+		return 0
+	} else if d.cache != nil {
+		return cachePatience
+	}
+	return requestTimeout
+}
+
+func (d *Document[T]) flush(ctx context.Context) {
+	d.mu.Lock()
+	applied := d.applied
+	d.mu.Unlock()
+	if applied != nil && d.cacheFile != "" {
+		await(ctx, applied, flushWait)
+	}
+}
 
 func (d *Document[T]) giveUpWaiting() { d.setFinal() }
 
@@ -176,6 +216,9 @@ func (d *Document[T]) use(u update) (err error) {
 			err = fmt.Errorf("panicked: %v", cause)
 		}
 	}()
+	if d.cached != nil && bytes.Equal(u.Value, d.body) {
+		d.value.CompareAndSwap(nil, d.cached)
+	}
 	isNew := d.value.Load() == nil || d.hasFailed || !bytes.Equal(u.Value, d.body)
 	if isNew {
 		value, err := d.parse(bytes.Clone(u.Value))
@@ -196,12 +239,4 @@ func (d *Document[T]) use(u update) (err error) {
 	}
 	d.hasFailed = err != nil
 	return err
-}
-
-func (d *Document[T]) saveCache(u update) error {
-	// A release may be rolled back while this process is down.
-	if d.cacheFile == "" || u.Release != 0 {
-		return nil
-	}
-	return replaceFile(d.cacheFile, u.Value)
 }

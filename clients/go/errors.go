@@ -19,6 +19,19 @@ var (
 	ErrClosed = fmt.Errorf("the client is closed: %w", context.Canceled)
 )
 
+var (
+	errStale    = fmt.Errorf("%w with current data: no quorum", ErrUnreachable)
+	errTimedOut = fmt.Errorf("%w: timed out: %w", ErrUnreachable, context.DeadlineExceeded)
+)
+
+// withContext returns the context's error if it has ended, with the cause in its message.
+func withContext(ctx context.Context, cause error) error {
+	if ctx.Err() == nil {
+		return cause
+	}
+	return fmt.Errorf("%w (%v)", ctx.Err(), cause)
+}
+
 // StatusError means that the cluster rejected a request. Reason is a stable name, such as "PERMISSION_DENIED".
 type StatusError struct {
 	Status          int `json:"-"`

@@ -20,7 +20,7 @@ func (p *process) send(ctx context.Context, next poll) (received updates, err er
 	until := p.fallbackUntil
 	if !time.Now().Before(until) {
 		req := request{method: http.MethodPost, path: p.path + "/poll", body: next, read: into(&received, isValid)}
-		req.wait = time.Duration(next.WaitMs) * time.Millisecond
+		req.wait, req.timeout = time.Duration(next.WaitMs)*time.Millisecond, p.timeout
 		err = p.transport.do(ctx, p.transport.polls, req)
 		if !errors.Is(err, ErrUnreachable) || !strings.Contains(err.Error(), "404 page not found") {
 			return received, err

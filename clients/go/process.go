@@ -1,6 +1,7 @@
 package quorate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -18,6 +19,7 @@ const (
 	pollPause = 50 * time.Millisecond // Limits the request rate if a server never holds a poll.
 	// How long the next poll waits for documents to be applied, so that it can confirm them.
 	applyWait                 = 500 * time.Millisecond
+	flushWait                 = time.Second // How long closing waits for listeners, after which the cache files are written.
 	maxDocuments, maxServices = 256, 1000
 )
 
@@ -69,14 +71,23 @@ type updates struct {
 	StaleMs             int64 // The age of the member's state, or 0 if it has a quorum.
 }
 
-var errStale = fmt.Errorf("%w with a quorum", ErrUnreachable)
+type pollResult struct {
+	err      error
+	stale    time.Duration // The age of the member's state, or 0 if it has a quorum.
+	isOutage bool          // True if every member has failed or was stale.
+}
 
 type subscription interface {
 	report() report
 	// receive returns a channel that is closed once the update is applied, or nil if it is already.
 	receive(update) <-chan struct{}
-	// onPolled is called after each poll, with the age of the member's state, or with the poll's error.
-	onPolled(stale time.Duration, err error)
+	// checkCache is called after each poll and before its updates, and onPolled after them.
+	checkCache()
+	onPolled(pollResult)
+	// patience is how long one member may take while the program waits for the first update. Afterward it is 0.
+	patience() time.Duration
+	// flush waits until the last update is in the cache file.
+	flush(context.Context)
 	// giveUpWaiting is called if the cluster has rejected the poll, or the client was closed.
 	giveUpWaiting()
 }
@@ -87,6 +98,7 @@ type process struct {
 	log       *slog.Logger
 	path      string
 	retries   retries
+	outage    outage
 	ctx       context.Context
 	stop      context.CancelFunc
 	dirty     chan struct{} // Holds a token while there is something that no poll has carried yet.
@@ -95,6 +107,8 @@ type process struct {
 	// Only the goroutine that polls uses these.
 	fallbackUntil  time.Time
 	polledServices int // How many services the last successful poll had.
+	// How many members have failed or were stale since the last current response, and for how many services.
+	tried, triedServices int
 
 	mu                  sync.Mutex
 	next                poll
@@ -108,6 +122,7 @@ type process struct {
 func newProcess(t *transport, me Instance, log *slog.Logger) *process {
 	p := &process{transport: t, log: log, dirty: make(chan struct{}, 1), left: make(chan struct{})}
 	p.path, p.retries.log = fmt.Sprintf("processes/%d-%x", os.Getpid(), rand.Uint64()), log
+	p.outage.started = make(chan struct{})
 	p.next = poll{Consumer: me.consumer(), Zone: me.Zone}
 	p.ctx, p.stop = context.WithCancel(context.Background())
 	t.control.onFailover = func(member int64) {
@@ -186,6 +201,43 @@ func (p *process) close(ctx context.Context) (err error) {
 	return err
 }
 
+// flush waits for the cache files.
+func (p *process) flush(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, flushWait)
+	defer cancel()
+	for _, each := range p.subscriptions() {
+		each.flush(ctx)
+	}
+}
+
+func (p *process) subscriptions() []subscription {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Concat(p.documents, p.services)
+}
+
+// failure says why the cluster has not served a poll.
+func (p *process) failure() error { return cmp.Or(p.retries.err(), errTimedOut) }
+
+// patience returns the shortest patience of any subscription, and whether the program waits for one at all.
+func (p *process) patience() (shortest time.Duration, isAwaited bool) {
+	shortest = requestTimeout
+	for _, each := range p.subscriptions() {
+		if patience := each.patience(); patience > 0 {
+			shortest, isAwaited = min(shortest, patience), true
+		}
+	}
+	return shortest, isAwaited
+}
+
+// timeout keeps one dead host from using up the time in which another member could improve on a stale or cached value.
+func (p *process) timeout() time.Duration {
+	if patience, _ := p.patience(); p.tried < len(p.transport.members)-1 {
+		return patience
+	}
+	return requestTimeout
+}
+
 // reportSoon needs the lock. Canceling a held poll would do too, but costs a TLS handshake.
 func (p *process) reportSoon() {
 	select {
@@ -213,8 +265,12 @@ func (p *process) run() {
 	for p.ctx.Err() == nil {
 		ctx, interrupt := context.WithCancel(p.ctx)
 		next, documents, services := p.prepare(interrupt)
+		if len(services) > p.triedServices {
+			p.tried, p.triedServices = 0, len(services)
+		}
 		// A pick may be waiting for a service that this poll lacks, and cannot outlast the timeouts of all members.
 		p.transport.polls.onFailover = func(int64) {
+			p.tried++
 			p.mu.Lock()
 			defer p.mu.Unlock()
 			if len(p.services) > len(services) {
@@ -232,30 +288,40 @@ func (p *process) run() {
 		} else if isInterrupted {
 			continue
 		}
-		problem := err
-		if received.StaleMs > 0 {
-			// Another member may be fresher, and this one serves no documents.
-			p.transport.skip(p.transport.polls.member.Load())
-			problem = errStale
-		} else if err == nil {
-			p.polledServices = len(services)
-		}
-		pause := p.retries.note(problem, pollPause)
-		if time.Now().Before(p.fallbackUntil) {
-			pause = fallbackInterval
-		}
-		if statusOf(err) != 0 {
-			for _, each := range slices.Concat(documents, services) {
-				each.giveUpWaiting()
-			}
-		}
-		p.deliver(services, received.Services)
-		for _, each := range services {
-			each.onPolled(time.Duration(received.StaleMs)*time.Millisecond, err)
-		}
-		p.deliver(documents, received.Documents)
-		await(p.ctx, p.dirty, pause)
+		await(p.ctx, p.dirty, p.onPolled(documents, services, received, err))
 	}
+}
+
+// onPolled delivers the result of a poll, and returns the pause before the next.
+func (p *process) onPolled(documents, services []subscription, received updates, err error) time.Duration {
+	result, problem := pollResult{err: err, stale: time.Duration(received.StaleMs) * time.Millisecond}, err
+	if result.stale > 0 {
+		// Another member may be fresher, and this one serves no documents.
+		p.transport.skip(p.transport.polls.member.Load())
+		p.tried, problem = p.tried+1, errStale
+	} else if err == nil {
+		p.tried, p.polledServices = 0, len(services)
+	}
+	pause := p.retries.note(problem, pollPause)
+	if result.isOutage = p.tried >= len(p.transport.members); result.isOutage || problem == nil {
+		p.outage.set(result.isOutage)
+	}
+	for _, each := range slices.Concat(documents, services) {
+		if each.checkCache(); statusOf(err) != 0 {
+			each.giveUpWaiting()
+		}
+	}
+	p.deliver(services, received.Services)
+	for _, each := range services {
+		each.onPolled(result)
+	}
+	p.deliver(documents, received.Documents)
+	if time.Now().Before(p.fallbackUntil) {
+		return fallbackInterval
+	} else if _, isAwaited := p.patience(); isAwaited && result.stale > 0 && !result.isOutage {
+		return 0
+	}
+	return pause
 }
 
 func (p *process) prepare(interrupt context.CancelFunc) (next poll, documents, services []subscription) {
@@ -268,8 +334,8 @@ func (p *process) prepare(interrupt context.CancelFunc) (next poll, documents, s
 	next, p.next.Calls, p.next.Errors, p.isWoken = p.next, 0, 0, false
 	next.Documents, next.Services = reportsOf(p.documents), reportsOf(p.services)
 	isNew := slices.ContainsFunc(slices.Concat(next.Documents, next.Services), func(r report) bool { return r.Tag == "" })
-	// An exit must reach a member that has a quorum.
-	next.AllowStale = len(p.services) > 0 && next.Exit == nil
+	// A member without a quorum then says so at once. An exit must reach a member that has one.
+	next.AllowStale = (len(p.services) > 0 || isNew) && next.Exit == nil
 	// A request that is not held finds a responsive member sooner.
 	isNew = isNew || len(p.services) > p.polledServices
 	if !isNew && !next.Leaving && p.retries.err() == nil && !time.Now().Before(p.fallbackUntil) {

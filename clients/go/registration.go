@@ -53,7 +53,7 @@ func (c *Client) RegisterContext(ctx context.Context) error {
 		return errors.New("quorate: Register needs an instance with a valid port, and succeeds only once")
 	}
 	go r.run(running, requests, settle)
-	await(ctx, settled.Done(), requestTimeout)
+	c.process.outage.await(ctx, settled.Done())
 	if err := cmp.Or(ctx.Err(), r.retries.err()); statusOf(err) != 0 || ctx.Err() != nil {
 		_ = c.Drain(ctx)
 		return fmt.Errorf("quorate: cannot register %s: %w", c.me.ID, err)
@@ -68,9 +68,8 @@ func (r *registration) run(running, requests context.Context, settle context.Can
 		if running.Err() != nil {
 			return
 		}
-		if pause = r.retries.note(err, heartbeat); err == nil || statusOf(err) != 0 {
-			settle()
-		}
+		pause = r.retries.note(err, heartbeat)
+		settle()
 	}
 }
 

@@ -1,23 +1,14 @@
 package quorate
 
 import (
-	"bufio"
 	"cmp"
 	"context"
-	"io"
 	"net"
 	"net/http"
 	"os"
 	"os/signal"
-	"regexp"
 	"syscall"
 )
-
-// Health checks and scrapes say nothing about real requests, and would dilute their error rate.
-var monitor = regexp.MustCompile(`^(quorate-health|kube-probe/|Consul Health Check|ELB-HealthChecker/|GoogleHC/|Envoy/HC|Prometheus/)`)
-
-// A script that waits for a starting instance to become healthy must not count as failed requests.
-var monitorPath = regexp.MustCompile(`^/(actuator/)?(healthz?|readyz?|livez|metrics)(/(live|read)\w*)?/?$`)
 
 // ListenAndServe is Serve until SIGTERM or SIGINT. A second signal has its usual effect. The default for server.Addr is
 // QUORATE_LISTEN, or else the instance's address.
@@ -64,58 +55,4 @@ func (c *Client) Serve(ctx context.Context, server *http.Server, listener net.Li
 	grace, cancel := context.WithTimeout(background, c.grace)
 	defer cancel()
 	return server.Shutdown(grace)
-}
-
-// Handler counts the requests of next for canary analysis. A status of 500 or more, or a panic, is an error.
-func (c *Client) Handler(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, isCounted := w.(*statusWriter)
-		if isCounted || monitor.MatchString(r.UserAgent()) || monitorPath.MatchString(r.URL.Path) {
-			next.ServeHTTP(w, r)
-			return
-		}
-		writer, hasPanicked := &statusWriter{ResponseWriter: w}, true
-		defer func() {
-			// A proxy handler panics or responds with 502 if its caller has hung up.
-			if r.Context().Err() == nil {
-				c.countRequest(hasPanicked || writer.status >= http.StatusInternalServerError)
-			}
-		}()
-		next.ServeHTTP(writer, r)
-		hasPanicked = false
-	})
-}
-
-// A statusWriter has the optional methods of net/http's own writer, because handlers assert them.
-type statusWriter struct {
-	http.ResponseWriter
-	status int
-}
-
-func (w *statusWriter) WriteHeader(status int) {
-	if w.status < http.StatusOK {
-		w.status = status
-	}
-	w.ResponseWriter.WriteHeader(status)
-}
-
-func (w *statusWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
-
-func (w *statusWriter) ReadFrom(r io.Reader) (int64, error) { return io.Copy(w.ResponseWriter, r) }
-
-func (w *statusWriter) Flush() { _ = w.FlushError() }
-
-func (w *statusWriter) FlushError() error {
-	return http.NewResponseController(w.ResponseWriter).Flush()
-}
-
-func (w *statusWriter) Hijack() (net.Conn, *bufio.ReadWriter, error) {
-	return http.NewResponseController(w.ResponseWriter).Hijack()
-}
-
-func (w *statusWriter) CloseNotify() <-chan bool {
-	if notifier, isOne := w.ResponseWriter.(interface{ CloseNotify() <-chan bool }); isOne {
-		return notifier.CloseNotify()
-	}
-	return nil
 }

@@ -3,13 +3,9 @@ package quorate
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"math/rand/v2"
-	"net"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -31,13 +27,15 @@ type target struct {
 type Service struct {
 	client  *Client
 	name    string
-	settled context.Context // Ends with the first update, or once none can be expected.
+	settled context.Context // Ends with the first current list, or once none can be expected.
 	settle  context.CancelFunc
 
 	mu           sync.Mutex
 	tag          string
 	err          error
 	targets      []*target // Nil until the first list.
+	cache        *cache    // Set while the list is from the cache file, and no member has confirmed it.
+	isSearching  bool      // True once a stale response has made the first pick wait for the other members.
 	ejectedUntil map[string]time.Time
 	asOf         time.Time // When the list was last known to be current.
 	// The last list that had instances. It replaces an empty one that arrives just after an outage.
@@ -55,16 +53,18 @@ func (c *Client) Service(name string) *Service {
 	}
 	s := &Service{client: c, name: name, ejectedUntil: map[string]time.Time{}}
 	s.settled, s.settle = context.WithCancel(context.Background())
-	err := checkName(name)
+	isCached, err := false, checkName(name)
 	if err == nil {
-		s.loadCache()
+		isCached = s.loadCache()
 		err = c.process.add(&c.process.services, maxServices, s)
 	}
 	if err != nil {
 		s.err, s.targets = err, nil
 		s.settle()
-	} else {
-		c.services[name] = s
+		return s
+	}
+	if c.services[name] = s; isCached {
+		go s.awaitCluster()
 	}
 	return s
 }
@@ -78,7 +78,41 @@ func (s *Service) report() report {
 	return report{Name: s.name, Tag: s.tag, AgeMs: max(1, time.Since(s.asOf).Milliseconds())}
 }
 
-func (s *Service) giveUpWaiting() { s.settle() }
+func (s *Service) giveUpWaiting() {
+	s.stopWaiting()
+	s.settle()
+}
+
+func (s *Service) patience() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case s.settled.Err() != nil:
+		return 0
+	case s.isSearching:
+		return stalePatience
+	case s.cache != nil:
+		return cachePatience
+	}
+	return requestTimeout
+}
+
+// flush has nothing to wait for, because the goroutine that polls writes the file.
+func (s *Service) flush(context.Context) {}
+
+// stopWaiting lets picks use the list, if there is one, even if it is stale or cached.
+func (s *Service) stopWaiting() {
+	s.checkCache()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.settled.Err() != nil || s.tag == "" {
+		return
+	}
+	if p := s.client.process; s.cache != nil && p.ctx.Err() == nil {
+		s.cache.logUse(p.failure())
+	}
+	s.settle()
+}
 
 func (s *Service) receive(u update) <-chan struct{} {
 	s.mu.Lock()
@@ -88,10 +122,10 @@ func (s *Service) receive(u update) <-chan struct{} {
 			s.vanished, s.vanishedUntil = s.targets, s.healingUntil
 		}
 		s.use(u.Instances)
-		s.isUnsaved = true
+		s.cache, s.isUnsaved = nil, true
 	} else if s.settled.Err() == nil {
 		// The cache does not stand in for a service that the cluster withholds.
-		s.targets = nil
+		s.cache, s.targets = nil, nil
 	}
 	return nil
 }
@@ -104,23 +138,37 @@ func (s *Service) use(targets []*target) {
 	s.targets = targets
 }
 
-func (s *Service) onPolled(stale time.Duration, err error) {
+func (s *Service) onPolled(result pollResult) {
 	s.mu.Lock()
-	if err == nil {
-		s.noteRecovery()
-		if asOf := time.Now().Add(-stale); asOf.After(s.asOf) {
-			s.asOf = asOf
-		}
-	}
-	if s.isCutOff = err != nil || stale > 0; s.tag != "" {
-		s.settle()
-	}
-	list, isUnsaved := cachedList{s.name, s.tag, s.asOf.UnixMilli(), s.targets}, s.isUnsaved
+	s.notePoll(result)
+	list, isUnsaved := cachedList{Tag: s.tag, Instances: s.targets}, s.isUnsaved
+	asOf, isCutOff := s.asOf, s.isCutOff
 	s.isUnsaved = false
 	s.mu.Unlock()
+	if !isCutOff || result.isOutage {
+		s.stopWaiting()
+	}
 	if isUnsaved {
+		list.label = s.client.process.transport.label(s.name, asOf)
 		s.saveCache(list)
 	}
+}
+
+func (s *Service) notePoll(result pollResult) {
+	if result.err == nil && s.tag != "" {
+		s.noteRecovery()
+		if asOf := time.Now().Add(-result.stale); asOf.After(s.asOf) {
+			s.asOf = asOf
+		}
+		if result.stale == 0 && s.cache != nil && s.err == nil {
+			// The cached list is current, but its label may not be.
+			s.cache, s.isUnsaved = nil, true
+		} else if result.stale > 0 && !s.isSearching && s.settled.Err() == nil {
+			s.isSearching = true
+			time.AfterFunc(staleAfter, s.stopWaiting)
+		}
+	}
+	s.isCutOff = result.err != nil || result.stale > 0
 }
 
 func (s *Service) noteRecovery() {
@@ -138,7 +186,7 @@ func (s *Service) Pick(ctx context.Context) (Instance, error) {
 	defer s.mu.Unlock()
 	if s.targets == nil {
 		p := s.client.process
-		err := cmp.Or(ctx.Err(), s.err, p.retries.err(), p.ctx.Err(), context.DeadlineExceeded)
+		err := withContext(ctx, cmp.Or(s.err, p.retries.err(), p.ctx.Err(), errTimedOut))
 		return Instance{}, fmt.Errorf("quorate: cannot discover %s: %w", s.name, err)
 	}
 	targets := s.targets
@@ -166,70 +214,6 @@ func (s *Service) Eject(instance Instance) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.ejectedUntil[instance.ID] = time.Now().Add(ejectionTime)
-}
-
-// RoundTrip sends a request to a picked instance in place of the URL's host, which makes a Service the Transport for an
-// http.Client. It ejects an instance that it cannot connect to, and counts the request for canary analysis. It uses the
-// settings of http.DefaultTransport, but no proxy.
-func (s *Service) RoundTrip(req *http.Request) (*http.Response, error) {
-	return s.Transport(s.client.direct()).RoundTrip(req)
-}
-
-// Transport is like the Service itself as an http.RoundTripper, but sends requests through base.
-func (s *Service) Transport(base http.RoundTripper) http.RoundTripper { return picking{s, base} }
-
-type picking struct {
-	service *Service
-	base    http.RoundTripper
-}
-
-func (p picking) RoundTrip(req *http.Request) (*http.Response, error) {
-	peer, err := p.service.Pick(req.Context())
-	if err != nil {
-		return nil, errors.Join(err, cmp.Or[io.ReadCloser](req.Body, http.NoBody).Close())
-	}
-	req = req.Clone(req.Context())
-	req.URL.Scheme, req.URL.Host = cmp.Or(req.URL.Scheme, "http"), peer.Authority()
-	if p.mayUseProxy(req) {
-		// A proxy is told the Host, and not the URL's host.
-		req.Host = peer.Authority()
-	}
-	res, err := p.base.RoundTrip(req)
-	if errors.Is(req.Context().Err(), context.Canceled) {
-		return res, err
-	}
-	p.service.client.countRequest(err != nil || res.StatusCode >= http.StatusInternalServerError)
-	if op := new(net.OpError); errors.As(err, &op) && op.Op == "dial" && req.Context().Err() == nil {
-		p.service.Eject(peer)
-	}
-	return res, err
-}
-
-func (p picking) mayUseProxy(req *http.Request) bool {
-	proxyOf := http.ProxyFromEnvironment
-	if base, isPlain := p.base.(*http.Transport); isPlain {
-		proxyOf = base.Proxy
-	}
-	if proxyOf == nil {
-		return false
-	}
-	proxy, _ := proxyOf(req)
-	return proxy != nil
-}
-
-// direct returns http.DefaultTransport without its proxy, unless the program has replaced it with another type.
-func (c *Client) direct() http.RoundTripper {
-	base, isPlain := http.DefaultTransport.(*http.Transport)
-	if !isPlain {
-		return http.DefaultTransport
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.calls == nil {
-		c.calls = base.Clone()
-		c.calls.Proxy = nil
-	}
-	return c.calls
 }
 
 // avoid returns the targets that do not match, or all if every one does.

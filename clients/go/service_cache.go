@@ -11,9 +11,8 @@ import (
 
 // A cachedList is the content of a service's file in Config.CacheDir.
 type cachedList struct {
-	Name      string    `json:"name"`
+	label
 	Tag       string    `json:"tag"`
-	AsOfMs    int64     `json:"asOfMs"`
 	Instances []*target `json:"instances"`
 }
 
@@ -21,9 +20,9 @@ func (s *Service) cacheFile() string {
 	return filepath.Join(s.client.cacheDir, url.QueryEscape(s.name)+".json")
 }
 
-func (s *Service) loadCache() {
+func (s *Service) loadCache() bool {
 	if s.client.cacheDir == "" {
-		return
+		return false
 	}
 	var list cachedList
 	content, err := os.ReadFile(s.cacheFile())
@@ -35,9 +34,38 @@ func (s *Service) loadCache() {
 	if err == nil {
 		s.use(list.Instances)
 		s.tag, s.asOf = list.Tag, time.UnixMilli(min(list.AsOfMs, time.Now().UnixMilli()))
-		time.AfterFunc(cacheAfter, s.settle)
+		log := s.client.log.With("service", s.name, "file", s.cacheFile())
+		s.cache = &cache{label: list.label, name: s.name, transport: s.client.process.transport, log: log}
 	} else if !os.IsNotExist(err) {
 		s.client.log.Warn("quorate: cannot use the cache file", "file", s.cacheFile(), "error", err)
+	}
+	return err == nil
+}
+
+// awaitCluster lets picks use the cached list if no member responds.
+func (s *Service) awaitCluster() {
+	p := s.client.process
+	if !p.outage.await(p.ctx, s.settled.Done()) {
+		p.outage.set(true)
+	}
+	// A member without a quorum may have a fresher list.
+	if p.failure() == errStale {
+		await(p.ctx, s.settled.Done(), staleAfter)
+	}
+	s.stopWaiting()
+}
+
+// checkCache forgets a cached list that belongs elsewhere.
+func (s *Service) checkCache() {
+	s.mu.Lock()
+	isForeign := s.cache != nil && !s.cache.check()
+	if isForeign {
+		s.cache, s.tag, s.targets, s.asOf, s.isSearching = nil, "", nil, time.Time{}, false
+	}
+	s.mu.Unlock()
+	if isForeign {
+		// Members leave out a list that the poll claims to have.
+		s.client.process.change(func() {})
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -25,6 +26,8 @@ const (
 	maxResponseBytes = 64 << 20
 )
 
+var clusterIdentity = regexp.MustCompile(`^[0-9a-z-]{1,64}$`)
+
 type object = map[string]any
 
 type request struct {
@@ -33,8 +36,9 @@ type request struct {
 	readRaw      func(status int, etag string, content []byte) error
 	method, path string
 	body         any
-	read         func([]byte) error // Returns an error if the response is malformed.
-	wait         time.Duration      // How long a member may hold the request.
+	read         func([]byte) error   // Returns an error if the response is malformed.
+	wait         time.Duration        // How long a member may hold the request.
+	timeout      func() time.Duration // If set, replaces requestTimeout for each attempt.
 }
 
 // A channel is one keep-alive connection, unless Config.Transport decides otherwise.
@@ -52,6 +56,7 @@ type transport struct {
 	current        atomic.Int64
 	tokenFile      string
 	token          atomic.Value
+	cluster        atomic.Value // The identity that a member last reported. Members before 0.6.0 report none.
 }
 
 func newTransport(config Config) (*transport, error) {
@@ -157,6 +162,9 @@ func (t *transport) do(ctx context.Context, via *channel, r request) error {
 		} else if ctx.Err() != nil {
 			return fmt.Errorf("%w: %w", ErrUnreachable, ctx.Err())
 		}
+		if timeout := net.Error(nil); errors.As(err, &timeout) && timeout.Timeout() {
+			err = errors.New("timed out")
+		}
 		failures = append(failures, fmt.Sprintf("%s: %v", t.members[index].Host, err))
 		t.skip(index)
 		via.onFailover(index)
@@ -166,7 +174,11 @@ func (t *transport) do(ctx context.Context, via *channel, r request) error {
 }
 
 func (t *transport) send(ctx context.Context, via http.RoundTripper, target url.URL, r request, body []byte) error {
-	ctx, cancel := context.WithTimeout(ctx, r.wait+requestTimeout)
+	timeout := requestTimeout
+	if r.timeout != nil {
+		timeout = r.timeout()
+	}
+	ctx, cancel := context.WithTimeout(ctx, r.wait+timeout)
 	defer cancel()
 	if target.Path, target.RawQuery = "/api/v1/"+r.path, r.query; r.method == http.MethodGet {
 		body = nil
@@ -189,6 +201,9 @@ func (t *transport) send(ctx context.Context, via http.RoundTripper, target url.
 		return err
 	}
 	defer res.Body.Close()
+	if cluster := res.Header.Get("Quorate-Cluster"); clusterIdentity.MatchString(cluster) {
+		t.cluster.Store(cluster)
+	}
 	content, err := io.ReadAll(http.MaxBytesReader(nil, res.Body, maxResponseBytes))
 	if err != nil {
 		return err
@@ -211,6 +226,8 @@ func (r request) check(status int, content []byte) error {
 		if json.Unmarshal(content, rejected) == nil && rejected.Reason != "" {
 			return rejected
 		}
+	case json.Unmarshal(content, rejected) == nil && rejected.Reason == "NO_QUORUM":
+		return errors.New("no quorum")
 	}
 	return fmt.Errorf("unexpected response: HTTP %d: %.200q", status, content)
 }
