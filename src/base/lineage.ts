@@ -9,6 +9,11 @@ import type { Random } from './random.js';
 /** The HTTP response header that carries the result of lineageOf(). */
 export const lineageHeader = 'quorate-cluster';
 
+interface Ids {
+  readonly clusterId: number;
+  readonly timelineId: number;
+}
+
 const half = 2 ** 24;
 
 /** @param parentId the timeline that the new one forks from, or 0 to start a lineage */
@@ -19,7 +24,12 @@ export function newTimelineId(parentId: number, random: Random): number {
 }
 
 /** Returns undefined if the cluster has no timeline yet. A copy under another name is another lineage. */
-export function lineageOf(ids: { readonly clusterId: number; readonly timelineId: number }): string | undefined {
+export function lineageOf(ids: Ids): string | undefined {
   if (!ids.timelineId) return undefined;
   return `${ids.clusterId.toString(16)}-${Math.floor(ids.timelineId / half).toString(16)}`;
+}
+
+export function lineageHeaders(ids: Ids): Record<string, string> {
+  const lineage = lineageOf(ids);
+  return lineage ? { [lineageHeader]: lineage } : {};
 }

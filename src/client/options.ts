@@ -30,7 +30,8 @@ export interface ConnectOptions extends Credentials {
   readonly anonymous?: boolean;
   /**
    * The members' client addresses, as an array or a comma-separated string. Use `host:port`, or `https://host:port` for
-   * TLS. Listing all members is best, but the client can discover the others from one.
+   * TLS. Listing all members is best, but the client can discover the others from one. `connect` defaults to
+   * QUORATE_ENDPOINTS, or else to the local cluster.
    */
   readonly endpoints: readonly string[] | string;
   /**
@@ -46,8 +47,8 @@ export interface ConnectOptions extends Credentials {
   readonly consumer?: ConsumerOptions | false | undefined;
   /**
    * A directory for the last instances of each service that this client discovers, so that pickers, gRPC channels and
-   * views without a selector also start while no member is reachable. Defaults to QUORATE_CACHE_DIR. Do not share it
-   * between clusters.
+   * views without a selector also start while no member is reachable. Defaults to QUORATE_CACHE_DIR. The files of
+   * another cluster are ignored.
    */
   readonly cacheDir?: string | undefined;
   /** The timeout of each request, including retries, in milliseconds. Default: 10,000. */
@@ -56,7 +57,7 @@ export interface ConnectOptions extends Credentials {
   readonly rebalance?: boolean;
   /**
    * A logger for events such as failovers and lost registrations. By default, nothing is logged, and a lost registration
-   * causes a process warning.
+   * or a start from a cache causes a process warning.
    */
   readonly log?: Log;
   /** The random source for choosing the first endpoint and for retry jitter. Default: `Math.random`. */

@@ -60,7 +60,7 @@ export class QuorateClient {
 
   /**
    * Deregisters this client's instances, waiting at most two seconds. Then closes all requests, watches, timers and
-   * connections so that the process can exit. Never rejects.
+   * connections and finishes writing the cache files, so that the process can exit. Never rejects.
    */
   close(options?: CloseOptions): Promise<void> {
     this.connection.consumer.exit ??= exitOf(options?.cause);

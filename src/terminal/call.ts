@@ -7,7 +7,7 @@ import { present } from '../base/assert.js';
 import { load } from '../base/load.js';
 import { errorMessage } from '../base/thrown.js';
 import type { Credentials } from '../client/auth/credentials.js';
-import { parseEndpoint, wantTls } from '../client/connection/endpoint-list.js';
+import { defaultEndpoints, parseEndpoint, wantTls } from '../client/connection/endpoint-list.js';
 import { type TlsOptions, tlsFromEnvironment, tlsVariables } from '../client/connection/tls.js';
 import { type Outline, outlineOf } from '../member/settings/outline.js';
 import { type Context, type NamedContext, pathFields } from './contexts/context-file.js';
@@ -26,7 +26,6 @@ import { type Layout, unlimited, withLayout } from './output/table.js';
 import { contextName, duration, endpoints, filePath } from './parse.js';
 import type { Terminal } from './terminal.js';
 
-export const defaultEndpoints = ['127.0.0.1:7101', '127.0.0.1:7102', '127.0.0.1:7103'];
 const defaultTimeoutMs = 10_000;
 /** A running member reports its status much sooner, unless it has to hash a large state. */
 export const defaultStatusTimeoutMs = 2_000;

@@ -1,6 +1,7 @@
 /** fetch() for a service: picks an instance, and retries on another one if that is safe. */
 import { setLongTimeout } from '../../base/async/timers.js';
 import { invalidArgument, milliseconds, numberAtLeast, text } from '../checks.js';
+import { isStuckConnecting, traceConnectAttempts } from './connect-attempts.js';
 import type { Picked, ServicePicker } from './service-picker.js';
 
 /** Options for `ServicePicker.fetch`, in addition to those of fetch(). */
@@ -36,13 +37,15 @@ export async function fetchFrom(
   const { method, headers } = new Request('http://localhost', { ...init, signal: null });
   const isIdempotent = idempotentMethods.has(method);
   const isStreamed = Symbol.asyncIterator in Object(init.body);
+  traceConnectAttempts();
 
   for (const tried: Picked[] = []; ; ) {
     const picked = await picker.pick(service, key, { tried, headers });
     tried.push(picked);
     const isLast = isStreamed || tried.length >= (attempts ?? picked.retry?.maxAttempts ?? 3);
+    const url = `${scheme}://${picked.authority}${path}`;
     try {
-      const response = await send(`${scheme}://${picked.authority}${path}`, init, timeoutMs);
+      const response = await send(url, init, timeoutMs);
       if (isLast || !isIdempotent || !retryableStatuses.has(response.status)) {
         picked.done(response.status >= 500 ? 'error' : 'ok');
         return response;
@@ -51,10 +54,18 @@ export async function fetchFrom(
       await response.body?.cancel();
     } catch (error) {
       const isCanceled = init.signal?.aborted;
-      picked.done(isCanceled ? 'ok' : 'failed');
+      picked.done(outcomeOf(error, url, isCanceled));
       if (isCanceled || isLast || !(isIdempotent || wasRefused(error, picked))) throw error;
     }
   }
+}
+
+/** A slow response ejects no instance: the request may be at fault, and ejections would overload the others. */
+function outcomeOf(error: unknown, url: string, isCanceled = false): 'ok' | 'error' | 'failed' {
+  const { name, cause } = Object(error);
+  const hasTimedOut = name === 'TimeoutError' || cause?.code === 'UND_ERR_HEADERS_TIMEOUT';
+  if (!(hasTimedOut || isCanceled) || isStuckConnecting(url)) return 'failed';
+  return hasTimedOut ? 'error' : 'ok';
 }
 
 /** The timeout ends with the headers, so that it does not cut off a long download. */

@@ -48,9 +48,9 @@ export interface Picked {
   /**
    * Call this once when the request ends, because least_request and consistent_hash count in-flight requests.
    *
-   * Pass `failed` if the instance did not respond. It is then ejected for one second, doubling with each consecutive
+   * Pass `failed` if the instance is unreachable. It is then ejected for one second, doubling with each consecutive
    * failure up to 30 s. Requests that were already in flight at the ejection do not count as further failures.
-   * Pass `error` if it responded with a server error. Canary analysis counts both as errors of this program.
+   * Pass `error` for a server error or a slow response. Canary analysis counts both as errors of this program.
    */
   done(outcome?: 'ok' | 'error' | 'failed'): void;
 }
@@ -171,7 +171,8 @@ class ServiceTargets {
     let timer: Timer | undefined;
     const timeout = new Promise<never>((_, reject) => {
       const text = `no instance list for ${this.options.namespace}/${this.name} received within ${timeoutMs} ms`;
-      timer = setLongTimeout(() => reject(new QuorateError('DEADLINE_EXCEEDED', text)), timeoutMs);
+      const error = () => new QuorateError('DEADLINE_EXCEEDED', `${text}: ${this.source.outageCause ?? 'timed out'}`);
+      timer = setLongTimeout(() => reject(error()), timeoutMs);
     });
     try {
       await Promise.race([this.followed.ready(), timeout]);

@@ -19,6 +19,8 @@ export interface ServiceSource {
   readonly settingsMs: number;
   /** How long after an outage to keep vanished instances, in milliseconds. By default, they are not kept. */
   readonly healingMs?: number;
+  /** Why the cluster has not responded, for error messages. */
+  readonly outageCause?: string;
   /** Counts a request to an instance for canary analysis. */
   countRequest?(hasFailed: boolean): void;
 }

@@ -1,11 +1,14 @@
 /** Binds configuration documents to a typed, validated value that updates automatically. */
 
-import { setLongTimeout, type Timer } from '../../base/async/timers.js';
+import { setLongTimeout } from '../../base/async/timers.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
 import { errorMessage } from '../../base/thrown.js';
+import { ageOf, type CacheLabel, mismatchOf, warnAboutCache } from '../cache-label.js';
 import { integer, invalidArgument, milliseconds, text } from '../checks.js';
 import type { ConfigSource } from '../config/config-watch.js';
+import type { Connection } from '../connection/connection.js';
+import type { Cancellable } from '../connection/transport.js';
 import { cancelled } from '../errors.js';
 import type { ConfigEvent } from '../watch/events.js';
 import type { WatchSource } from '../watch/resumable-watch.js';
@@ -40,9 +43,13 @@ export interface BindOptions {
   /**
    * The path of a cache file for the last valid documents, so that the process can start while the cluster is
    * unreachable. It holds a canary version only once that is promoted. Do not share the file between processes.
+   * The file of another cluster is ignored.
    */
   readonly file?: string;
-  /** How long to wait for the cluster before using the cache file, in milliseconds. Default: 3,000. */
+  /**
+   * How long to wait for the cluster before using the cache file, in milliseconds. By default, a client waits 3 s for
+   * all of its files together, and not at all once every member has refused the connection or has no quorum.
+   */
   readonly fileAfterMs?: number;
   /**
    * Parses each document. By default, documents with a JSON content type are parsed as JSON and all others are text.
@@ -81,7 +88,6 @@ export interface BindingProblem {
   readonly heldBack: readonly string[];
 }
 
-const defaultFileAfterMs = 3_000;
 /** The maximum number of issues that an error message lists. The rest are only counted. */
 const maxListedIssues = 5;
 
@@ -95,7 +101,7 @@ function localFile(file: string, scope: BindingScope, onFailure: (message: strin
 
 /** A typed configuration value that stays up to date until it is closed. Created by `config.bind`. */
 export class ConfigBinding<Value> {
-  private readonly publications = new Publications();
+  private publications = new Publications();
   /** Published changes that have been received but not validated yet. */
   private arrived: Publication[] = [];
   /** The latest documents from the store, or from the cache file until the store responds. */
@@ -107,7 +113,10 @@ export class ConfigBinding<Value> {
   private latestRevision = 0;
   private applied: { readonly value: Value; readonly source: 'store' | 'file' } | undefined;
   private fallback: { readonly value: Value } | undefined;
-  private fallbackTimer: Timer | undefined;
+  /** The cache file's label, unless the file is ignored. */
+  private label: CacheLabel | undefined;
+  private fallbackTimer: Cancellable | undefined;
+  private readonly log: Log;
   private readonly file: LocalFile | undefined;
   private readonly fileAfterMs: number;
   private readonly changeListeners = new Set<(change: BindingChange<Value>) => void>();
@@ -117,19 +126,21 @@ export class ConfigBinding<Value> {
   private failure: QuorateError | undefined;
   private closed = false;
 
+  /** @internal Created by `config.bind()`. */
   constructor(
     private readonly source: WatchSource<ConfigEvent> & Partial<Pick<ConfigSource, 'reporter' | 'holds' | 'inherit'>>,
     private readonly scope: BindingScope,
     private readonly schema: StandardSchema<unknown, Value>,
     private readonly options: BindOptions,
-    private readonly log: Log,
+    private readonly connection: Connection,
     private readonly secrets?: SecretReferences,
   ) {
     const { file, signal } = options;
+    this.log = connection.ring.log;
     if (secrets) secrets.onChange = () => this.scheduleValidation();
-    const onFailure = (message: string) => log.warn({ of: scopeName(scope) }, message);
+    const onFailure = (message: string) => warnAboutCache(this.log, { of: scopeName(scope) }, message);
     this.file = file == null ? undefined : localFile(text(file, 'file'), scope, onFailure);
-    this.fileAfterMs = milliseconds(options.fileAfterMs ?? defaultFileAfterMs, 'fileAfterMs');
+    this.fileAfterMs = milliseconds(options.fileAfterMs ?? connection.ring.tuning.startMs, 'fileAfterMs');
     if (signal?.aborted) {
       this.closed = true;
       return;
@@ -190,7 +201,8 @@ export class ConfigBinding<Value> {
       if (timeoutMs === undefined) return;
       const timer = setLongTimeout(() => {
         this.waiters.delete(waiter);
-        reject(new QuorateError('DEADLINE_EXCEEDED', `${scopeName(this.scope)} was not loaded within ${timeoutMs} ms`));
+        const message = `${scopeName(this.scope)} was not loaded within ${timeoutMs} ms: ${this.connection.startup.cause}`;
+        reject(new QuorateError('DEADLINE_EXCEEDED', message));
       }, timeoutMs);
       waiter.resolve = (value) => {
         timer.cancel();
@@ -245,11 +257,18 @@ export class ConfigBinding<Value> {
 
   private async start(): Promise<void> {
     const stored = await this.file?.load();
-    if (stored) this.source.inherit?.(stored.holds);
+    const { ring, startup } = this.connection;
+    this.label = stored?.label;
+    if (stored && !mismatchOf(this.label ?? {}, ring.origin)) this.source.inherit?.(stored.holds);
     this.stable = stored && lastGoodOf(stored);
     if (this.stable) await this.prepareFallback(this.stable);
     if (this.closed) return;
-    if (this.fallback) this.fallbackTimer = setLongTimeout(() => this.fallBack(), this.fileAfterMs);
+    if (this.fallback)
+      this.fallbackTimer = startup.wait(
+        this.fileAfterMs,
+        () => this.fallBack(startup.cause),
+        this.options.fileAfterMs != null,
+      );
     this.source.start(
       {
         onEvent: (event) => this.onEvent(event),
@@ -274,11 +293,29 @@ export class ConfigBinding<Value> {
     this.fallback = { value: verdict.value };
   }
 
-  private fallBack(): void {
-    this.fallbackTimer?.cancel();
-    if (!this.fallback || this.applied) return;
-    this.log.warn(
+  /** Forgets the documents of a cache file that belongs elsewhere. A value that the program already has stays. */
+  private checkFile(): void {
+    // The store's first event has settled the question.
+    if (this.latestRevision > 0) return;
+    const mismatch = this.label && mismatchOf(this.label, this.connection.ring.origin);
+    if (!mismatch) return;
+    this.label = this.fallback = this.stable = undefined;
+    this.known = new Map();
+    this.publications = new Publications();
+    warnAboutCache(
+      this.log,
       { of: scopeName(this.scope), file: this.options.file },
+      `ignoring the cache file: ${mismatch}`,
+    );
+  }
+
+  private fallBack(cause: string): void {
+    this.fallbackTimer?.cancel();
+    this.checkFile();
+    if (!this.fallback || this.applied) return;
+    warnAboutCache(
+      this.log,
+      { of: scopeName(this.scope), file: this.options.file, age: this.label && ageOf(this.label), cause },
       'using configuration from the local cache file',
     );
     this.apply(this.fallback.value, 'file');
@@ -300,6 +337,7 @@ export class ConfigBinding<Value> {
   }
 
   private onEvent(event: ConfigEvent): void {
+    this.checkFile();
     this.failure = undefined;
     this.latestRevision = event.revision;
     if (event.kind === 'progress') return;
@@ -376,14 +414,15 @@ export class ConfigBinding<Value> {
     const before = this.currentProblem;
     if (issues.length === 0) this.currentProblem = undefined;
     if (value) {
-      this.apply(value.of, 'store');
+      // A listener may close the client, which waits only for the writes that have started.
       this.save();
+      this.apply(value.of, 'store');
     }
     if (issues.length === 0) {
       if (before) this.notify(this.problemListeners, undefined);
       return;
     }
-    this.fallBack();
+    this.fallBack('the published configuration is invalid');
     const { namespace } = this.scope;
     const heldBack = this.publications.heldKeys.map((key) => `${namespace}/${key}`).sort();
     const error = this.invalid(issues);
@@ -399,7 +438,9 @@ export class ConfigBinding<Value> {
     if (!this.file || !applied) return;
     this.stable = stableOf(applied, this.known, this.stable);
     const holds = this.source.holds ?? [];
-    this.file.save({ documents: this.stable ?? new Map(), holds, stable: this.stable ?? null });
+    const label = { ...this.connection.ring.origin, asOfMs: Date.now() };
+    this.file.save({ documents: this.stable ?? new Map(), holds, stable: this.stable ?? null, label });
+    this.connection.finishBeforeClose(this.file.settled());
   }
 
   private apply(value: Value, source: 'store' | 'file'): void {

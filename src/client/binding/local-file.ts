@@ -4,13 +4,14 @@
  */
 
 import { isUtf8 } from 'node:buffer';
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type Provenance, provenanceOf } from '../../base/documents/provenance.js';
 import { replaceFile } from '../../base/system/replace-file.js';
 import { decodeTextFile } from '../../base/system/text-file.js';
 import { resolveUserPath } from '../../base/system/user-path.js';
 import { errorMessage } from '../../base/thrown.js';
+import type { CacheLabel } from '../cache-label.js';
 import { ConfigDocument } from '../config/document.js';
 import { type BindingScope, type Documents, scopeName } from './document-tree.js';
 
@@ -39,6 +40,8 @@ export interface Stored {
   readonly holds: readonly number[];
   /** The stable versions, if `documents` contains changes of a release. Null if they are unknown. */
   readonly stable?: Documents | null | undefined;
+  /** A file without a label gets one with only its modification time. */
+  readonly label?: CacheLabel | undefined;
 }
 
 /** Returns the documents that are safe to use without the cluster, if there are any. */
@@ -108,10 +111,11 @@ export class LocalFile {
     this.writing = undefined;
   }
 
-  private text({ documents, holds, stable }: Stored): string {
+  private text({ documents, holds, stable, label }: Stored): string {
     const file = {
       format,
       of: scopeName(this.bindingScope),
+      ...label,
       holds: holds.length > 0 ? holds : undefined,
       documents: [...documents.values()].map(fileDocument),
       stable: stable === documents ? undefined : stable && [...stable.values()].map(fileDocument),
@@ -136,7 +140,15 @@ export async function readLocalFile(name: string): Promise<Stored & { readonly s
     new Map(list.map((each) => configDocument(namespace, each)).map((document) => [document.key, document]));
   const stable = Array.isArray(file.stable) ? documentsOf(file.stable) : file.stable === undefined ? undefined : null;
   const holds = Array.isArray(file.holds) ? file.holds.filter((id) => Number.isSafeInteger(id) && id > 0) : [];
-  return { scope, documents: documentsOf(file.documents), holds, stable };
+  return { scope, documents: documentsOf(file.documents), holds, stable, label: await labelOf(file, name) };
+}
+
+async function labelOf({ cluster, endpoints, asOfMs }: Record<string, unknown>, name: string): Promise<CacheLabel> {
+  const isText = (value: unknown) => typeof value === 'string';
+  if (cluster !== undefined && !isText(cluster)) throw new Error('its "cluster" is not a string');
+  if (endpoints !== undefined && !(Array.isArray(endpoints) && endpoints.every(isText)))
+    throw new Error('its "endpoints" are not a list of strings');
+  return { cluster, endpoints, asOfMs: typeof asOfMs === 'number' ? asOfMs : Math.floor((await stat(name)).mtimeMs) };
 }
 
 function fileDocument(document: ConfigDocument): FileDocument {

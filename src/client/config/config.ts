@@ -473,8 +473,9 @@ export class ConfigClient {
   }
 
   /**
-   * Returns middleware that counts an HTTP server's requests, and those with a status of 500 or more, for canary
-   * analysis. Pass it to `server.on('request', …)`, or to `app.use` in Express.
+   * Returns middleware that counts an HTTP server's requests for canary analysis. A status of 500 or more is an error,
+   * and so is a request that hangs until its caller times out.
+   * Pass it to `server.on('request', …)`, or to `app.use` in Express.
    */
   requestCounter(): RequestCounter {
     return requestCounter((hasFailed) => this.connection.consumer.countRequest(hasFailed));
@@ -501,7 +502,7 @@ export class ConfigClient {
     const secrets = this.referencesOf(options);
     const typed = schema as StandardSchema<unknown, SchemaOutput<Schema>>;
     const source = new ConfigSource(this.connection, scope, { isBound: true });
-    return new ConfigBinding(source, scope, typed, options, this.connection.ring.log, secrets);
+    return new ConfigBinding(source, scope, typed, options, this.connection, secrets);
   }
 
   private referencesOf({ secrets, file }: BindOptions): SecretReferences | undefined {

@@ -28,6 +28,7 @@ import { Pacer } from './pacer.js';
 import { Rebalancer } from './rebalancer.js';
 import { encodeRequest } from './request.js';
 import { Ring, type RpcResponse } from './ring.js';
+import { Startup } from './startup.js';
 import { secureContext, tlsFromEnvironment } from './tls.js';
 import type { OpenTransport } from './transport.js';
 import { WaitingCalls } from './waiting.js';
@@ -55,6 +56,7 @@ export class Connection {
   readonly identity: Identity;
   readonly consumer: ConsumerIdentity;
   readonly rebalancer = opaque(new Rebalancer(this));
+  readonly startup = opaque(new Startup(this));
   /** Sends the acknowledgments that no drain waits for. */
   readonly pacer: Pacer;
   /** The default timeout of a request. */
@@ -65,6 +67,7 @@ export class Connection {
   beforeWrite: (() => void) | undefined;
   private readonly waiting: WaitingCalls;
   private readonly adopted = new Set<Closable>();
+  private readonly cacheWrites = new Set<Promise<void>>();
   private requestPrefix: string | undefined;
   private requests = 0;
   private isClosed = false;
@@ -180,6 +183,7 @@ export class Connection {
     const learn = ({ addresses, hash }: ReturnType<typeof listMembers.convert>) => {
       this.isRefreshingMembers = false;
       this.ring.updateMembers(addresses, hash);
+      this.startup.check();
     };
     const giveUp = () => {
       this.isRefreshingMembers = false;
@@ -207,9 +211,15 @@ export class Connection {
     this.adopted.delete(closable);
   }
 
+  /** Makes close() wait for the write of a cache file. The promise must not reject. */
+  finishBeforeClose(write: Promise<void>): void {
+    this.cacheWrites.add(write);
+    void write.then(() => this.cacheWrites.delete(write));
+  }
+
   /**
-   * Closes all calls, streams, timers and channels. The promise resolves once any final shutdown requests have
-   * finished.
+   * Closes all calls, streams, timers and channels. The promise resolves once any final shutdown requests and
+   * writes of cache files have finished.
    */
   close(): Promise<unknown> | undefined {
     if (this.isClosed) return undefined;
@@ -218,6 +228,7 @@ export class Connection {
     this.adopted.clear();
     this.rebalancer.close();
     this.waiting.abortAll(cancelled('the client was closed'));
-    return this.ring.close();
+    const finalRequests = this.ring.close();
+    return this.cacheWrites.size === 0 ? finalRequests : Promise.all([finalRequests, ...this.cacheWrites]);
   }
 }

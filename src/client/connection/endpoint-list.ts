@@ -2,6 +2,9 @@
 import { QuorateError } from '../../base/errors.js';
 import { invalidArgument, list, text } from '../checks.js';
 
+/** The cluster that `quorate up` starts. */
+export const defaultEndpoints = ['127.0.0.1:7101', '127.0.0.1:7102', '127.0.0.1:7103'];
+
 /**
  * Splits, validates and deduplicates endpoints.
  * @throws QuorateError INVALID_FIELD

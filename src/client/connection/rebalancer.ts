@@ -63,6 +63,13 @@ export class Rebalancer {
     this.timer = setLongTimeout(() => void run(), random() * ceilingMs).unref();
   }
 
+  /** Moves all streams and new calls to a member. Returns false if it has been removed. */
+  moveTo(endpoint: Endpoint): boolean {
+    if (!this.connection.ring.prefer(endpoint)) return false;
+    for (const stream of [...this.streams]) stream.moveTo(endpoint);
+    return true;
+  }
+
   close(): void {
     this.timer?.cancel();
   }
@@ -84,8 +91,7 @@ export class Rebalancer {
       return;
     }
     // The client may have failed over, or the member may have been removed, in the meantime.
-    if (ring.preferred !== from || !ring.prefer(to)) return;
-    for (const stream of [...this.streams]) stream.moveTo(to);
+    if (ring.preferred !== from || !this.moveTo(to)) return;
     ring.log.info({ from: from.address, to: to.address }, 'moved to a member with fewer clients');
   }
 

@@ -1,8 +1,10 @@
 /** A client's endpoints, arranged in a ring for failover. */
 
+import { lineageOf } from '../../base/lineage.js';
 import type { Log } from '../../base/log.js';
 import type { Random } from '../../base/random.js';
 import type { ResponseHeader } from '../../wire/proto/gen/quorate.js';
+import type { CacheOrigin } from '../cache-label.js';
 import type { Tuning } from '../options.js';
 import { Backoff } from './backoff.js';
 import { Endpoint } from './endpoint.js';
@@ -24,6 +26,7 @@ export class Ring {
   private readonly step: 1 | -1;
   /** The hash of the membership that the endpoints came from, or 0 before the first refresh. */
   private membersHash = 0;
+  private lastHeader: ResponseHeader | undefined;
 
   /** @param addresses Must not be empty. */
   constructor(
@@ -54,8 +57,21 @@ export class Ring {
     return this.at(this.position);
   }
 
+  /** Identifies the cluster in cache files. */
+  get origin(): CacheOrigin {
+    const endpoints = [...this.configured].map((address) => address.toLowerCase());
+    return { cluster: this.lastHeader && lineageOf(this.lastHeader), endpoints };
+  }
+
+  /** Returns true if every endpoint has failed, and no response has hinted at further members. */
+  isExhaustedBy(failed: Pick<ReadonlySet<Endpoint>, 'has'>): boolean {
+    const hash = this.lastHeader?.membersHash || this.membersHash;
+    return hash === this.membersHash && this.endpoints.every((endpoint) => failed.has(endpoint));
+  }
+
   /** Checks a response's header for a membership change and for a request to rebalance. */
   hear({ header }: RpcResponse): void {
+    if (header?.timelineId) this.lastHeader = header;
     const hash = header?.membersHash ?? 0;
     if (hash !== 0 && hash !== this.membersHash) this.onMembershipChange();
     if (header?.rebalance) this.onExcess();

@@ -1,9 +1,12 @@
 /** Keeps a service view's instances in a file, and serves them from there until the cluster has fresher ones. */
 import { setLongTimeout, type Timer } from '../../base/async/timers.js';
-import type { Ring } from '../connection/ring.js';
+import { ageOf, mismatchOf, warnAboutCache } from '../cache-label.js';
+import type { Connection } from '../connection/connection.js';
+import type { Cancellable } from '../connection/transport.js';
 import type { RegistryEvent } from '../watch/events.js';
-import type { WatchSink } from '../watch/resumable-watch.js';
+import { staleWaitMs, type WatchSink } from '../watch/resumable-watch.js';
 import type { ViewSource } from '../watch/view.js';
+import { applyEvent } from './first-list.js';
 import type { Instance } from './instance.js';
 import type { CachedService, InstanceFile } from './instance-file.js';
 import type { BalancingSettings } from './service.js';
@@ -24,13 +27,13 @@ export class CachedSource implements ViewSource<RegistryEvent> {
   /** The last event that the view got from the cluster. */
   private last: Pick<CachedService, 'revision' | 'asOfMs'> | undefined;
   private isDirty = false;
-  private fallbackTimer: Timer | undefined;
+  private fallbackTimer: Cancellable | undefined;
   private saveTimer: Timer | undefined;
 
   constructor(
     open: (onSettings: OnSettings) => ViewSource<RegistryEvent>,
     private readonly file: InstanceFile,
-    private readonly ring: Pick<Ring, 'tuning' | 'log'>,
+    private readonly connection: Connection,
     private readonly onSettings: OnSettings | undefined,
   ) {
     this.source = open((settings) => {
@@ -46,7 +49,8 @@ export class CachedSource implements ViewSource<RegistryEvent> {
 
   start(sink: WatchSink<RegistryEvent>): void {
     this.cached = this.file.load();
-    if (this.cached) this.fallbackTimer = setLongTimeout(() => this.serveCache(sink), this.ring.tuning.startMs);
+    const { startup, ring } = this.connection;
+    if (this.cached) this.fallbackTimer = startup.wait(ring.tuning.startMs, () => this.onOutage(sink));
     this.source.start({ ...sink, onEvent: (event) => this.onEvent(event, sink) }, undefined);
   }
 
@@ -63,15 +67,11 @@ export class CachedSource implements ViewSource<RegistryEvent> {
   }
 
   private onEvent(event: RegistryEvent, sink: WatchSink<RegistryEvent>): void {
+    const replacesCache = this.isCacheServed && !this.last;
+    this.checkCache();
     const { instances, cached } = this;
     const { revision, staleMs } = event;
-    if (event.kind === 'snapshot') {
-      instances.clear();
-      for (const instance of event.items) instances.set(instance.id, instance);
-    } else if (event.kind === 'changes') {
-      for (const { id } of event.removed) instances.delete(id);
-      for (const instance of event.updated) instances.set(instance.id, instance);
-    }
+    applyEvent(instances, event);
     const asOfMs = Date.now() - (staleMs ?? 0);
     if (cached && staleMs && cached.asOfMs > asOfMs) {
       this.serveCache(sink);
@@ -80,17 +80,52 @@ export class CachedSource implements ViewSource<RegistryEvent> {
     this.fallbackTimer?.cancel();
     this.cached = undefined;
     this.last = { revision, asOfMs };
-    if (cached || event.kind !== 'progress') this.saveSoon();
-    if (!cached || !this.isCacheServed) sink.onEvent(event);
-    else sink.onEvent({ kind: 'snapshot', revision, resync: true, items: [...instances.values()], staleMs });
+    if (replacesCache || event.kind !== 'progress') this.saveSoon();
+    if (!replacesCache) sink.onEvent(event);
+    else
+      sink.onEvent({
+        kind: 'snapshot',
+        revision,
+        resync: true,
+        items: [...instances.values()],
+        staleMs,
+        isUnrelated: !cached,
+      });
+  }
+
+  private onOutage(sink: WatchSink<RegistryEvent>): void {
+    // A member without a quorum may have a fresher list.
+    if (this.connection.startup.lacksQuorum)
+      this.fallbackTimer = setLongTimeout(() => this.serveCache(sink), staleWaitMs);
+    else this.serveCache(sink);
+  }
+
+  private checkCache(): void {
+    const { ring } = this.connection;
+    const mismatch = this.cached && mismatchOf(this.cached, ring.origin);
+    if (!mismatch) return;
+    this.cached = undefined;
+    warnAboutCache(
+      ring.log,
+      { service: this.file.service, file: this.file.file },
+      `ignoring the cache file: ${mismatch}`,
+    );
   }
 
   private serveCache(sink: WatchSink<RegistryEvent>): void {
+    this.fallbackTimer?.cancel();
+    this.checkCache();
     if (!this.cached || this.isCacheServed) return;
     this.isCacheServed = true;
     const { revision, asOfMs, instances, settings } = this.cached;
     const staleMs = Math.max(1, Date.now() - asOfMs);
-    this.ring.log.warn({ service: this.file.service, staleMs }, 'using cached instances');
+    const { ring, startup } = this.connection;
+    const { service, file } = this.file;
+    warnAboutCache(
+      ring.log,
+      { service, file, staleMs, age: ageOf(this.cached), cause: startup.cause },
+      'using cached instances',
+    );
     if (settings) this.onSettings?.(settings);
     sink.onEvent({ kind: 'snapshot', revision, resync: false, items: instances, staleMs });
   }
@@ -105,7 +140,9 @@ export class CachedSource implements ViewSource<RegistryEvent> {
     this.saveTimer = undefined;
     if (!this.isDirty || !this.last) return;
     this.isDirty = false;
-    void this.file.save({ ...this.last, instances: [...this.instances.values()], settings: this.settings });
+    const { connection, settings } = this;
+    const content = { ...this.last, ...connection.ring.origin, instances: [...this.instances.values()], settings };
+    connection.finishBeforeClose(this.file.save(content));
     this.saveTimer = setLongTimeout(() => this.save(), saveEveryMs).unref();
   }
 }

@@ -7,13 +7,12 @@ import { Serial } from '../../base/async/serial.js';
 import type { Log } from '../../base/log.js';
 import { replaceFile } from '../../base/system/replace-file.js';
 import { errorMessage } from '../../base/thrown.js';
+import type { CacheLabel } from '../cache-label.js';
 import type { Instance } from './instance.js';
 import type { BalancingSettings } from './service.js';
 
-export interface CachedService {
+export interface CachedService extends CacheLabel {
   readonly revision: number;
-  /** When the instances were known to be current, in Unix milliseconds. */
-  readonly asOfMs: number;
   readonly instances: readonly Instance[];
   readonly settings?: BalancingSettings | undefined;
 }
@@ -23,7 +22,7 @@ const format = 'quorate-instances-1';
 const writes = new Serial();
 
 export class InstanceFile {
-  private readonly file: string;
+  readonly file: string;
   private hasFailed = false;
 
   /** @param service `namespace/service` */

@@ -7,6 +7,7 @@ import { errorMessage } from '../../base/thrown.js';
 import { milliseconds } from '../checks.js';
 import { Backoff } from '../connection/backoff.js';
 import type { Connection } from '../connection/connection.js';
+import type { Cancellable } from '../connection/transport.js';
 import { cancelled, isUnavailable, reasonOf } from '../errors.js';
 import type { CallOptions } from '../options.js';
 import type { Drained, DrainOptions } from './drain.js';
@@ -124,18 +125,23 @@ export class Registration {
     const failed = new Promise<never>((_, reject) => {
       this.onStartFailed = reject;
     });
+    let waiting: Cancellable | undefined;
     try {
       const waitMs = milliseconds(timeoutMs, 'timeoutMs');
       if (signal?.aborted || this.connection.closed) throw cancelled('the registration was canceled');
       signal?.addEventListener('abort', onAbort);
       this.restoring = this.restore();
-      if (await Promise.race([failed, within(this.restoring, waitMs)])) return;
+      const unavailable = new Promise<boolean>((resolve) => {
+        waiting = this.connection.startup.wait(waitMs, () => resolve(false), this.options?.timeoutMs !== undefined);
+      });
+      if (await Promise.race([failed, unavailable, this.restoring.then(() => true)])) return;
       this.warn('the cluster is unavailable; registering in the background');
       this.setState('lost');
     } catch (error) {
       void this.close();
       throw error;
     } finally {
+      waiting?.cancel();
       signal?.removeEventListener('abort', onAbort);
       this.onStartFailed = undefined;
     }
@@ -335,6 +341,7 @@ export class Registration {
       try {
         const options = { ttlMs: this.ttlMs, lease: granted?.lease, shared: isShared(this.options) };
         granted = await this.calls.grant(data, options);
+        this.connection.startup.onServed();
         this.leaseId = granted.lease;
         this.accept(data);
         sent = data;

@@ -20,6 +20,7 @@ import { LiveView, type ViewOptions, type ViewSource } from '../watch/view.js';
 import { Watch } from '../watch/watch.js';
 import { CachedSource } from './cached-source.js';
 import { type Drained, type DrainOptions, drain } from './drain.js';
+import { FirstList } from './first-list.js';
 import {
   type Instance,
   type InstanceData,
@@ -336,6 +337,11 @@ export class RegistryClient {
     return this.connection.ring.tuning.settingsMs;
   }
 
+  /** Why the cluster has not served this client. @internal */
+  get outageCause(): string {
+    return this.connection.startup.cause;
+  }
+
   /** See Tuning. @internal */
   get healingMs(): number {
     return this.connection.ring.tuning.healingMs;
@@ -343,16 +349,16 @@ export class RegistryClient {
 
   /** Returns a map of a service's instances by ID, which updates automatically. */
   view(namespace: string, service: string, options?: RegistryViewOptions): RegistryView {
-    const { ring, cacheDir } = this.connection;
+    const { ring, cacheDir, startup } = this.connection;
     const allowStale = flag(options?.allowStale ?? true, 'allowStale');
     const open = (onSettings: RegistryViewOptions['onSettings']) =>
-      this.sourceOf(namespace, service, { ...options, allowStale, onSettings });
+      new FirstList(this.sourceOf(namespace, service, { ...options, allowStale, onSettings }), startup);
     const source =
       cacheDir !== undefined && allowStale && options?.selector === undefined
         ? new CachedSource(
             open,
             new InstanceFile(cacheDir, `${namespace}/${service}`, ring.log),
-            ring,
+            this.connection,
             options?.onSettings,
           )
         : open(options?.onSettings);

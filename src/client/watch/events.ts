@@ -11,6 +11,8 @@ export interface SnapshotEvent<Item> {
   readonly items: readonly Item[];
   /** Present if the member is cut off from the quorum: the age of its state, in milliseconds. */
   readonly staleMs?: number;
+  /** True if this snapshot replaces the cache of another cluster. @internal */
+  readonly isUnrelated?: boolean;
 }
 
 /** The selected documents that were published or deleted in one revision. Deletions have `deleted` set. */

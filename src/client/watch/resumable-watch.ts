@@ -110,6 +110,9 @@ export interface WatchProtocol<Req extends object, Res extends WatchResponse, It
   isAwaited?(event: SnapshotEvent<Item> | Changes): boolean;
 }
 
+/** How long a view holds back a first list that is stale (registry/first-list.ts). */
+export const staleWaitMs = 1_000;
+
 /** Just under two of the watchdog's intervals, which are a quarter of `watchQuietMs`. */
 const searchingFactor = 0.45;
 
@@ -133,6 +136,9 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   private isOriginConfirmed = false;
   /** The age of the member's state in its last response, or 0 if it was current. */
   private staleMs = 0;
+  /** The age of the last snapshot, and when the first one arrived. */
+  private snapshotStaleMs = 0;
+  private firstSnapshotAt = 0;
   private paused = false;
   private lastMessageAt = 0;
   private openedAt = 0;
@@ -303,15 +309,26 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
       return;
     }
     this.protocol.onResponse?.(response);
-    if (response.header && this.isOtherTimeline(response.header)) {
+    if ((response.header && this.isOtherTimeline(response.header)) || (response.progress && this.hasFresherStart)) {
       this.askForSnapshot();
       return;
     }
+    if (this.staleMs > 0) this.connection.startup.onStale(this.endpoint);
+    else if (response.header) this.connection.startup.onServed();
     const revision = response.header?.revision ?? 0;
     const { changes, snapshot, progress, checksum } = response;
     if (changes) this.onChanges(revision, changes, checksum);
     else if (snapshot) this.onSnapshot(revision, snapshot, checksum);
     else if (progress) this.onProgress(revision, progress.leaderContactAgeMs, checksum);
+  }
+
+  /**
+   * True if the watch has just started from a stale snapshot, and resumed on a fresher member. That member's snapshot is
+   * better than its replay of the missed changes, whose end cannot be recognized.
+   */
+  private get hasFresherStart(): boolean {
+    const isFresher = this.revision !== undefined && this.staleMs < this.snapshotStaleMs;
+    return isFresher && performance.now() - this.firstSnapshotAt < staleWaitMs;
   }
 
   /**
@@ -347,6 +364,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     // none.
     const resync = snapshot.resync || this.hasStarted || this.revision !== undefined;
     this.hasStarted = true;
+    this.snapshotStaleMs = this.staleMs;
+    this.firstSnapshotAt ||= performance.now();
     this.protocol.sum?.onSnapshot(items);
     if (this.differs(checksum)) {
       // Accept a snapshot that fails its checksum, because requesting another would return the same data.
@@ -446,6 +465,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
 
   private onFailure(failure: Failure): void {
     const { error, retry } = failure;
+    if (retry === 'elsewhere') this.connection.startup.onFailure(this.endpoint, error);
     if (isDenied(failure)) this.onDenial(error);
     else if (error.reason === 'REVISION_IN_FUTURE') this.onAhead(error);
     // A running watch outlasts a full quota, which may still count the watch's own previous stream.
@@ -483,8 +503,9 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     const { tuning, size } = this.connection.ring;
     // The first request to a service waits only so long, and the one member that is up may be the last in the ring.
     const isSearching = this.protocol.allowsStale && !this.origin && this.failures < size - 1;
-    if (performance.now() - this.lastMessageAt > tuning.watchQuietMs * (isSearching ? searchingFactor : 1))
-      this.failOver('the member stopped sending on a watch', false);
+    if (performance.now() - this.lastMessageAt <= tuning.watchQuietMs * (isSearching ? searchingFactor : 1)) return;
+    this.connection.startup.onFailure(this.endpoint, undefined);
+    this.failOver('the member stopped sending on a watch', false);
   }
 
   private failOver(reason: string, later: boolean): void {

@@ -158,7 +158,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
 
   private onEvent(event: WatchEvent<Item, Changes>): void {
     const now = performance.now();
-    if (this.staleMs > 0) this.lastOutageAt = now;
+    if (this.staleMs > 0 && !(isSnapshot(event) && event.isUnrelated)) this.lastOutageAt = now;
     // Members before 0.5.0 report only the time since they heard from the leader.
     const silentMs =
       'leaderContactAgeMs' in event && event.leaderContactAgeMs > this.quietMs ? event.leaderContactAgeMs : 0;

@@ -50,7 +50,8 @@ const joinWaitMs = 10_000;
  */
 export async function runAgent(options: AgentOptions, log: Log): Promise<void> {
   const { host, cluster, http, dns } = options;
-  const members = new Members(cluster.endpoints, cluster.tls);
+  const cache = new ResponseCache(cacheFileOf(options), log);
+  const members = new Members(cluster.endpoints, cluster.tls, (lineage) => cache.setCluster(lineage));
   const credentials = new AgentCredentials(cluster, log);
   let isReady = false;
   const onJoined = async ({ all }: Definitions): Promise<void> => {
@@ -63,7 +64,6 @@ export async function runAgent(options: AgentOptions, log: Log): Promise<void> {
     await notifyReady(`serving the node ${host.node}`, log);
   };
   let definitions = load(options, log);
-  const cache = new ResponseCache(cacheFileOf(options), log);
   await cache.load();
   const recursors = new Recursors(log);
   recursors.configure(definitions.settings);

@@ -47,9 +47,11 @@ export class ClusterDns {
     const missing = this.missing.get(key);
     if (missing && performance.now() < missing.untilMs) return replayed(missing.response, query, maxBytes);
     const request = this.merged.join(`${key} ${transport} ${maxBytes}`, () => this.refresh(key, message, transport));
-    const response =
-      (await orCached(request, this.cache.get(key), this.members, patienceMs)) ?? this.cache.get(key)?.body;
-    return response && replayed(response, query, maxBytes);
+    const response = await orCached(request, this.cache.get(key), this.members, patienceMs);
+    if (response) return replayed(response, query, maxBytes);
+    const cached = this.cache.get(key);
+    if (cached) this.cache.noteUse(cached);
+    return cached && replayed(cached.body, query, maxBytes);
   }
 
   private async refresh(key: string, message: Buffer, transport: Transport): Promise<Buffer | undefined> {

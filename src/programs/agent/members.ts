@@ -10,6 +10,7 @@ import http, {
 } from 'node:http';
 import https from 'node:https';
 import { isIP } from 'node:net';
+import { lineageHeader } from '../../base/lineage.js';
 import { parseAddress } from '../../base/settings/address.js';
 import { errorMessage } from '../../base/thrown.js';
 import type { TlsOptions } from '../../client/connection/tls.js';
@@ -65,6 +66,8 @@ export class Members {
   constructor(
     private readonly endpoints: readonly string[],
     private readonly tls: TlsOptions | undefined,
+    /** Called with the cluster's lineage, before the response that names it is returned. */
+    private readonly onLineage?: (lineage: string) => void,
   ) {
     this.addresses = [...new Set(endpoints)];
     // A random start spreads the agents over the members.
@@ -148,6 +151,8 @@ export class Members {
       request.on('response', (response) => {
         onConnect();
         this.failures = 0;
+        const lineage = response.headers[lineageHeader];
+        if (typeof lineage === 'string') this.onLineage?.(lineage);
         if (!unavailable.has(reasonIn(response))) return resolve(response);
         response.resume();
         this.avoid(member);

@@ -41,6 +41,8 @@ export class ResponseCache {
   private readonly listing = new Map<string, CachedResponse>();
   private readonly empty = new Map<string, CachedResponse>();
   private bytes = 0;
+  /** The lineage of the cluster that the responses came from, if it is known. */
+  private cluster: string | undefined;
   private timer: NodeJS.Timeout | undefined;
   private saveAt = Number.POSITIVE_INFINITY;
   private readonly saves = new Serial();
@@ -76,6 +78,25 @@ export class ResponseCache {
     if (this.remove(key)) this.saveWithin(saveChangeMs);
   }
 
+  /** Drops all responses if another cluster has taken over the endpoints. */
+  setCluster(cluster: string): void {
+    if (cluster === this.cluster) return;
+    if (this.cluster !== undefined) {
+      this.log.warn('cluster', { file: this.file }, 'ignoring the cache file: it is from another cluster');
+      this.listing.clear();
+      this.empty.clear();
+      this.bytes = 0;
+    }
+    this.cluster = cluster;
+    this.saveWithin(saveChangeMs);
+  }
+
+  /** Logs that a response is served because no member has provided one. */
+  noteUse(response: CachedResponse): void {
+    const age = `${Math.floor(ageOf(response) / 1_000)}s`;
+    this.log.warn('use', { file: this.file, age }, 'serving a response from the cache');
+  }
+
   /** A file that cannot be used is ignored. */
   async load(): Promise<void> {
     const { file } = this;
@@ -86,6 +107,7 @@ export class ResponseCache {
       if (size > 2 * this.maxBytes) throw new Error('it is too large');
       const stored = StoredFields.parse(await readFile(file));
       if (stored.integer('format') !== format) throw new Error('it is damaged, or from another version');
+      this.cluster = stored.text('cluster');
       for (const entry of stored.objects('entries') ?? []) this.restore(entry);
     } catch (error) {
       if (errorCode(error) !== 'ENOENT')
@@ -109,7 +131,7 @@ export class ResponseCache {
       }));
       try {
         await mkdir(path.dirname(file), { recursive: true, mode: 0o700 });
-        await replaceFile(file, JSON.stringify({ format, entries }));
+        await replaceFile(file, JSON.stringify({ format, cluster: this.cluster, entries }));
       } catch (error) {
         const message = 'cannot save the cache, so it will not survive a restart; set --cache-dir';
         this.log.warn('save', { file, error: errorMessage(error) }, message);

@@ -69,7 +69,10 @@ export class ServiceQueries {
     const response = index > 0 ? await this.block(request, index, caller) : await this.read(request);
     if (response && response.status < 500) return response;
     const cached = this.cached(request);
-    if (cached) return fromCache(cached);
+    if (cached) {
+      this.cache.noteUse(cached);
+      return fromCache(cached);
+    }
     if (response) return response;
     throw new Error('No known Consul servers: no member responds, and the agent has no cached response');
   }

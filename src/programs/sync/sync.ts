@@ -12,11 +12,13 @@ import { lastGoodOf, type Stored } from '../../client/binding/local-file.js';
 import { changesTo, Publications, publicationsOf, type ValidationResult } from '../../client/binding/publications.js';
 import { rejectedDocumentsOf } from '../../client/binding/rejected-documents.js';
 import { stableOf, withdrawnKeys, withVersionsOf } from '../../client/binding/stable-documents.js';
+import { ageOf, mismatchOf } from '../../client/cache-label.js';
 import { ConfigSource } from '../../client/config/config-watch.js';
 import type { ConsumerIdentity } from '../../client/config/consumer.js';
 import { type ConfigDocument, checkHasValue } from '../../client/config/document.js';
 import type { ProcessExit } from '../../client/config/exit.js';
 import type { Connection } from '../../client/connection/connection.js';
+import type { Cancellable } from '../../client/connection/transport.js';
 import type { ConfigEvent } from '../../client/watch/events.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { counted } from '../../terminal/output/table.js';
@@ -69,7 +71,7 @@ export class Sync {
   documents: Documents | undefined;
   /** Resolves after the first attempt to sync: with undefined if it succeeded, and otherwise with the error. */
   readonly firstResult: Promise<Error | undefined>;
-  /** Resolves when `documents` is set. */
+  /** Resolves when a program can start on `documents`. */
   readonly usable: Promise<void>;
   /** Resolves if the watch ends with an error that retrying cannot fix. */
   readonly failed: Promise<Error>;
@@ -78,7 +80,7 @@ export class Sync {
   private onFailed: (error: Error) => void = () => {};
   private readonly source: ConfigSource;
   private readonly secrets: SecretFiles;
-  private readonly publications = new Publications();
+  private publications = new Publications();
   private readonly rounds = new Serial();
   private readonly stopping = new AbortController();
   /** The latest documents from the cluster, and the changes that no round has seen yet. */
@@ -94,6 +96,12 @@ export class Sync {
   private rollback: { readonly documents: Documents | undefined } | undefined;
   /** True from a start with the files of a release until the cluster tells whether that release is still open. */
   private isUnconfirmed = false;
+  /** The files of an earlier run, until they are replaced, confirmed or ignored. */
+  private earlier: Stored | undefined;
+  /** True once the program may have started on those files. */
+  private usesEarlier = false;
+  /** True if those files had to be repaired, and the program has not been told. */
+  private needsReload = false;
   private fallingBack = Promise.resolve();
   /** Set while the cluster has no documents in the scope. */
   private foundNothing: Error | undefined;
@@ -105,13 +113,13 @@ export class Sync {
   private unrestored: Error | undefined;
   private rejection: string | undefined;
   private outage: string | undefined;
-  private idleTimer: Timer | undefined;
+  private idleTimer: Cancellable | undefined;
   private retry: Timer | undefined;
   private downTimer: Timer | undefined;
   private readonly retryDelay = new ExponentialDelay(firstRetryMs, maxRetryMs);
 
   constructor(
-    connection: Connection,
+    private readonly connection: Connection,
     private readonly options: SyncOptions,
   ) {
     this.source = new ConfigSource(connection, options.scope, { isBound: true, consumer: options.consumer });
@@ -141,22 +149,22 @@ export class Sync {
   async start(): Promise<void> {
     const { directory, connectMs } = this.options;
     const { stored, changed } = (await directory?.recover()) ?? {};
-    if (stored) this.source.inherit(stored.holds);
-    this.stable = stored && lastGoodOf(stored);
-    if (stored && this.stable) {
-      this.documents = stored.documents;
-      const documents = changed ? this.stable : stored.documents;
-      this.isUnconfirmed = documents !== this.stable;
-      this.beginWith(documents);
-      if (changed) await this.restore(documents, stored.documents);
-      this.onUsable();
+    this.earlier = stored;
+    // Files from other endpoints are left alone until the cluster turns out to be theirs.
+    if (stored && !this.mismatch) {
+      this.source.inherit(stored.holds);
+      this.resumeFrom(stored, changed);
+      if (changed && this.stable) await this.restore(this.stable, stored.documents);
     }
+    this.needsReload = changed === true && !this.documents;
     if (this.stopping.signal.aborted) return;
-    this.expectEvent(connectMs);
+    if (!directory) this.expectEvent(connectMs);
+    else this.idleTimer = this.connection.startup.wait(connectMs, () => this.onSilence(), !this.documents);
     this.source.start(
       {
         onEvent: (event) => this.onEvent(event),
         retriesAfter: (denial) => {
+          this.checkEarlier();
           if (!this.documents) return false;
           this.expectEvent(Number.POSITIVE_INFINITY);
           this.onOutage(denial);
@@ -189,6 +197,50 @@ export class Sync {
     await this.rounds.run(async () => {});
   }
 
+  private get mismatch(): string | undefined {
+    return mismatchOf(this.earlier?.label ?? {}, this.connection.ring.origin);
+  }
+
+  private resumeFrom(stored: Stored, wasRepaired = false): void {
+    this.stable = lastGoodOf(stored);
+    if (!this.stable) return;
+    this.documents = stored.documents;
+    const documents = wasRepaired ? this.stable : stored.documents;
+    this.isUnconfirmed = documents !== this.stable;
+    this.beginWith(documents);
+  }
+
+  /** Decides whether the earlier files count. Those of another cluster stay on disk until they are replaced. */
+  private checkEarlier(): void {
+    const { earlier } = this;
+    if (!earlier || this.revision > 0) return;
+    const { mismatch } = this;
+    if (!mismatch) {
+      if (!this.documents && !this.needsReload) this.resumeFrom(earlier);
+      return;
+    }
+    this.options.report('trouble', `ignoring the cache files in ${this.options.directory?.path}: ${mismatch}`);
+    this.known = new Map();
+    this.publications = new Publications();
+    this.stable = undefined;
+    this.isUnconfirmed = false;
+    if (!this.usesEarlier) this.earlier = this.documents = undefined;
+  }
+
+  /** Reports the first result, after which the program starts on the documents that there are. */
+  private finish(error: Error | undefined): void {
+    const { earlier, documents, options } = this;
+    if (earlier?.label && documents && !this.usesEarlier) {
+      this.usesEarlier = true;
+      options.report(
+        'trouble',
+        `starting from the cache files in ${options.directory?.path} (age ${ageOf(earlier.label)})`,
+      );
+    }
+    if (documents) this.onUsable();
+    this.onResult(error);
+  }
+
   private beginWith(documents: Documents): void {
     this.known = new Map(documents);
     this.publications.begin(documents);
@@ -206,15 +258,17 @@ export class Sync {
       this.beginWith(stable);
       this.fallingBack = this.rounds.run(() => this.restore(stable, documents));
     }
-    void this.fallingBack.then(() => this.onResult(error));
+    void this.fallingBack.then(() => this.finish(error));
   }
 
   private expectEvent(withinMs: number): void {
     this.idleTimer?.cancel();
-    this.idleTimer = setLongTimeout(
-      () => this.onOutage(new QuorateError('UNREACHABLE', 'no response from the cluster')),
-      withinMs,
-    );
+    this.idleTimer = setLongTimeout(() => this.onSilence(), withinMs);
+  }
+
+  private onSilence(): void {
+    this.checkEarlier();
+    this.onOutage(new QuorateError('UNREACHABLE', `no response from the cluster: ${this.connection.startup.cause}`));
   }
 
   private onOutage(error: Error): void {
@@ -232,6 +286,7 @@ export class Sync {
     if (this.outage !== undefined) this.options.report('trouble', 'the cluster is responding again');
     this.outage = undefined;
     if (event.kind === 'progress') return;
+    this.checkEarlier();
     this.revision = event.revision;
     const isFullState = event.kind === 'snapshot' || this.foundNothing !== undefined;
     this.foundNothing = undefined;
@@ -314,7 +369,7 @@ export class Sync {
       await directory
         ?.remember(this.storedOf(this.documents))
         .catch((cause: unknown) => report('trouble', errorMessage(cause)));
-    this.onResult(failure);
+    this.finish(failure);
   }
 
   private get latest(): Documents {
@@ -331,13 +386,22 @@ export class Sync {
   }
 
   private storedOf(documents: Documents): Stored {
-    return { documents, holds: this.source.holds, stable: stableOf(documents, this.latest, this.stable) ?? null };
+    const { earlier } = this;
+    // Files that no member has confirmed keep their label.
+    const isEarlier = earlier && (documents === earlier.documents || documents === earlier.stable);
+    const label = isEarlier ? earlier.label : { ...this.connection.ring.origin, asOfMs: Date.now() };
+    return {
+      documents,
+      holds: this.source.holds,
+      stable: stableOf(documents, this.latest, this.stable) ?? null,
+      label,
+    };
   }
 
   private accept(documents: Documents): void {
     this.documents = documents;
     this.stable = stableOf(documents, this.latest, this.stable);
-    this.rollback = undefined;
+    this.rollback = this.earlier = undefined;
   }
 
   /** A check or reload can fail because of the host, such as a full disk or a program that is not running yet. */

@@ -52,7 +52,7 @@ the change is reported as rejected, which rolls back a canary release. Secrets g
 directory are never changed or deleted. The default consumer name is HOST:DIRECTORY.
 
 With --once, only --consumer selects canary releases. If the cluster does not respond within --timeout, the command
-succeeds if the directory has files from an earlier sync. See docs/guides/files.md.
+succeeds if the directory has files from an earlier sync with this cluster. See docs/guides/files.md.
 
 Examples:
   quorate config sync prod live --once
@@ -105,7 +105,10 @@ async function syncFiles(from: DocumentName, to: string, options: Options, self:
     const cutShort = interrupted.then(() => new CommandError('interrupted before the files were synced'));
     const error = await Promise.race([sync.firstResult, sync.failed, cutShort]);
     if (error instanceof QuorateError && error.reason === 'UNREACHABLE') {
-      if (!sync.documents) throw unreachable(`${directory.path} has no files from an earlier sync`, endpoints);
+      const missing = `${directory.path} has no files from an earlier sync with this cluster`;
+      if (sync.documents) return;
+      if (!connection.startup.lacksQuorum) throw unreachable(missing, endpoints);
+      throw new QuorateError('UNREACHABLE', `the cluster has no quorum, and ${missing}: run "quorate status"`);
     } else if (error instanceof QuorateError && (isDenial(error.reason) || !sync.documents)) throw error;
     // The cause has been reported already.
     else if (error)

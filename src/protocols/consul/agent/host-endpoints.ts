@@ -5,6 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Key } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
+import { lineageHeaders } from '../../../base/lineage.js';
 import { isHost, isUnspecified } from '../../../base/settings/address.js';
 import { errorMessage } from '../../../base/thrown.js';
 import { wallNow } from '../../../base/wall-clock.js';
@@ -205,6 +206,7 @@ function replyWithChecks(request: ConsulRequest, node: string, knownHash: string
   const members = balancer.servingMembers.map(({ clientAddress }) => clientAddress).filter((address) => address !== '');
   request.replyText(
     JSON.stringify({ leaseMs: limits.agentLeaseMs, members, hash, checks: hash === knownHash ? undefined : checks }),
+    lineageHeaders(request.call.replica),
   );
 }
 
@@ -225,10 +227,12 @@ function onDnsQuery(request: ConsulRequest, dns: AgentDns, end = performance.now
   else {
     const response = dns.respond(body, request.has('tcp') ? 'tcp' : 'udp', call.caller.origin.address);
     const { staleMs } = call.freshness;
-    const age = {
+    const headers = {
+      'content-type': 'application/dns-message',
+      ...lineageHeaders(call.replica),
       ...(staleMs > 0 && { [agentHeaders.staleMs]: String(staleMs) }),
       ...(dns.maxStaleMs && { [agentHeaders.maxStaleMs]: String(dns.maxStaleMs) }),
     };
-    call.reply({ status: 200, headers: { 'content-type': 'application/dns-message', ...age }, body: response ?? '' });
+    call.reply({ status: 200, headers, body: response ?? '' });
   }
 }
