@@ -254,9 +254,11 @@ describe('client-side options', () => {
     expect(() => client.bulk({ author: untyped<string>(5) })).toThrow('author must be a string');
   });
 
-  test('a client needs endpoints', () => {
-    for (const options of [undefined, {}, { endpoints: 5 }, { endpoints: [5] }])
+  test('malformed endpoints do not fall back to the default', () => {
+    for (const options of [{ endpoints: null }, { endpoints: 5 }, { endpoints: [5] }])
       expect(() => connect(untyped<ConnectOptions>(options))).toThrow(/^endpoints.* must be /);
+    for (const options of ['127.0.0.1:1', ['127.0.0.1:1'], null])
+      expect(() => connect(untyped<ConnectOptions>(options))).toThrow(/^options must be /);
   });
 });
 

@@ -23,6 +23,8 @@ createServer((socket) => socket.on('error', () => {}).end()).listen(process.env.
 let cluster: TestCluster;
 let config: ConfigClient;
 let nowhere: string[];
+/** The member and the endpoint in `nowhere`, so that the files count in a later start with only that one. */
+let everywhere: string[];
 /** Reserved for the programs. Another test could take a port from `--port auto` before its program listens. */
 let ports: number[];
 const started: RunningCommand[] = [];
@@ -52,7 +54,8 @@ beforeAll(async () => {
   cluster = await TestCluster.start({ members: 1 });
   config = cluster.client().config;
   nowhere = ['--endpoints', `127.0.0.1:${(await freePorts(1))[0]}`, '--timeout', '300ms'];
-  ports = await freePorts(10);
+  everywhere = ['--endpoints', `${cluster.member('n1').client},${nowhere[1]}`];
+  ports = await freePorts(12);
   writeFileSync(at('program.mjs'), program);
 });
 afterEach(async () => {
@@ -156,7 +159,7 @@ it('restarts as a canary only if the cluster confirms the release', async () => 
     read('restart/a'),
   ];
   await config.put('prod/restart/a', 'stable');
-  const sync = begin(...options);
+  const sync = begin(...options, ...everywhere);
   await until('it follows', async () => (await config.consumers('prod/restart/a')).current === 1);
   const release = await config.release('prod/restart/a', 'canary', { steps: [{ count: 1 }], manual: true });
   await shows('restart/a', 'canary');
@@ -193,12 +196,46 @@ it('--once reports the result in its exit code', async () => {
   expect([await once(), await once(...nowhere)]).toEqual([3, 5]);
   await config.put('prod/once/a', '1');
   expect([await once('--check', 'false'), read('once/a')]).toEqual([1, undefined]);
-  expect([await once(), await once(...nowhere), read('once/a')]).toEqual([0, 0, '1']);
+  expect([await once(...everywhere), await once(...nowhere), read('once/a')]).toEqual([0, 0, '1']);
+});
+
+it('does not start from files that share no endpoint, unless the cluster turns out to be theirs', async () => {
+  const once = (...options: string[]) =>
+    quorate(cluster, 'config', 'sync', 'prod/moved', 'moved', '--once', ...options);
+  await config.put('prod/moved/a', 'staging');
+  await once();
+  expect(await once(...nowhere)).toMatchObject({ code: 5, errors: expect.stringContaining('shares no endpoint') });
+  const waiting = run('moved', ...nowhere);
+  await prints(waiting, 'shares no endpoint');
+  waiting.signal('SIGTERM');
+  await waiting.ended();
+  expect([waiting.output.includes('started undefined'), read('moved/a')]).toEqual([false, 'staging']);
+  // Files that are recognized need no check.
+  const alias = cluster.member('n1').client.replace('127.0.0.1', 'localhost');
+  expect(await once('--endpoints', `${alias},${nowhere[1]}`, '--check', 'false')).toMatchObject({
+    code: 0,
+    errors: '',
+  });
+  const errors = expect.stringMatching(/refused.*from the cache files .*age \d+s/s);
+  expect(await once(...nowhere, '--timeout', '1h')).toMatchObject({ code: 0, errors });
+});
+
+it('run does not start from the files of another cluster with the same name and a shared endpoint', async () => {
+  const other = await TestCluster.start({ members: 1 });
+  onTestFinished(() => other.stop());
+  await other.client().config.put('prod/foreign/a', 'staging');
+  const endpoints = `${other.member('n1').client},${nowhere[1]}`;
+  await quorate(cluster, 'config', 'sync', 'prod/foreign', 'foreign', '--once', '--endpoints', endpoints);
+  const running = run('foreign', ...everywhere);
+  await prints(running, 'another cluster');
+  await prints(running, 'not started yet');
+  await config.put('prod/foreign/a', 'production');
+  await prints(running, 'started undefined production');
 });
 
 it('run signals its program, and starts it from the last good files without the cluster', async () => {
   await config.put('prod/hup/a', '1');
-  const first = run('hup', '--reload-signal', 'hup');
+  const first = run('hup', '--reload-signal', 'hup', ...everywhere);
   await prints(first, 'started undefined 1');
   await config.put('prod/hup/a', '2', { waitMs: 60_000 });
   await prints(first, 'reloaded undefined 2');

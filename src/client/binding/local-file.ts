@@ -73,7 +73,12 @@ export class LocalFile {
       const { scope, ...stored } = await readLocalFile(this.file);
       const { bindingScope } = this;
       const expected = scopeName(bindingScope);
-      if (scope !== expected) throw new Error(`it belongs to ${scope}, not to ${expected}`);
+      if (scope !== expected) {
+        this.onFailure(
+          `ignoring the cache file ${this.file} of another document: it belongs to ${scope}, not to ${expected}`,
+        );
+        return undefined;
+      }
       const isStray = ({ key }: ConfigDocument) =>
         'key' in bindingScope ? key !== bindingScope.key : !key.startsWith(bindingScope.prefix);
       const stray = [...stored.documents.values(), ...(stored.stable?.values() ?? [])].find(isStray);

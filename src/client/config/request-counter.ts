@@ -5,12 +5,16 @@ export type RequestCounter = (
   request: {
     readonly url?: string | undefined;
     readonly headers: { readonly 'user-agent'?: string | undefined };
+    readonly httpVersionMajor?: number;
+    readonly socket?: { readonly readableEnded?: boolean; readonly errored?: unknown };
     readonly complete?: boolean;
     readonly readableDidRead?: boolean;
   },
   response: {
     readonly statusCode: number;
     readonly headersSent: boolean;
+    readonly writableEnded?: boolean;
+    readonly errored?: unknown;
     once(event: 'close', listener: () => void): unknown;
   },
   next?: () => void,
@@ -43,6 +47,7 @@ export function requestCounter(count: (hasFailed: boolean) => void): RequestCoun
 function observe(request: Exchange[0], response: Exchange[1], count: (hasFailed: boolean) => void): void {
   // Routers rewrite the URL.
   const { url = '', headers } = request;
+  const socket = request.httpVersionMajor === 1 ? request.socket : undefined;
   const arrivedAt = performance.now();
   let isCounted = false;
   // Node.js stops reading from the socket while a large body is unread, and then notices no disconnect.
@@ -57,9 +62,16 @@ function observe(request: Exchange[0], response: Exchange[1], count: (hasFailed:
     clearTimeout(timer);
     if (isCounted) return;
     const wasUploading = request.complete === false;
-    if (response.headersSent) count(response.statusCode >= 500);
+    if (wasDestroyed(socket, response) && !wasUploading && !isLongLived(url, headers)) count(true);
+    else if (response.headersSent) count(response.statusCode >= 500);
     else if (performance.now() - arrivedAt >= hungAfterMs && !wasUploading && !isLongLived(url, headers)) count(true);
   });
+}
+
+/** Returns true if the server cut the response off, as Express does after an exception in the middle of a body. */
+function wasDestroyed(socket: Exchange[0]['socket'], { writableEnded, errored }: Exchange[1]): boolean {
+  if (!socket || writableEnded !== false || socket.readableEnded) return false;
+  return Boolean(errored) || !socket.errored;
 }
 
 function isLongLived(url: string, { upgrade, accept, prefer }: HeaderValues): boolean {

@@ -75,7 +75,7 @@ test('rejects invalid certificate options immediately', async () => {
   expect(() => connect({ endpoints, tls: { cert: 'x', key } })).toThrow(/^tls must contain PEM certificates/);
 });
 
-const withClient = (open: typeof connect) => (endpoint: string, tls: ConnectOptions['tls']) => {
+const withClient = (open: typeof connectCli) => (endpoint: string, tls: ConnectOptions['tls']) => {
   const client = open({ endpoints: endpoint, tls, timeoutMs: 3_000 });
   clients.push(client);
   return () => client.cluster.status({ endpoint });

@@ -67,6 +67,19 @@ test("a view starts from a stale member's list, and continues on a fresher membe
   expect(view.staleMs).toBe(0);
 });
 
+test('a view does not take the start of a replay for the current list', async () => {
+  cluster = await FakeCluster.start(2);
+  cluster.member(0).onStream(registryService.watch, (_, stream) => stream.send(snapshot(5, 9_000, 'old')));
+  cluster
+    .member(1)
+    .onStream(registryService.watch, ({ afterRevision }, stream) =>
+      stream.send(afterRevision ? { header: { revision: 5 }, progress: {} } : snapshot(7, 0, 'new')),
+    );
+  const view = cluster.client({}, tuning).registry.view('prod', 'web');
+  await view.ready();
+  expect([idsOf(view), view.staleMs]).toEqual(['new', 0]);
+});
+
 test('a view ignores a stale member of another timeline', async () => {
   await start(2);
   const view = cluster.client({}, tuning).registry.view('prod', 'web');

@@ -78,6 +78,29 @@ async function start() {
   };
 }
 
+it('drops its saved responses once another cluster responds at its endpoints', async () => {
+  const { agentWith, behavior, address } = await start();
+  const file = cacheFile();
+  const before = new ResponseCache(file, silentLog);
+  before.setCluster('a-1');
+  await agentWith(before).get();
+  await before.flush();
+  behavior.status = 500;
+  for (const [cluster, status] of [
+    ['a-1', 200],
+    ['a-2', 500],
+  ] as const) {
+    const cache = new ResponseCache(file, silentLog);
+    await cache.load();
+    const members = new Members([address], undefined, (lineage) => cache.setCluster(lineage));
+    onTestFinished(() => members.close());
+    behavior.headers = { 'quorate-cluster': cluster };
+    await members.request('GET', 'any', {}, '', 60_000);
+    expect((await agentWith(cache).get()).status).toBe(status);
+    await cache.flush();
+  }
+});
+
 it('serves its last responses after a restart, only to the same token and within max_stale', async () => {
   const { agentWith, behavior, stop } = await start();
   const file = cacheFile();
