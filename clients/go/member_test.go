@@ -6,40 +6,29 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"path"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 )
 
-// A fakeMember serves what a test gives it, and records every request.
+// A fakeMember serves what a test gives it, and records every poll.
 type fakeMember struct {
 	*httptest.Server
-	connections atomic.Int64
-	isSilent    atomic.Bool
-	staleMs     atomic.Int64
+	isSilent atomic.Bool
 
 	mu      sync.Mutex
 	updates map[string]object
 	isWoken bool
 	polls   []poll
-	actions []string
 }
 
 func start(t *testing.T) (*fakeMember, *Client) {
 	m := &fakeMember{updates: map[string]object{}}
-	m.Server = httptest.NewUnstartedServer(m)
-	m.Config.ConnState = func(_ net.Conn, state http.ConnState) {
-		if state == http.StateNew {
-			m.connections.Add(1)
-		}
-	}
-	m.Start()
+	m.Server = httptest.NewServer(m)
 	t.Cleanup(m.Close)
 	m.put("demo/app", "one")
 	me := Instance{Service: "demo/web", Address: "127.0.0.1", Port: 1}
@@ -70,20 +59,10 @@ func (m *fakeMember) list(name string, ports ...int) {
 	m.publish(name, object{"instances": instances})
 }
 
-func (m *fakeMember) recorded() ([]poll, []string) {
+func (m *fakeMember) counts() (sum [2]int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.Clone(m.polls), slices.Clone(m.actions)
-}
-
-func (m *fakeMember) lastPoll() poll {
-	polls, _ := m.recorded()
-	return polls[len(polls)-1]
-}
-
-func (m *fakeMember) counts() (sum [2]int64) {
-	polls, _ := m.recorded()
-	for _, each := range polls {
+	for _, each := range m.polls {
 		sum[0], sum[1] = sum[0]+each.Calls, sum[1]+each.Errors
 	}
 	return sum
@@ -95,7 +74,7 @@ func (m *fakeMember) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = json.Unmarshal(body, &received)
 	action, response := path.Base(r.URL.Path), object{"lease": "1", "done": true, "missing": []string{}, "known": true}
 	m.mu.Lock()
-	m.actions, m.isWoken = append(m.actions, r.Method+" "+action), m.isWoken || action == "wake"
+	m.isWoken = m.isWoken || action == "wake"
 	if action == "poll" {
 		m.polls = append(m.polls, received)
 	}
@@ -112,7 +91,7 @@ func (m *fakeMember) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (m *fakeMember) news(received poll) (response object, isDue bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	response, isDue, m.isWoken = object{"staleMs": m.staleMs.Load()}, m.isWoken || received.WaitMs == 0, false
+	response, isDue, m.isWoken = object{}, m.isWoken || received.WaitMs == 0, false
 	for kind, reports := range map[string][]report{"documents": received.Documents, "services": received.Services} {
 		list := []object{}
 		for _, each := range reports {
@@ -128,9 +107,6 @@ func (m *fakeMember) news(received poll) (response object, isDue bool) {
 func watch(t *testing.T, client *Client, name string) *Document[string] {
 	t.Helper()
 	document, err := Watch(context.Background(), client, name, func(body []byte) (string, error) {
-		if string(body) == "bad" {
-			return "", fmt.Errorf("it is bad")
-		}
 		return string(body), nil
 	}, "")
 	check(t, err, nil)
@@ -141,14 +117,5 @@ func check[T comparable](t *testing.T, got, want T) {
 	t.Helper()
 	if got != want {
 		t.Fatalf("got %v, want %v", got, want)
-	}
-}
-
-func until(t *testing.T, condition func() bool) {
-	t.Helper()
-	for end := time.Now().Add(30 * time.Second); !condition(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("the condition did not become true")
-		}
 	}
 }

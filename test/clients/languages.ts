@@ -16,7 +16,7 @@ export interface Language {
   install(directory: string): Promise<Launch>;
   lint?(directory: string): Promise<void>;
   /** Runs the tests that are written in the language itself. */
-  test(directory: string): Promise<unknown>;
+  test?(): Promise<unknown>;
 }
 
 /** These options make short runs, and many small JVMs side by side, cheaper. */
@@ -105,8 +105,6 @@ export const languages = {
         'checkstyle:check',
       );
     },
-    test: async (directory) =>
-      maven((await copyOf('clients/java', directory)).cwd, `-DargLine=${lightJvm.join(' ')}`, 'test'),
   },
 } satisfies Record<string, Language>;
 

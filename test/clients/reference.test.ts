@@ -9,6 +9,7 @@ import { cells, scenarios } from './contract/table.js';
 const testedElsewhere = {
   '**Fork.**': 'clients/python/tests/test_process.py',
   'Python delays SIGTERM': 'clients/python/tests/test_process.py',
+  'In Tomcat,': 'test/drills/servers/servers.verify.ts',
   '| `quorate run` |': 'test/drills/releases/releases.long.test.ts',
   '| `config sync` |': 'test/drills/releases/releases.long.test.ts',
 };

@@ -1,7 +1,7 @@
 /** A running test program. It reads commands from standard input, and prints a reply to each, as lines of JSON. */
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
-import { get, type OutgoingHttpHeaders } from 'node:http';
+import { type OutgoingHttpHeaders, request } from 'node:http';
 import { createInterface } from 'node:readline';
 import { collect, hasEnded, launch } from '../../compat/processes.js';
 import { eventually } from './expectations.js';
@@ -55,6 +55,7 @@ export interface Commands {
    * - `throw` fails before the response, and `break` in the middle of its body.
    * - `stream` responds at once, and sends a body for `ms`.
    * - `wait` returns without a response when the caller disconnects, in servers that tell a handler so.
+   * - `read` reads the request's body in those servers, and then fails.
    */
   serve(options: { readonly server: string }): void;
   drain(): void;
@@ -76,6 +77,7 @@ export class LibraryError extends Error {
 
 export interface RequestOptions {
   readonly headers?: OutgoingHttpHeaders;
+  readonly body?: string;
   readonly signal?: AbortSignal;
 }
 
@@ -128,11 +130,13 @@ export class Program {
   }
 
   /** Sends a request to the program's server. Returns the status, or 0 without a response. */
-  request(path: string, options: RequestOptions = {}): Promise<number> {
+  request(path: string, { body, ...options }: RequestOptions = {}): Promise<number> {
     return new Promise((resolve) => {
-      get({ host: '127.0.0.1', port: this.port, path, agent: false, ...options }, (response) => {
+      request({ host: '127.0.0.1', port: this.port, path, agent: false, ...options }, (response) => {
         response.resume().on('close', () => resolve(response.statusCode ?? 0));
-      }).on('error', () => resolve(0));
+      })
+        .on('error', () => resolve(0))
+        .end(body);
     });
   }
 

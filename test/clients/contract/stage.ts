@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import path from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { replaceFile } from '../../../src/base/system/replace-file.js';
 import type { Instance, InstanceData, QuorateClient } from '../../../src/client/index.js';
 import { freePort } from '../../support/ports.js';
@@ -197,11 +198,13 @@ export class Stage {
   }
 
   /** Checks the request counts that were reported since the last check. */
-  async expectCounts(calls: number, errors: number, what: string): Promise<void> {
+  async expectCounts(calls: number, errors: number, what: string, waitMs = 10_000): Promise<void> {
     const { counts } = this.member;
     // The confirmation of a version carries the counts, which would otherwise wait for up to 10 s.
     const flush = () => this.put(`at ${performance.now()}`).then(() => this.untilConfirmed());
-    for (const endMs = performance.now() + 10_000; counts.calls < calls && performance.now() < endMs; ) await flush();
+    const endMs = performance.now() + waitMs;
+    await flush();
+    while (counts.calls < calls && performance.now() < endMs) await pause(1_000).then(flush);
     await flush();
     const message = `${what}: ${counts.calls} calls and ${counts.errors} errors, expected ${calls} and ${errors}`;
     assert.deepEqual(counts, { calls, errors }, message);

@@ -81,12 +81,9 @@ export const connecting: readonly Scenario[] = [
       await s.write('ca.crt', (await authority()).cert);
       const via = [await s.fixtures.secure()];
       const program = await s.start({ via, env: { ...env, ...fromEnvironment, QUORATE_CACERT: 'ca.crt' } });
-      const rotate = async () => {
-        await program.untilLogged(/certif|PKIX/i);
-        await s.write('ca.crt', await readFile(env.QUORATE_CACERT));
-      };
-      const [value] = await Promise.all([program.run('watch', { name: s.document }), rotate()]);
-      assert.equal(value, 'one');
+      await assert.rejects(program.picks(s.db), /certif|PKIX/i);
+      await s.write('ca.crt', await readFile(env.QUORATE_CACERT));
+      assert.equal(await program.run('watch', { name: s.document }), 'one');
     },
   },
   {

@@ -26,9 +26,15 @@ const longLived: readonly (readonly [path: string, headers?: OutgoingHttpHeaders
 let requests = 0;
 
 /** Sends a request, and disconnects this long after its handler has started. */
-async function abandon(program: Program, afterMs: number, path: string, headers?: OutgoingHttpHeaders): Promise<void> {
+async function abandon(
+  program: Program,
+  afterMs: number,
+  path: string,
+  headers?: OutgoingHttpHeaders,
+  body = '',
+): Promise<void> {
   const [caller, mark] = [new AbortController(), `request=${++requests}x`];
-  const response = program.request(`${path}&${mark}`, { headers, signal: caller.signal });
+  const response = program.request(`${path}&${mark}`, { headers, body, signal: caller.signal });
   await program.untilLogged(new RegExp(mark));
   await pause(afterMs);
   caller.abort();
@@ -81,6 +87,20 @@ export const counts: readonly Scenario[] = [
     },
   },
   {
+    name: 'a request that hangs with its body unread is an error too',
+    covers: ['has not read the body'],
+    after: { libraries: '0.5.0' },
+    except: ['Cannot see disconnects'],
+    each: 'servers',
+    isSlow: true,
+    async run(s) {
+      const program = await s.serving();
+      for (const size of [10, 50_000])
+        await abandon(program, 1_500, `/?${forever}`, { 'content-length': size }, '.'.repeat(size));
+      await ifPrompt(() => s.expectCounts(2, 2, 'hung requests with a body', 45_000));
+    },
+  },
+  {
     name: 'early disconnects and abandoned long polls are not counted',
     covers: ['disconnects sooner', 'is *long-lived*'],
     after: { libraries: '0.5.0' },
@@ -91,7 +111,7 @@ export const counts: readonly Scenario[] = [
       const early = [`/?${forever}`, `/?mode=wait&${forever}`, '/?ms=1500&status=502'];
       await Promise.all([...early.map((path) => abandon(program, 0, path)), program.request('/?ms=2000')]);
       await ifPrompt(() => s.expectCounts(1, 0, 'early disconnects and a success'));
-      const upload = abandon(program, 1_500, `/?${forever}`, { 'content-length': 100 });
+      const upload = abandon(program, 1_500, '/?mode=read', { 'content-length': 100 });
       const polls = longLived.map((request) => abandon(program, 1_500, ...request));
       await Promise.all([...polls, upload, program.request('/poll?ms=3000')]);
       await s.expectCounts(1, 0, 'an abandoned upload, abandoned long polls and a completed one');
@@ -107,10 +127,12 @@ export const counts: readonly Scenario[] = [
     async run(s) {
       const program = await s.serving();
       await Promise.all(longLived.map((request) => abandon(program, 0, ...request)));
-      await abandon(program, 0, '/?ms=500');
       const hanging = [`/?${forever}`, '/?ms=37000'].map((path) => abandon(program, 1_500, path));
       await Promise.all([...hanging, program.request('/?mode=stream&ms=38000')]);
-      await ifPrompt(() => s.expectCounts(4, 2, 'two hung requests, a stream and an early disconnect'));
+      await ifPrompt(() => s.expectCounts(3, 2, 'two hung requests and a stream'));
+      await Promise.all([abandon(program, 0, '/?ms=300'), program.request('/?ms=1000')]);
+      await program.run('close', {});
+      await ifPrompt(() => assert.equal(s.member.counts.errors, 0, 'an early disconnect is an error'));
     },
   },
   {

@@ -196,6 +196,9 @@ func handle(w http.ResponseWriter, r *http.Request) {
 	case "break":
 		send()
 		panic("the body failed")
+	case "read":
+		_, _ = io.ReadAll(r.Body)
+		w.WriteHeader(http.StatusInternalServerError)
 	case "wait":
 		<-r.Context().Done()
 	case "stream":

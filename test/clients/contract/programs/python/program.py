@@ -23,9 +23,11 @@ def parse(body):
     return body.decode()
 
 
-def plan_of(query):
+def plan_of(query, upload=None):
     print(f"handling {query}", file=sys.stderr)
     plan = dict(parse_qsl(query))
+    if plan.get("mode") == "read" and upload:
+        raise RuntimeError(f"the body is {upload.read(100)}")
     if plan.get("mode") == "throw":
         raise RuntimeError("the handler failed")
     return plan.get("mode"), int(plan.get("status", 200)), int(plan.get("ms", 0)) / 1000
@@ -42,7 +44,7 @@ def body_of(mode, seconds):
 
 class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
-        mode, status, seconds = plan_of(urlsplit(self.path).query)
+        mode, status, seconds = plan_of(urlsplit(self.path).query, self.rfile)
         time.sleep(0 if mode == "stream" else seconds)
         self.send_response(status)
         self.end_headers()
@@ -61,7 +63,7 @@ class Body:
 
 
 def wsgi(environ, start_response):
-    mode, status, seconds = plan_of(environ["QUERY_STRING"])
+    mode, status, seconds = plan_of(environ["QUERY_STRING"], environ["wsgi.input"])
     time.sleep(0 if mode == "stream" else seconds)
 
     def lazily():
@@ -76,9 +78,11 @@ def wsgi(environ, start_response):
 
 async def asgi(scope, receive, send):
     mode, status, seconds = plan_of(scope["query_string"].decode())
-    if mode == "wait":
+    if mode in ("wait", "read"):
         while (await receive())["type"] != "http.disconnect":
             pass
+        if mode == "read":
+            raise RuntimeError("the body is incomplete")
         return
     await asyncio.sleep(0 if mode == "stream" else seconds)
     await send({"type": "http.response.start", "status": status})

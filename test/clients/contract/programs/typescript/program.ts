@@ -4,7 +4,6 @@ import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import {
   type ConfigBinding,
-  type ConnectOptions,
   connect,
   type InstanceData,
   type QuorateClient,
@@ -42,11 +41,12 @@ function pickerOf(name: string): ServicePicker {
   return picker;
 }
 
-async function handle({ url = '' }: IncomingMessage, response: ServerResponse): Promise<void> {
-  const plan = new URLSearchParams(url.split('?')[1]);
+async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  const plan = new URLSearchParams(request.url?.split('?')[1]);
   console.error(`handling ${plan}`);
   const [mode, ms] = [plan.get('mode'), Number(plan.get('ms'))];
   if (mode === 'wait') return;
+  if (mode === 'read') return void request.resume().on('close', () => response.writeHead(500).end());
   if (mode !== 'stream') await pause(ms);
   // node:http does not catch exceptions. These are the responses of Express, before and after the headers.
   response.statusCode = mode === 'throw' ? 500 : Number(plan.get('status') ?? 200);
@@ -67,8 +67,7 @@ const commands: Omit<Handlers, 'resume'> = {
     me = { namespace, service, address: '127.0.0.1', port, ...details };
     [picker, registration] = [undefined, undefined];
     // Up to 0.5.0, the client does not read QUORATE_ENDPOINTS.
-    const options = { endpoints: endpoints ?? env.EXPLICIT_ENDPOINTS, token, cacheDir, log };
-    client = connect(options as ConnectOptions);
+    client = connect({ endpoints: endpoints ?? env.EXPLICIT_ENDPOINTS, token, cacheDir, log });
   },
   async register() {
     registration = await client.registry.register(me, { retryInBackground: true });
