@@ -12,8 +12,8 @@ from contextlib import suppress
 from http.client import HTTPException, HTTPResponse
 from typing import Any, NamedTuple, TypeVar
 
-from ._errors import QuorateError, rejection
-from ._members import Members, Target
+from ._errors import NoQuorum, QuorateError, rejection
+from ._members import Members, Round, Target
 
 T = TypeVar("T")
 
@@ -61,6 +61,12 @@ class Channel:
         request = _Request(method, path, json.dumps(body).encode())
         return self._run(request, lambda response, hint: read(json_of(response, hint)), wait, end)
 
+    def post_to(self, target: Target, path: str, body: object, read: Callable[[Any], T], wait: float, end: float) -> T:
+        """Tries one member. Raises QuorateError for a rejection, and another exception if the member has failed."""
+        request = _Request("POST", path, json.dumps(body).encode())
+        with self._lock:
+            return self._try(target, request, lambda response, hint: read(json_of(response, hint)), wait, end)
+
     def get(self, path: str, etag: str, read: Callable[[Response, str], T]) -> T:
         """Sends a conditional GET. `read` also gets a hint to add to a rejection."""
         return self._run(_Request("GET", path, b"", etag), read, 0, math.inf)
@@ -88,35 +94,35 @@ class Channel:
 
     def _run(self, request: _Request, read: Callable[[Response, str], T], wait: float, end: float) -> T:
         if not self._lock.acquire(timeout=-1 if end == math.inf else max(0, end - time.monotonic())):
-            raise QuorateError("no member has responded", reason="UNREACHABLE")
+            raise Round(self._members).error
         try:
             return self._try_members(request, read, wait, end)
         finally:
             self._lock.release()
 
     def _try_members(self, request: _Request, read: Callable[[Response, str], T], wait: float, end: float) -> T:
-        token_problem = self._members.reread_token()
-        failures: dict[Target, str] = {}
-        # An endpoint may be listed more than once.
-        repeats = 0
-        while repeats < self._members.size and time.monotonic() < end:
-            target = self._members.current()
-            if target in failures:
-                repeats += 1
-                self._members.skip(target)
-                continue
+        attempts = Round(self._members)
+        while time.monotonic() < end and (target := attempts.next_target()):
             try:
-                return read(self._exchange(target, request, wait, end), token_problem)
+                return self._try(target, request, read, wait, end)
             except QuorateError:
                 raise
             except Exception as error:
-                self._disconnect()
-                if self.is_interrupted:
-                    raise Interrupted from None
-                failures[target] = f"{target.url.netloc}: {type(error).__name__}: {error!s:.300}"
-                self._members.skip(target)
+                attempts.fail(target, error)
                 self._on_failover(target)
-        raise QuorateError("; ".join(sorted(failures.values())) or "no member has responded", reason="UNREACHABLE")
+        raise attempts.error
+
+    def _try(self, target: Target, request: _Request, read: Callable[[Response, str], T], wait: float, end: float) -> T:
+        token_problem = self._members.reread_token()
+        try:
+            return read(self._exchange(target, request, wait, end), token_problem)
+        except QuorateError:
+            raise
+        except Exception:
+            self._disconnect()
+            if self.is_interrupted:
+                raise Interrupted from None
+            raise
 
     def _exchange(self, target: Target, request: _Request, wait: float, end: float) -> Response:
         if self._socket and self.target == target:
@@ -154,6 +160,7 @@ class Channel:
         connection.sendall("\r\n".join([*lines, f"Content-Length: {len(data)}", "", ""]).encode() + data)
         with HTTPResponse(connection, method=method) as response:
             response.begin()
+            self._members.note_cluster(response.getheader("Quorate-Cluster", ""))
             body = bytearray()
             while chunk := response.read1(1 << 16):
                 body += chunk
@@ -191,4 +198,7 @@ def json_of(response: Response, token_problem: str) -> Any:
     if 400 <= status < 500 and status not in (408, 429):
         with suppress(ValueError, LookupError, TypeError):
             raise rejection(status, json.loads(content), token_problem)
+    with suppress(ValueError, LookupError, TypeError):
+        if json.loads(content)["reason"] == "NO_QUORUM":
+            raise NoQuorum
     raise HTTPException(f"unexpected response: HTTP {status}: {content[:200]!r}")

@@ -13,13 +13,14 @@ from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 from typing import TypeVar
 
-from . import _lifecycle
+from . import _lifecycle, _uwsgi
+from ._disconnects import Disconnects
 from ._document import Document
-from ._errors import QuorateError
+from ._errors import QuorateError, log
 from ._instance import Instance
-from ._lifecycle import ORDERLY, UNKNOWN, exit_after
+from ._lifecycle import exit_after
 from ._members import Members
-from ._process import Exit, Process
+from ._process import LEAVE_SECONDS, ORDERLY, UNKNOWN, Exit, Process
 from ._registration import Registration
 from ._server import Server, ShutdownSignals
 from ._service import Service
@@ -27,10 +28,6 @@ from ._service import Service
 T = TypeVar("T")
 
 DEFAULT_ENDPOINTS = "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103"
-# How long the last poll may take. This covers one unresponsive member.
-LEAVE_SECONDS = 5
-# A child that runs another program or ends within this time never contacts the cluster.
-FORK_SECONDS = 0.25
 
 
 class Client:
@@ -67,7 +64,11 @@ class Client:
         cache_dir = cache_dir or os.environ.get("QUORATE_CACHE_DIR", "")
         self._cache_dir = Path(cache_dir).absolute() if cache_dir else None
         zone = instance.zone if instance else os.environ.get("QUORATE_ZONE", "")
-        self._process = Process(members, _consumer_of(instance), zone, _lifecycle.watch_multiprocessing)
+        self._process = Process(members, _consumer_of(instance), zone, self._start_in_worker)
+        # uWSGI's master only loads first values. Polling and registering are left to its workers.
+        self._awaits_worker = self._process.is_suspended = _uwsgi.is_loader()
+        self._registers_in_worker = False
+        self._starting_in_worker = threading.Lock()
         self._instance = instance
         self._handles_signals = handle_signals
         self._services: dict[str, Service] = {}
@@ -81,7 +82,8 @@ class Client:
         It listens on QUORATE_LISTEN, or else on the instance's address. After SIGTERM or SIGINT, it drains the
         instance, gives requests in progress `grace` seconds to finish, and closes the client.
         """
-        server = Server(os.environ.get("QUORATE_LISTEN") or self._require_instance().authority, handler, self.count)
+        authority = os.environ.get("QUORATE_LISTEN") or self._require_instance().authority
+        server = Server(authority, handler, self._disconnects)
         try:
             with ShutdownSignals() as signals:
                 self.register()
@@ -97,7 +99,11 @@ class Client:
 
         Raises QuorateError if the cluster rejects the instance. If no member responds, it retries in the background.
         """
-        self._await_registration(self._start_registration())
+        if _uwsgi.is_loader():
+            self._require_instance()
+            self._registers_in_worker = True
+        else:
+            self._await_registration(self._start_registration())
 
     async def aregister(self) -> None:
         """Like `register`, but does not block the event loop."""
@@ -105,6 +111,7 @@ class Client:
 
     def service(self, name: str) -> Service:
         """Returns the service "namespace/name", without blocking. It is watched until the client is closed."""
+        self._start_in_worker()
         with self._lock:
             if name not in self._services:
                 service = Service(self._process, name, self._cache_dir)
@@ -120,8 +127,10 @@ class Client:
         `parse` converts each version, or raises an exception to reject it. `cache_file` keeps the last valid stable
         version, for a start without the cluster. Raises QuorateError if there is no valid value within 30 s.
         """
+        self._start_in_worker()
         document = Document(self._process, name, parse, Path(cache_file).absolute() if cache_file else None)
-        document._await_first_value()
+        with self._process.polling():
+            document._await_first_value()
         return document
 
     async def awatch(
@@ -134,7 +143,7 @@ class Client:
         """Counts requests and how many of them failed, for canary analysis. Servers and middleware do this for you."""
         if not (isinstance(calls, int) and isinstance(errors, int) and 0 <= errors <= calls):
             raise ValueError("calls and errors must be integers, with errors between 0 and calls")
-        self._process.count(int(calls), int(errors))
+        self._process.counts.add(int(calls), int(errors))
 
     def drain(self, timeout: float | None = None) -> None:
         """Drains and deregisters the instance. Keep serving until this returns. Watches continue."""
@@ -177,13 +186,37 @@ class Client:
         self._ending = threading.RLock()
         self._registration: Registration | None = None
         self._is_cut_off = False
+        self._disconnects = Disconnects(self.count)
 
     def _after_fork(self) -> None:
-        # The registration stays with the parent.
+        if self._registration:
+            self._registration.abandon()
+        self._disconnects.abandon()
         self._reset()
-        self._process.after_fork(FORK_SECONDS)
+        self._process.after_fork()
+
+    def _after_patch(self) -> None:
+        self._reset()
+        self._process.resume()
+
+    def _start_in_worker(self) -> None:
+        """uWSGI's fork hook calls this. So does every use of the client, because a program can replace that hook."""
+        if self._awaits_worker and not _uwsgi.is_loader() and self._starting_in_worker.acquire(blocking=False):
+            self._awaits_worker = False
+            if not self._is_closed:
+                self._reset()
+                self._process.catch_up()
+                if self._registers_in_worker and _uwsgi.api.worker_id():
+                    self.register()
 
     def _start_registration(self) -> Registration:
+        self._start_in_worker()
+        if self._handles_signals and (server := _lifecycle.undrainable_server()):
+            log.error(
+                "%s stops serving before the instance can be drained, so restarts will fail requests; "
+                "start it with `quorate run` instead of calling register()",
+                server,
+            )
         with self._lock:
             if self._is_closed:
                 raise QuorateError("the client is closed", reason="CANCELLED")
@@ -199,7 +232,7 @@ class Client:
 
     def _await_registration(self, registration: Registration) -> None:
         try:
-            registration.await_result()
+            registration.await_result(lambda: self._process.is_in_outage)
         except QuorateError:
             self._registration = None
             raise
@@ -220,6 +253,7 @@ class Client:
         end = _deadline(timeout)
         self._drain(exit, timeout)
         self._is_closed = True
+        self._disconnects.close()
         self._process.close(min(end, _deadline(0 if self._is_cut_off else LEAVE_SECONDS)))
         _lifecycle.remove(self)
 

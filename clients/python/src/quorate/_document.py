@@ -3,20 +3,23 @@ import base64
 import inspect
 import os
 import threading
+import time
 from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Any, Generic, NamedTuple, TypeVar
 
+from ._cache import Cache, read_document, write_document
 from ._errors import QuorateError, failure_of, log
-from ._files import replace_file
 from ._instance import check_name
-from ._process import Process
+from ._process import RECHECK_SECONDS, Process
+from ._threads import Task
 
 T = TypeVar("T")
 
-CACHE_AFTER_SECONDS = 3
 FIRST_VALUE_SECONDS = 30
+SAVE_SECONDS = 5
 
 
 class _Version(NamedTuple):
@@ -28,8 +31,9 @@ class _Version(NamedTuple):
 class Document(Generic[T]):
     """A configuration document. `value` is its last valid version."""
 
-    value: T
+    _value: T
     _kind = "documents"
+    _awaits_fresher = False
 
     def __init__(self, process: Process, name: str, parse: Callable[[bytes], T], cache_file: Path | None) -> None:
         self._process = process
@@ -44,8 +48,19 @@ class Document(Generic[T]):
         self._rejection = ""
         # True if a listener failed with the version in use, which is then tried again if it is sent again.
         self._has_failed = False
-        self._reset()
+        # Set while the value is from the cache file.
+        self._cache: Cache | None = None
+        self._create_locks()
         self._load_cache()
+
+    @property
+    def value(self) -> T:
+        self._process.before_use()
+        return self._value
+
+    @value.setter
+    def value(self, value: T) -> None:
+        self._value = value
 
     def on_change(self, listener: Callable[[T], object]) -> Callable[[], None]:
         """Calls the listener with each new value, and returns a function that removes it.
@@ -65,24 +80,36 @@ class Document(Generic[T]):
     def close(self) -> None:
         """Stops following the document. `value` keeps its last version."""
         self._process.remove(self)
+        self._await_saved(SAVE_SECONDS)
 
     def _await_first_value(self) -> None:
-        is_cached = self._applied is not None
+        end = time.monotonic() + FIRST_VALUE_SECONDS
         try:
             self._process.add(self)
-            self._is_settled.wait(CACHE_AFTER_SECONDS)
+            while (cache := self._cache) and not self._tag and not self._process.is_time_for(cache):
+                if self._is_settled.wait(RECHECK_SECONDS):
+                    break
+            if self._tag:
+                self._is_settled.wait(end - time.monotonic())
             # Keep waiting after an invalid version, because the rejection rolls a bad canary back.
-            if not is_cached:
-                self._is_final.wait(FIRST_VALUE_SECONDS - CACHE_AFTER_SECONDS)
-            if not self._applied:
+            if not self._has_value():
+                self._is_final.wait(end - time.monotonic())
+            if not self._has_value():
                 raise failure_of(f"watch of {self._name}", self._error or self._process.error)
-            if self._applied.number == 0:
-                log.warning("watch of %s starts from the cache file %s", self._name, self._cache_file)
+            if cache := self._cache:
+                cache.log_use("watch", self._error or self._process.error)
         except BaseException:
             self.close()
             raise
 
-    def _reset(self) -> None:
+    def _has_value(self) -> bool:
+        return cache.is_usable() if (cache := self._cache) else self._applied is not None
+
+    def _check_cache(self) -> None:
+        self._has_value()
+
+    def _create_locks(self) -> None:
+        self._saving = threading.Lock()
         self._lock = threading.Lock()
         self._next: _Version | QuorateError | None = None
         self._is_idle = threading.Event()
@@ -91,11 +118,12 @@ class Document(Generic[T]):
         self._is_settled = threading.Event()
         self._is_final = threading.Event()
 
-    def _after_fork(self) -> None:
+    def _reset(self) -> None:
         # The thread that was applying an update does not exist in the child.
         if not self._is_idle.is_set():
             self._tag, self._applied = "", None
-        self._reset()
+        self._create_locks()
+        self._is_settled.set()
 
     def _report(self) -> dict[str, Any]:
         with self._lock:
@@ -119,7 +147,7 @@ class Document(Generic[T]):
                 return
             # The program's code gets its own thread, so that it cannot hold up the poll.
             if self._is_idle.is_set():
-                threading.Thread(target=self._apply_all, name=f"quorate {self._name}", daemon=True).start()
+                Task(self._name, partial(self._apply_all, self._lock))
             self._tag, self._next = tag, content
             self._is_idle.clear()
 
@@ -129,12 +157,17 @@ class Document(Generic[T]):
     def _await_applied(self, seconds: float) -> None:
         self._is_idle.wait(seconds)
 
+    def _await_saved(self, seconds: float) -> None:
+        if self._saving.acquire(timeout=seconds):
+            self._saving.release()
+
     def _give_up_waiting(self) -> None:
         self._is_settled.set()
         self._is_final.set()
 
-    def _apply_all(self) -> None:
-        while True:
+    def _apply_all(self, lock: threading.Lock) -> None:
+        # A greenlet survives a fork, and must leave further updates to its successor.
+        while lock is self._lock:
             with self._lock:
                 content, self._next = self._next, None
                 if content is None:
@@ -169,10 +202,10 @@ class Document(Generic[T]):
 
     def _use(self, version: _Version) -> None:
         if self._applied and self._applied.body == version.body and not self._has_failed:
-            self._applied = version
+            self._applied, self._cache = version, None
             return
         value = self._parse(version.body)
-        self.value, self._applied, self._has_failed = value, version, True
+        self._value, self._applied, self._cache, self._has_failed = value, version, None, True
         for listener in [*self._listeners]:
             if inspect.iscoroutine(result := listener(value)):
                 result.close()
@@ -182,7 +215,11 @@ class Document(Generic[T]):
     def _load_cache(self) -> None:
         try:
             if self._cache_file and self._cache_file.exists():
-                self._use(_Version(0, self._cache_file.read_bytes()))
+                body, cache = read_document(self._process.members, self._name, self._cache_file)
+                # A uWSGI worker has its master's first value, and other workers may have saved a later one.
+                if not self._applied or (self._applied.body != body and cache.is_usable()):
+                    self._use(_Version(0, body))
+                    self._tag, self._rejection, self._cache = "", "", cache
         except Exception as error:
             log.warning("watch of %s cannot use the cache file %s: %s", self._name, self._cache_file, error)
 
@@ -190,7 +227,8 @@ class Document(Generic[T]):
         if not self._cache_file:
             return
         try:
-            replace_file(self._cache_file, body)
+            with self._saving:
+                write_document(self._process.members, self._name, self._cache_file, body)
         except OSError as error:
             log.warning("watch of %s cannot write the cache file: %s", self._name, error)
 

@@ -18,6 +18,10 @@ class QuorateError(Exception):
         self.reason = reason
 
 
+class NoQuorum(Exception):
+    """A member has responded, but is cut off from the majority."""
+
+
 def rejection(status: int, failure: Any, hint: str = "") -> QuorateError:
     """Converts an error from a member. Raises another exception if it is malformed."""
     reason = failure["reason"]
@@ -26,8 +30,7 @@ def rejection(status: int, failure: Any, hint: str = "") -> QuorateError:
     return QuorateError(f"HTTP {status}: {failure['message']}{hint}", status, reason)
 
 
-def failure_of(what: str, cause: QuorateError | None) -> QuorateError:
-    cause = cause or QuorateError("no member has responded", reason="UNREACHABLE")
+def failure_of(what: str, cause: QuorateError) -> QuorateError:
     return QuorateError(f"{what} failed: {cause}", cause.status, cause.reason)
 
 

@@ -15,8 +15,8 @@ INTERVAL_SECONDS = 1
 RETRY_SECONDS = 60
 
 
-def is_needed(error: QuorateError) -> bool:
-    return error.status is None and "404 page not found" in str(error)
+def is_needed(error: Exception) -> bool:
+    return isinstance(error, QuorateError) and error.status is None and "404 page not found" in str(error)
 
 
 def poll(channel: Channel, body: dict[str, Any]) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""Follows what happens to the whole process: termination signals, forks and the exit of the interpreter."""
+"""Follows what happens to the whole process: termination signals, forks, monkey-patching and its exit."""
 
 import atexit
 import os
@@ -6,13 +6,16 @@ import signal
 import sys
 import threading
 import time
+from collections.abc import Callable
+from contextlib import suppress
+from functools import cache, partial
 from types import FrameType
 from typing import Any, Protocol
 
-from ._process import Exit
+from . import _threads, _uwsgi
+from ._process import ORDERLY, UNKNOWN, Exit, Process
+from ._threads import Task
 
-ORDERLY = Exit("orderly")
-UNKNOWN = Exit("unknown")
 # A process manager may signal a worker directly and again through its parent. Only a later signal means "do not wait".
 REPEAT_SECONDS = 2
 # Once the interpreter exits, nothing serves requests any more, so a long drain would be of no use.
@@ -23,6 +26,7 @@ class OpenClient(Protocol):
     """A client that is open."""
 
     _handles_signals: bool
+    _process: Process
 
     @property
     def _is_registered(self) -> bool: ...
@@ -33,15 +37,22 @@ class OpenClient(Protocol):
 
     def _after_fork(self) -> None: ...
 
+    def _after_patch(self) -> None: ...
+
+    def _start_in_worker(self) -> None: ...
+
 
 _clients: list[OpenClient] = []
 # What is known about the end of the process, whatever exception it may cause.
 _known_exit: Exit | None = None
-_finalized_pid = 0
+_suspended_for_patch: list[OpenClient] = []
+_exit_now = os._exit
 
 
 def add(client: OpenClient) -> None:
     _clients.append(client)
+    _add_hooks()
+    _threads.subscribe_to_gevent(_on_gevent_event)
     if client._handles_signals:
         intercept(signal.SIGTERM)
 
@@ -49,10 +60,10 @@ def add(client: OpenClient) -> None:
 def remove(client: OpenClient) -> None:
     if client in _clients:
         _clients.remove(client)
-    if not _clients and _is_main_thread():
+    if not _clients:
         for number in (signal.SIGTERM, signal.SIGINT):
             if isinstance(handler := signal.getsignal(number), _Interceptor):
-                signal.signal(number, handler.previous)
+                _set_handler(number, handler.previous)
 
 
 def note(exit: Exit) -> None:
@@ -68,7 +79,7 @@ def exit_after(error: BaseException | None, otherwise: Exit) -> Exit:
         return _known_exit
     if isinstance(error, SystemExit):
         status = error.code if isinstance(error.code, int) else int(error.code is not None)
-        return Exit("crash", f"exit status {int(status)}") if status else ORDERLY
+        return _exit_with(status)
     if isinstance(error, KeyboardInterrupt):
         return ORDERLY
     if isinstance(error, Exception):
@@ -86,19 +97,20 @@ def intercept(number: int) -> None:
     current = signal.getsignal(number)
     # Ctrl-C shows as KeyboardInterrupt, and asyncio and debuggers rely on finding that handler.
     is_taken = current in (None, signal.SIG_IGN, signal.default_int_handler) or isinstance(current, _Interceptor)
-    if _is_main_thread() and not is_taken:
-        signal.signal(number, _Interceptor(current))
+    if not is_taken and not _uwsgi.api:
+        _set_handler(number, _Interceptor(current))
 
 
-def watch_multiprocessing() -> None:
-    """A child that multiprocessing has forked exits without running atexit functions."""
-    global _finalized_pid
-    if "multiprocessing.util" in sys.modules and _finalized_pid != os.getpid():
-        import multiprocessing.util
-
-        if multiprocessing.parent_process():
-            _finalized_pid = os.getpid()
-            multiprocessing.util.Finalize(None, lambda: close_all(ORDERLY, sys.exc_info()[1]), exitpriority=0)
+def undrainable_server() -> str:
+    """Returns the name of this process's server if it stops listening without a signal that Python could delay."""
+    if _uwsgi.api:
+        return "uWSGI"
+    multiprocessing = sys.modules.get("multiprocessing")
+    if multiprocessing and multiprocessing.parent_process():
+        for module, name in [("hypercorn.run", "Hypercorn"), ("granian.server", "Granian")]:
+            if module in sys.modules:
+                return name
+    return ""
 
 
 class _Interceptor:
@@ -121,7 +133,7 @@ class _Interceptor:
             if (is_fatal and clients) or any(each._is_registered for each in clients):
                 # An event loop learns of the signal through a pipe, which no handler can delay.
                 self._is_forwarded = _belongs_to_loop(self.previous)
-                threading.Thread(target=self._prepare, args=(number, clients, is_fatal), daemon=True).start()
+                Task("shutdown", partial(self._prepare, number, clients, is_fatal))
                 if not self._is_forwarded:
                     return
         elif not (self._is_ready or self._is_forwarded) and time.monotonic() - self._received_at < REPEAT_SECONDS:
@@ -132,6 +144,8 @@ class _Interceptor:
         else:
             signal.signal(number, signal.SIG_DFL)
             signal.raise_signal(number)
+            # The kernel drops that signal for process 1 of a container.
+            _exit_now(128 + number)
 
     def _prepare(self, number: int, clients: list[OpenClient], is_fatal: bool) -> None:
         try:
@@ -149,14 +163,99 @@ def _belongs_to_loop(handler: Any) -> bool:
 
 
 def _signal_main_thread(number: int) -> None:
-    if hasattr(signal, "pthread_kill"):
+    # Under gevent, this is the main thread, and `ident` is that of a greenlet.
+    if hasattr(signal, "pthread_kill") and not _threads.is_green():
         signal.pthread_kill(threading.main_thread().ident or 0, number)
     else:
         signal.raise_signal(number)
 
 
-def _is_main_thread() -> bool:
-    return threading.current_thread() is threading.main_thread()
+def _set_handler(number: int, handler: Any) -> None:
+    """Does nothing outside the main thread."""
+    with suppress(ValueError):
+        signal.signal(number, handler)
+
+
+def _exit_with(status: int) -> Exit:
+    # Celery's pool has statuses for a child that it recycles, and for one that it ends with SIGTERM.
+    pool = sys.modules.get("billiard.pool")
+    if status == 0 or (pool and status in (pool.EX_RECYCLE, signal.SIGTERM - 256)):
+        return ORDERLY
+    return Exit("crash", f"exit status {int(status)}")
+
+
+def _report_and_exit(exit_now: Callable[[int], None], status: int) -> None:
+    """Replaces os._exit, with which forked children end, and which runs no hook."""
+    try:
+        # A drain would take too long. Canary analysis sees that the instance is lost.
+        if clients := [each for each in _clients if not each._is_registered]:
+            # A pool may terminate a child that has announced its end.
+            _set_handler(signal.SIGTERM, signal.SIG_IGN)
+            exit = _known_exit or _exit_with(status)
+            # The caller may be a signal handler that has interrupted the holder of a lock.
+            for task in [Task("exit", partial(each._close, exit, EXIT_SECONDS)) for each in clients]:
+                task.join(EXIT_SECONDS)
+    finally:
+        exit_now(status)
+
+
+def _at_exit() -> None:
+    if _uwsgi.api:
+        # uWSGI runs no hook in a worker that ends during a request.
+        close_all(ORDERLY, _uwsgi.load_error())
+    else:
+        # The status of sys.exit() is not visible here, so only an uncaught exception is known.
+        close_all(UNKNOWN, getattr(sys, "last_value", None))
+
+
+@cache
+def _add_hooks() -> None:
+    os._exit = partial(_report_and_exit, os._exit)  # type: ignore[assignment]
+    if _uwsgi.api:
+        _uwsgi.add_hooks(_after_uwsgi_fork, _at_exit)
+        sys.excepthook = partial(_on_uwsgi_exception, sys.excepthook)
+    if (multiprocessing := sys.modules.get("multiprocessing")) and (util := sys.modules.get("multiprocessing.util")):
+
+        def finalize() -> None:
+            # A spawned child ends with sys.exit(), whose status is hidden, but a finalizer sees its exception.
+            if multiprocessing.parent_process():
+                close_all(ORDERLY, sys.exc_info()[1])
+
+        util.Finalize(None, finalize, exitpriority=0)
+
+
+def _on_gevent_event(event: Any) -> None:
+    """Replaces threads with greenlets. Gunicorn patches a worker after it has inherited a preloaded client."""
+    name = type(event).__name__
+    if name == "GeventWillPatchAllEvent" and not _threads.is_green():
+        for client in _clients:
+            if not client._is_registered and not client._process.is_suspended:
+                client._process.suspend()
+                _suspended_for_patch.append(client)
+        _threads.join_all(0.1)
+    elif name == "GeventDidPatchAllEvent":
+        while _suspended_for_patch:
+            _suspended_for_patch.pop()._after_patch()
+
+
+def _after_uwsgi_fork() -> None:
+    for client in [*_clients]:
+        client._start_in_worker()
+
+
+def _on_uwsgi_exception(previous: Callable[..., object], kind: type, error: BaseException, traceback: object) -> None:
+    """A master that cannot load the application runs no exit hook."""
+    previous(kind, error, traceback)
+    if _uwsgi.is_loader():
+        for client in _clients:
+            with client._process.polling():
+                client._process.announce(exit_after(error, UNKNOWN))
+
+
+def _before_fork() -> None:
+    for client in _clients:
+        _threads.subscribe_to_gevent(_on_gevent_event)
+        client._process.counts.before_fork()
 
 
 def _after_fork() -> None:
@@ -166,7 +265,6 @@ def _after_fork() -> None:
         client._after_fork()
 
 
-# The status of sys.exit() is not visible here, so only an uncaught exception is known.
-atexit.register(lambda: close_all(UNKNOWN, getattr(sys, "last_value", None)))
+atexit.register(_at_exit)
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_after_fork)
+    os.register_at_fork(before=_before_fork, after_in_child=_after_fork)

@@ -11,6 +11,8 @@ from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.parse import SplitResult, urlsplit
 
+from ._errors import NoQuorum, QuorateError
+
 
 class Target(NamedTuple):
     """One address of an endpoint. If its name does not resolve, `address` is the error message."""
@@ -27,22 +29,41 @@ class Members:
         self._urls = [_parse_endpoint(each, "https" if is_secure else "http") for each in endpoints]
         if not self._urls:
             raise ValueError("at least one endpoint is required")
+        self.endpoints = sorted({_authority_of(each) for each in self._urls})
+        # The identity that a member has last sent, or "".
+        self.cluster = ""
         self._ca_file = Path(tls).absolute() if tls and isinstance(tls, str) else None
         self._ca = b""
-        self._tls = tls if isinstance(tls, ssl.SSLContext) else None
+        self._owns_tls = isinstance(tls, str)
+        self._tls = None if isinstance(tls, str) else tls
         self._read_ca()
         self._tls = self._tls or (ssl.create_default_context() if is_secure else None)
         self._token_file = Path(token_file).absolute() if token_file else None
         self.token = _check_token(self._token_file.read_text() if self._token_file else token, bool(token_file))
-        self.reset()
-
-    def reset(self) -> None:
-        """Starts with a random member, which spreads processes over the cluster."""
         self._lock = threading.Lock()
+        # A random first member spreads clients over the cluster.
         self._salt = random.random()
         self._index = random.randrange(len(self._urls))
         # The addresses of the current endpoint that have not failed yet.
         self._targets: list[Target] = []
+
+    def reset(self) -> None:
+        """Replaces what a fork or monkey-patching has made unusable. The current member stays, since it works."""
+        self._lock = threading.Lock()
+        if self._tls and self._owns_tls and self.has_unpatched_tls:
+            # The file may have been a pipe, or be unreadable now that the worker has dropped its privileges.
+            cas = b"".join(self._tls.get_ca_certs(binary_form=True)) if self._ca_file else None
+            self._tls = ssl.create_default_context(cafile=None if cas else self._ca_file, cadata=cas)
+
+    @property
+    def has_unpatched_tls(self) -> bool:
+        """The sockets of a context from before gevent's patch would block all greenlets."""
+        is_patched = ssl.SSLContext.__module__.startswith("gevent")
+        return is_patched and self._tls is not None and not isinstance(self._tls, ssl.SSLContext)
+
+    def note_cluster(self, identity: str) -> None:
+        if re.fullmatch(r"[0-9a-z-]{1,64}", identity):
+            self.cluster = identity
 
     def current(self) -> Target:
         with self._lock:
@@ -76,6 +97,10 @@ class Members:
     def size(self) -> int:
         return len(self._urls)
 
+    @property
+    def has_next_address(self) -> bool:
+        return len(self._targets) > 1
+
     def _read_ca(self) -> None:
         if self._ca_file and (not self._tls or self._ca_file.is_file()):
             # A pipe can be read only once.
@@ -84,13 +109,53 @@ class Members:
                 self._tls, self._ca = ssl.create_default_context(cafile=self._ca_file), ca
 
     def _resolve(self, url: SplitResult) -> list[Target]:
-        port = url.port or (443 if url.scheme == "https" else 80)
         try:
-            found = socket.getaddrinfo(url.hostname, port, type=socket.SOCK_STREAM)
+            found = socket.getaddrinfo(url.hostname, _port_of(url), type=socket.SOCK_STREAM)
         except (OSError, UnicodeError) as error:
             return [Target(url, socket.AF_UNSPEC, str(error))]
         # The order is random, but the same every time, so that a request tries all addresses before it repeats one.
         return sorted({Target(url, each[0], each[4]) for each in found}, key=lambda each: hash((self._salt, each)))
+
+
+class Round:
+    """Tries each member once."""
+
+    def __init__(self, members: Members) -> None:
+        self._members = members
+        self.failures: dict[Target, str] = {}
+        self.lacks_quorum = False
+
+    def next_target(self) -> Target | None:
+        # An endpoint may be listed more than once.
+        for _ in range(self._members.size):
+            if (target := self._members.current()) not in self.failures:
+                return target
+            self._members.skip(target)
+        return None
+
+    def is_last(self, target: Target) -> bool:
+        tried = {_authority_of(each.url) for each in (*self.failures, target)}
+        return len(tried) == len(self._members.endpoints) and not self._members.has_next_address
+
+    def fail(self, target: Target, error: Exception) -> None:
+        self.lacks_quorum |= isinstance(error, NoQuorum)
+        cause = "no quorum" if isinstance(error, NoQuorum) else f"{type(error).__name__}: {error!s:.300}"
+        self.failures[target] = f"{target.url.netloc}: {cause}"
+        self._members.skip(target)
+
+    @property
+    def error(self) -> QuorateError:
+        message = "; ".join(sorted(self.failures.values())) or "timed out: no member has responded"
+        return QuorateError(message, reason="UNREACHABLE")
+
+
+def _port_of(url: SplitResult) -> int:
+    return url.port or (443 if url.scheme == "https" else 80)
+
+
+def _authority_of(url: SplitResult) -> str:
+    host = url.hostname or ""
+    return f"[{host}]:{_port_of(url)}" if ":" in host else f"{host}:{_port_of(url)}"
 
 
 def _parse_endpoint(endpoint: str, scheme: str) -> SplitResult:

@@ -3,6 +3,7 @@ import socket
 import threading
 import time
 import uuid
+from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, NamedTuple
 from urllib.parse import quote
@@ -10,6 +11,8 @@ from urllib.parse import quote
 from ._channel import TIMEOUT_SECONDS, Channel
 from ._errors import QuorateError, Retries, failure_of, log
 from ._instance import Instance, check_name
+from ._process import RECHECK_SECONDS
+from ._threads import Task
 
 HEARTBEAT_SECONDS = 3  # The cluster's default TTL is 10 s.
 # How long an instance stays STARTING while its port does not accept connections.
@@ -44,12 +47,17 @@ class Registration:
         self._retries = Retries(self._name)
         self._is_settled = threading.Event()
         self._is_stopped = threading.Event()
-        self._thread = threading.Thread(target=self._run, name="quorate registration", daemon=True)
-        self._thread.start()
+        self._task = Task("registration", self._run)
 
-    def await_result(self) -> None:
+    def abandon(self) -> None:
+        """Leaves the registration to the parent of a forked child."""
+        self._task.abandon()
+
+    def await_result(self, is_in_outage: Callable[[], bool]) -> None:
         """Raises QuorateError if the cluster rejects the instance."""
-        self._is_settled.wait(TIMEOUT_SECONDS)
+        end = time.monotonic() + TIMEOUT_SECONDS
+        while not self._is_settled.is_set() and not is_in_outage() and time.monotonic() < end:
+            self._is_settled.wait(RECHECK_SECONDS)
         if not self._lease and (error := self._retries.error) and error.status:
             self._is_stopped.set()
             raise failure_of(self._name, error)
@@ -60,7 +68,7 @@ class Registration:
         started = time.monotonic()
         self._give_up_at = min(end, started + FAILOVER_SECONDS)
         # A registration in flight must not succeed after the deregistration.
-        self._thread.join(self._give_up_at - started)
+        self._task.join(self._give_up_at - started)
         try:
             if self._lease:
                 self._drain(started, end)
@@ -73,7 +81,7 @@ class Registration:
             if error.status not in (404, 412):
                 log.warning("%s will expire: %s", self._name, error)
             return error.status is not None
-        return not self._thread.is_alive()
+        return self._task.join(0)
 
     def _run(self) -> None:
         pause = 0.0
@@ -85,8 +93,7 @@ class Registration:
             except Exception as error:
                 if not self._is_stopped.is_set():
                     pause = self._retries.failed(error)
-                if isinstance(error, QuorateError) and error.status:
-                    self._is_settled.set()
+                self._is_settled.set()
 
     def _step(self) -> None:
         if self._lease:

@@ -3,13 +3,14 @@ import signal
 import socket
 import threading
 import time
-from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import Any
+from typing import Any, cast
 from urllib.parse import urlsplit
 
 from . import _lifecycle
-from ._middleware import is_monitor
+from ._disconnects import Disconnects, SocketOutcome, Upload
+from ._outcome import has_body, is_monitor
+from ._process import ORDERLY
 
 # How long a shutdown waits for a new connection to send its request.
 FIRST_REQUEST_SECONDS = 1
@@ -20,12 +21,10 @@ class Server(ThreadingHTTPServer):
 
     request_queue_size = socket.SOMAXCONN
 
-    def __init__(
-        self, authority: str, handler: type[BaseHTTPRequestHandler], count: Callable[[int, int], None]
-    ) -> None:
+    def __init__(self, authority: str, handler: type[BaseHTTPRequestHandler], disconnects: Disconnects) -> None:
         url = urlsplit(f"//{authority}")
         self.address_family = socket.AF_INET6 if authority.startswith("[") else socket.AF_INET
-        self.count = count
+        self.disconnects = disconnects
         # For each connection, the time until which a shutdown waits for it.
         self.busy_until: dict[object, float] = {}
         # A factory, such as functools.partial, cannot be extended, so its connections are busy until they close.
@@ -53,33 +52,43 @@ class Server(ThreadingHTTPServer):
 
 class _Tracked(BaseHTTPRequestHandler):
     server: Server
+    # The headers and the body are separate writes, and the second would wait for a delayed ACK.
+    disable_nagle_algorithm = True
+    __outcome: SocketOutcome | None = None
 
     def handle_one_request(self) -> None:
-        self.__status = 0
-        self.__is_counted = False
+        stream, has_raised = self.rfile, True
         try:
             super().handle_one_request()
+            has_raised = False
         except ConnectionError:
             # If nothing was sent yet, the handler's own request to another service has failed.
-            self.__status = self.__status or 500
-            raise
-        except BaseException:
-            self.__status = 500
+            has_raised = not (self.__outcome and self.__outcome.status)
             raise
         finally:
+            if self.__outcome:
+                self.__outcome.finish(has_raised)
+            self.rfile, self.__outcome = stream, None
             self.server.busy_until[self.request] = 0
-            # Status 501 is the server's own response to a method that the handler does not have.
-            if self.__is_counted and self.__status != 501:
-                self.server.count(1, int(self.__status >= 500))
 
     def parse_request(self) -> bool:
+        def header(name: str) -> str:
+            return str(self.headers.get(name, ""))
+
         self.server.busy_until[self.request] = math.inf
         is_valid = super().parse_request()
-        self.__is_counted = is_valid and not is_monitor(self.headers.get("User-Agent", ""), self.path)
+        if is_valid and not is_monitor(header("user-agent"), self.path):
+            self.__outcome = self.server.disconnects.track(self.path, header, self.connection.fileno())
+            if has_body(header):
+                self.rfile = cast(Any, Upload(self.rfile, self.__outcome))
         return is_valid
 
     def send_response_only(self, code: int, message: str | None = None) -> None:
-        self.__status = code
+        if self.__outcome:
+            # Status 501 is the server's own response to a method that the handler does not have.
+            if code == 501:
+                self.__outcome.ignore()
+            self.__outcome.start(code)
         super().send_response_only(code, message)
 
 
@@ -96,7 +105,7 @@ class ShutdownSignals:
             signal.signal(each, handler)
 
     def _on_signal(self, *_: object) -> None:
-        _lifecycle.note(_lifecycle.ORDERLY)
+        _lifecycle.note(ORDERLY)
         self.__exit__()
 
     def wait(self) -> None:

@@ -2,6 +2,7 @@ import asyncio
 import json
 import math
 import random
+import sys
 import threading
 import time
 from collections.abc import AsyncIterator, Iterator
@@ -11,13 +12,15 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
+from ._cache import Cache, label_of, replace_file
+from ._ejection import is_timeout, is_unreachable
 from ._errors import QuorateError, failure_of, log
-from ._files import replace_file
 from ._instance import Instance, check_name
-from ._process import Process
+from ._process import CACHE_AFTER_SECONDS, RECHECK_SECONDS, Process
 
 FIRST_LIST_SECONDS = 10
-CACHE_AFTER_SECONDS = 3
+# How long the other members get to improve on a first list that is stale.
+FRESHER_SECONDS = 1
 EJECTION_SECONDS = 10
 # A longer time without a response than any poll takes.
 OUTAGE_SECONDS = 12
@@ -55,27 +58,31 @@ class Service:
         self._vanished_until = self._healing_until = 0.0
         self._is_cut_off = self._is_unsaved = False
         self._cache_file = cache_dir / f"{quote(name, safe='')}.json" if cache_dir else None
+        # Set until a member has replaced or confirmed the list from the cache file.
+        self._cache: Cache | None = None
+        self._fresher_until = 0.0
+        self._was_current = False
+        self._saving = threading.Lock()
         self._load_cache()
-        self._wait_until = time.monotonic() + CACHE_AFTER_SECONDS if self._tag else math.inf
 
     def pick(self) -> Instance:
         """Returns the instance for one request, or raises QuorateError. Waits up to 10 s for the first list."""
-        self._is_settled.wait(self._seconds_to_wait())
+        for seconds in self._pauses():
+            self._is_settled.wait(seconds)
         return self._pick_now()
 
     async def apick(self) -> Instance:
         """Like `pick`, but does not block the event loop."""
-        end = time.monotonic() + self._seconds_to_wait()
         # Waiting in threads would exhaust the loop's executor if many requests arrive during an outage.
-        while not self._is_settled.is_set() and time.monotonic() < end:
-            await asyncio.sleep(0.01)
+        for seconds in self._pauses():
+            await asyncio.sleep(seconds)
         return self._pick_now()
 
     @contextmanager
     def call(self) -> Iterator[Instance]:
         """Picks the instance for the request in a `with` block, and counts that request for canary analysis.
 
-        An exception counts as an error. If it was caused by a connection error, the instance is ejected.
+        An exception counts as an error. If it shows that the connection failed, the instance is ejected.
         """
         instance = self.pick()
         with self._counting(instance):
@@ -95,13 +102,47 @@ class Service:
             self._ejected_until = {name: until for name, until in self._ejected_until.items() if until > now}
             self._ejected_until[instance.id] = now + EJECTION_SECONDS
 
-    def _seconds_to_wait(self) -> float:
-        return max(0, min(FIRST_LIST_SECONDS, self._wait_until - time.monotonic()))
+    @property
+    def _awaits_fresher(self) -> bool:
+        return not self._is_settled.is_set() and time.monotonic() < self._fresher_until
+
+    def _pauses(self) -> Iterator[float]:
+        """Yields times to wait, until a pick may go ahead."""
+        self._process.before_use()
+        if not self._is_settled.is_set():
+            end = time.monotonic() + FIRST_LIST_SECONDS
+            with self._process.polling():
+                while not self._is_ready() and time.monotonic() < end:
+                    yield RECHECK_SECONDS
+
+    def _is_ready(self) -> bool:
+        if self._is_settled.is_set() or self._fresher_until:
+            return not self._awaits_fresher
+        if not (cache := self._cache) or not self._process.is_time_for(cache):
+            return False
+        # A member without a quorum may still have a fresher list.
+        if self._process.lacks_quorum and time.monotonic() - cache.loaded_at < CACHE_AFTER_SECONDS:
+            return False
+        self._check_cache()
+        return self._targets is not None
+
+    def _check_cache(self) -> None:
+        if (cache := self._cache) and not cache.is_usable():
+            with self._lock:
+                if self._cache:
+                    self._cache, self._targets, self._tag, self._as_of, self._fresher_until = None, None, "", 0, 0
+                    self._is_settled.clear()
+            self._process.report_soon()
 
     def _pick_now(self) -> Instance:
+        self._check_cache()
+        if cache := self._cache:
+            cache.log_use("discovery", self._error or self._process.error)
         with self._lock:
             if self._targets is None:
                 raise failure_of(f"discovery of {self._name}", self._error or self._process.error)
+            if not self._is_settled.is_set():
+                self._is_settled.set()
             now = time.monotonic()
             targets = self._targets or (self._vanished if now < self._vanished_until else [])
             live = [each for each in targets if self._ejected_until.get(each.instance.id, 0) <= now] or targets
@@ -117,14 +158,17 @@ class Service:
 
     @contextmanager
     def _counting(self, instance: Instance) -> Iterator[None]:
+        started, earlier = time.monotonic(), sys.exc_info()[1]
         try:
             yield
-        except Exception as error:
-            self._process.count(1, 1)
-            if _is_connection_error(error):
-                self.eject(instance)
+        except BaseException as error:
+            # A cancellation is no error, but gevent's Timeout is one.
+            if isinstance(error, Exception) or is_timeout(error):
+                self._process.counts.add(1, 1)
+                if is_unreachable(error, earlier, time.monotonic() - started):
+                    self.eject(instance)
             raise
-        self._process.count(1, 0)
+        self._process.counts.add(1, 0)
 
     def _report(self) -> dict[str, Any]:
         if self._targets is None:
@@ -147,24 +191,31 @@ class Service:
             if isinstance(content, QuorateError):
                 self._error = content
                 # The cache does not stand in for a service that the cluster withholds.
-                self._targets = self._targets if self._is_settled.is_set() else None
+                if not self._is_settled.is_set():
+                    self._targets = self._cache = None
                 return
             self._note_recovery()
             if self._targets:
                 self._vanished, self._vanished_until = self._targets, self._healing_until
-            self._targets, self._is_unsaved = content, True
+            self._targets, self._cache, self._error, self._is_unsaved = content, None, None, True
 
     def _on_polled(self, stale_seconds: float | None) -> None:
         with self._lock:
-            if stale_seconds is not None:
+            if stale_seconds is not None and self._tag:
                 self._note_recovery()
                 self._as_of = max(self._as_of, time.time() - stale_seconds)
             self._is_cut_off = stale_seconds != 0
-        if self._tag:
-            self._is_settled.set()
+            if stale_seconds == 0 and self._tag and not self._error and not self._was_current:
+                # Saving an unchanged list renews its label.
+                self._cache, self._was_current, self._is_unsaved = None, True, True
+            if stale_seconds and self._tag:
+                self._fresher_until = self._fresher_until or time.monotonic() + FRESHER_SECONDS
+            elif self._tag and (stale_seconds == 0 or self._fresher_until):
+                self._is_settled.set()
         if self._is_unsaved:
             self._is_unsaved = False
-            self._save_cache()
+            with self._saving:
+                self._save_cache()
 
     def _note_recovery(self) -> None:
         if self._is_cut_off or (self._is_settled.is_set() and time.time() - self._as_of > OUTAGE_SECONDS):
@@ -174,10 +225,14 @@ class Service:
         try:
             if self._cache_file and self._cache_file.exists():
                 cached = json.loads(self._cache_file.read_bytes())
-                targets, tag, as_of = self._read(cached), cached["tag"], cached["asOfMs"] / 1000
-                if cached["name"] != self._name or not isinstance(tag, str) or not 0 < len(tag) <= 64 or not as_of > 0:
+                cache = Cache(self._process.members, self._name, self._cache_file, cached)
+                targets, tag = self._read(cached), cached["tag"]
+                is_misplaced = cached["name"] != self._name and "endpoints" not in cached
+                if is_misplaced or not isinstance(tag, str) or not 0 < len(tag) <= 64:
                     raise ValueError("it is not a cache of this service")
-                self._targets, self._tag, self._as_of = targets, tag, min(as_of, time.time())
+                if cache.as_of > self._as_of:
+                    self._targets, self._tag, self._as_of = targets, tag, cache.as_of
+                    self._cache, self._was_current = cache, False
         except Exception as error:
             log.warning("discovery of %s cannot use the cache file %s: %r", self._name, self._cache_file, error)
 
@@ -188,7 +243,7 @@ class Service:
             {name: getattr(each.instance, name) for name in _FIELDS} | {"share": each.share, "standby": each.is_standby}
             for each in self._targets or []
         ]
-        cached = {"name": self._name, "tag": self._tag, "asOfMs": int(self._as_of * 1000), "instances": instances}
+        cached = label_of(self._process.members, self._name, self._as_of) | {"tag": self._tag, "instances": instances}
         try:
             self._cache_file.parent.mkdir(0o700, parents=True, exist_ok=True)
             replace_file(self._cache_file, json.dumps(cached, default=dict).encode())
@@ -198,20 +253,17 @@ class Service:
     def _await_applied(self, seconds: float) -> None:
         pass
 
+    def _await_saved(self, seconds: float) -> None:
+        if self._saving.acquire(timeout=seconds):
+            self._saving.release()
+
     def _give_up_waiting(self) -> None:
         self._is_settled.set()
 
-    def _after_fork(self) -> None:
-        self._lock = threading.Lock()
-        self._is_settled = threading.Event()
-        if self._tag:
+    def _reset(self) -> None:
+        was_settled = self._is_settled.is_set()
+        self._lock, self._saving, self._is_settled = threading.Lock(), threading.Lock(), threading.Event()
+        if was_settled and self._tag:
             self._is_settled.set()
-
-
-def _is_connection_error(error: BaseException | None) -> bool:
-    """HTTP libraries wrap the socket's error in their own."""
-    for _ in range(10):
-        if error is None or isinstance(error, ConnectionError):
-            break
-        error = error.__cause__ or error.__context__
-    return isinstance(error, ConnectionError)
+        elif self._cache:
+            self._cache.loaded_at = time.monotonic()

@@ -5,7 +5,7 @@ import sys
 from typing import Any
 
 from . import _lifecycle
-from ._process import Exit
+from ._process import UNKNOWN, Exit
 
 __all__ = ["worker_abort", "worker_exit"]
 
@@ -18,4 +18,4 @@ def worker_abort(worker: Any) -> None:
 def worker_exit(server: Any, worker: Any) -> None:
     """Gunicorn calls this in a worker as it exits, and sometimes in the master."""
     if worker.pid == os.getpid():
-        _lifecycle.close_all(_lifecycle.UNKNOWN, sys.exc_info()[1])
+        _lifecycle.close_all(UNKNOWN, sys.exc_info()[1])

@@ -1,0 +1,121 @@
+"""A blocking server does not report that a caller has gone, so a background task checks the slow requests' sockets."""
+
+import select
+import threading
+from collections.abc import Iterator
+from typing import Any
+
+from ._outcome import HUNG_SECONDS, Count, Header, Outcome
+from ._threads import Task, unpatched
+
+CHECK_SECONDS = 0.25
+# Without access to the socket, a request has hung if its response has not started by then.
+UNSEEN_HUNG_SECONDS = 35
+# Only Linux has this event. Unlike a peek, it sees the end of a connection behind TLS records and an unread body.
+_PEER_CLOSED = getattr(select, "POLLRDHUP", 0)
+_poll = unpatched("select", "poll") if _PEER_CLOSED else None
+
+
+class SocketOutcome(Outcome):
+    def __init__(self, count: Count, target: str, header: Header, fd: int, waiting: set["SocketOutcome"]) -> None:
+        super().__init__(count, target, header)
+        self._fd = fd if _poll else -1
+        self._waiting = waiting
+        # Whether the last check found the caller waiting for the response.
+        self._was_waiting: bool | None = None
+
+    def start(self, status: int) -> None:
+        self._waiting.discard(self)
+        if not self.status:
+            self._note_disconnect()
+        self.status = status
+
+    def finish(self, has_raised: bool = False) -> None:
+        if has_raised or not self.status:
+            self._note_disconnect()
+        super().finish(has_raised)
+
+    def check(self) -> None:
+        self._note_disconnect()
+        self._was_waiting = not self.is_uploading
+        if self._fd < 0 and self.seconds >= UNSEEN_HUNG_SECONDS and self._was_waiting and not self.is_long_lived():
+            self.abandon(True)
+
+    def _note_disconnect(self) -> None:
+        if _poll and self._fd >= 0:
+            poller = _poll()
+            poller.register(self._fd, _PEER_CLOSED)
+            if poller.poll(0):
+                # If the first check is long overdue, the whole process has hung.
+                self.abandon(self.seconds > 2 * HUNG_SECONDS if self._was_waiting is None else self._was_waiting)
+
+    def _decide(self) -> bool:
+        self._waiting.discard(self)
+        return super()._decide()
+
+
+class Disconnects:
+    """Its task runs only while there are requests."""
+
+    def __init__(self, count: Count) -> None:
+        self._count = count
+        self._lock = threading.Lock()
+        self._is_closed = threading.Event()
+        self._waiting: set[SocketOutcome] = set()
+        self._task: Task | None = None
+
+    def track(self, target: str, header: Header, fd: int) -> SocketOutcome:
+        """`fd` is the request's socket, or -1 if the server does not reveal it."""
+        outcome = SocketOutcome(self._count, target, header, fd, self._waiting)
+        with self._lock:
+            self._waiting.add(outcome)
+            self._task = self._task or Task("disconnects", self._run)
+        return outcome
+
+    def close(self) -> None:
+        self._is_closed.set()
+
+    def abandon(self) -> None:
+        if self._task:
+            self._task.abandon()
+
+    def _run(self) -> None:
+        pause = CHECK_SECONDS
+        while not self._is_closed.wait(pause):
+            with self._lock:
+                if not self._waiting:
+                    self._task = None
+                    return
+            pause = CHECK_SECONDS
+            for outcome in self._waiting.copy():
+                if (remaining := HUNG_SECONDS - outcome.seconds) > 0:
+                    pause = min(pause, max(remaining, 0.01))
+                else:
+                    outcome.check()
+
+
+class Upload:
+    """Wraps a request's body. While the application waits for it, the slow party is the caller."""
+
+    def __init__(self, stream: Any, outcome: Outcome) -> None:
+        self._stream, self._outcome = stream, outcome
+
+    def __iter__(self) -> Iterator[bytes]:
+        return self
+
+    def __next__(self) -> bytes:
+        return bytes(next(iter(self.readline, b"")))
+
+    def __getattr__(self, name: str) -> Any:
+        attribute = getattr(self._stream, name)
+        if name not in ("read", "read1", "readinto", "readline", "readlines"):
+            return attribute
+
+        def read(*args: Any, **options: Any) -> Any:
+            self._outcome.is_uploading = True
+            try:
+                return attribute(*args, **options)
+            finally:
+                self._outcome.is_uploading = False
+
+        return read
