@@ -231,10 +231,17 @@ export function localWatches(subscriptions: Subscriptions, release: Release, ste
   const nowMs = subscriptions.now();
   const rankInStep = step === undefined ? undefined : ranksIn(release, step);
   const rows: LocalRow[] = [];
-  for (const subscription of [...subscriptions, ...subscriptions.ended].filter(isDocumentSubscription)) {
+  const concerned = [...subscriptions, ...subscriptions.ended]
+    .filter(isDocumentSubscription)
+    .filter(
+      ({ subject, end }) => subject.consumer && concerns(release, subject) && !(end && end.revision < release.id),
+    );
+  // Finished jobs must not make the list too long for the analysis, so the oldest make way, also for polling consumers.
+  let surplus = concerned.length - limits.consumersPerRelease / 2;
+  for (const subscription of concerned) {
     const { subject, end } = subscription;
     const { consumer, reports } = subject;
-    if (!consumer || !concerns(release, subject) || (end && end.revision < release.id)) continue;
+    if (!consumer || (isOldJob(subscription, nowMs) && surplus-- > 0)) continue;
     const member = membership(release, consumer);
     const entered = member.enteredAt;
     const isSelected = entered !== undefined || member.isWithheld === true;
@@ -252,6 +259,13 @@ export function localWatches(subscriptions: Subscriptions, release: Release, ste
     if (rows.push({ ...row, ...details }) === maxRows) break;
   }
   return rows;
+}
+
+/** Returns true if a short-lived process ended in order, and its counts have expired. */
+function isOldJob({ subject: { reports }, end, sinceMs }: Subscription<Documents>, nowMs: number): boolean {
+  if (!end || reports?.exit?.cause !== 'orderly' || reports.heldBack.length > 0) return false;
+  const endedMs = nowMs - end.atMs;
+  return endedMs > limits.reportedCallsMs && Date.now() - sinceMs - endedMs <= limits.crashLoopMs;
 }
 
 /**

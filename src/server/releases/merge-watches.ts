@@ -6,7 +6,7 @@ import type { ReleaseConsumer, WatchRow } from './consumer-list.js';
 
 /**
  * A consumer whose watches were all closed gracefully is left out, unless it rejected the
- * release first.
+ * release first or is between jobs.
  */
 export function mergeWatches(rows: readonly WatchRow[]): ReleaseConsumer[] {
   const newestFirst = latestPolls(rows).sort((a, b) => (a.endedMs ?? -1) - (b.endedMs ?? -1));
@@ -29,12 +29,13 @@ export function mergeWatches(rows: readonly WatchRow[]): ReleaseConsumer[] {
  * @param all newest first
  */
 function mergeConsumer(all: readonly WatchRow[]): ReleaseConsumer | undefined {
-  const rows = all.filter(({ leaving, refusal }) => !leaving || refusal !== undefined);
+  const runsJobs = isJobRunner(all);
+  const rows = all.filter(({ leaving, refusal }) => runsJobs || !leaving || refusal !== undefined);
   if (!rows[0]) return undefined;
   const { name, service, instance, place, enteredAt, readinessMs, isWithheld } = rows[0];
   const instances = rows.flatMap((row) => row.instances ?? []);
   const has = rows.some((row) => row.has);
-  const live = rows.some(({ endedMs }) => endedMs === undefined);
+  const live = runsJobs || rows.some(({ endedMs }) => endedMs === undefined);
   // A canary answers only for what happened with the release, and the others only for a while once they are back.
   const isRecent = ({ endedMs = 0, isBeforeUndo }: WatchRow) => endedMs < limits.crashLoopMs && !isBeforeUndo;
   const counted = all.filter((row) => (has ? row.has : !live || isRecent(row)));
@@ -51,12 +52,12 @@ function mergeConsumer(all: readonly WatchRow[]): ReleaseConsumer | undefined {
     crash: counted.find(({ exit }) => exit?.cause === 'crash')?.exit?.reason,
     unexplainedExits: broken.length + counted.filter(({ exit }) => exit?.cause === 'unknown').length,
     refusal: rows.find(({ refusal }) => refusal !== undefined)?.refusal,
-    isUnconfirmed: rows.some(({ isUnconfirmed }) => isUnconfirmed) || undefined,
+    isUnconfirmed: rows.some((row) => row.isUnconfirmed && !(runsJobs && lifetimeOf(row) < handoverMs)) || undefined,
     isPassive: rows.every(({ isPassive }) => isPassive) || undefined,
     isPolling: rows.every(({ poll }) => poll) || undefined,
     isWithheld,
     kind: rows.flatMap(({ kind }) => kind ?? []).sort()[0],
-    restartedMs: has ? restartedMsOf(counted) : undefined,
+    restartedMs: has && !runsJobs ? restartedMsOf(counted) : undefined,
     readinessMs,
     restarts: restartsOf(counted),
     services: [...new Set(rows.flatMap(({ services }) => services ?? []))],
@@ -73,6 +74,24 @@ function mergeConsumer(all: readonly WatchRow[]): ReleaseConsumer | undefined {
 
 /** A successor may open its watch shortly before the old process has closed its own. */
 const handoverMs = 1_000;
+
+/**
+ * Returns true if the consumer runs one short-lived process after another, and they do work and end in order. The gaps
+ * between them are not restarts. Counts expire, so a runner that has stopped soon counts as gone.
+ */
+function isJobRunner(newestFirst: readonly WatchRow[]): boolean {
+  const jobs = newestFirst.filter(({ exit, endedMs }) => exit?.cause === 'orderly' && endedMs !== undefined);
+  if (!jobs.some(({ calls }) => calls > 0)) return false;
+  // A release can also make a server or a long-lived worker shut down again and again.
+  const isOther = (row: WatchRow) =>
+    row.instance !== '' || row.awaitsBake !== undefined || lifetimeOf(row) > limits.crashLoopMs;
+  const firstEndedMs = jobs.at(-1)?.endedMs ?? 0;
+  return !newestFirst.some(isOther) && jobs.some(({ ageMs = firstEndedMs }) => ageMs < firstEndedMs);
+}
+
+function lifetimeOf({ ageMs = Number.POSITIVE_INFINITY, endedMs = 0 }: WatchRow): number {
+  return ageMs - endedMs;
+}
 
 /** Returns undefined if a process has outlived the last orderly exit, as the other workers of a server do. */
 function restartedMsOf(newestFirst: readonly WatchRow[]): number | undefined {
