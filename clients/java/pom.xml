@@ -29,14 +29,7 @@
       <artifactId>gson</artifactId>
       <version>2.13.2</version>
     </dependency>
-    <!-- Only for CountingFilter and WebApp. The servlet container supplies it. -->
-    <dependency>
-      <groupId>jakarta.servlet</groupId>
-      <artifactId>jakarta.servlet-api</artifactId>
-      <version>6.0.0</version>
-      <scope>provided</scope>
-    </dependency>
-    <!-- Only for TomcatLifecycle: the Servlet API has no event that comes early enough for a drain. -->
+    <!-- The Servlet API, and Tomcat's events, which come early enough for a drain. The container supplies them. -->
     <dependency>
       <groupId>org.apache.tomcat.embed</groupId>
       <artifactId>tomcat-embed-core</artifactId>

@@ -111,7 +111,7 @@ export class Deployment {
   private optionsOf(place: Place) {
     const cwd = path.join(this.around.directory, place.id);
     const own = { QUORATE_SERVICE: place.service, QUORATE_ADDRESS: '127.0.0.1', PORT: String(place.port) };
-    return { cwd, env: { PATH: process.env.PATH, HOME: cwd, ...this.around.env, ...this.recipe.env, ...own } };
+    return { cwd, env: { PATH: process.env.PATH ?? '', HOME: cwd, ...this.around.env, ...this.recipe.env, ...own } };
   }
 
   private async start(place: Place): Promise<void> {
