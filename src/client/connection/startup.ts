@@ -24,6 +24,8 @@ export class Startup {
   /** Why each member last failed, since the last response from a member with a quorum. */
   private readonly failures = new Map<Endpoint, string>();
   private failedAt = 0;
+  /** True until the client has been served, or has logged why not. */
+  private owesWarning = true;
   /** Further failures extend an outage. It expires so that an idle client tries the cluster again. */
   private outageUntil = 0;
   private readonly waiters = new Set<() => void>();
@@ -77,6 +79,7 @@ export class Startup {
   onServed(): void {
     if (this.failures.size > 0) this.failures.clear();
     this.outageUntil = 0;
+    this.owesWarning = false;
   }
 
   onStale(endpoint: Endpoint): void {
@@ -102,7 +105,11 @@ export class Startup {
   /** Call this when the endpoints have changed. */
   check(): void {
     const { ring } = this.connection;
-    if (this.isOutage || (this.waiters.size > 0 && ring.isExhaustedBy(this.failures))) this.noteOutage();
+    const isExhausted = ring.isExhaustedBy(this.failures);
+    if (this.isOutage || (isExhausted && this.waiters.size > 0)) this.noteOutage();
+    if (!isExhausted || !this.owesWarning) return;
+    this.owesWarning = false;
+    ring.log.warn({ error: this.cause }, 'the cluster is unavailable; retrying');
   }
 
   private noteOutage(): void {
