@@ -1,5 +1,5 @@
 /** Behavior of the Java library in real servers that the drill's table does not show. */
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, utimesSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { present } from '../../../src/base/assert.js';
@@ -41,6 +41,17 @@ it("the built-in server's responses do not wait for a delayed ACK", async () => 
     if (performance.now() - startMs >= 40) delayed++;
   }
   expect(delayed).toBeLessThan(50);
+});
+
+it('Tomcat keeps serving while a reload drains', async () => {
+  const { deployment, place } = await deploy('Tomcat');
+  const { registry } = cluster.client();
+  await registry.putService('demo', deployment.name, { minDrainMs: 60_000 });
+  utimesSync(path.join(cluster.directory, place.id, 'conf/web.xml'), new Date(), new Date());
+  const isDraining = async () =>
+    (await registry.listInstances('demo', deployment.name)).some(({ status }) => status === 'DRAINING');
+  await until('it drains', isDraining, 60_000, 200);
+  expect(await deployment.get(place, '')).toMatch(/^stable/);
 });
 
 it.each<[string, Record<string, string>, boolean]>([

@@ -11,6 +11,7 @@ import org.apache.catalina.LifecycleEvent;
 import org.apache.catalina.LifecycleListener;
 import org.apache.catalina.LifecycleState;
 import org.apache.catalina.WebResourceRoot;
+import org.apache.catalina.core.StandardContext;
 import org.apache.catalina.mapper.MapperListener;
 
 /**
@@ -91,8 +92,26 @@ final class TomcatLifecycle implements LifecycleListener {
     if (service.findConnectors().length > 0) {
       hasDrained = true;
       boolean hasFailed = stopping.getState() == LifecycleState.FAILED;
+      // A reload holds new requests back from its start, and they would time out during a long drain.
+      boolean isReloading = context.getPaused();
+      setPaused(false);
       client.beforeServerStops(
           hasFailed ? Exit.crash("the application failed to start") : Exit.ofShutdown(Exit.ORDERLY));
+      setPaused(isReloading);
+    }
+  }
+
+  /** Tomcat has no public way to do this, and no event before the pause. */
+  private void setPaused(boolean isPaused) {
+    if (context.getPaused() == isPaused) {
+      return;
+    }
+    try {
+      var setter = StandardContext.class.getDeclaredMethod("setPaused", boolean.class);
+      setter.setAccessible(true);
+      setter.invoke(context, isPaused);
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      LOG.log(Level.WARNING, "requests must wait while this reload drains; redeploy instead of reloading: " + e);
     }
   }
 
