@@ -31,7 +31,7 @@ it('adds a command, flag, setting or route only by decision', () => {
     topLevelCommands: 46,
     commands: 165,
     globalFlags: 12,
-    flags: 692,
+    flags: 693,
     settings: 94,
     routes: 121,
   });
