@@ -24,10 +24,12 @@ export function resultOfWrite(
   const { namespace = '', service = '' } = parseInstanceKey(key) ?? {};
   const serviceChecks = machine.service(namespace, service)?.settings.checked ?? false;
   const context = { serviceChecks, level: machine.level };
-  if (action === 'update') return withResults(parseObject(json) ?? {}, known, context, atMs);
+  const instance = parseObject(json);
+  if (action === 'update') return withResults(instance ?? {}, known, context, atMs);
+  if (!instance) return json;
   const overrideRecord = current(machine, overrideKey(key));
   const weight = current(machine, weightKey(key));
-  return registered(json, known, {
+  return registered(instance, known, {
     ...context,
     mark: overrideRecord && parseOverride(overrideRecord.value),
     weightOverride: weight && parseWeightOverride(weight.value),

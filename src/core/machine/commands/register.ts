@@ -116,13 +116,16 @@ export function storeRegistration(
   const { keys, services, level } = parts;
   const sharers = sharersJoinedBy(parts, key, registration, lease);
   const joined = new Set([lease, ...sharers.map((each) => each.lease)]);
-  const json = registered(registration, known, {
+  const context = {
     level,
     serviceChecks: services.get(serviceOf(key, REGISTRY_ROOT.length))?.settings.checked ?? false,
     mark: level >= since.statusOverrides && overrideOf(parts, key),
     weightOverride: weightOverrideOf(parts, key),
     formerLeases: older.filter((each) => !joined.has(each)).slice(0, MAX_FORMER_LEASES),
-  });
+  };
+  const instance = parseObject(registration);
+  const json = instance ? registered(instance, known, context) : registration;
+  parts.instances.rememberParsed(json, instance);
   if (sharers.length > 0) joinShared(parts, key, json, lease, sharers);
   else keys.put(key, json, lease);
   if (!older.includes(before)) removeIfIdle(parts, before, true);

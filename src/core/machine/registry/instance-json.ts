@@ -69,11 +69,10 @@ function neverPassedField(health: unknown, before: JsonObject | undefined, level
  * Adds health and status fields to a registration. An instance without checks starts as PASSING, and any other as
  * UNCHECKED. Re-registering the same endpoint with the same checks keeps the known health.
  * @param known the registration being replaced
+ * @returns the JSON of `instance`, which is changed in place
  */
-export function registered(json: Uint8Array, known: JsonObject | undefined, context: RegistrationContext): Uint8Array {
+export function registered(instance: JsonObject, known: JsonObject | undefined, context: RegistrationContext): Uint8Array {
   const { mark: override, weightOverride, formerLeases } = context;
-  const instance = parseObject(json);
-  if (instance === undefined) return json;
   return objectBytes(
     instance,
     healthFields(instance, known, context, instance.registeredAtMs),

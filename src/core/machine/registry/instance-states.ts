@@ -4,7 +4,7 @@
  */
 
 import type { Key } from '../../../base/ids.js';
-import { parseObject } from '../../../base/json/json-object.js';
+import { type JsonObject, parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
 import { prefixRange } from '../../../base/ranges.js';
 import type { Condition } from '../../../base/registry/condition.js';
@@ -57,6 +57,7 @@ interface ChangedService {
 export class InstanceStates {
   /** By `{namespace}/{service}`. */
   private readonly services = new Map<string, Tally>();
+  private parsed: { readonly json: Uint8Array; readonly instance: JsonObject | undefined } | undefined;
 
   constructor(
     private readonly keys: KeySpace,
@@ -69,10 +70,16 @@ export class InstanceStates {
     for (const change of changes) {
       const instance = parseInstanceKey(change.current.key);
       if (!instance) continue;
-      const name = `${instance.namespace}/${instance.service}`;
-      if (!changed.get(name)?.changes.push(change)) changed.set(name, { ...instance, changes: [change] });
+      const { namespace, service } = instance;
+      const name = `${namespace}/${service}`;
+      if (!changed.get(name)?.changes.push(change)) changed.set(name, { namespace, service, changes: [change] });
     }
     return [...changed].map(([name, service]) => this.apply(name, service));
+  }
+
+  /** Saves `follow` from parsing a record that its writer has just serialized. */
+  rememberParsed(json: Uint8Array, instance: JsonObject | undefined): void {
+    this.parsed = { json, instance };
   }
 
   /** Call this also when the feature level changes. */
@@ -128,7 +135,7 @@ export class InstanceStates {
   }
 
   private stateOf(json: Uint8Array): InstanceState {
-    const instance = parseObject(json);
+    const instance = this.parsed?.json === json ? this.parsed.instance : parseObject(json);
     return {
       condition: instance ? conditionOfJson(instance) : 'failed',
       status: typeof instance?.status === 'string' ? instance.status : defaultStatus,
