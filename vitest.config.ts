@@ -10,7 +10,7 @@ const long = 'test/**/*.long.test.ts';
 const isolated = 'test/**/*.isolated.test.ts';
 const isolatedLong = 'test/**/*.isolated.long.test.ts';
 /** A drill's programs lose their leases if other tests starve them, so drills run last and alone. */
-const drills = 'test/drills/**/*.long.test.ts';
+const drills = ['test/drills/**/*.long.test.ts', 'test/clients/contract.long.test.ts'];
 
 /** Watch mode and coverage follow the source files. */
 const needsSources = !process.argv.includes('run') || process.argv.some((word) => word.startsWith('--coverage'));
@@ -51,9 +51,9 @@ export default defineConfig({
     projects: [
       project('quick', [all], [long, isolated]),
       project('quick-isolated', [isolated], [], { isolate: true }),
-      project('long', [long], [isolatedLong, drills]),
+      project('long', [long], [isolatedLong, ...drills]),
       project('long-isolated', [isolatedLong], [], { isolate: true }),
-      project('long-drills', [drills], [], { maxWorkers: 1, sequence: { groupOrder: 1 } }),
+      project('long-drills', drills, [], { maxWorkers: 1, sequence: { groupOrder: 1 } }),
     ],
   },
 });
