@@ -76,11 +76,10 @@ export class Reports {
     return sumOfCounts(this.recent(nowMs).filter(({ from }) => from < revision));
   }
 
-  private count({ calls, errors, revision }: Report, nowMs: number): void {
+  private count({ calls, errors }: CallCounts, nowMs: number): void {
     this.periods = this.recent(nowMs);
     const last = this.periods.at(-1);
-    // A short job sends its counts with its first confirmation, and has had no earlier version.
-    const from = this.revision || this.resumedAfter || revision;
+    const from = this.revision || this.resumedAfter;
     const isApart = last?.from !== from && this.periods.length < maxPeriods;
     if (last && !isApart && nowMs - last.endMs < minPeriodMs)
       Object.assign(last, sumOfCounts([last, { calls, errors }]));

@@ -167,7 +167,10 @@ export class DocumentSubscription implements WatchPosition, WatchSink {
     const progress = isProcessed ? { revision: this.lastChange, heldBack } : reports;
     const { revision } = progress;
     const all = { ...report, revision, heldBack: progress.heldBack, tookMs: 0, instances: [] };
-    this.owner.replica.subscribers.all.record(reports, all);
+    const { subscribers } = this.owner.replica;
+    // Counts belong to the version before the confirmed one, but a short job sends them with its first confirmation.
+    if (reports.revision === 0 && report.calls > 0) subscribers.all.record(reports, { ...all, calls: 0, errors: 0 });
+    subscribers.all.record(reports, all);
   }
 }
 
