@@ -1,12 +1,16 @@
 """Background tasks: threads, or greenlets once gevent has patched the standard library."""
 
 import importlib
+import os
 import sys
 import threading
+import time
+from collections import deque
 from collections.abc import Callable
 from typing import Any
 
-_PREFIX = "quorate "
+# The threads of the tasks that have ended last.
+_ended: deque[threading.Thread] = deque(maxlen=64)
 
 
 class Task:
@@ -19,7 +23,7 @@ class Task:
         if is_green():
             self._greenlet = sys.modules["gevent"].spawn_raw(self._main)
         else:
-            threading.Thread(target=self._main, name=_PREFIX + name, daemon=True).start()
+            threading.Thread(target=self._main, name=f"quorate {name}", daemon=True).start()
 
     def join(self, seconds: float) -> bool:
         """Returns True if the task has ended."""
@@ -37,14 +41,26 @@ class Task:
         try:
             self._run()
         finally:
+            if self._greenlet is None:
+                _ended.append(threading.current_thread())
             self._is_done.set()
 
 
 def join_all(seconds: float) -> None:
-    """Waits until the threads of ended tasks have left the interpreter."""
+    """Waits until the threads of stopped tasks are gone, so that the process can fork.
+
+    After `Thread.join` has returned, a thread still runs OpenSSL's destructor. A child that inherits its lock hangs.
+    """
+    end = time.monotonic() + seconds
     for thread in threading.enumerate():
-        if thread.name.startswith(_PREFIX) and thread is not threading.current_thread():
-            thread.join(seconds)
+        if thread.name.startswith("quorate ") and thread is not threading.current_thread():
+            thread.join(max(0, end - time.monotonic()))
+    if not os.path.exists(f"/proc/self/task/{threading.get_native_id()}"):
+        time.sleep(0.05)
+    while _ended:
+        path = f"/proc/self/task/{_ended.pop().native_id}"
+        while os.path.exists(path) and time.monotonic() < end:
+            time.sleep(0.001)
 
 
 def is_green() -> bool:
