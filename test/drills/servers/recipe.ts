@@ -17,6 +17,8 @@ export interface Recipe extends Row {
   readonly env?: NodeJS.ProcessEnv;
   /** The document's name after that of the service. */
   readonly suffix?: string;
+  /** It registers a health check, which needs a longer step. */
+  readonly hasCheck?: boolean;
   /** It responds with 503 at first, has a health check, and is restarted as soon as the other responds with 200. */
   readonly warmsUp?: boolean;
   /** The signal that stops it, and whether its child processes get that too. */

@@ -23,7 +23,7 @@ const recipesAtOnce = Number(process.env.AT_ONCE ?? 6);
 
 async function release(deployment: Deployment, message: string): Promise<Release> {
   const { around, document, loaded, recipe } = deployment;
-  const steps = [{ count: 1, forMs: recipe.wait ? checkedStepMs : 30_000 }];
+  const steps = [{ count: 1, forMs: recipe.wait || recipe.hasCheck ? checkedStepMs : 30_000 }];
   const begun = await around.admin.config.release(document, deployment.contentOf(message), { steps });
   await until(`a canary has loaded "${message}"`, () => loaded.has(message), waitMs, 200);
   return begun;

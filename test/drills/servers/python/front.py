@@ -1,0 +1,76 @@
+"""Runs a job runner with a Redis of its own, and turns the drill's requests into jobs: front.py RUNNER COMMAND...
+
+It follows no document, so all that a release learns comes from the runner.
+"""
+
+import itertools
+import os
+import signal
+import subprocess
+import sys
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+import quorate
+from redis import Redis
+
+runner, *command = sys.argv[1:]
+me = quorate.Instance.from_env("demo/greeter")
+path = os.path.abspath(f"redis-{os.getpid()}")
+url = f"{'unix' if runner == 'RQ' else 'redis+socket'}://{path}"
+
+if runner == "RQ":
+    from rq import Queue
+
+    queue = Queue(connection=Redis.from_url(url))
+
+    def run(route):
+        job = queue.enqueue("jobs.greet", route)
+        while job.get_status() not in ("finished", "failed"):
+            time.sleep(0.1)
+        return job.return_value()
+else:
+    from celery import Celery
+
+    celery = Celery(broker=url, backend=url)
+
+    def run(route):
+        result = celery.send_task("jobs.greet", [route])
+        while not result.ready():
+            time.sleep(0.1)
+        return result.result if result.successful() else None
+
+
+def keep_busy():
+    """A job for every request would overload the host. Some children poll before they end, and some do not."""
+    global greeting
+    for route in itertools.cycle(["/", "/", "/do/brief"]):
+        greeting = run(route)
+        time.sleep(0.2)
+
+
+class Handler(BaseHTTPRequestHandler):
+    def do_GET(self):
+        result = greeting if self.path == "/" else run(self.path)
+        self.send_response(200 if result else 500)
+        self.end_headers()
+        self.wfile.write(f"{result} from {me.id}".encode())
+
+
+redis = subprocess.Popen(["redis-server", "--port", "0", "--unixsocket", path, "--save", "", "--loglevel", "warning"])
+while not os.path.exists(path):
+    time.sleep(0.05)
+worker = subprocess.Popen(command, env=os.environ | {"REDIS_URL": url, "QUORATE_CONSUMER": me.id})
+greeting = run("/")
+server = ThreadingHTTPServer((me.address, me.port), Handler)
+server.daemon_threads = False
+for task in (keep_busy, server.serve_forever):
+    threading.Thread(target=task, daemon=True).start()
+signal.signal(signal.SIGTERM, lambda *_: worker.terminate())
+with quorate.Client(me) as client:
+    client.register()
+    worker.wait()
+server.shutdown()
+server.server_close()
+redis.terminate()
