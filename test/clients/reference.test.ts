@@ -9,6 +9,8 @@ import { cells, scenarios } from './contract/table.js';
 const testedElsewhere = {
   '**Fork.**': 'clients/python/tests/test_process.py',
   'Python delays SIGTERM': 'clients/python/tests/test_process.py',
+  'Python wraps `os._exit`': 'clients/python/tests/test_jobs.py',
+  '**Unsupported setups.**': 'test/drills/servers/python/test_setups.py',
   'In Tomcat,': 'test/drills/servers/servers.verify.ts',
   '| `quorate run` |': 'test/drills/releases/releases.long.test.ts',
   '| `config sync` |': 'test/drills/releases/releases.long.test.ts',

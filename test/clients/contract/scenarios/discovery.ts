@@ -203,6 +203,7 @@ export const discovery: readonly Scenario[] = [
   {
     name: 'a slow response or a server error never ejects',
     covers: ['A slow response never ejects'],
+    after: { libraries: '0.5.0' },
     each: 'callers',
     async run(s) {
       await Promise.all([s.addServer('a'), s.addServer('b')]);
