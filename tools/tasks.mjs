@@ -148,12 +148,12 @@ const tasks = {
       ts('test/drills/regions/main.ts'),
     ],
     servers: [
-      "The guides' recipes for servers and job runners through bad releases and restarts (15 min; needs Linux, Python, Go, Java 17, Maven, nginx and Redis)",
+      "The guides' recipes for servers and job runners through bad releases and restarts (15 min; needs Linux, Python, Go, Java 17, Maven, a C compiler, nginx and Redis)",
       {
-        needs: ['go', 'java', 'nginx', 'python'],
+        needs: ['go', 'java', 'nginx', 'python', 'python-headers', 'c-compiler', 'redis'],
         reads: [
           'clients',
-          ...['go', 'java', 'python-servers', 'spring-boot', 'systemd', 'typescript'].map(
+          ...['go', 'java', 'python-jobs', 'python-servers', 'spring-boot', 'systemd', 'typescript'].map(
             (name) => `docs/guides/${name}.md`,
           ),
         ],
