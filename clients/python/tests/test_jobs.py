@@ -48,3 +48,6 @@ class JobTest(MemberTest):
 
     def test_a_failing_status_is_a_crash_however_short_the_job(self):
         self.assertEqual(self.run_parent("job(client.count, 3)"), (1, 0, ["crash exit status 3"]))
+
+    def test_a_missing_program_is_no_crash(self):
+        self.assertNotIn("crash", str(self.run_parent("os.spawnl(os.P_WAIT, './missing', 'missing')")))

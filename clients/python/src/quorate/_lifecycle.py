@@ -20,6 +20,8 @@ from ._threads import Task
 REPEAT_SECONDS = 2
 # Once the interpreter exits, nothing serves requests any more, so a long drain would be of no use.
 EXIT_SECONDS = 5
+# These modules fork in Python in order to run another program. Their child exits if that program is missing.
+_SPAWNERS = ("os", "gevent.subprocess", "ptyprocess.ptyprocess")
 
 
 class OpenClient(Protocol):
@@ -107,9 +109,7 @@ def undrainable_server() -> str:
         return "uWSGI"
     multiprocessing = sys.modules.get("multiprocessing")
     if multiprocessing and multiprocessing.parent_process():
-        for module, name in [("hypercorn.run", "Hypercorn"), ("granian.server", "Granian")]:
-            if module in sys.modules:
-                return name
+        return next((name for name in ("Hypercorn", "Granian") if name.lower() in sys.modules), "")
     return ""
 
 
@@ -187,6 +187,8 @@ def _exit_with(status: int) -> Exit:
 def _report_and_exit(exit_now: Callable[[int], None], status: int) -> None:
     """Replaces os._exit, with which forked children end, and which runs no hook."""
     try:
+        if sys._getframe(1).f_globals.get("__name__") in _SPAWNERS:
+            return
         # A drain would take too long. Canary analysis sees that the instance is lost.
         if clients := [each for each in _clients if not each._is_registered]:
             # A pool may terminate a child that has announced its end.

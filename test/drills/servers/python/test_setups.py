@@ -47,7 +47,7 @@ class SetupTest(MemberTest):
             self.port = probe.getsockname()[1]
         own = {"PORT": str(self.port), "QUORATE_ENDPOINTS": self.member.endpoint, "HOME": directory.name}
         env = os.environ | own | {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"}
-        command = f"exec {command} >log 2>&1"
+        command = f"exec {command} </dev/null >log 2>&1"
         self.server = subprocess.Popen(command, shell=True, cwd=self.directory, env=env, start_new_session=True)
         self.addCleanup(self.kill)
 
@@ -58,7 +58,7 @@ class SetupTest(MemberTest):
         print(self.log()[-2000:])
 
     def log(self):
-        return (self.directory / "log").read_text()
+        return (self.directory / "log").read_text(errors="replace")
 
     def get(self, query="", timeout=10):
         with suppress(OSError), urlopen(f"http://127.0.0.1:{self.port}/?{query}", timeout=timeout) as response:
@@ -161,3 +161,11 @@ class SetupTest(MemberTest):
     def test_gevent_patches_too_late(self):
         self.start("python3 app.py", APP + PATCH + SERVE)
         self.rejects("monkey.patch_all()")
+
+    def test_registering_under_hypercorn_names_quorate_run(self):
+        self.start("python3 -m hypercorn --bind 127.0.0.1:$PORT app:application", APP + "client.register()")
+        until(lambda: self.get() and "quorate run" in self.log())
+
+    def test_registering_under_granian_names_quorate_run(self):
+        self.start("python3 -m granian --interface wsgi --port $PORT app:application", APP + "client.register()")
+        until(lambda: self.get() and "quorate run" in self.log())
