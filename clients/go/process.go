@@ -124,9 +124,6 @@ func newProcess(t *transport, me Instance, log *slog.Logger) *process {
 	p.path, p.retries.log = fmt.Sprintf("processes/%d-%x", os.Getpid(), rand.Uint64()), log
 	p.outage.started = make(chan struct{})
 	p.next = poll{Consumer: me.consumer(), Zone: me.Zone}
-	if me.Service == "" {
-		p.next.Zone = cmp.Or(me.Zone, os.Getenv("QUORATE_ZONE"))
-	}
 	p.ctx, p.stop = context.WithCancel(context.Background())
 	t.control.onFailover = func(member int64) {
 		p.mu.Lock()
