@@ -1,5 +1,7 @@
 /** Releases to consumers that run one short-lived process per job. */
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { limits } from '../../../src/base/limits.js';
+import { localWatches } from '../../../src/server/releases/consumer-list.js';
 import { overrideLimit } from '../../support/override-limit.js';
 import { PollingProcess } from '../../support/polling-process.js';
 import { startAnalysisApi } from './analysis-api.js';
@@ -34,6 +36,8 @@ async function releaseTo(canaryJob: Parameters<PollingProcess['poll']>[0], hasPa
       await job.poll({ ...end, calls: 10, ...(job.valueOf(name) === 'new' && canaryJob) });
     await Promise.all(parents.map((parent) => parent.sync()));
     await api.judge(5_000);
+    for (const release of api.replica.machine.releases.open())
+      expect(localWatches(all, release).length).toBeLessThanOrEqual(limits.consumersPerRelease);
   }
   return config.releases.get(begun);
 }
