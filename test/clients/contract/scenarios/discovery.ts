@@ -55,7 +55,7 @@ export const discovery: readonly Scenario[] = [
   {
     name: 'a program without an instance has a zone too',
     covers: ['`QUORATE_ZONE` in a program without an instance'],
-    after: { libraries: '0.5.0' },
+    except: ['Explicit zone'],
     async run(s) {
       await Promise.all([s.add('near', { zone: 'a' }), s.add('far', { zone: 'b' })]);
       assert.deepEqual(await (await s.start({ env: { QUORATE_ZONE: 'a' } })).picks(s.db), ['near']);
