@@ -199,6 +199,16 @@ it('--once reports the result in its exit code', async () => {
   expect([await once(...everywhere), await once(...nowhere), read('once/a')]).toEqual([0, 0, '1']);
 });
 
+it('repairs an edited file, with or without the cluster', async () => {
+  const once = (options: string[]) => quorate(cluster, 'config', 'sync', 'prod/edited', 'edited', '--once', ...options);
+  await config.put('prod/edited/a', 'intact');
+  await once(everywhere);
+  for (const options of [everywhere, nowhere]) {
+    writeFileSync(at('edited/a'), 'in');
+    expect([(await once(options)).code, read('edited/a')]).toEqual([0, 'intact']);
+  }
+});
+
 it('does not start from files that share no endpoint, unless the cluster turns out to be theirs', async () => {
   const once = (...options: string[]) =>
     quorate(cluster, 'config', 'sync', 'prod/moved', 'moved', '--once', ...options);

@@ -119,6 +119,8 @@ export class SyncDirectory {
     }
     this.warn(`files in ${this.path} were modified or removed; restoring them`);
     await this.install(stored);
+    // A revert must not bring the damaged files back.
+    await setLink(this.path, previousLink, await readlink(this.at(currentLink)));
     return { stored, changed: true };
   }
 

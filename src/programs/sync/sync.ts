@@ -219,7 +219,7 @@ export class Sync {
       if (!this.documents && !this.needsReload) this.resumeFrom(earlier);
       return;
     }
-    this.options.report('trouble', `ignoring the cache files in ${this.options.directory?.path}: ${mismatch}`);
+    this.options.report('trouble', `ignoring the cache in ${this.options.directory?.path}: ${mismatch}`);
     this.known = new Map();
     this.publications = new Publications();
     this.stable = undefined;
