@@ -20,7 +20,7 @@ export function connect(options: Partial<ConnectOptions> = {}): QuorateClient {
   if (typeof options !== 'object' || options === null || Array.isArray(options))
     throw invalidArgument('options', 'an object, such as { endpoints }', options);
   const { env } = process;
-  const { endpoints = env.QUORATE_ENDPOINTS || defaultEndpoints } = options;
+  const { endpoints = env.QUORATE_ENDPOINTS?.trim() || defaultEndpoints } = options;
   const usesCa = options.endpoints === undefined && env[tlsVariables.ca];
   return connectWith({ ...options, endpoints, tls: options.tls ?? (usesCa ? tlsFromEnvironment(env) : undefined) }, {});
 }
