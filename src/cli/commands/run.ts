@@ -227,7 +227,7 @@ function portOrAuto(text: string): number | 'auto' {
 
 function stopSignal(text: string): NodeJS.Signals {
   const signal = parseSignal(text);
-  if (!signal) throw new InvalidArgumentError('Expected a signal that the program can handle, such as QUIT or WINCH.');
+  if (!signal) throw new InvalidArgumentError('Expected a signal that the program can handle, such as QUIT or INT.');
   return signal;
 }
 
