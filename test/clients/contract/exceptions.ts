@@ -15,7 +15,7 @@ export const exceptions = {
   'Fails fast at startup': ['TypeScript'],
   'Synchronous listeners': ['TypeScript'],
   'Explicit zone': ['Go'],
-  'Cannot see disconnects': ['Java', 'Python (wsgiref)'],
+  'Cannot see disconnects': ['Java', 'Python (hidden socket)'],
 } as const satisfies Record<string, readonly Subject[]>;
 
 export type ExceptionName = keyof typeof exceptions;

@@ -60,7 +60,7 @@ export const libraries: Readonly<Record<LibraryName, Library>> = {
   },
   Python: {
     protocol: 'http',
-    servers: ['built-in', 'werkzeug', 'wsgiref', 'uvicorn'],
+    servers: ['built-in', 'werkzeug', 'hidden socket', 'uvicorn'],
     callers: ['urllib', 'requests'],
     probe: 'python3 -c "import sys, ensurepip; sys.exit(sys.version_info < (3, 10))"',
     async build({ clients }, directory) {

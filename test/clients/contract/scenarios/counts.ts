@@ -140,7 +140,7 @@ export const counts: readonly Scenario[] = [
     covers: ['`close()` is always called'],
     after: { libraries: '0.5.0' },
     each: 'servers',
-    among: ['wsgiref'],
+    among: ['hidden socket'],
     async run(s) {
       const program = await s.serving();
       for (const path of ['/', '/lazy']) {

@@ -166,14 +166,19 @@ class Program:
 
             app = quorate.WSGIMiddleware(wsgi, self.client)
             in_background(make_server(self.me.address, self.me.port, app, threaded=True).serve_forever)
-        elif server == "wsgiref":
+        elif server == "hidden socket":
+            from types import SimpleNamespace
             from wsgiref.simple_server import WSGIServer, make_server
 
             class Threaded(socketserver.ThreadingMixIn, WSGIServer):
                 request_queue_size = 128
 
             app = quorate.WSGIMiddleware(wsgi, self.client)
-            in_background(make_server(self.me.address, self.me.port, app, Threaded).serve_forever)
+
+            def without_socket(environ, start_response):
+                return app(environ | {"wsgi.input": SimpleNamespace(read=environ["wsgi.input"].read)}, start_response)
+
+            in_background(make_server(self.me.address, self.me.port, without_socket, Threaded).serve_forever)
         elif server == "uvicorn":
             import uvicorn
 
