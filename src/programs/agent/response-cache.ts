@@ -176,7 +176,7 @@ export class ResponseCache {
     if (saveAt >= this.saveAt) return;
     this.saveAt = saveAt;
     clearTimeout(this.timer);
-    this.timer = setTimeout(() => void this.flush(), saveAt - performance.now()).unref();
+    this.timer = setTimeout(() => void this.flush(), Math.max(0, saveAt - performance.now())).unref();
   }
 }
 
