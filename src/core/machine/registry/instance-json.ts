@@ -71,7 +71,11 @@ function neverPassedField(health: unknown, before: JsonObject | undefined, level
  * @param known the registration being replaced
  * @returns the JSON of `instance`, which is changed in place
  */
-export function registered(instance: JsonObject, known: JsonObject | undefined, context: RegistrationContext): Uint8Array {
+export function registered(
+  instance: JsonObject,
+  known: JsonObject | undefined,
+  context: RegistrationContext,
+): Uint8Array {
   const { mark: override, weightOverride, formerLeases } = context;
   return objectBytes(
     instance,
