@@ -11,7 +11,9 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 it('the demo loses no request during a rollback and provider and leader failures, and cleans up', async () => {
   const temporary = await mkdtemp(path.join(tmpdir(), 'quorate-demo-test-'));
   try {
-    const demo = spawn(process.execPath, ['--import', 'tsx', 'demo/main.ts'], {
+    // grpc-js's outlier detection sets a negative timeout if the addresses change while its timer is overdue.
+    const quiet = '--disable-warning=TimeoutNegativeWarning';
+    const demo = spawn(process.execPath, [quiet, '--import', 'tsx', 'demo/main.ts'], {
       cwd: root,
       env: { ...process.env, TMPDIR: temporary },
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -9,13 +9,14 @@ test('a sole founder that has lost its disk lets the members that joined it expo
   const cluster = await TestCluster.start({ members: 1, timers: 'patient' });
   onTestFinished(() => cluster.stop());
   const client = cluster.client();
-  await client.config.put('prod/a', 'kept');
   for (const name of ['n2', 'n3']) {
     await cluster.join(name);
     const voters = async () =>
       (await client.cluster.members()).members.filter(({ learner }) => !learner).map((each) => each.name);
     await expect.poll(voters).toContain(name);
   }
+  // This write also commits the end of the joint configuration, in which n1 is still needed for a quorum.
+  await client.config.put('prod/a', 'kept');
   await cluster.kill('n1');
   await cluster.removeData('n1');
   cluster.boot('n1');
