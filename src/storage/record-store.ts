@@ -56,6 +56,7 @@ export class RecordStore implements Store {
   private replaced: number | undefined;
   /** Resolves when the last replaced generation has been deleted. */
   private clearing: Promise<void> | undefined;
+  private isClosing = false;
   private staged: SnapshotReceiver | undefined;
   /** True if nothing has been written since open(). */
   private untouched = true;
@@ -271,6 +272,7 @@ export class RecordStore implements Store {
   }
 
   async close(): Promise<void> {
+    this.isClosing = true;
     await this.writer.close();
     await this.disk.close();
   }
@@ -342,7 +344,10 @@ export class RecordStore implements Store {
         this.writer,
         generationKey(prefix, generation),
         generationKey(prefix, generation + 1),
-      );
+      ).catch((error: unknown) => {
+        // Closing interrupts the deletion, and the next start finishes it.
+        if (!this.isClosing) throw error;
+      });
   }
 
   private opened(): NonNullable<typeof this.at> {

@@ -320,6 +320,22 @@ export function snapshotCases({ store, another, load, reopen }: Cases): void {
       }
     });
 
+    test('allow the store to close while the replaced state is being deleted', async () => {
+      await write(store(), { entries: entries(1, 5), applied: [applied(5, writes)] });
+      const snapshot = await read(store());
+      const staged = await store().stageSnapshot();
+      for (const chunk of snapshot.chunks) await staged.write(chunk);
+      await staged.commit(start(5), snapshot.sha256, hardState(1, undefined, 5));
+      // The deletion is not awaited, because a closed in-memory disk never responds.
+      const errors: unknown[] = [];
+      store()
+        .clearReplaced()
+        .catch((error) => errors.push(error));
+      await reopen();
+      expect((await read(store())).sha256).toBe(snapshot.sha256);
+      expect(errors).toEqual([]);
+    });
+
     test('change nothing if they have a wrong hash or index, or are truncated or corrupt', async () => {
       const other = await another();
       await write(other, { entries: entries(1, 5), applied: [applied(5, writes)] });
