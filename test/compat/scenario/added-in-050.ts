@@ -1,8 +1,9 @@
 /** The stage of the scenario for 0.5.0. */
 import * as z from 'zod';
 import { audience, SigningKey } from '../../support/issuer.js';
+import { until } from '../../support/until.js';
 import { expectContains } from '../difference.js';
-import { readLists } from './read.js';
+import { request } from '../protocol/request.js';
 import type { Steps } from './resume.js';
 import type { Session } from './session.js';
 import type { Stage } from './stages.js';
@@ -38,6 +39,9 @@ async function pausedRelease(session: Session): Promise<void> {
   const release = await session.http('POST /api/v1/releases/mall', { changes });
   expectContains(release, { release: { steps: [{ approval: true }] } });
   session.values.set('gated', String(z.object({ release: WithId }).parse(release).release.id));
+  // Responses have a `judgement` only after the first round.
+  const read = { method: 'GET', path: session.fill('/api/v1/releases/mall/{gated}') };
+  await until('the release is analyzed', async () => (await request(session.address, read)).text.includes('"verdict"'));
   await session.http('POST /api/v1/releases/mall/{gated}/move', { move: 'HOLD' });
 }
 
@@ -171,7 +175,8 @@ export const stage050: Stage = {
   async read(session) {
     for (const path of paths) await session.http(`GET /api/v1/${path}`);
     await session.http('GET /v1/kv/mall/lock');
-    await readLists(session);
+    // Not all keys and releases: the member is still removing and analyzing some of the previous stage's.
+    for (const list of ['namespaces', 'documents', 'services']) await session.http(`GET /api/v1/${list}`);
   },
   steps,
   rest,
