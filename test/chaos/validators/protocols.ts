@@ -9,8 +9,11 @@ import { type RegisterInput, register } from '../linearizability/register.js';
 import type { LockHold, Protocol, RegisterCall } from '../protocol-history.js';
 import type { Finding } from './finding.js';
 
-export function validateProtocol({ registerCalls, lockHolds }: History, protocol: Protocol): Finding {
-  const calls = registerCalls.filter((call) => call.protocol === protocol);
+export function validateProtocol({ registerCalls, lockHolds, faults }: History, protocol: Protocol): Finding {
+  // A member that is cut off serves its last instances, and Eureka has no way to ask for a consistent read.
+  const mayBeStale = ({ kind, begin, end }: RegisterCall) =>
+    protocol === 'eureka' && kind === 'read' && faults.some((fault) => fault.begin <= end && begin <= fault.end);
+  const calls = registerCalls.filter((call) => call.protocol === protocol && !mayBeStale(call));
   const holds = lockHolds.filter((hold) => hold.protocol === protocol);
   const names = new Set(calls.map((call) => call.register));
   const violations = [

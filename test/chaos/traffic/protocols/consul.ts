@@ -17,7 +17,8 @@ export function consulWorkload(dialer: Dialer, signal: AbortSignal): Workload {
       else await dialer.http('PUT', '/v1/agent/service/register', { Name: name, Port: 8080, Meta: { value } });
     },
     read: async () =>
-      JSON.parse(String(await dialer.http('GET', `/v1/health/service/${name}`)))[0]?.Service.Meta.value ?? '',
+      JSON.parse(String(await dialer.http('GET', `/v1/health/service/${name}?consistent`)))[0]?.Service.Meta.value ??
+      '',
   });
   return {
     protocol: 'consul',
