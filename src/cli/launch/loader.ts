@@ -6,7 +6,7 @@ import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import type { CodeCache } from './code-cache.js';
 
-/** What the loaded modules get from Node.js. */
+/** The module loader and globals that the loaded modules use. */
 export interface Runtime {
   /** Loads the built-in modules and other packages that a chunk imports. */
   readonly require: (name: string) => object;
