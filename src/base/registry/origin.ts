@@ -10,7 +10,10 @@ export const regionOriginKind = 'region';
 
 /** An instance in any representation. */
 export interface HasOrigin {
-  readonly origin?: { readonly kind: string; readonly name: string } | null | undefined;
+  readonly origin?:
+    | { readonly kind: string; readonly name: string; readonly replaces?: number | undefined }
+    | null
+    | undefined;
 }
 
 export function isRemote({ origin }: HasOrigin): boolean {
