@@ -19,7 +19,7 @@ function rowOf(change: Change): Cell[] {
 
 export function degradationText(degradation: Degradation): string {
   const { namespace, service, sinceMs, usableBefore, usable, instances, candidates } = degradation;
-  const state = `${namespace}/${service} got worse at ${time(sinceMs)} UTC: ${usable} of ${instances} instances are usable, ${usableBefore} before.`;
+  const state = `${namespace}/${service} got worse at ${time(sinceMs)}: ${usable} of ${instances} instances are usable, ${usableBefore} before.`;
   if (candidates.length === 0)
     return `${state}\nNo change to it or to the documents that it reads is known from shortly before.`;
   const rows = candidates.map(({ relation, change }) => {

@@ -6,7 +6,7 @@ import { escapeTerminalControls } from '../base/text/control-characters.js';
 export function prettyFormatter(colorize: boolean): (line: string) => string {
   const prettify = prettyFactory({
     colorize,
-    translateTime: 'SYS:HH:MM:ss.l',
+    translateTime: "UTC:yyyy-mm-dd'T'HH:MM:ss.l'Z'",
     // Omit the member field, because `quorate up` already puts the member's name before each line.
     ignore: 'member',
     singleLine: true,

@@ -164,8 +164,8 @@ describe('config list, history, diff, rollback and delete', () => {
     await quorate('config put t5/app -', 'a\nb\nc\n');
     await quorate('config put t5/app - --author bob --comment second', 'a\nB\nc\n');
     expect((await quorate('config diff t5/app')).output.split('\n')).toEqual([
-      expect.stringMatching(/^--- t5\/app version 1 \S+ \S+ tester$/),
-      expect.stringMatching(/^\+\+\+ t5\/app version 2 \S+ \S+ bob$/),
+      expect.stringMatching(/^--- t5\/app version 1 \S+Z tester$/),
+      expect.stringMatching(/^\+\+\+ t5\/app version 2 \S+Z bob$/),
       '@@ -1,3 +1,3 @@',
       ' a',
       '-b',

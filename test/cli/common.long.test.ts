@@ -183,7 +183,7 @@ describe('doctor', () => {
 });
 
 it('status --watch sorts members by name', async () => {
-  expect(await output('status --watch', { interrupted: () => AbortSignal.abort() })).toMatch(/UTC, leader: n1\nNAME/);
+  expect(await output('status --watch', { interrupted: () => AbortSignal.abort() })).toMatch(/Z, leader: n1\nNAME/);
   const views = ['n10', undefined, 'n2'].map((name) => ({ name, address: '', status: undefined }));
   expect(inOrder(views).map(({ name }) => name)).toEqual(['n2', 'n10', undefined]);
 });

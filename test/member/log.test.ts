@@ -45,7 +45,7 @@ describe('createLog', () => {
 
   it('writes human-readable text in the pretty format', async () => {
     const [first] = (await written({ format: 'pretty' })).split('\n');
-    expect(first).toMatch(/^\[\d\d:\d\d:\d\d\.\d{3}\] INFO: became leader \{"term":3\}$/);
+    expect(first).toMatch(/^\[[\d-]{10}T\d\d:\d\d:\d\d\.\d{3}Z\] INFO: became leader \{"term":3\}$/);
   });
 
   it('escapes control characters in both formats without changing JSON values', async () => {

@@ -39,12 +39,12 @@ export function parseInstantOrAge(text: string, field: string, nowMs: number): n
   return timestampPattern.test(text.trim()) ? parseInstant(text, field, nowMs) : undefined;
 }
 
-/** Formats a time for people, as "2026-03-01 09:30:00 UTC". parseInstant accepts the result. */
+/**
+ * Formats a time as "2026-03-01T09:30:00.250Z", so that it can be pasted into any option. It is one shell word, and it
+ * has milliseconds because a rounded time would select the version before the one that it was shown for.
+ */
 export function formatInstant(ms: number): string {
-  return new Date(ms)
-    .toISOString()
-    .replace('T', ' ')
-    .replace(/\.\d+Z$/, ' UTC');
+  return new Date(ms).toISOString();
 }
 
 /**
@@ -114,12 +114,17 @@ function offsetText(ms: number): string {
   return (ms < 0 ? '-' : '+') + new Date(Math.abs(ms)).toISOString().slice(11, 16);
 }
 
-/** Formats a timestamp for display, such as "2027-03-01 08:00 UTC (2027-03-01 09:00 local time, in 9 h)". */
+/** Formats a planned time, such as "2027-03-01 08:00 UTC (2027-03-01 09:00 +01:00 local time, in 9 h)". */
 export function describeInstant(ms: number, nowMs: number): string {
-  const behindMs = new Date(ms).getTimezoneOffset() * minuteMs;
-  const here = behindMs === 0 ? '' : `${clockText(ms - behindMs)} local time, `;
+  return `${clockText(ms)} UTC (${relateInstant(ms, nowMs)})`;
+}
+
+/** Relates a time to the local zone, unless that is UTC, and to the present. */
+export function relateInstant(ms: number, nowMs: number): string {
+  const aheadMs = -new Date(ms).getTimezoneOffset() * minuteMs;
+  const here = aheadMs === 0 ? '' : `${clockText(ms + aheadMs)} ${offsetText(aheadMs)} local time, `;
   const span = spanText(Math.abs(ms - nowMs));
-  return `${clockText(ms)} UTC (${here}${ms >= nowMs ? `in ${span}` : `${span} ago`})`;
+  return `${here}${ms >= nowMs ? `in ${span}` : `${span} ago`}`;
 }
 
 /** Formats a timestamp in UTC, such as "2027-03-01 08:00". */

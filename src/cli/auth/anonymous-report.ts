@@ -78,5 +78,5 @@ export function reportText(report: AnonymousReport): string {
 function coverageWarning({ name, since, failure }: MemberCount): string[] {
   if (!since) return [`${name} did not respond, so its clients are not listed: ${failure}`];
   if (Date.now() - since.getTime() >= fullDayMs) return [];
-  return [`${name} has counted requests only since it started at ${time(since.getTime())} UTC`];
+  return [`${name} has counted requests only since it started at ${time(since.getTime())}`];
 }

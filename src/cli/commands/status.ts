@@ -64,7 +64,7 @@ async function watch(servers: Servers, timeoutMs: number, format: Format, termin
   const signal = terminal.interrupted();
   let members = await memberViews(servers, timeoutMs, false);
   const lines = (columns?: number) => [
-    `${time(Date.now())} UTC, leader: ${leaderOf(members) ?? 'none'}`,
+    `${time(Date.now())}, leader: ${leaderOf(members) ?? 'none'}`,
     ...statusLines(members, false, terminal, columns),
   ];
   const screen = terminal.drawable && !format ? new Screen(terminal, ({ columns }) => lines(columns)) : undefined;

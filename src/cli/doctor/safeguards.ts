@@ -61,7 +61,7 @@ function checkBackups(reports: readonly Report[]): Finding {
     'backups',
     'cluster',
     stateOf(!scheduled.some(isRecent)),
-    `scheduled on ${namesOf(scheduled)}; ${newest > 0 ? `the newest is from ${time(newest)} UTC` : 'none has been saved yet'}`,
+    `scheduled on ${namesOf(scheduled)}; ${newest > 0 ? `the newest is from ${time(newest)}` : 'none has been saved yet'}`,
     'take one now with "quorate backup save FILE", and look for the cause in the members\' logs',
   );
 }

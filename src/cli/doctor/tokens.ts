@@ -35,7 +35,7 @@ async function visibleTokens({ auth }: QuorateClient, timeoutMs: number): Promis
 }
 
 function checkToken({ user, name, expiresAt }: TokenInfo): Finding {
-  const at = `${time(expiresAt.getTime())} UTC`;
+  const at = time(expiresAt.getTime());
   const found = expiresAt.getTime() > Date.now() ? `is in use and expires ${at}` : `was in use and expired ${at}`;
   return finding('tokens', 'cluster', 'warning', `token ${name} of ${user} ${found}`, advice);
 }

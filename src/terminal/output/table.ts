@@ -1,4 +1,5 @@
 import { controlCharacters, escapeOf } from '../../base/text/control-characters.js';
+import { formatInstant } from '../../base/text/instant.js';
 
 /** The room that tables have. */
 export interface Layout {
@@ -29,7 +30,7 @@ interface Column {
 }
 
 const gap = '  ';
-/** Narrower text is hard to read. This also keeps times and sizes on one line. */
+/** Narrower text is hard to read. This also keeps sizes on one line. */
 const minWrappedWidth = 20;
 
 /**
@@ -159,9 +160,9 @@ export function size(bytes: number): string {
   return `${unit === 0 || value >= 100 ? Math.round(value) : value.toFixed(1)} ${units[unit]}`;
 }
 
-/** Formats a Unix time in milliseconds as "2026-03-01 09:30:00" in UTC. Returns an empty string for 0. */
+/** Formats a Unix time in milliseconds with formatInstant. Returns an empty string for 0. */
 export function time(ms: number): string {
-  return ms > 0 ? new Date(ms).toISOString().slice(0, 19).replace('T', ' ') : '';
+  return ms > 0 ? formatInstant(ms) : '';
 }
 
 /** Formats a count with a pluralized noun: "1 file", "2 files". Pass `plural` if adding an s does not form it. */

@@ -38,7 +38,9 @@ it.each([
 
 it('formats a time in UTC, in local time and relative to now', () => {
   vi.stubEnv('TZ', 'Europe/Paris');
-  expect(describeInstant(now + 9 * 3_600_000, now)).toBe('2027-03-01 08:00 UTC (2027-03-01 09:00 local time, in 9 h)');
+  expect(describeInstant(now + 9 * 3_600_000, now)).toBe(
+    '2027-03-01 08:00 UTC (2027-03-01 09:00 +01:00 local time, in 9 h)',
+  );
   vi.stubEnv('TZ', 'UTC');
   expect(describeInstant(now - 5_000, now)).toBe('2027-02-28 22:59:55 UTC (5 s ago)');
 });

@@ -21,7 +21,7 @@ describe('readable', () => {
   it('shows a JSON line as text without the member, and other lines as they are', () => {
     const show = prettyPrinter(false);
     const line = show('{"level":"warn","time":"2026-01-01T10:00:00.000Z","member":"n1","ms":5,"msg":"slow disk"}');
-    expect(line).toMatch(/^\[\d\d:\d\d:\d\d\.\d{3}\] WARN: slow disk \{"ms":5\}$/);
+    expect(line).toMatch(/^\[[\d-]{10}T\d\d:\d\d:\d\d\.\d{3}Z\] WARN: slow disk \{"ms":5\}$/);
     expect(show('Error: plain')).toBe('Error: plain');
   });
 

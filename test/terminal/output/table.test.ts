@@ -105,8 +105,8 @@ describe('size', () => {
 });
 
 describe('time', () => {
-  it('is formatted as UTC with second precision, and is empty for zero', () => {
-    expect(time(Date.UTC(2026, 2, 1, 9, 30, 5, 999))).toBe('2026-03-01 09:30:05');
+  it('has its zone and milliseconds, and is empty for zero', () => {
+    expect(time(Date.UTC(2026, 2, 1, 9, 30, 5, 999))).toBe('2026-03-01T09:30:05.999Z');
     expect(time(0)).toBe('');
   });
 });

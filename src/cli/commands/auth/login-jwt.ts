@@ -45,7 +45,7 @@ export async function logInWithJwt(options: JwtLoginOptions, self: Command, term
       await replaceFile(out, `${derived.secret}\n`).catch((error: unknown) => {
         throw new CommandError(`cannot write ${out}: ${errorMessage(error)}`);
       });
-    const summary = `token ${token.name} of ${token.user}: expires ${time(token.expiresAt.getTime())} UTC`;
+    const summary = `token ${token.name} of ${token.user}: expires ${time(token.expiresAt.getTime())}`;
     printResult(terminal, settings.format, { ...token, file: out }, lines(`${summary}; saved to ${out}`));
     if (renew) await derived.keep(terminal.interrupted(), (message) => terminal.writeError(escapeControls(message)));
   } finally {

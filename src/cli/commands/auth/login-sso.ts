@@ -52,7 +52,7 @@ export async function logInWithSso(options: SsoLoginOptions, self: Command, term
     });
   const result = { user, roles, issuer, expiresAt: new Date(expiresAtMs), context: context?.name, file: out };
   const destination = context ? `context ${context.name}` : out;
-  const summary = `logged in as ${user} until ${time(expiresAtMs)} UTC; roles: ${roles.join(', ')}; saved in ${destination}`;
+  const summary = `logged in as ${user} until ${time(expiresAtMs)}; roles: ${roles.join(', ')}; saved in ${destination}`;
   printResult(terminal, settings.format, result, lines(summary));
 }
 

@@ -82,7 +82,7 @@ Examples:
           terminal.writeError(
             `warning: the token can read no secrets yet: that needs a "config secrets" grant in a role of ${escapeControls(user)}, for documents that the token may read`,
           );
-        const summary = `token ${name} of ${user}: expires ${time(token.expiresAt.getTime())} UTC`;
+        const summary = `token ${name} of ${user}: expires ${time(token.expiresAt.getTime())}`;
         if (out === undefined || out === '-') {
           if (!formatOf(command)) terminal.writeError(`${escapeControls(summary)}; it will not be shown again`);
           return printResult({ ...token, secret }, () => secret);

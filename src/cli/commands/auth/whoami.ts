@@ -38,7 +38,7 @@ function callerText({ enabled, user, by, roles, token }: Caller): string {
     );
   else if (token)
     summary.push(
-      `token ${token.name} expires ${time(token.expiresAt.getTime())} UTC and limits the permissions below to: ${permissionsText(token)}`,
+      `token ${token.name} expires ${time(token.expiresAt.getTime())} and limits the permissions below to: ${permissionsText(token)}`,
     );
   if (!enabled) summary.push(authDisabledText);
   else if (roles.length === 0) summary.push('no permissions');

@@ -44,11 +44,6 @@ function certificatesOf(directory: string): string[] {
 function textOf(found: readonly Inspected[]): string {
   return table(
     ['FILE', 'EXPIRES', 'NAMES', 'PROBLEMS'],
-    found.map(({ file, expires, names, problems }) => [
-      file,
-      expires.slice(0, 10),
-      names.join(', '),
-      problems.join('; '),
-    ]),
+    found.map(({ file, expires, names, problems }) => [file, expires, names.join(', '), problems.join('; ')]),
   );
 }

@@ -37,7 +37,7 @@ async function compare(client: QuorateClient, namespace: string, document: Chang
 export function detailsText(change: DetailedChange, terminal: Terminal): string {
   const { id, atMs, summary, reason, commit, fields, namespace, documents } = change;
   const head = [
-    `${id}  ${time(atMs)} UTC  ${summary}`,
+    `${id}  ${time(atMs)}  ${summary}`,
     `  who: ${whoOf(change)}`,
     ...(reason ? [`  why: ${reason}`] : []),
     ...(commit ? [`  commit: ${shortCommit(commit)}`] : []),

@@ -1,6 +1,6 @@
 import { Argument, type Command } from 'commander';
 import { ownerWarning } from '../../../base/documents/provenance.js';
-import { describeInstant } from '../../../base/text/instant.js';
+import { formatInstant, relateInstant } from '../../../base/text/instant.js';
 import type { UndoOptions, UndoPlan } from '../../../client/index.js';
 import { callCommand } from '../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
@@ -77,7 +77,7 @@ function withPreview(
     const to = preview?.toMs === undefined ? options.to : new Date(preview.toMs);
     const plan = await session.client.config.undo({ ...selection, to }, undo);
     if (!preview && plan.toMs !== undefined && !session.format)
-      terminal.write(`back to ${describeInstant(plan.toMs, Date.now())}:\n`);
+      terminal.write(`back to ${formatInstant(plan.toMs)} (${relateInstant(plan.toMs, Date.now())}):\n`);
     return plan;
   };
   return runUndo(send, { ...options, force: options.replace, isWide: isFolder }, session, terminal);

@@ -29,7 +29,8 @@ export function watchCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-Prints one line per document: revision, name, version, author and value. With --json, prints one event per line.
+Prints one line per document: revision, time (UTC), name, version, author and value. With --json, prints one event
+per line.
 
 To watch from your own code, use this package (see docs/guides/typescript.md). Save this as follow.mjs:
   import { connect } from 'quorate';
@@ -56,7 +57,9 @@ Examples:
         });
         for await (const event of follow(events, terminal)) {
           if (format) terminal.write(`${eventText(format, eventJson(event))}\n`);
-          else for (const line of eventLines(event)) terminal.write(`${line}\n`);
+          else
+            for (const line of eventLines(event, terminal.interactive ? time : timeForScripts))
+              terminal.write(`${line}\n`);
         }
       }),
     );
@@ -69,25 +72,30 @@ export function eventJson(event: ConfigEvent): object {
 }
 
 /** Formats an event as human-readable lines. */
-export function eventLines(event: ConfigEvent): string[] {
+export function eventLines(event: ConfigEvent, timeText: typeof time): string[] {
   switch (event.kind) {
     case 'progress':
       return [];
     case 'snapshot': {
-      const all = event.items.map((document) => documentLine(event.revision, document, ''));
+      const all = event.items.map((document) => documentLine(event.revision, document, '', timeText));
       return event.resync
         ? [`${event.revision}  resync: intermediate changes were compacted; current state:`, ...all]
         : all;
     }
     case 'changes':
       return event.items.map((document) =>
-        documentLine(event.revision, document, event.conflated ? '  (conflated)' : ''),
+        documentLine(event.revision, document, event.conflated ? '  (conflated)' : '', timeText),
       );
   }
 }
 
-function documentLine(revision: number, document: ConfigDocument, note: string): string {
+function documentLine(revision: number, document: ConfigDocument, note: string, timeText: typeof time): string {
   const author = escapeControls(byline(document)) || '-';
-  const published = time(document.publishedAtMs);
+  const published = timeText(document.publishedAtMs);
   return `${revision}  ${published}  ${document.name}  v${document.version}  ${author}  ${valuePreview(document)}${note}`;
+}
+
+/** Scripts split these lines into fields, so in a pipe the time stays two words: "2026-03-01 09:30:00". */
+function timeForScripts(ms: number): string {
+  return time(ms).slice(0, 19).replace('T', ' ');
 }

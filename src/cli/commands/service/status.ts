@@ -110,7 +110,7 @@ export function serviceText(info: ServiceInfo): string {
   if (info.guardingSinceMs !== undefined)
     rows.push([
       'PRESERVING',
-      `since ${time(info.guardingSinceMs)} UTC: ${held} with expired leases still listed as SUSPECT`,
+      `since ${time(info.guardingSinceMs)}: ${held} with expired leases still listed as SUSPECT`,
     ]);
   const width = Math.max(...rows.map(([title]) => title.length)) + 2;
   return rows

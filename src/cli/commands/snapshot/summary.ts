@@ -30,7 +30,7 @@ export function summaryText(file: string, summary: SnapshotSummary): string {
     ['SNAPSHOT', file],
     ['cluster', clusterId === null ? 'unknown (saved by etcdctl)' : clusterId.toString(16)],
     ['members', members.join(', ')],
-    ['saved', `${savedAt === null ? '' : `${savedAt.slice(0, 19).replace('T', ' ')} `}by ${savedBy}`],
+    ['saved', `${savedAt === null ? '' : `${savedAt} `}by ${savedBy}`],
     ['revision', `${shown.revision} (compacted up to ${shown.compactedRevision})`],
     ['index', `${shown.index} of term ${shown.term}`],
     ['keys', `${shown.keys} (${counted(shown.versions, 'version')})`],

@@ -77,5 +77,5 @@ function failureText({ error, attempts, since }: NonNullable<Webhook['failure']>
 }
 
 function utc(date: Date): string {
-  return `${time(date.getTime())} UTC`;
+  return time(date.getTime());
 }
