@@ -2,12 +2,14 @@
  * A consumer is a client that identifies itself when it reads documents, so that releases can select it as a canary.
  */
 
+import { type CallCounts, durationBoundsMs } from '../../base/documents/outcomes.js';
 import { limits } from '../../base/limits.js';
 import { formatDuration, parseDuration } from '../../base/text/duration.js';
 import {
   checkAtMost,
   checkInstanceId,
   checkLabel,
+  checkLimit,
   checkNamespace,
   checkNotNegative,
   checkServiceName,
@@ -98,6 +100,21 @@ export function checkService(path: string, field: string): void {
   if (slash < 0) throw invalidField(field, `${shown(path)} must have the form namespace/service`);
   checkNamespace(path.slice(0, slash), field);
   checkServiceName(path.slice(slash + 1), field);
+}
+
+/** @throws QuorateError INVALID_FIELD if a request would have more than one outcome */
+export function checkCounts({ calls, errors, outcomes }: CallCounts): void {
+  checkLimit(calls, 'calls', 0, 2 ** 32 - 1);
+  checkLimit(errors, 'errors', 0, calls);
+  if (!outcomes) return;
+  const { refused, hung, durations } = outcomes;
+  checkLimit(outcomes.calls, 'outcomes.calls', 0, calls);
+  checkLimit(hung, 'outcomes.hung', 0, Math.min(errors, outcomes.calls));
+  const responses = Math.min(calls - errors, outcomes.calls - hung);
+  checkLimit(refused, 'outcomes.refused', 0, responses);
+  checkAtMost('outcomes.durations', durations.length, 'buckets', durationBoundsMs.length + 1);
+  const timed = durations.reduce((sum, count) => sum + count, 0);
+  checkAtMost('outcomes.durations', timed, 'requests', responses - refused);
 }
 
 function checkSize({ name, service, instance, zone, version, labels, holds }: Consumer): void {

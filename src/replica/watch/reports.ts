@@ -2,14 +2,12 @@
  * Holds the reports of a consumer that watches documents, such as its applied revision and request counts. The member
  * that serves the watch keeps them in memory only.
  */
+import { type CallCounts, sumOfCounts } from '../../base/documents/outcomes.js';
 import { limits } from '../../base/limits.js';
 import type { ConsumerInstance } from '../../core/model/consumer.js';
 import type { HeldBack } from '../../wire/proto/gen/quorate.js';
 
-export interface CallCounts {
-  readonly calls: number;
-  readonly errors: number;
-}
+export { type CallCounts, sumOfCounts };
 
 /** Why a process ends. It is `orderly` only after a termination signal or a normal return. */
 export interface Exit {
@@ -40,6 +38,8 @@ const maxPeriods = 64;
 export class Reports {
   /** The consumer has applied everything up to this revision, except the documents that it rejected (`heldBack`). */
   revision = 0;
+  /** The revision that the watch confirmed first, or 0. A job works with the values that it had at its start. */
+  firstRevision = 0;
   heldBack: readonly HeldBack[] = [];
   tookMs = 0;
   /** The instances that the consumer's client has registered. */
@@ -61,6 +61,7 @@ export class Reports {
     // Ignore a report that arrived out of order.
     if (report.revision < this.revision) return;
     this.revision = report.revision;
+    this.firstRevision ||= report.revision;
     this.heldBack = report.heldBack;
     this.tookMs = report.tookMs;
     this.instances = report.instances.map(({ service, instance }) => ({ service, instance }));
@@ -76,24 +77,17 @@ export class Reports {
     return sumOfCounts(this.recent(nowMs).filter(({ from }) => from < revision));
   }
 
-  private count({ calls, errors }: CallCounts, nowMs: number): void {
+  private count({ calls, errors, outcomes }: CallCounts, nowMs: number): void {
     this.periods = this.recent(nowMs);
     const last = this.periods.at(-1);
     const from = this.revision || this.resumedAfter;
     const isApart = last?.from !== from && this.periods.length < maxPeriods;
     if (last && !isApart && nowMs - last.endMs < minPeriodMs)
-      Object.assign(last, sumOfCounts([last, { calls, errors }]));
-    else this.periods.push({ calls, errors, from, endMs: nowMs });
+      Object.assign(last, sumOfCounts([last, { calls, errors, outcomes }]));
+    else this.periods.push({ calls, errors, outcomes, from, endMs: nowMs });
   }
 
   private recent(nowMs: number): Period[] {
     return this.periods.filter(({ endMs }) => nowMs - endMs < limits.reportedCallsMs);
   }
-}
-
-export function sumOfCounts(all: readonly CallCounts[]): CallCounts {
-  return {
-    calls: all.reduce((sum, { calls }) => sum + calls, 0),
-    errors: all.reduce((sum, { errors }) => sum + errors, 0),
-  };
 }

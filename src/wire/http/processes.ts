@@ -25,7 +25,18 @@ export const polling = {
   services: z.array(z.strictObject({ name, tag: lastTag, ageMs })).optional(),
   allowStale: z.boolean().optional().describe('A member without a quorum sends its own lists instead of an error.'),
   calls: count.optional().describe('Requests since the previous poll.'),
-  errors: count.optional().describe('How many of them failed.'),
+  errors: count.optional().describe('How many of them failed or hung.'),
+  outcomes: z
+    .strictObject({
+      calls: count.describe('How many of the requests this object describes.'),
+      refused: count,
+      hung: count,
+      durations: z
+        .array(count)
+        .describe('Successful requests under 4 ms, 8 ms and so on to 16,384 ms, and longer ones.'),
+    })
+    .optional()
+    .describe('Send this only if the last response had `acceptsOutcomes`.'),
   exit: z
     .strictObject({ cause: z.enum(['orderly', 'crash', 'unknown']), reason: z.string().optional() })
     .optional()
@@ -46,5 +57,6 @@ export const Updates = z.object({
     }),
   ),
   services: z.array(z.object({ name, tag, instances: z.array(BalancedEndpoint).optional(), error })),
+  acceptsOutcomes: z.boolean().optional().describe('Every member accepts `outcomes`. Older ones reject that field.'),
   staleMs: count.optional().describe('The member is cut off. Its lists are this old, and it sends no documents.'),
 });

@@ -125,6 +125,7 @@ describe('the consumer list', () => {
   const report = (fields: ReportRequestIn, user?: string) =>
     replica.subscribers.all.report(fields.subscriber ?? '', user, {
       ...ReportRequest.decode(ReportRequest.encode(fields)),
+      outcomes: undefined,
     });
   const followers = (id: number) =>
     mergeWatches(

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import type { DocumentName } from '../../../core/model/config-keys.js';
-import { checkInstances } from '../../../core/model/consumer.js';
+import { checkCounts, checkInstances } from '../../../core/model/consumer.js';
 import { allNames, need, type RequiredPermission } from '../../../core/model/grant.js';
 import {
   checkAtMost,
@@ -43,19 +43,20 @@ const exitCauses: Partial<Record<number, Exit['cause']>> = {
 
 export function onReport(request: ReportRequest, call: UnaryCall<ReportResponseIn>): void {
   checkReport(request);
+  const outcomes = request.outcomes ?? undefined;
+  checkCounts({ calls: request.calls, errors: request.errors, outcomes });
   call.require(anyConfigRead);
   const cause = exitCauses[request.exitCause];
   const exit = cause && { cause, reason: request.exitReason || 'no reason given' };
-  const report = { ...request, exit };
+  const report = { ...request, outcomes, exit };
   const known = call.replica.subscribers.all.report(request.subscriber, call.caller.userName, report);
   call.reply({ header: headerOf(call.replica, call.revision), known });
 }
 
-function checkReport({ subscriber, revision, heldBack, calls, errors, instances, exitReason }: ReportRequest): void {
+function checkReport({ subscriber, revision, heldBack, instances, exitReason }: ReportRequest): void {
   checkSubscriber(subscriber);
   checkLabel(exitReason, 'exit_reason');
   checkNotNegative(revision, 'revision');
-  checkLimit(errors, 'errors', 0, calls);
   checkInstances(instances);
   checkAtMost('held_back', heldBack.length, 'entries', limits.rejectedDocuments);
   for (const { key, version, reason } of heldBack) {

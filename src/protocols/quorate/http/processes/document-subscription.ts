@@ -18,7 +18,7 @@ import type { Owner } from './owner.js';
 import { failureEntry, failureTag, isFailureTag, type Updates } from './updates.js';
 
 /** The part of a poll that is about the whole process. */
-export type ProcessReport = Pick<Report, 'calls' | 'errors' | 'leaving' | 'exit'>;
+export type ProcessReport = Pick<Report, 'calls' | 'errors' | 'outcomes' | 'leaving' | 'exit'>;
 
 export class DocumentSubscription implements WatchPosition, WatchSink {
   lastChange = 0;

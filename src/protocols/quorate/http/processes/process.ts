@@ -164,8 +164,14 @@ export class Process implements Owner {
   }
 }
 
-function reportOf({ calls = 0, errors = 0, exit, leaving }: PollInput): ProcessReport {
-  if (!exit && !leaving) return { calls, errors, leaving: false };
+function reportOf({ calls = 0, errors = 0, outcomes, exit, leaving }: PollInput): ProcessReport {
+  if (!exit && !leaving) return { calls, errors, outcomes, leaving: false };
   const { cause = 'unknown', reason = '' } = exit ?? {};
-  return { calls, errors, leaving: cause !== 'crash', exit: { cause, reason: rejectionOf(reason, 0).reason } };
+  return {
+    calls,
+    errors,
+    outcomes,
+    leaving: cause !== 'crash',
+    exit: { cause, reason: rejectionOf(reason, 0).reason },
+  };
 }

@@ -1,5 +1,6 @@
 import { limits } from '../../../../base/limits.js';
 import { lineageHeader, lineageOf } from '../../../../base/lineage.js';
+import { checkCounts } from '../../../../core/model/consumer.js';
 import { need } from '../../../../core/model/grant.js';
 import { checkLabel, checkLimit, invalidField } from '../../../../core/model/validate.js';
 import type { Access } from '../../../../server/call/access.js';
@@ -14,7 +15,6 @@ import type { PollInput } from './selection.js';
 import type { Updates } from './updates.js';
 
 const maxWokenPerTurn = 64;
-const maxCalls = 2 ** 32 - 1;
 
 export function processRoutes({ replica, longWork, budgets, freshness }: Calls) {
   const host = { replica, followed: new FollowedServices(replica), wakeQueue: new WakeQueue(maxWokenPerTurn) };
@@ -29,8 +29,7 @@ export function processRoutes({ replica, longWork, budgets, freshness }: Calls) 
     checkLimit(input.documents?.length ?? 0, 'documents.length', 0, limits.documentsPerProcess);
     checkLimit(input.services?.length ?? 0, 'services.length', 0, limits.servicesPerProcess);
     checkLimit(input.waitMs ?? 0, 'waitMs', 0, limits.httpWaitMs);
-    checkLimit(input.calls ?? 0, 'calls', 0, maxCalls);
-    checkLimit(input.errors ?? 0, 'errors', 0, input.calls ?? 0);
+    checkCounts({ calls: input.calls ?? 0, errors: input.errors ?? 0, outcomes: input.outcomes });
     const known = processes.get(key);
     if (known && !known.isDescribedBy(input))
       throw invalidField('id', 'belongs to a process with another consumer or zone; give each process a random ID');
