@@ -17,7 +17,15 @@ export interface Selector {
   /** With variables, and without a range. */
   readonly query: string;
   /** The label that is matched against a canary variable. */
-  readonly match?: { readonly label: string; readonly attribute: Variable['attribute'] } | undefined;
+  readonly match?: LabelMatch | undefined;
+}
+
+interface LabelMatch {
+  /** The label's name in results. */
+  readonly label: string;
+  /** The name as the query spells it, which may be in quotes. */
+  readonly written: string;
+  readonly attribute: Variable['attribute'];
 }
 
 export interface MetricCondition {
@@ -31,6 +39,8 @@ export interface MetricCondition {
   readonly growsWithRange: boolean;
   /** The series that the query reads: those of the canaries if it selects any, and otherwise the general ones. */
   readonly selectors: readonly Selector[];
+  /** A canary variable outside any label matcher. Nothing then shows which canaries the result covers. */
+  readonly unmatched: Variable | undefined;
   holds(value: number): boolean;
 }
 
@@ -53,11 +63,15 @@ const literal = literalOrComment.source.replace('|#.*', '');
 /** Everything in which a word is not a metric name, and then a vector selector. */
 const selector = new RegExp(
   `${literal}|\\[[^\\]]*\\]|\\b(?:by|without|on|ignoring|group_left|group_right)\\s*\\([^)]*\\)|[\\d$][\\w.]*|` +
-    `[a-z_:][\\w:]*\\s*(?=\\(|by\\b|without\\b)|((?:[a-z_:][\\w:]*\\s*)?\\{(?:${literal}|\\$\\{\\w+\\}|[^}"'\`])*\\}|[a-z_:][\\w:]*)`,
+    `[a-z_:][\\w:]*\\s*(?=\\(|by\\b|without\\b)|((?:[a-z_:][\\w:.]*\\s*)?\\{(?:${literal}|\\$\\{\\w+\\}|[^}"'\`])*\\}|[a-z_:][\\w:.]*)`,
   'gi',
 );
 const keyword = /^(?:and|or|unless|bool|offset|atan2|inf|nan|group_left|group_right)$/i;
-const canaryMatcher = /(\w+)\s*=~\s*(?:["'`][^"'`$]*)?(\$\{?canary_\w+)/;
+/**
+ * A word or a string, and the rest of a label matcher if one follows. Prometheus 3 quotes a label such as
+ * "k8s.pod.name", and VictoriaMetrics also accepts it without quotes.
+ */
+const matcher = new RegExp(`(${literal}|(?:[\\p{L}\\w.:]|\\\\.)+)(?:\\s*([=!]~)\\s*(${literal}|\\$\\{?\\w+))?`, 'gu');
 const maxSelectors = 4;
 const defaultResolutionMs = 60_000;
 
@@ -82,6 +96,7 @@ export function parseCondition(text: string, field = 'conditions'): MetricCondit
     rangeMs: Math.max(0, ...[...syntax.matchAll(/\[\s*(\w+)/g)].map(([, length = '']) => durationOf(length))),
     growsWithRange: /\b(?:increase|delta|changes|resets|(?:sum|count)_over_time)\s*\(/.test(syntax),
     selectors: selectorsOf(query),
+    unmatched: canaryVariableIn(query.replace(matcher, (found, _label, operator) => (operator ? '' : found))),
     holds: (value) => compare(value, Number(match[2])),
   };
 }
@@ -114,12 +129,27 @@ export function within({ query }: MetricCondition, ms: number): Pick<MetricCondi
 
 function selectorsOf(query: string): Selector[] {
   const texts = new Set([...query.matchAll(selector)].flatMap(([, text]) => (text && !keyword.test(text) ? text : [])));
-  const all = [...texts].map((text) => {
-    const [, label, name] = canaryMatcher.exec(text) ?? [];
-    return { query: text, match: label && name ? { label, attribute: variableOf(name, '').attribute } : undefined };
-  });
+  const all = [...texts].map((text) => ({ query: text, match: labelMatchOf(text) }));
   const own = all.filter(({ match }) => match);
   return (own.length > 0 ? own : all.filter((each) => !each.query.match(variable))).slice(0, maxSelectors);
+}
+
+function labelMatchOf(series: string): LabelMatch | undefined {
+  for (const [, written = '', operator, pattern = ''] of series.matchAll(matcher)) {
+    const found = operator === '=~' && canaryVariableIn(pattern);
+    if (found) return { label: unquoted(written), written, attribute: found.attribute };
+  }
+  return undefined;
+}
+
+function canaryVariableIn(text: string): Variable | undefined {
+  const [name] = /\$\{?canary_\w+/.exec(text) ?? [];
+  return name === undefined ? undefined : variableOf(name, 'conditions');
+}
+
+function unquoted(label: string): string {
+  const name = /^["'`]/.test(label) ? label.slice(1, -1) : label;
+  return label.startsWith('`') ? name : name.replace(/\\(.)/g, '$1');
 }
 
 /** Consumers choose their names, so no character of one may end a string or be an operator. */

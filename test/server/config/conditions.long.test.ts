@@ -4,6 +4,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { cohortOf } from '../../../src/server/releases/cohort.js';
 import type { ExaminedConsumer } from '../../../src/server/releases/consumer-health.js';
@@ -129,6 +130,52 @@ function consumerOf(id: string, more: object = {}) {
     ...more,
   } as unknown as ExaminedConsumer;
 }
+
+describe('with samples from only one of two canaries', () => {
+  async function outcomesOf(condition: string, label = 'pod', written = label) {
+    const url = await serve(async (request, response) => {
+      const form = new URLSearchParams(await text(request));
+      const metric = form.get('query')?.startsWith(`min by (${written})`) ? { [label]: 'a' } : {};
+      const result = form.get('nocache') === '1' ? [{ metric, value: [0, '1'] }] : [];
+      answer({ data: { resultType: 'vector', result } })(request, response);
+    });
+    const { byService } = await checkMetrics(
+      new Prometheus({ url }),
+      { guard: { acceptRefusals: 0, conditions: [condition] }, beganAtMs: 0 },
+      [cohortOf('prod/web', [consumerOf('a'), consumerOf('b')])],
+      {
+        runningMs: () => 600_000,
+        startedMs: () => undefined,
+        versionAge: () => ({ ms: 600_000, isExact: true }),
+        hasHadRival: false,
+      },
+    );
+    return ['a', 'b'].map((pod) => byService.get('prod/web')?.byConsumer.get(pod));
+  }
+
+  it.each([
+    ['pod', 'pod'],
+    ['"k8s.pod.name"', 'k8s.pod.name'],
+    ["'k8s.pod.name'", 'k8s.pod.name'],
+    ['`k8s.pod.name`', 'k8s.pod.name'],
+    ['k8s.pod.name', 'k8s.pod.name'],
+    ['"größe \\"}"', 'größe "}'],
+  ])('a condition on the label %s vouches only for that one', async (written, label) => {
+    for (const pattern of ['$canary_ids', '"^x$|$canary_ids"']) {
+      const condition = `sum({"http.errors", note="x=~y", ${written} =~ ${pattern}}) < 2`;
+      expect(await outcomesOf(condition, label, written)).toMatchObject([{ kind: 'met' }, { kind: 'pending' }]);
+    }
+  });
+
+  it('a condition without a label for its variable vouches for neither, but can fail', async () => {
+    const query = 'sum(label_replace(errors, "canary", "yes", "pod", $canary_ids))';
+    const unknown = { kind: 'inconclusive', why: expect.stringContaining('no label is matched against $canary_ids') };
+    expect(await outcomesOf(`${query} < 2`)).toEqual([unknown, unknown]);
+    expect(await outcomesOf('sum(errors{pod!~$canary_ids}) < 2')).toEqual([undefined, undefined]);
+    for (const each of [query, 'sum(errors{pod!~$canary_ids})'])
+      expect(await outcomesOf(`${each} < 1`)).toMatchObject([{ kind: 'violated' }, { kind: 'violated' }]);
+  });
+});
 
 describe.runIf(hasPrometheus)('with Prometheus', () => {
   it('a value matches only itself, in every kind of string', async () => {

@@ -198,6 +198,8 @@ async function evaluate(evaluation: Evaluation, cohorts: readonly Cohort[]) {
     for (const { name } of own) {
       const gap = gapOf(name, ages.get(name), earlier.has(name), timing.runningMs(name), isPerCanary);
       if (gap && isWorse(gap, outcomes.get(name))) outcomes.set(name, gap);
+      // A query that only excludes the canaries, with !~, can stop a release but says nothing about them.
+      if (uses('canary') && !isPerCanary && outcomes.get(name)?.kind === 'met') outcomes.delete(name);
     }
     const isFailing = own.some(({ name }) => /violated|vanished/.test(outcomes.get(name)?.kind ?? ''));
     if (!isFailing) continue;
@@ -332,6 +334,11 @@ function outcomeOf(condition: MetricCondition, result: QueryResult): Outcome {
       why: `its value is ${rounded(violation)}, not ${condition.comparison}`,
       value: violation,
     };
+  if (condition.unmatched) {
+    const name = `$canary_${condition.unmatched.attribute}`;
+    const why = `no label is matched against ${name}, so the canaries' samples cannot be checked; use {LABEL=~${name}}`;
+    return { kind: 'inconclusive', why };
+  }
   if (values.length === 0) return { kind: 'inconclusive', why: 'the query returned no data' };
   if (values.some(Number.isNaN)) return { kind: 'inconclusive', why: 'the query returned NaN' };
   return { kind: 'met', why: '', value: closestOf(condition, values) };

@@ -70,6 +70,8 @@ export class Prometheus implements MetricSource {
     const headers = await this.headers().catch(() => undefined);
     if (!headers) return failed("the member cannot read the file with Prometheus' credentials");
     const body = new URLSearchParams({ query, timeout: String(limits.prometheusTimeoutMs / 1_000) });
+    // Otherwise VictoriaMetrics evaluates 30 s in the past, where old samples look new. Prometheus ignores it.
+    body.set('nocache', '1');
     if (atMs !== undefined) body.set('time', String(atMs / 1_000));
     const url = new URL(this.settings.url);
     url.pathname = url.pathname.replace(/\/?$/, '/api/v1/query');

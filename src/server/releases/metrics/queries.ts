@@ -74,7 +74,7 @@ export async function sampleAges(
     const selected = match ? consumers.filter((each) => attributeOf[match.attribute](each).length > 0) : consumers;
     if (selected.length === 0) continue;
     const owners = match && ownersOf(selected, match.attribute);
-    const template = { query: `min by (${match?.label ?? ''}) (time() - timestamp(${series}))` };
+    const template = { query: `min by (${match?.written ?? ''}) (time() - timestamp(${series}))` };
     for (const { query } of queriesFor(template, selected)) {
       const result = await source.query(query, atMs);
       if (result.kind !== 'values') return result.why;
