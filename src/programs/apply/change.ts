@@ -1,8 +1,7 @@
 /** The parts of a plan. */
-import { unified } from '../../base/text/line-diff.js';
 import type { Resource } from '../../core/model/ownership.js';
 import { sha256 } from '../../terminal/folder/comparison.js';
-import { difference } from '../../terminal/output/diff-text.js';
+import { difference, diffLines } from '../../terminal/output/diff-text.js';
 import type { Step } from './resource-kind.js';
 
 export interface Change extends Resource {
@@ -46,9 +45,5 @@ export function fingerprintOf(...parts: readonly unknown[]): string {
 }
 
 export function hunksOf(before: Uint8Array | undefined, after: Uint8Array | undefined): string[] {
-  const { differ, binary, lines } = difference(before, after);
-  if (!differ) return [];
-  if (binary) return ['(binary values differ)'];
-  const hunks = unified(lines);
-  return hunks.length > 0 ? hunks : ['(only the trailing newline differs)'];
+  return diffLines(difference(before, after));
 }

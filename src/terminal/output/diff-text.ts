@@ -26,12 +26,42 @@ export function difference(before = nothing, after = nothing): Difference {
 }
 
 export function diffText(found: Difference, terminal: Terminal): string {
-  if (!found.differ) return '(no difference)';
-  if (found.binary) return '(binary values differ)';
-  const hunks = unified(found.lines).map((line) =>
-    paint(shown(line, terminal), colorOf[line.charAt(0)], terminal.colours),
+  const painted = diffLines(found).map((line) =>
+    paint(shown(terminal.interactive ? bare(line) : line, terminal), colorOf[line.charAt(0)], terminal.colours),
   );
-  return hunks.join('\n') || '(only the trailing newline differs)';
+  return painted.join('\n') || '(no difference)';
+}
+
+/** Returns unified hunks. Changed line endings and a byte order mark get a note, so that they do not hide the edit. */
+export function diffLines({ differ, binary, lines: exact }: Difference): string[] {
+  if (!differ) return [];
+  if (binary) return ['(binary values differ)'];
+  const before = exact.flatMap(({ kind, line }) => (kind === 'added' ? [] : line));
+  const after = exact.flatMap(({ kind, line }) => (kind === 'removed' ? [] : line));
+  const notes = invisibleChanges(before, after);
+  const output = [...unified(notes.length > 0 ? lineDiff(before.map(bare), after.map(bare)) : exact), ...notes];
+  return output.length > 0 ? output : ['(only the trailing newline differs)'];
+}
+
+function invisibleChanges(before: readonly string[], after: readonly string[]): string[] {
+  if (before.length === 0 || after.length === 0) return [];
+  const [from, to] = [before, after].map(lineEndingsOf);
+  const [hadMark, hasMark] = [before, after].map(([first = '']) => first.startsWith('\uFEFF'));
+  return [
+    ...(from === to ? [] : [`(line endings changed from ${from} to ${to})`]),
+    ...(hadMark === hasMark ? [] : [`(a byte order mark was ${hasMark ? 'added' : 'removed'})`]),
+  ];
+}
+
+function lineEndingsOf(text: readonly string[]): string {
+  const isCrlf = (line: string) => line.endsWith('\r');
+  if (!text.some(isCrlf)) return 'LF';
+  // The last line may have no ending.
+  return text.slice(0, -1).every(isCrlf) ? 'CRLF' : 'a mix of CRLF and LF';
+}
+
+function bare(line: string): string {
+  return line.replace(/^\uFEFF|\r$/g, '');
 }
 
 /** Escapes control characters for a terminal. A pipe gets the line unchanged, so that `patch` can apply it. */
