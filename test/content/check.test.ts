@@ -63,6 +63,8 @@ describe('a document', () => {
   });
 
   it.each([
+    ['d.json', 'is not valid JSON at line 3', '{\n"a": 1,\n"b": yes,\n"c": 2}'],
+    ['d.json', 'is not valid JSON at line 2', '{"a": [\r\n1,],\r\n"c": 2}'],
     ['d.json', 'is not valid JSON at line 2', '{"a": 1,\n}'],
     ['d.json', 'is nested more than 64 levels deep', '['.repeat(100_000) + ']'.repeat(100_000)],
     ['d.json', 'seems to be Windows-1252', Buffer.from('"ü"', 'latin1')],

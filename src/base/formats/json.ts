@@ -1,4 +1,5 @@
 /** JSON parser and serializer. Both throw Malformed. */
+import { syntaxProblemIn } from '../json/parse-json.js';
 import {
   checkDepth,
   childrenOf,
@@ -16,7 +17,8 @@ import { Malformed } from './tree.js';
 
 /** JSON.parse is used only for validation, because it rounds numbers and reorders integer keys. */
 export function readJson(text: string): Node {
-  checkSyntax(text);
+  const problem = syntaxProblemIn(text);
+  if (problem) throw new Malformed(`is not valid JSON at line ${problem.line}`, problem.message);
   const tokens = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}]|[\w.+-]+/g;
   const next = () => tokens.exec(text)?.[0] ?? '';
   const read = (token: string, depth: number): Node => {
@@ -32,17 +34,6 @@ export function readJson(text: string): Node {
     return mapping;
   };
   return read(next(), 0);
-}
-
-function checkSyntax(text: string): void {
-  try {
-    JSON.parse(text);
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-    const [, what, position] = /^(.*?)(?: in JSON)? at position (\d+)/s.exec(error.message) ?? [];
-    if (what === undefined) throw new Malformed('is not valid JSON', error.message);
-    throw new Malformed(`is not valid JSON at line ${text.slice(0, Number(position)).split('\n').length}`, what);
-  }
 }
 
 function scalarOf(token: string): Node {

@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { isObject } from '../../base/json/json-object.js';
-import { parseJson } from '../../base/json/parse-json.js';
+import { parseJson, syntaxProblemIn } from '../../base/json/parse-json.js';
 import { platform } from '../../base/system/platform.js';
 import { decodeTextFile } from '../../base/system/text-file.js';
 import { shellWord } from '../../base/text/shell-word.js';
@@ -102,7 +102,7 @@ export function contextNotFound({ contexts }: Contexts, name: string): CommandEr
 
 function parseContexts(text: string): Contexts {
   const parsed = parseJson(text.trim() || '{}');
-  if (parsed === undefined) throw new Error('it is not valid JSON');
+  if (parsed === undefined) throw new Error(`it is not valid JSON at line ${syntaxProblemIn(text)?.line}`);
   if (!isObject(parsed)) throw new Error('it must contain a JSON object');
   const { current, contexts = {} } = parsed;
   if (current !== undefined && typeof current !== 'string') throw new Error('"current" must be a string');
