@@ -53,7 +53,8 @@ export class Configuration {
 
   variables(): Record<string, string> {
     const { env } = this;
-    return env ? variablesOf(env.sync.documents?.values() ?? [], env.scope, this.options) : {};
+    const warn = (message: string) => this.report('trouble', `warning: ${message}`);
+    return env ? variablesOf(env.sync.documents?.values() ?? [], env.scope, this.options, warn) : {};
   }
 
   async stopFollowing(exit?: ProcessExit): Promise<void> {

@@ -9,6 +9,7 @@ import { decodeTextFile } from '../../base/system/text-file.js';
 import type { BindingScope } from '../../client/binding/document-tree.js';
 import { type ConfigDocument, checkHasValue } from '../../client/config/document.js';
 import { bareLine } from '../../terminal/files/saved-text.js';
+import { escapeControls } from '../../terminal/output/table.js';
 import type { DocumentName } from '../../terminal/parse.js';
 import { Rejection } from '../sync/rejection.js';
 
@@ -17,6 +18,16 @@ export interface VariableOptions {
   /** The unsafe variables that documents may set. */
   readonly allowEnv?: readonly string[] | 'all' | undefined;
 }
+
+interface Entry {
+  readonly key: string;
+  readonly value: string;
+  /** True for a value in single quotes, in which no shell or dotenv library interpolates. */
+  readonly isLiteral?: boolean;
+}
+
+/** A reference in braces, or an upper-case one that starts a word, so that most passwords and hashes do not match. */
+const reference = /\$\{[A-Za-z_]|(?<![\w$])\$[A-Z_][A-Z\d_]+\b/;
 
 /** The longest `NAME=value` that Linux allows in a process environment (MAX_ARG_STRLEN). */
 const maxVariableBytes = 128 * 1024 - 1;
@@ -53,6 +64,7 @@ export function variablesOf(
   documents: Iterable<ConfigDocument>,
   scope: BindingScope,
   { expand, allowEnv = [] }: VariableOptions,
+  warn?: (message: string) => void,
 ): Record<string, string> {
   const found = new Map<string, { readonly origin: string; readonly value: string }>();
   for (const document of documents) {
@@ -61,10 +73,11 @@ export function variablesOf(
     const format = formatOf(document);
     const isExpanded = expand && isExpandable(format);
     const text = textOf(document);
-    const entries = isExpanded
+    const entries: readonly Entry[] = isExpanded
       ? entriesOf(document, format, text)
-      : [[document.key.slice('prefix' in scope ? scope.prefix.length : 0), bareLine(text)] as const];
-    for (const [key, value] of entries) {
+      : [{ key: document.key.slice('prefix' in scope ? scope.prefix.length : 0), value: bareLine(text) }];
+    if (isExpanded && warn) warnOfReferences(document, entries, warn);
+    for (const { key, value } of entries) {
       const name = (isExpanded && format === 'env' ? key : key.toUpperCase()).replace(/\W|^(?=\d|$)/g, '_');
       const origin = isExpanded ? `${JSON.stringify(truncate(key))} in ${document.name}` : document.name;
       const other = found.get(name);
@@ -95,26 +108,42 @@ function textOf(document: ConfigDocument): string {
   return text;
 }
 
-function entriesOf(document: ConfigDocument, format: Format, text: string): Iterable<readonly [string, string]> {
+function entriesOf(document: ConfigDocument, format: Format, text: string): Entry[] {
   try {
     if (format === 'JSON') {
       const root = readJson(text);
       if (!isMapping(root)) throw new Malformed('is not a JSON object, so it cannot be expanded');
-      return leavesOf(root, '');
+      return [...leavesOf(root, '')];
     }
     const sections = format === 'env' ? [readEnv(text, { strict: true })] : readProperties(text);
     if (sections.length > 1) throw new Malformed('has several sections (#---), so it cannot be expanded');
-    // As in a shell and in Java, the last assignment to a key wins. Spring binds hosts[0] from HOSTS_0.
-    return new Map(sections.flat().map(({ key, value }) => [key.replace(/\[(\d+)\]/g, '.$1'), value]));
+    const entries = sections.flat().map(({ key, value, written }) => ({
+      // Spring binds hosts[0] from HOSTS_0.
+      key: key.replace(/\[(\d+)\]/g, '.$1'),
+      value,
+      isLiteral: format === 'env' && /^[^=]*=\s*'/.test(written),
+    }));
+    // As in a shell and in Java, the last assignment to a key wins.
+    return [...new Map(entries.map((entry) => [entry.key, entry])).values()];
   } catch (error) {
     // The error's detail is omitted because it may quote a secret.
     throw error instanceof Malformed ? invalid(document, `${document.name} ${error.message}`) : error;
   }
 }
 
-function* leavesOf(node: Node, path: string): Generator<readonly [string, string]> {
-  if (isScalar(node)) yield [path.slice(1), isNull(node) ? '' : node.text];
+function* leavesOf(node: Node, path: string): Generator<Entry> {
+  if (isScalar(node)) yield { key: path.slice(1), value: isNull(node) ? '' : node.text };
   else for (const [key, child] of childrenOf(node)) yield* leavesOf(child, `${path}.${key}`);
+}
+
+/** Names only the keys, because the values may be secret. */
+function warnOfReferences({ name }: ConfigDocument, entries: readonly Entry[], warn: (message: string) => void): void {
+  const keys = entries.filter(({ value, isLiteral }) => !isLiteral && reference.test(value)).map(({ key }) => key);
+  if (keys.length === 0) return;
+  warn(
+    `${name}: --expand does not interpolate, so the variable references in ${escapeControls(truncate(keys.join(', ')))} ` +
+      'are passed on literally; write out the values, or use single quotes in a .env file to keep them as they are',
+  );
 }
 
 function unfit(document: ConfigDocument, origin: string, reason: string): Rejection {

@@ -76,3 +76,17 @@ it('expands .env.production, and keeps YAML as one variable', () => {
 it('accepts an unsafe variable that is explicitly allowed', () => {
   expect(expand({ 'a.env': 'NODE_OPTIONS=-v' }, ['NODE_OPTIONS'])).toEqual({ NODE_OPTIONS: '-v' });
 });
+
+it('warns about the references that it passes on literally, without their values', () => {
+  const name = `\${APP_NAME}`;
+  const documents = documentsOf({
+    '.env': `A="${name}"\nB=$HOME/bin\nC='${name}'\nD=pa$$WORD\nE=$2b$10$ABC\nF=${name}\nF=x`,
+    'app.properties': `mail.from=${name}`,
+    'app.json': '{"price": "$5"}',
+    template: name,
+  });
+  const warnings: string[] = [];
+  expect(variablesOf(documents.values(), scope, { expand: true }, (text) => warnings.push(text)).A).toBe(name);
+  expect(warnings.map((text) => /references in (.*) are passed/.exec(text)?.[1]).sort()).toEqual(['A, B', 'mail.from']);
+  expect(warnings.join()).not.toContain('APP_NAME');
+});

@@ -52,7 +52,9 @@ Examples:
       });
       // Released versions allow every name, so only the newer options restrict them.
       const allowEnv = options.allowEnv ?? (options.expand ? [] : 'all');
-      const variables = variablesOf(documents.values(), scope, { ...options, allowEnv });
+      const variables = variablesOf(documents.values(), scope, { ...options, allowEnv }, (message) =>
+        terminal.writeError(`warning: ${message}`),
+      );
       if (program !== undefined) {
         warnIfOrphansLeak((text) => terminal.writeError(text));
         const env = { ...terminal.environment, ...variables };
