@@ -40,6 +40,8 @@ export interface MergeResult {
    * layers as separate files.
    */
   readonly springDiffers: string[];
+  /** JSON Pointers to the YAML keys that JSON Merge Patch turned into strings. */
+  readonly quotedKeys: string[];
 }
 
 /** A document version with the layer versions that it was merged from, recursively. */

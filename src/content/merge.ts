@@ -8,13 +8,13 @@ import { writeToml } from '../base/formats/toml.js';
 import { Malformed } from '../base/formats/tree.js';
 import { writeYaml } from '../base/formats/yaml-writer.js';
 import type { JobDocument, MergeResult } from './jobs.js';
-import { mergePatches } from './merge-patch.js';
+import { mergePatches, withStringKeys } from './merge-patch.js';
 import { formatOf, isStructured, keepParsed, nodesOf, textOf, withDocumentName } from './reading.js';
 import { springDifferences } from './spring-differences.js';
 import { mergeForSpring } from './spring-merge.js';
 import { asSpringReads } from './spring-names.js';
 
-type Outcome = Pick<MergeResult, 'removed' | 'springDiffers'> & { readonly text: string };
+type Outcome = Pick<MergeResult, 'removed' | 'springDiffers' | 'quotedKeys'> & { readonly text: string };
 
 /** @param layers ordered from lowest to highest precedence */
 export function merge(own: JobDocument, layers: readonly JobDocument[]): MergeResult {
@@ -23,9 +23,10 @@ export function merge(own: JobDocument, layers: readonly JobDocument[]): MergeRe
   for (const part of parts) checkCompatibleFormat(own, format, part);
   for (const part of parts) keepParsed(part);
   const { text, ...notes } = withDocumentName(own, (): Outcome => {
-    if (format === 'text') return { text: parts.map(textOf).at(-1) ?? '', removed: [], springDiffers: [] };
+    if (format === 'text')
+      return { text: parts.map(textOf).at(-1) ?? '', removed: [], springDiffers: [], quotedKeys: [] };
     if (own.merge !== 'spring' || format === 'env') return mergeWithPatchRules(parts, format);
-    return { text: serialize(springSections(parts, format), format), removed: [], springDiffers: [] };
+    return { text: serialize(springSections(parts, format), format), removed: [], springDiffers: [], quotedKeys: [] };
   });
   return { value: new TextEncoder().encode(text), own: textOf(own), ...notes };
 }
@@ -54,9 +55,15 @@ function checkCompatibleFormat({ name }: JobDocument, format: Format, part: JobD
 
 function mergeWithPatchRules(parts: readonly JobDocument[], format: Format): Outcome {
   const removed: string[] = [];
-  const result = mergePatches(parts.flatMap(onlyDocumentOf), removed);
+  const quoted: string[] = [];
+  const result = withStringKeys(mergePatches(parts.flatMap(onlyDocumentOf), removed), quoted);
   const text = serialize([result], format);
-  return { text, removed, springDiffers: format === 'env' ? [] : differences(result, parts, format) };
+  return {
+    text,
+    removed,
+    springDiffers: format === 'env' ? [] : differences(result, parts, format),
+    quotedKeys: format === 'YAML' ? quoted : [],
+  };
 }
 
 function onlyDocumentOf(part: JobDocument): readonly Node[] {

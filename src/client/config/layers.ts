@@ -39,6 +39,8 @@ export interface Merged {
    * With the `patch` merge rules, the first 20 properties that Spring would resolve differently from separate files.
    */
   readonly springDiffers?: readonly string[];
+  /** With the `patch` merge rules, JSON Pointers to the first 20 YAML keys that became strings, such as `9000:`. */
+  readonly quotedKeys?: readonly string[];
 }
 
 /** Options for `config.source`. */
@@ -93,10 +95,11 @@ export function layeringMessage(options: LayerOptions | undefined) {
 export function mergedOf(merged: readonly Merged[]): { readonly merged?: readonly Merged[] } {
   if (merged.length === 0) return {};
   return {
-    merged: merged.map(({ name, removed, springDiffers = [] }) => ({
+    merged: merged.map(({ name, removed, springDiffers = [], quotedKeys = [] }) => ({
       name,
       removed,
       ...(springDiffers.length > 0 && { springDiffers }),
+      ...(quotedKeys.length > 0 && { quotedKeys }),
     })),
   };
 }

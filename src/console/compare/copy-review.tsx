@@ -8,7 +8,7 @@ import { useLive } from '../data/use-live.js';
 import { useWrite } from '../data/use-write.js';
 import { Comment } from '../documents/comment.js';
 import { useDeliveryTerms } from '../documents/delivery.js';
-import { SpringWarnings } from '../documents/dry-run.js';
+import { MergeWarnings } from '../documents/dry-run.js';
 import { proposalHref, releaseHref } from '../documents/names.js';
 import { useAuthor } from '../documents/permissions.js';
 import type { Plan } from '../documents/plan.js';
@@ -85,7 +85,7 @@ export function CopyReview({ direction, documents, onClose }: Props) {
       {dependents.length > 0 && (
         <p class="hint breaks">These dependent documents are also published: {list(dependents)}.</p>
       )}
-      <SpringWarnings merged={merged} />
+      <MergeWarnings merged={merged} />
       <form class="review" onSubmit={submit}>
         <Comment value={comment} onChange={setComment} placeholder={`copied from ${source}`} />
         {delivery.fields}

@@ -31,14 +31,23 @@ export function MergeEffects({ name, merged }: { name: DocumentName; merged: Ret
     <>
       {others.length > 0 && <p class="hint breaks">These dependent documents are also published: {list(others)}.</p>}
       {removed.length > 0 && <p class="hint breaks">Null values remove {list(removed)}.</p>}
-      <SpringWarnings merged={merged} />
+      <MergeWarnings merged={merged} />
     </>
   );
 }
 
-export function SpringWarnings({ merged }: { merged: readonly Merged[] }) {
+export function MergeWarnings({ merged }: { merged: readonly Merged[] }) {
   return (
     <>
+      {merged.map(
+        ({ name, quotedKeys }) =>
+          quotedKeys && (
+            <p key={name} class="hint breaks">
+              Warning: merging turns these YAML keys of {name} into strings: {list(quotedKeys)}. Check that programs
+              look them up as strings, and then quote them.
+            </p>
+          ),
+      )}
       {merged.map(
         ({ name, springDiffers }) =>
           springDiffers && (

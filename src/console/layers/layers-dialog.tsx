@@ -7,7 +7,7 @@ import { useLive } from '../data/use-live.js';
 import { noContent } from '../documents/content.js';
 import { publishLabels } from '../documents/delivery.js';
 import { ChangeDialog } from '../documents/dialogs.js';
-import { SpringWarnings } from '../documents/dry-run.js';
+import { MergeWarnings } from '../documents/dry-run.js';
 import { type DocumentName, fullName } from '../documents/names.js';
 import { audience } from '../documents/subscribers.js';
 import { conditionOf, editable, type Versions } from '../documents/versions.js';
@@ -72,7 +72,7 @@ export function LayersDialog({ name, versions: { newest, next }, subscribers, ru
         hint="Later layers take precedence: base/defaults.yaml, env/eu.yaml"
       />
       {!ends && <MergeRulesField label="Merge rules" value={merge ?? rulesBefore} onChange={setMerge} />}
-      {!trial.error && <SpringWarnings merged={trial.data?.merged ?? []} />}
+      {!trial.error && <MergeWarnings merged={trial.data?.merged ?? []} />}
     </ChangeDialog>
   );
 }

@@ -22,6 +22,7 @@ export interface Merged {
   readonly name: string;
   readonly removed: string[];
   readonly springDiffers: string[];
+  readonly quotedKeys: string[];
 }
 
 export interface Checked {
@@ -48,7 +49,12 @@ export async function mergeAndCheck(
   const results = await plan.job.run('publication', candidates);
   const changes = all.map((change) => plan.finished(change, results.get(fullName(change))));
   checkSize(changes);
-  const merged = [...results].map(([name, { removed, springDiffers }]) => ({ name, removed, springDiffers }));
+  const merged = [...results].map(([name, { removed, springDiffers, quotedKeys }]) => ({
+    name,
+    removed,
+    springDiffers,
+    quotedKeys,
+  }));
   return { changes, merged: merged.filter(({ name }) => !plan.candidates.get(name)?.confidential) };
 }
 

@@ -68,6 +68,7 @@ export const Merged = z.object({
     .array(z.string())
     .optional()
     .describe('Properties that Spring would read differently from the separate files.'),
+  quotedKeys: z.array(z.string()).optional().describe('Paths of the YAML keys that became strings, such as numbers.'),
 });
 export type Merged = z.infer<typeof Merged>;
 

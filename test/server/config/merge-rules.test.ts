@@ -85,3 +85,12 @@ it('rejects rules that are unknown or have nothing to merge', async () => {
   expect(await outcomeText(config.put(app, '', { part: 'whole', merge: 'spring' }))).toMatch(/^INVALID_FIELD/);
   expect(await outcomeText(config.put(app, '', { merge: 'spring' }))).toMatch(/^LAYERS_INVALID/);
 });
+
+it('warns about the YAML keys that become strings, until they are quoted', async () => {
+  await config.put('base/ports.yml', 'tcp:\n  9000: a\n  9001: b\n  "9002": c\n');
+  await config.put('prod/ports.yml', 'tcp:\n  9001: null\nrules:\n  - on: x\n    1.5x: y\n');
+  const { errors } = await quorate('config layers prod/ports.yml base/ports.yml');
+  expect(errors).toContain('prod/ports.yml: merging turns these YAML keys into strings: /tcp/9000, /rules/0/on;');
+  const { merged } = await config.put('base/ports.yml', 'tcp:\n  "9000": a\n');
+  expect(merged).toMatchObject([{ quotedKeys: ['/rules/0/on'] }]);
+});

@@ -5,7 +5,7 @@ import { type DocumentName, documentName } from '../../../terminal/parse.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { addContentOptions, type ContentOptions, changeOf, givenContent } from './content-options.js';
-import { mergedText, warnOfSpringDifferences } from './layering.js';
+import { mergedText, printMergeWarnings } from './layering.js';
 
 export function checkCommand(terminal: Terminal): Command {
   const command = callCommand('check', 'validate a value against layers and schemas without publishing it');
@@ -23,7 +23,7 @@ Example:
       await withClient(self, terminal, async ({ client, printResult }) => {
         const { merged } = await client.config.check([await changeOf(client.config, name, content, terminal)]);
         printResult({ ...name, merged }, () => `${fullName(name)} is valid${mergedText(name, merged)}`);
-        warnOfSpringDifferences(merged, terminal);
+        printMergeWarnings(merged, terminal);
       });
     });
 }

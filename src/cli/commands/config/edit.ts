@@ -19,7 +19,7 @@ import { type Session, withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { type ConfirmOptions, Risks, yesOption } from '../../risks.js';
 import { addPublishOptions, type ChangeOptions, changeOptions } from './change-options.js';
-import { mergedText, warnOfSpringDifferences } from './layering.js';
+import { mergedText, printMergeWarnings } from './layering.js';
 import { addProposingOptions, isProposal, type ProposalOptions, propose } from './proposals/proposal-options.js';
 
 interface EditOptions extends ChangeOptions, ProposalOptions, ConfirmOptions {
@@ -146,5 +146,5 @@ async function publish(
     { ...name, ...published, changed: true },
     () => `${title}: version ${published.version}${mergedText(name, published.merged)}`,
   );
-  warnOfSpringDifferences(published.merged, session);
+  printMergeWarnings(published.merged, session);
 }

@@ -5,6 +5,7 @@ import { mergeRules } from '../../../base/documents/merge-rules.js';
 import { QuorateError } from '../../../base/errors.js';
 import type { ConfigDocument, Layer, Merged, PublishChange } from '../../../client/index.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
+import { mergeWarnings } from '../../../terminal/output/merge-warnings.js';
 import { writeContent } from '../../../terminal/output/printable.js';
 import { escapeControls, table } from '../../../terminal/output/table.js';
 import type { DocumentName } from '../../../terminal/parse.js';
@@ -30,25 +31,21 @@ export function mergeOption(description: string): Option {
   return new Option('--merge <rules>', description).choices(mergeRules);
 }
 
-export function warnOfSpringDifferences(
+export function printMergeWarnings(
   merged: readonly Merged[] | undefined,
   terminal: Pick<Terminal, 'writeError'>,
 ): void {
-  for (const { name, springDiffers } of merged ?? [])
-    if (springDiffers)
-      terminal.writeError(
-        `warning: ${name}: Spring would read ${escapeControls(springDiffers.join(', '))} differently from the separate files; ` +
-          `to merge as Spring does, run "quorate config layers ${name} --merge spring"`,
-      );
+  for (const warning of merged?.flatMap(mergeWarnings) ?? [])
+    terminal.writeError(`warning: ${escapeControls(warning)}`);
 }
 
 /**
- * Warns if Spring would resolve the merged layers differently. Releases and proposals need this dry run, because their
+ * Prints the warnings that merging these changes would cause. Releases and proposals need this dry run, because their
  * responses do not list merged documents. Errors are ignored, because the real request reports them.
  */
-export async function checkForSpringDifferences(changes: readonly PublishChange[], session: Session): Promise<void> {
+export async function checkForMergeWarnings(changes: readonly PublishChange[], session: Session): Promise<void> {
   try {
-    warnOfSpringDifferences((await session.client.config.check(changes)).merged, session);
+    printMergeWarnings((await session.client.config.check(changes)).merged, session);
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
   }

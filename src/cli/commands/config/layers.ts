@@ -10,7 +10,7 @@ import { type Session, withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { notFound } from '../../not-found.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
-import { layersText, mergedText, mergeOption, warnOfSpringDifferences } from './layering.js';
+import { layersText, mergedText, mergeOption, printMergeWarnings } from './layering.js';
 import { addProposingOptions, isProposal, type ProposalOptions, propose } from './proposals/proposal-options.js';
 
 interface LayersOptions extends ChangeOptions, ProposalOptions {
@@ -90,7 +90,7 @@ async function set(
     { ...name, ...published },
     () => `${title}: version ${published.version}${mergedText(name, published.merged)}`,
   );
-  warnOfSpringDifferences(published.merged, session);
+  printMergeWarnings(published.merged, session);
 }
 
 /** Infers the content type from the key's extension, falling back to the layer's content type. */

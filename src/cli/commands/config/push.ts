@@ -40,7 +40,7 @@ import type { Terminal } from '../../../terminal/terminal.js';
 import { isUnavailableCheck } from '../../optional-read.js';
 import { Risks } from '../../risks.js';
 import { addPublishOptions, type ChangeOptions, changeOptions, commitFor } from './change-options.js';
-import { warnOfSpringDifferences } from './layering.js';
+import { printMergeWarnings } from './layering.js';
 import { addProposingOptions, isProposal, type ProposalOptions, propose } from './proposals/proposal-options.js';
 import { previewText, warningsOf } from './releases/preview.js';
 import {
@@ -342,7 +342,7 @@ async function publish(
   for (const [i, batch] of batches.entries()) {
     const { revision, merged } = await client.config.publish(batch.map(publishChange), publishOptions);
     base.revision = revision;
-    warnOfSpringDifferences(merged, terminal);
+    printMergeWarnings(merged, terminal);
     for (const { name, value } of batch) markSynced(base, name, value && sha256(value));
     if (batches.length > 1)
       terminal.writeError(`published batch ${i + 1} of ${batches.length}, up to ${batch.at(-1)?.name}`);

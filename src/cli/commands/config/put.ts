@@ -8,7 +8,7 @@ import { reportAdoption, waitOption } from './adoption-text.js';
 import { addChangeOptions, type ChangeOptions, changeOptions, commitFor } from './change-options.js';
 import { addContentOptions, type ContentOptions, checkedChange, givenContent } from './content-options.js';
 import { stableVersion } from './former-version.js';
-import { mergedText, warnOfSpringDifferences } from './layering.js';
+import { mergedText, printMergeWarnings } from './layering.js';
 import { addProposingOptions, isProposal, type ProposalOptions, propose } from './proposals/proposal-options.js';
 
 interface PutOptions extends ContentOptions, ChangeOptions, ProposalOptions, ConfirmOptions {}
@@ -56,7 +56,7 @@ Examples:
           { ...name, ...published },
           () => `${name.namespace}/${name.key}: version ${published.version}${mergedText(name, published.merged)}`,
         );
-        warnOfSpringDifferences(published.merged, terminal);
+        printMergeWarnings(published.merged, terminal);
         if (options.secret && stable && !stable.secret)
           terminal.writeError(
             `warning: older versions remain in plain text: "quorate config redact ${stable.name} --version ${stable.version}" erases the previous one`,

@@ -11,7 +11,7 @@ import type { Terminal } from '../../../terminal/terminal.js';
 import { addPreviewOptions, runUndo, type UndoFlags } from '../../undo-flow.js';
 import { reportAdoption, waitOption } from './adoption-text.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
-import { mergedText, warnOfSpringDifferences } from './layering.js';
+import { mergedText, printMergeWarnings } from './layering.js';
 
 type Options = ChangeOptions & UndoFlags & { readonly to?: number | string };
 
@@ -98,6 +98,6 @@ async function toVersion(
       `${name.namespace}/${name.key}: version ${published.version} with the content of version ${version}${mergedText(name, published.merged)}`,
   );
   if (published.directory) terminal.writeError(`warning: ${escapeControls(ownerWarning(published.directory))}`);
-  warnOfSpringDifferences(published.merged, terminal);
+  printMergeWarnings(published.merged, terminal);
   reportAdoption(published.uptake, format, terminal);
 }

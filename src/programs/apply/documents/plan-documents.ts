@@ -56,7 +56,7 @@ export async function planDocuments(
   if (prunes)
     for (const current of leftovers) changes.push({ name: current.name, current, desired: undefined, differences: [] });
   const graph = await DocumentGraph.of(stored, changes);
-  const results = new Results(stored, graph, base.outcome, base.directory.skipsSecrets);
+  const results = new Results(stored, graph, base.outcome, base.directory.skipsSecrets, base.warnings);
   const context = { ...base, stored, desired, undeclared: new Set(undeclared), graph, results };
   await validateDocuments(context);
   const { pending, superseded } = await findInProgress(context, open);

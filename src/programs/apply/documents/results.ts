@@ -10,6 +10,7 @@ import { limits } from '../../../base/limits.js';
 import type { Candidate, JobDocument, JobSchema } from '../../../content/jobs.js';
 import { runJob } from '../../../content/work.js';
 import { CommandError } from '../../../terminal/exit-codes.js';
+import { mergeWarnings } from '../../../terminal/output/merge-warnings.js';
 import { documentName } from '../../../terminal/parse.js';
 import { namespaceOf } from '../kinds/names.js';
 import { namespaceKind } from '../kinds/namespace.js';
@@ -33,6 +34,7 @@ export class Results {
     private readonly graph: DocumentGraph,
     private readonly outcome: Outcome,
     private readonly skipsSecrets: boolean,
+    private readonly warnings: string[],
   ) {
     this.affected = graph.withDependents(graph.changes.keys());
   }
@@ -58,7 +60,9 @@ export class Results {
     if (!own || names.length === 0) return own;
     const layers = await Promise.all(names.map((layer) => this.layer(layer)));
     const merged = run([...layers, { ...own, layers: names }]).get(name);
-    return { ...own, value: present(merged, 'a layered document has a result').value };
+    const { value, removed, quotedKeys } = present(merged, 'a layered document has a result');
+    this.warnings.push(...mergeWarnings({ name, removed, quotedKeys }));
+    return { ...own, value };
   });
 
   /** @throws QuorateError SCHEMA_MISMATCH, DOCUMENT_MALFORMED */

@@ -102,6 +102,11 @@ export function cursorOf(token: string | undefined): string {
   });
 }
 
-export function mergedJson({ name, removed, springDiffers }: Merged & { readonly springDiffers: string[] }): Merged {
-  return { name, removed, ...(springDiffers.length > 0 && { springDiffers }) };
+export function mergedJson({ name, removed, springDiffers = [], quotedKeys = [] }: Merged): Merged {
+  return {
+    name,
+    removed,
+    ...(springDiffers.length > 0 && { springDiffers }),
+    ...(quotedKeys.length > 0 && { quotedKeys }),
+  };
 }

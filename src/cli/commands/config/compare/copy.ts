@@ -16,7 +16,7 @@ import type { Terminal } from '../../../../terminal/terminal.js';
 import { Risks } from '../../../risks.js';
 import { reportAdoption, waitOption } from '../adoption-text.js';
 import { addPublishOptions, type ChangeOptions, changeOptions } from '../change-options.js';
-import { warnOfSpringDifferences } from '../layering.js';
+import { printMergeWarnings } from '../layering.js';
 import { addProposingOptions, isProposal, type ProposalOptions } from '../proposals/proposal-options.js';
 import { proposalJson, proposalText } from '../proposals/text.js';
 import {
@@ -139,7 +139,7 @@ async function copy(
   if (dependents.length > 0) checkLayersNamed(selection, documents);
   for (const name of session.format ? [] : dependents)
     terminal.write(`${changeLine({ name, action: 'change', note: 'through a layer' }, terminal)}\n`);
-  warnOfSpringDifferences(merged, terminal);
+  printMergeWarnings(merged, terminal);
   const [verb, participle] = verbsOf(request);
   if (options.dryRun) return session.printResult({ ...result, merged }, () => `${what} would be ${participle}`);
   if (!options.yes) await confirmed(`${verb} ${what} in ${target}?`, session);

@@ -4,7 +4,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ProposeOptions, PublishChange } from '../../../../client/index.js';
 import type { Session } from '../../../../terminal/session.js';
 import { type ChangeOptions, changeOptions } from '../change-options.js';
-import { checkForSpringDifferences } from '../layering.js';
+import { checkForMergeWarnings } from '../layering.js';
 import { proposalJson, proposalText } from './text.js';
 
 export interface ProposalOptions extends Pick<ProposeOptions, 'at' | 'until' | 'override'> {
@@ -48,7 +48,7 @@ export async function propose(
   options: ProposeOptions & ChangeOptions & ProposalOptions,
 ): Promise<void> {
   const { client, currentUser, printResult } = session;
-  await checkForSpringDifferences(changes, session);
+  await checkForMergeWarnings(changes, session);
   const proposal = await client.config.proposals.propose(
     changes.map((change) => ({ ifVersion: options.ifVersion, ...change })),
     { approvals: options.propose ? 1 : undefined, ...options, ...(await changeOptions(options, currentUser)) },

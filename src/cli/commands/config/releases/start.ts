@@ -11,7 +11,7 @@ import { hint, type Terminal } from '../../../../terminal/terminal.js';
 import { type ConfirmOptions, Risks, yesOption } from '../../../risks.js';
 import { addChangeOptions, type ChangeOptions, changeOptions, commitFor } from '../change-options.js';
 import { addContentOptions, type ContentOptions, changeOf, givenContent } from '../content-options.js';
-import { checkForSpringDifferences } from '../layering.js';
+import { checkForMergeWarnings } from '../layering.js';
 import { previewText, warningsOf } from './preview.js';
 import { addRolloutOptions, rethrowWithFlagNames, rolloutOptions, type StepOptions } from './rollout-options.js';
 
@@ -62,7 +62,7 @@ Examples:
           ...rolloutOptions(options),
           commit,
         };
-        await checkForSpringDifferences([change], session);
+        await checkForMergeWarnings([change], session);
         const previewing = config.releases.preview([change], releaseOptions);
         const preview = await (options.dryRun ? previewing : previewing.catch(ignoreUnsupported));
         for (const warning of preview ? warningsOf(preview) : []) terminal.writeError(warning);
