@@ -269,7 +269,6 @@ function agentResolver(mount: Mount, consul: ConsulOptions): DnsResolver {
     random: Math.random,
     anonymous: mount.calls.anonymous,
     freshness: mount.calls.freshness,
-    reportsAge: true,
   });
 }
 

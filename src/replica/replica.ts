@@ -100,6 +100,7 @@ export class MemberReplica extends ServingReplica {
     if (!this.isPaused) this.raft.tick();
     this.pendingWrites.expire(now);
     this.reads.expire(now);
+    if (this.isEmpty) this.failReadsIfAlone(now);
     this.transfers.expire(now);
     this.peers.expire(now);
     this.updateReconnecting();

@@ -10,6 +10,7 @@ import { since } from '../base/levels.js';
 import type { Command } from '../core/machine/commands/all.js';
 import { largestConsumerText } from '../core/machine/quotas/consumers.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
+import { isQuorum } from '../core/raft/quorum.js';
 import type { Raft } from '../core/raft/raft.js';
 import type { FollowerStatus, HardState, RaftMessage, RaftStatus } from '../core/raft/types.js';
 import type { Snapshot } from '../storage/store.js';
@@ -23,7 +24,7 @@ import { corruptAlarms } from './integrity/corrupt-alarm.js';
 import { Loop } from './loop.js';
 import { FirstContact } from './membership/first-contact.js';
 import { Peers } from './membership/peers.js';
-import { catchingUpError, RecoveryWatch } from './membership/recovery-watch.js';
+import { catchingUpError, emptyMemberError, RecoveryWatch } from './membership/recovery-watch.js';
 import { Transfers } from './membership/transfers.js';
 import { type Alarm, Alarms } from './monitor/alarms.js';
 import { DiskSpace } from './monitor/disk-space.js';
@@ -67,6 +68,8 @@ import { rejectUnlessRetry } from './writes/quota-rejection.js';
 
 /** Number of election timeouts for which a member that has lost data waits for an intact majority. */
 const giveUpElections = 5;
+/** Number of election timeouts that the members of a new cluster get to connect, before reads stop waiting for them. */
+const connectElections = 2;
 
 export abstract class ServingReplica implements Replica {
   readonly clusterId: ClusterId;
@@ -81,6 +84,7 @@ export abstract class ServingReplica implements Replica {
   protected raft: Raft;
   protected raftStatus: RaftStatus;
   protected leadersSeen = 0;
+  private firstTickAt: number | undefined;
   protected readonly applier: Applier;
   protected readonly electionMs: number;
   protected readonly leadership: Leadership;
@@ -342,13 +346,21 @@ export abstract class ServingReplica implements Replica {
     return this.leadership.partition.isPartitioned(this.now());
   }
 
+  get isEmpty(): boolean {
+    return this.machine.appliedIndex === 0;
+  }
+
   get isBehind(): boolean {
+    return this.isEmpty || this.isCatchingUp;
+  }
+
+  private get isCatchingUp(): boolean {
     return this.hasSteppedAside() || this.recovery.isBehind(this.raftStatus, this.machine.appliedIndex);
   }
 
   readBarrier(deadlineMs: number, callback: ReadCallback): Waiting {
     const done = this.callbacks.wrap('a read', callback);
-    const waiting = this.isBehind ? this.readWithShortDeadline(deadlineMs, done) : this.reads.add(deadlineMs, done);
+    const waiting = this.isCatchingUp ? this.readWithShortDeadline(deadlineMs, done) : this.reads.add(deadlineMs, done);
     if (this.stopped) this.reads.failAll(stoppingError());
     else this.schedule();
     return waiting;
@@ -358,6 +370,19 @@ export abstract class ServingReplica implements Replica {
   private readWithShortDeadline(deadlineMs: number, done: ReadCallback): Waiting {
     const soon = Math.min(deadlineMs, this.now() + this.electionMs);
     return this.reads.add(soon, (error) => done(error?.reason === 'NO_QUORUM' ? catchingUpError() : error));
+  }
+
+  /**
+   * Reads wait for a new cluster's first election. If too few peers are reachable for one, this member may instead have
+   * lost its disk, and its clients should try the others. Called on each tick while the member is empty.
+   */
+  protected failReadsIfAlone(now: number): void {
+    const { leader, recovering, membership } = this.raftStatus;
+    const reaches = (id: MemberId) => id === this.memberId || this.options.transport.isConnected(id);
+    this.firstTickAt ??= now;
+    if (now - this.firstTickAt < connectElections * this.electionMs) return;
+    if (leader === undefined && !recovering && !isQuorum(membership.voters, membership.outgoing, reaches))
+      this.reads.failAll(emptyMemberError());
   }
 
   waitForRevision(revision: Revision, deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting {
@@ -447,7 +472,7 @@ export abstract class ServingReplica implements Replica {
   async openSnapshot(): Promise<Snapshot> {
     if (!this.stopped) await this.applier.stored();
     if (this.stopped) throw stoppingError();
-    if (this.isBehind) throw catchingUpError();
+    if (this.isCatchingUp) throw catchingUpError();
     if (this.applier.hasPersisted) return this.options.store.openSnapshot();
     throw new QuorateError('MEMBER_STARTING', 'this member has not applied anything yet; try again');
   }

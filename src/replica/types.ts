@@ -166,9 +166,11 @@ export interface Replica {
   /** Called when users or permissions may have changed, before watches receive any later change. */
   readonly permissionListeners: Set<() => void>;
   readonly znodeListeners: Set<ZnodeListener>;
+  /** True until this member has applied an entry. It cannot tell a new cluster from one whose data it has lost. */
+  readonly isEmpty?: boolean;
   /**
-   * True while this member is recovering from data loss, or has stepped aside. Its state may be far out of date, so
-   * every read must go through readBarrier().
+   * True while this member is empty, is recovering from data loss, or has stepped aside. Its state may be far out of
+   * date, so every read must go through readBarrier().
    */
   readonly isBehind: boolean;
   /**

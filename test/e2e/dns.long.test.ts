@@ -44,8 +44,8 @@ it('every running member resolves registered instances, even without a leader', 
   for (const name of others) expect(await cluster.signal(name, 'SIGTERM')).toBe(0);
   expect(await portsAt(last)).toBe('5002');
   expect(await portsAt(others[0] ?? '')).toMatch(/ECONNREFUSED|ETIMEOUT/);
-  // After a restart without a quorum, the member cannot confirm that it is up to date.
+  // After a restart without a quorum, the member serves its last state.
   await cluster.kill(last);
   cluster.boot(last);
-  await until('it is up again', async () => (await portsAt(last)) === 'ESERVFAIL');
+  await until('it is up again', async () => (await portsAt(last)) === '5002');
 });

@@ -43,8 +43,6 @@ export interface DnsResolverOptions {
   /** The age of this member's state above which queries get SERVFAIL. Unlimited by default. */
   readonly maxStaleMs?: number | undefined;
   readonly freshness?: Pick<Freshness, 'isCutOff' | 'staleMs'>;
-  /** True for queries from agents, whose responses carry their age. */
-  readonly reportsAge?: boolean;
   readonly random: Random;
   readonly log: Log;
   /** Counts DNS queries as anonymous requests. */
@@ -61,9 +59,7 @@ export class DnsResolver {
   private hosts: { readonly membersHash: number; readonly list: readonly Host[] } | undefined;
 
   constructor(private readonly options: DnsResolverOptions) {
-    const { replica, instances = new ServiceIndex(replica) } = options;
-    // After a restart the state may be of any age, so it is served only if that age is limited or reported.
-    const freshness = options.reportsAge || options.maxStaleMs !== undefined ? options.freshness : undefined;
+    const { replica, freshness, instances = new ServiceIndex(replica) } = options;
     this.follower = new RegistryFollower(replica, instances, options.namespace, options.consul.namespace, freshness);
     this.boundary = replica.faults.boundary('dns', options.log);
   }

@@ -4,7 +4,7 @@ import { QuorateError } from '../../base/errors.js';
 import { UNKNOWN_CALLER } from '../../base/ids.js';
 import { need } from '../../core/model/grant.js';
 import type { AnonymousCallers } from '../../server/auth/anonymous-callers.js';
-import { type Call, staleRead } from '../../server/call/call.js';
+import type { Call } from '../../server/call/call.js';
 import { headerOf } from '../../server/call/header.js';
 import { protocolOf } from '../../server/call/protocol-of.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
@@ -58,5 +58,5 @@ export function logOut<Res>(call: Call<Res>, done: (isPending: boolean) => void)
 /** For requests that need no quorum. An unknown session may have just been created on another member, so catch up. */
 export function whenIdentified<Res>(call: Call<Res>, step: () => void): void {
   if (call.caller.principal !== UNKNOWN_CALLER || call.caller.isLoggedOut) step();
-  else call.after(call.authenticator.catchUp(), () => call.readAt(staleRead, step));
+  else call.after(call.authenticator.catchUp(), () => call.proceed(step));
 }

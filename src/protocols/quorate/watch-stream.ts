@@ -69,7 +69,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
    * @param after the revision to resume after, or undefined to start with a snapshot
    */
   start(after: Revision | undefined): this {
-    if (after !== undefined && after <= this.call.revision) {
+    if (after !== undefined && after <= this.call.revision && !this.call.replica.isBehind) {
       this.admit(() => this.resume(after));
       return this;
     }

@@ -111,3 +111,7 @@ export class RecoveryWatch {
 export function catchingUpError(): QuorateError {
   return new QuorateError('MEMBER_STARTING', 'this member is catching up with the cluster; try another member');
 }
+
+export function emptyMemberError(): QuorateError {
+  return new QuorateError('NO_QUORUM', 'this member has no data yet, and reaches no quorum; try another member');
+}

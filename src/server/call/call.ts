@@ -169,6 +169,13 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
     else this.wait(this.freshness.barrier(deadline, done));
   }
 
+  /** Like a stale read, for a step that reports no stored data, and so may run before the cluster has formed. */
+  proceed(step: () => void): void {
+    const { replica } = this.calls;
+    if (replica.isEmpty && !replica.status().recovering) this.readWithoutBarrier(step);
+    else this.readAt(staleRead, step);
+  }
+
   /**
    * Calls `step` until it returns true or the request ends, yielding to the event loop as needed. An exception becomes
    * the error response. Permissions are checked again before each later step, because it could see data written after

@@ -1,6 +1,6 @@
 import { QuorateError } from '../../base/errors.js';
+import { emptyMemberError } from '../../replica/membership/recovery-watch.js';
 import type { Call } from './call.js';
-import { staleRead } from './stale-read.js';
 
 /** A new cluster takes a few seconds to determine the feature level that all members support. */
 const maxWaitMs = 5_000;
@@ -22,7 +22,7 @@ export function atLevel<Res>(call: Call<Res>, level: number, step: () => void, e
     step();
     return;
   }
-  if (performance.now() >= end) throw featureLevelError();
-  const timer = setTimeout(() => call.readAt(staleRead, () => atLevel(call, level, step, end)), pollMs);
+  if (performance.now() >= end) throw call.replica.isEmpty ? emptyMemberError() : featureLevelError();
+  const timer = setTimeout(() => call.proceed(() => atLevel(call, level, step, end)), pollMs);
   call.wait({ cancel: () => clearTimeout(timer) });
 }

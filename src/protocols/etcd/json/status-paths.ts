@@ -27,7 +27,8 @@ export function serveProbes(side: HttpServer, calls: Calls, isServing: () => boo
   const isLearner = () => replica.members.some(({ id, learner }) => id === replica.memberId && learner);
   const ready: Checks = {
     data_corruption: () => corruptionOf(calls),
-    serializable_read: () => (calls.stopping || replica.isBehind ? 'the member is recovering or stopping' : undefined),
+    serializable_read: () =>
+      calls.stopping || replica.isBehind ? 'the member is empty, recovering or stopping' : undefined,
     linearizable_read: (response) => {
       if (replica.differsFromMajority) return "the member's data has diverged from the majority";
       return isServing() ? confirm(calls, response) : 'the member has no leader, or is starting or stopping';
