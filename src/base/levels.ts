@@ -205,6 +205,8 @@ export const since = {
    * events.
    */
   regions: 19,
+  /** Canary analysis compares refusals and durations, which releases and policies can tolerate, and tries jobs. */
+  requestOutcomes: 20,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -1,14 +1,15 @@
 /** Converts a release's rollout to and from its protobuf message. */
 
+import { type Degradation, degradations } from '../base/documents/degradation.js';
 import type { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import { formatDuration } from '../base/text/duration.js';
 import { checkService } from '../core/model/consumer.js';
 import { metadataFilter } from '../core/model/expression.js';
-import { type ReleaseRules, strictest } from '../core/model/releases/policy.js';
+import { defaultRules, type ReleaseRules } from '../core/model/releases/policy.js';
 import type { Audience, Step } from '../core/model/releases/release.js';
 import type { Rollout } from '../core/model/releases/rollout.js';
-import { checkAtMost, checkLabel, checkNotNegative, invalidField } from '../core/model/validate.js';
+import { checkAtMost, checkLabel, checkNotNegative, invalidField, shown } from '../core/model/validate.js';
 import type { Rollout as RolloutMessage } from '../wire/proto/gen/quorate.js';
 import { parseCondition } from './metric-condition.js';
 
@@ -27,8 +28,14 @@ const isRequested = ({ bake, remainingServices }: StepMessage) => !bake && !rema
  * Validates the rollout and applies defaults.
  * @throws QuorateError INVALID_FIELD, INVALID_NAME
  */
-export function rolloutOf(message: RolloutMessage | null, policy = strictest([])): Rollout {
-  const { byHand = false, acceptRefusals = 0, conditions: own = [], bakeMs = 0 } = message ?? {};
+export function rolloutOf(message: RolloutMessage | null, policy = defaultRules): Rollout {
+  const {
+    byHand = false,
+    acceptRefusals = 0,
+    conditions: own = [],
+    bakeMs = 0,
+    tolerate: intended = [],
+  } = message ?? {};
   checkNotNegative(acceptRefusals, 'accept_refusals');
   checkConditions(own.filter((each) => !policy.conditions.includes(each)));
   checkStepDuration(bakeMs, 'bake_ms');
@@ -38,6 +45,7 @@ export function rolloutOf(message: RolloutMessage | null, policy = strictest([])
       accept_refusals: acceptRefusals,
       conditions: own.length,
       bake_ms: bakeMs,
+      tolerate: intended.length,
     }))
       if (value > 0) throw requiresAnalysis(field);
     return { steps, guard: undefined };
@@ -45,7 +53,19 @@ export function rolloutOf(message: RolloutMessage | null, policy = strictest([])
   const forMs = Math.max(bakeMs, policy.bakeMs);
   if (forMs > 0) steps.push({ who: audienceOf(null, ''), count: 0, percent: 0, by: '', forMs, bake: true });
   const conditions = [...new Set([...own, ...policy.conditions])];
-  return { steps, guard: { acceptRefusals, ...(conditions.length > 0 && { conditions }) } };
+  const tolerate = degradationsOf([...intended, ...(policy.tolerate ?? [])]);
+  return {
+    steps,
+    guard: { acceptRefusals, ...(conditions.length > 0 && { conditions }), ...(tolerate && { tolerate }) },
+  };
+}
+
+/** Validates the field `tolerate`. Returns undefined if it is empty. */
+export function degradationsOf(names: readonly string[]): Degradation[] | undefined {
+  const unknown = names.find((name) => !degradations.some((each) => each === name));
+  if (unknown !== undefined)
+    throw invalidField('tolerate', `must list ${degradations.join(' or ')}, not ${shown(unknown)}`);
+  return names.length > 0 ? degradations.filter((each) => names.includes(each)) : undefined;
 }
 
 /** Fills in the steps and durations that the request leaves to the policy. */
@@ -103,6 +123,7 @@ export function rolloutMessage({ steps, guard: analysis }: Rollout): RolloutMess
     conditions: [...(analysis?.conditions ?? [])],
     bakeMs: steps.find(({ bake }) => bake)?.forMs ?? 0,
     preferPolicySteps: false,
+    tolerate: [...(analysis?.tolerate ?? [])],
   };
 }
 

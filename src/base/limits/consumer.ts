@@ -21,6 +21,10 @@ export const consumerLimits = {
   consumersPerRelease: 20_000,
   /** How long a watch that ended during a release is remembered. */
   endedWatchMs: 900_000,
+  /** A member remembers the exits of processes that ran for at most `shortLivedMs`, within this time and memory. */
+  shortLivedMs: 3_600_000,
+  exitHistoryMs: 49 * 3_600_000,
+  exitHistoryBytes: 8 * MiB,
   /** How long a polling consumer stays listed after a poll ends: by default, and at most. */
   pollerTtlMs: 30_000,
   maxPollerTtlMs: 600_000,

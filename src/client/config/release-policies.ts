@@ -47,7 +47,7 @@ export class PolicyClient {
     const { steps, conditions } = checkedRollout(rules);
     const request = {
       namespace,
-      policy: { ...rules, pattern, steps, conditions },
+      policy: { ...rules, pattern, steps, conditions, tolerate: rules.tolerate?.slice() },
       requestId: this.connection.nextRequestId(),
     };
     const method = { method: releaseService.putPolicy, convert: plainPolicies };

@@ -2,6 +2,7 @@
 import { FairMap } from '../../base/collections/fair-map.js';
 import { limits } from '../../base/limits.js';
 import type { Consumer, ConsumerInstance } from '../../core/model/consumer.js';
+import { Exits } from './exits.js';
 import { FormerReaders, type ServiceReader, servicesOf } from './former-readers.js';
 import type { Report, Reports } from './reports.js';
 
@@ -77,6 +78,7 @@ export class Subscriptions implements Iterable<Subscription> {
    * Change counters for service and document subscriptions. They increase on each new watch and on its progress.
    */
   readonly changes = { services: 0, documents: 0 };
+  readonly exits = new Exits(() => this.now());
   readonly formerReaders = new FormerReaders(() => this.now());
 
   /** @param now a monotonic clock in milliseconds */
@@ -106,6 +108,7 @@ export class Subscriptions implements Iterable<Subscription> {
       if (subject.kind === 'documents')
         for (const reader of readersOf(subject, servicesOf(subject.consumer, subject.reports?.instances)))
           this.formerReaders.add(reader);
+      if (isDocumentSubscription(subscription)) this.exits.add(subscription, revision !== undefined);
       if (revision !== undefined) this.keep(subscription, revision);
       this.forget(subscription);
       this.forgetOld();
@@ -117,6 +120,7 @@ export class Subscriptions implements Iterable<Subscription> {
    * consumer is leaving is accepted after the watch has ended, because the end of the stream may arrive first.
    */
   report(name: string, user: string | undefined, report: Report): boolean {
+    if (report.exit) this.exits.reportLate(name, user, report.exit);
     const subscription = this.named.get(keyOf(name, user));
     if (!subscription || (subscription.end && !report.leaving && !report.exit)) return false;
     const { subject } = subscription;

@@ -138,6 +138,7 @@ function evidenceOf(healthy: readonly ExaminedConsumer[], { requests, metrics }:
   const shown: Readonly<Record<Signal, boolean>> = {
     requests: healthy.length > 0 && requests.haveServed,
     metrics: healthy.some(({ name }) => metrics.byConsumer.has(name)),
+    'job runs': false,
     'health check': healthy.some(({ detectionMs }) => detectionMs > 0),
   };
   return (Object.keys(shown) as Signal[]).filter((signal) => shown[signal]);

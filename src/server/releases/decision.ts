@@ -180,6 +180,7 @@ function signalsText({ result: { canaries, evidence }, cohort, healed }: Assessm
   const texts = {
     requests: 'requests served',
     metrics: 'metric conditions met',
+    'job runs': 'job runs succeeded',
     'health check': 'health checks passed',
   };
   const shown = [...(healed > 0 ? ['canaries recovered'] : []), ...evidence.map((signal) => texts[signal])];

@@ -47,6 +47,7 @@ export const Rollout = z.object({
   bakeMs: count
     .optional()
     .describe('After the last step, how long all consumers have the release before its promotion.'),
+  tolerate: texts.describe('Intended degradations, which cause no rollback: `refusals` (4xx) and `slowdown`.'),
 });
 
 export const ReleasePolicy = z
@@ -59,6 +60,7 @@ export const ReleasePolicy = z
     requireSignal: z.boolean().describe('Releases need canary analysis with a health signal.'),
     requireTraffic: z.boolean().optional().describe('Each service needs requests or metrics. Implies `requireSignal`.'),
     protectInUse: z.boolean().describe('A document cannot be deleted while a consumer watches or polls it.'),
+    tolerate: texts.describe('Degradations that a release tolerates if the policies of all its documents agree.'),
   })
   .meta({ id: 'ReleasePolicy' });
 export type ReleasePolicy = z.infer<typeof ReleasePolicy>;
@@ -95,13 +97,29 @@ const ConsumerCounts = z
   .object({ consumers: count, failing: count, unchecked: count, refused: count, calls: count, errors: count })
   .meta({ id: 'ConsumerCounts' });
 
+const RequestSummary = z
+  .object({
+    requests: count,
+    failed: count,
+    refused: count.optional(),
+    hung: count.optional(),
+    p50Ms: z.number().optional().describe('The median duration, estimated from a histogram.'),
+    p90Ms: z.number().optional(),
+  })
+  .meta({ id: 'RequestSummary' });
+
 export const ServiceAnalysis = z
   .object({
     service: z.string().describe('`namespace/service`, or a description of consumers that have no service.'),
     consumers: count,
     canaries: count,
     health: z.string().describe('healthy, unverified, unknown, untried or failing.'),
-    evidence: z.array(z.string()).readonly().describe('Any of `requests`, `metrics` and `health check`.'),
+    evidence: z.array(z.string()).readonly().describe('Any of `requests`, `metrics`, `job runs` and `health check`.'),
+    canaryRequests: RequestSummary.optional().describe('The last 30 s. Absent if no requests were reported.'),
+    controlRequests: RequestSummary.optional(),
+    requestsBefore: RequestSummary.optional().describe('30 s of the service from before the step.'),
+    outcomes: texts.describe('Those that its consumers report: `failed`, `refused`, `hung` and `duration`.'),
+    jobs: count.optional().describe('How many of its consumers are jobs, which run only from time to time.'),
   })
   .meta({ id: 'ServiceAnalysis' });
 export type ServiceAnalysis = z.infer<typeof ServiceAnalysis>;
@@ -138,6 +156,7 @@ export const Release = z
       .object({
         verdict: z.enum(['GOOD', 'BAD', 'UNSURE']),
         why: z.string(),
+        detail: z.string().optional().describe('The error text of a consumer or of Prometheus that `why` quotes.'),
         chosen: ConsumerCounts,
         rest: ConsumerCounts,
         before: ConsumerCounts.optional().describe(

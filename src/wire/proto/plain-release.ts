@@ -56,11 +56,13 @@ export interface RolloutOptions {
   readonly bakeMs?: number;
   /** If the release policy has steps, uses those, with any filters, grouping and duration of the first of `steps`. */
   readonly preferPolicySteps?: boolean;
+  /** Intended degradations, which cause no rollback: `refusals` (more 4xx responses) and `slowdown`. */
+  readonly tolerate?: readonly string[];
 }
 
 /** The plan of a release, with the defaults filled in. */
 export type Rollout = Required<Pick<RolloutOptions, 'steps' | 'byHand' | 'acceptRefusals'>> &
-  Pick<RolloutOptions, 'conditions' | 'bakeMs'>;
+  Pick<RolloutOptions, 'conditions' | 'bakeMs' | 'tolerate'>;
 
 /** Defaults and rules for changing documents. A document follows the policy with the most specific pattern. */
 export interface ReleasePolicy {
@@ -80,6 +82,8 @@ export interface ReleasePolicy {
   readonly requireTraffic?: boolean;
   /** A document cannot be deleted while a consumer watches or polls it. */
   readonly protectInUse: boolean;
+  /** Degradations that a release tolerates if the policies of all its documents agree: `refusals` and `slowdown`. */
+  readonly tolerate?: readonly string[];
 }
 
 /** The state of the canaries or the control group at one time. */
@@ -104,6 +108,17 @@ export type ConsumerCounts = Readonly<
   Record<'consumers' | 'failing' | 'unchecked' | 'refused' | 'calls' | 'errors', number>
 >;
 
+/** The requests of a group of consumers. A field is absent if the group's libraries do not report it. */
+export interface RequestSummary {
+  readonly requests: number;
+  readonly failed: number;
+  readonly refused?: number;
+  readonly hung?: number;
+  /** The median and the 90th percentile of the duration, estimated from a histogram. */
+  readonly p50Ms?: number;
+  readonly p90Ms?: number;
+}
+
 export interface ServiceAnalysis {
   /** `namespace/service`, or a description of consumers that have no service. */
   readonly service: string;
@@ -111,13 +126,23 @@ export interface ServiceAnalysis {
   readonly canaries: number;
   /** healthy, unverified, unknown, untried or failing. */
   readonly health: string;
-  /** The signals that have shown its canaries to work: `requests`, `metrics` and `health check`. */
+  /** The signals that have shown its canaries to work: `requests`, `metrics`, `job runs` and `health check`. */
   readonly evidence: readonly string[];
+  /** The last 30 s of the canaries and of the control group, and 30 s of the service from before the step. */
+  readonly canaryRequests?: RequestSummary;
+  readonly controlRequests?: RequestSummary;
+  readonly requestsBefore?: RequestSummary;
+  /** The outcomes that its consumers report: `failed`, `refused`, `hung` and `duration`. Absent if there are none. */
+  readonly outcomes?: readonly string[];
+  /** How many of its consumers are jobs, which run only from time to time. Absent if none is. */
+  readonly jobs?: number;
 }
 
 export interface Judgement {
   readonly verdict: (typeof verdicts)[number];
   readonly why: string;
+  /** The error text of a consumer or of Prometheus that `why` quotes. */
+  readonly detail?: string;
   /** The counts for the canaries, which are the consumers that have the release. */
   readonly chosen: ConsumerCounts;
   readonly rest: ConsumerCounts;
@@ -268,13 +293,14 @@ export function plainRelease(message: ReleaseMessage | null): Release {
 }
 
 export function plainRollout(rollout: RolloutMessage | null): Rollout {
-  const { steps = [], byHand = false, acceptRefusals = 0, conditions = [], bakeMs = 0 } = rollout ?? {};
+  const { steps = [], byHand = false, acceptRefusals = 0, conditions = [], bakeMs = 0, tolerate = [] } = rollout ?? {};
   return {
     steps: steps.map(plainStep),
     byHand,
     acceptRefusals,
     ...(conditions.length > 0 && { conditions }),
     ...(bakeMs > 0 && { bakeMs }),
+    ...(tolerate.length > 0 && { tolerate }),
   };
 }
 
@@ -311,11 +337,12 @@ export function plainPolicies({ policies }: PoliciesResponse): ReleasePolicy[] {
     requireSignal,
     ...(rest.requireTraffic && { requireTraffic: true }),
     protectInUse: rest.protectInUse,
+    ...(rest.tolerate.length > 0 && { tolerate: rest.tolerate }),
   }));
 }
 
 export function rolloutRequest(options: RolloutOptions): RolloutIn {
-  const { steps, byHand, acceptRefusals, conditions, bakeMs, preferPolicySteps } = options;
+  const { steps, byHand, acceptRefusals, conditions, bakeMs, preferPolicySteps, tolerate } = options;
   const stepOf = ({ services, zones, versions, expressions, ...rest }: ReleaseStep) => ({
     ...rest,
     who: {
@@ -332,6 +359,7 @@ export function rolloutRequest(options: RolloutOptions): RolloutIn {
     conditions: conditions?.slice(),
     bakeMs,
     preferPolicySteps,
+    tolerate: tolerate?.slice(),
   };
 }
 
@@ -342,6 +370,7 @@ function plainJudgement(message: JudgementMessage): Judgement {
   return {
     verdict: verdicts[verdict - 1] ?? 'UNSURE',
     why,
+    ...(message.detail && { detail: message.detail }),
     chosen: plainCounts(chosen),
     rest: plainCounts(rest),
     ...(before && { before: plainCounts(before) }),
@@ -349,9 +378,25 @@ function plainJudgement(message: JudgementMessage): Judgement {
     atMs,
     unverified,
     canaries: canaries.map(({ name, health }) => ({ name, health })),
-    services: services.map((each) => ({ ...each })),
+    services: services.map(plainService),
     history: history.map(plainSample),
   };
+}
+
+function plainService(message: JudgementMessage['services'][number]): ServiceAnalysis {
+  const { canaryRequests, controlRequests, requestsBefore, outcomes, jobs, ...rest } = message;
+  return {
+    ...rest,
+    ...(canaryRequests && { canaryRequests: plainRequests(canaryRequests) }),
+    ...(controlRequests && { controlRequests: plainRequests(controlRequests) }),
+    ...(requestsBefore && { requestsBefore: plainRequests(requestsBefore) }),
+    ...(outcomes.length > 0 && { outcomes }),
+    ...(jobs > 0 && { jobs }),
+  };
+}
+
+function plainRequests({ requests, failed, refused, hung, p50Ms, p90Ms }: RequestSummary): RequestSummary {
+  return { requests, failed, refused, hung, p50Ms, p90Ms };
 }
 
 function plainSample({ atMs, canaries, control, values }: JudgementMessage['history'][number]): AnalysisSample {

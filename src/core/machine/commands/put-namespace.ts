@@ -55,7 +55,8 @@ function levelFor({ change: { approvals, merge }, policy, freeze }: PutNamespace
 
 /** An older leader would store these rules, but ignore them. */
 function levelToEnforce({ policy }: PutNamespaceCommand): number {
-  const { requireTraffic, steps = [] } = policy?.rules ?? {};
+  const { requireTraffic, steps = [], tolerate } = policy?.rules ?? {};
+  if (tolerate) return since.requestOutcomes;
   return requireTraffic || steps.some(({ approval }) => approval) ? since.canaryRules : since.first;
 }
 

@@ -11,7 +11,13 @@ import { SCHEMA_ROOT } from '../../model/config-schema.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { LAYERS_ROOT, type Layer } from '../../model/layers.js';
 import { defaultNamespaceSettings, NAMESPACE_ROOT, type NamespaceSettings } from '../../model/namespace-settings.js';
-import { type Freeze, type ReleasePolicy, type ReleaseRules, strictest } from '../../model/releases/policy.js';
+import {
+  defaultRules,
+  type Freeze,
+  type ReleasePolicy,
+  type ReleaseRules,
+  strictest,
+} from '../../model/releases/policy.js';
 import type { KeySpace } from '../kv/key-space.js';
 
 export interface SchemaHead {
@@ -48,7 +54,7 @@ export class ConfigRules {
   }
 
   policyOfRelease({ namespace, versions }: { namespace: string; versions: readonly { key: string }[] }): ReleaseRules {
-    return strictest([...new Set(versions.flatMap(({ key }) => this.policyOf({ namespace, key }) ?? []))]);
+    return strictest([...new Set(versions.map(({ key }) => this.policyOf({ namespace, key }) ?? defaultRules))]);
   }
 
   /** Returns the freeze that is in effect at a wall-clock time. */

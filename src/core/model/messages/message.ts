@@ -33,6 +33,12 @@ export function quoting(explanation: Message, quote: string): Message {
   return message('quoting', nested(explanation), quote);
 }
 
+/** Returns the error text that `quoting` has added, or ''. */
+export function quoteOf(stored: string): string {
+  const [id, , quote] = nested(stored);
+  return id === 'quoting' ? String(quote) : '';
+}
+
 /** Parses a stored message, for use as a parameter of another. */
 export function nested(stored: string): Tree {
   if (!stored.startsWith('["')) return ['legacy', stored];

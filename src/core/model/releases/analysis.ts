@@ -51,7 +51,17 @@ export interface Finding {
   readonly unverified?: true | undefined;
 }
 
-export type Signal = 'requests' | 'metrics' | 'health check';
+export type Signal = 'requests' | 'metrics' | 'job runs' | 'health check';
+
+/** The requests of a group of consumers. A field is undefined if the group's libraries do not report it. */
+export interface RequestSummary {
+  readonly requests: number;
+  readonly failed: number;
+  readonly refused?: number | undefined;
+  readonly hung?: number | undefined;
+  readonly p50Ms?: number | undefined;
+  readonly p90Ms?: number | undefined;
+}
 
 /** The result for one service. Consumers without a service are grouped by the document that they read. */
 export interface ServiceResult {
@@ -61,6 +71,13 @@ export interface ServiceResult {
   readonly health: 'failing' | 'unknown' | 'untried' | 'unverified' | 'healthy';
   /** The signals that have shown its canaries to work. */
   readonly evidence: readonly Signal[];
+  readonly canaryRequests?: RequestSummary | undefined;
+  readonly controlRequests?: RequestSummary | undefined;
+  readonly requestsBefore?: RequestSummary | undefined;
+  /** The outcomes that its consumers report. */
+  readonly outcomes?: readonly ('failed' | 'refused' | 'hung' | 'duration')[] | undefined;
+  /** How many of its consumers are jobs. */
+  readonly jobs?: number | undefined;
 }
 
 /** The leader's decision in one round, from feature level `canaryRules` on. */

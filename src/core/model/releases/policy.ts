@@ -1,4 +1,5 @@
 /** A release policy sets the defaults and rules for changing documents. It is stored in its namespace's settings. */
+import type { Degradation } from '../../../base/documents/degradation.js';
 import type { Step } from './release.js';
 
 export interface ReleaseRules {
@@ -12,6 +13,7 @@ export interface ReleaseRules {
   /** A health check is not enough: every service needs requests or metrics. Implies `requireSignal`. */
   readonly requireTraffic?: true | undefined;
   readonly protectInUse: boolean;
+  readonly tolerate?: readonly Degradation[] | undefined;
 }
 
 export interface ReleasePolicy extends ReleaseRules {
@@ -30,8 +32,12 @@ export function strictest(all: readonly ReleaseRules[]): ReleaseRules {
     requireSignal: all.some(({ requireSignal }) => requireSignal),
     requireTraffic: all.some(({ requireTraffic }) => requireTraffic) || undefined,
     protectInUse: all.some(({ protectInUse }) => protectInUse),
+    tolerate: all[0]?.tolerate?.filter((each) => all.every(({ tolerate }) => tolerate?.includes(each))),
   };
 }
+
+/** The rules of a document that has no policy. */
+export const defaultRules = strictest([]);
 
 /** Stops changes in a whole namespace, whichever policies its documents follow. Times are Unix milliseconds. */
 export interface Freeze {

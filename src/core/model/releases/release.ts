@@ -5,6 +5,7 @@
  */
 
 import { decodeJson } from '../../../base/bytes.js';
+import type { Degradation } from '../../../base/documents/degradation.js';
 import type { Key } from '../../../base/ids.js';
 import { bakeOnlyLabel, consumerName } from '../consumer.js';
 import { keyOfExpression, type Metadata, metadataFilter } from '../expression.js';
@@ -108,6 +109,8 @@ export interface AnalysisSettings {
   readonly acceptRefusals: number;
   /** PromQL conditions that must hold. The leader evaluates them. */
   readonly conditions?: readonly string[] | undefined;
+  /** Intended degradations, which do not count against the release. */
+  readonly tolerate?: readonly Degradation[] | undefined;
 }
 
 export interface Release {

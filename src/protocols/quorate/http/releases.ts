@@ -85,10 +85,10 @@ export const releaseRoutes = {
   'PUT /policies/{namespace}/{pattern...}': native(
     releaseService.putPolicy,
     onPutPolicy,
-    ({ namespace, requestId, steps, conditions, ...policy }) => ({
+    ({ namespace, requestId, steps, conditions, tolerate, ...policy }) => ({
       namespace,
       requestId,
-      policy: { ...rolloutRequest({ steps, conditions }), ...policy },
+      policy: { ...rolloutRequest({ steps, conditions, tolerate }), ...policy },
     }),
     policiesJson,
   ),

@@ -33,6 +33,7 @@ export async function planRequested(
     throw featureLevelError();
   if (rollout.steps.some(({ approval }) => approval) && call.machine.level < since.canaryRules)
     throw featureLevelError();
+  if (rollout.guard?.tolerate && call.machine.level < since.requestOutcomes) throw featureLevelError();
   await checkQueries(call.prometheus, message?.conditions);
   const planned = await planRelease(call, consumers, documents, rollout);
   if (policy.requireRelease && !skipsPolicy) await checkIsGradual(call, namespace, planned, policy);

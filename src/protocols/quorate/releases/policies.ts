@@ -10,7 +10,13 @@ import type { Access } from '../../../server/call/access.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { checkQueries } from '../../../server/releases/metrics/check.js';
-import { checkConditions, checkStepDuration, stepMessage, stepsOf } from '../../../validation/rollout.js';
+import {
+  checkConditions,
+  checkStepDuration,
+  degradationsOf,
+  stepMessage,
+  stepsOf,
+} from '../../../validation/rollout.js';
 import type * as wire from '../../../wire/proto/gen/quorate.js';
 
 type PolicyCall = UnaryCall<wire.PoliciesResponseIn>;
@@ -29,11 +35,13 @@ export function onPutPolicy({ namespace, policy, requestId }: wire.PutPolicyRequ
   authorize({ namespace, pattern, requestId }, call);
   checkConditions(conditions);
   checkStepDuration(bakeMs, 'bake_ms');
+  const tolerate = degradationsOf(policy.tolerate);
   const rules = {
     requireRelease,
     requireSignal: requireSignal || requireTraffic,
     ...(requireTraffic && { requireTraffic }),
     protectInUse,
+    ...(tolerate && { tolerate }),
     bakeMs,
     conditions,
     steps: stepsOf(policy.steps, false),
@@ -119,5 +127,10 @@ function freezeOf({ machine }: Access, namespace: string) {
 function visiblePolicies({ machine, permissions }: PolicyCall, namespace: string): wire.ReleasePolicyIn[] {
   return (machine.rules.settingsOf(namespace).policies ?? [])
     .filter(({ pattern }) => permissions.allows(need.some(coveredBy('read', { namespace, pattern }))))
-    .map((policy) => ({ ...policy, steps: policy.steps.map(stepMessage), conditions: [...policy.conditions] }));
+    .map((policy) => ({
+      ...policy,
+      steps: policy.steps.map(stepMessage),
+      conditions: [...policy.conditions],
+      tolerate: policy.tolerate?.slice(),
+    }));
 }

@@ -7,7 +7,7 @@ import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { GroupSample, Sample } from '../../../core/model/analysis-history.js';
 import { need } from '../../../core/model/grant.js';
 import { displayText } from '../../../core/model/messages/display.js';
-import { withoutQuote } from '../../../core/model/messages/message.js';
+import { quoteOf, withoutQuote } from '../../../core/model/messages/message.js';
 import type { AnalysisResult, Counts } from '../../../core/model/releases/analysis.js';
 import {
   currentStep,
@@ -114,9 +114,16 @@ export function releaseMessage(call: Access, release: Release): ReleaseIn {
     judgement: judgement && {
       ...judgement,
       why: redact(judgement.why),
+      detail: visibleQuote(call, release, judgement.why),
       before: baselineCounts(judgement),
       canaries: isComplete ? judgement.canaries?.slice() : [],
-      services: isComplete ? judgement.services?.map((each) => ({ ...each, evidence: [...each.evidence] })) : [],
+      services: isComplete
+        ? judgement.services?.map((each) => ({
+            ...each,
+            evidence: [...each.evidence],
+            outcomes: each.outcomes?.slice(),
+          }))
+        : [],
       history: judgement.history?.map(sampleMessage),
       verdict: Verdict[judgement.verdict],
       goodMs: isCurrentStep ? judgement.goodMs : 0,
@@ -144,14 +151,19 @@ function baselineCounts({ chosen, rest, baseline }: AnalysisResult): Counts | un
  * read all of those versions and none has been redacted.
  */
 export function visibleExplanation(call: Access, release: Release, stored: string): string {
+  const redacted = withoutQuote(stored);
+  return displayText(redacted !== stored && mayQuote(call, release) ? stored : redacted);
+}
+
+function visibleQuote(call: Access, release: Release, stored: string): string {
+  const quote = quoteOf(stored);
+  return quote !== '' && mayQuote(call, release) ? quote : '';
+}
+
+function mayQuote(call: Access, release: Release): boolean {
   const { namespace, versions } = release;
-  const reason = displayText(stored);
-  const redacted = displayText(withoutQuote(stored));
-  if (redacted === reason || readable(call, release).length < versions.length) return redacted;
-  const isRedacted = versions.some(
-    ({ key, version }) => call.machine.configVersion(namespace, key, version)?.forgotten,
-  );
-  return isRedacted ? redacted : reason;
+  if (readable(call, release).length < versions.length) return false;
+  return !versions.some(({ key, version }) => call.machine.configVersion(namespace, key, version)?.forgotten);
 }
 
 export function readable({ permissions }: Access, { namespace, versions }: Release): ReleasedVersion[] {
