@@ -52,6 +52,7 @@ import { SecretView } from './config/secret-view.js';
 import { RequestDeduplication } from './deduplication.js';
 import { asError, failure, forStorage } from './failure.js';
 import { type Contents, historyOf, memoryOf } from './footprint.js';
+import { checkScope, scopes } from './gate.js';
 import type { Growth } from './growth.js';
 import { Compaction } from './kv/compaction.js';
 import type { Graveyard } from './kv/graveyard.js';
@@ -578,7 +579,11 @@ export class StateMachine {
   checkRelease(publication: Publication, wallMs: number): ErrorResult | undefined {
     const parts = { ...this.parts, wallMs };
     // The release policy is checked when the release is planned.
-    return checkPublication(parts, publication, { skipsPolicy: true }) ?? checkRelease(parts, publication);
+    return (
+      checkPublication(parts, publication) ??
+      checkScope(parts, scopes.ordinary(publication.changes)) ??
+      checkRelease(parts, publication)
+    );
   }
 
   /** Returns the error that the command would cause now, apart from authorization (see CommandType.check). */

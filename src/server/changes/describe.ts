@@ -3,10 +3,12 @@
 import { unreachable } from '../../base/assert.js';
 import { formatDuration } from '../../base/text/duration.js';
 import { formatInstant } from '../../base/text/instant.js';
+import { whyNotUndoable } from '../../core/machine/changes/declarations.js';
 import {
   type ChangeEntry,
   type FailoverChange,
   isWeightChange,
+  keysOfEntry,
   type ReleaseChange,
   type StatusChange,
   type WeightChange,
@@ -139,10 +141,7 @@ function someOf(names: readonly string[]): string {
 }
 
 function isUndoable(entry: ChangeEntry, viewer: Viewer): boolean {
-  const mayWrite = ({ key }: { readonly key: string }) => viewer.allows(need.document('write', entry.namespace, key));
-  if (entry.kind === 'document') return mayWrite(entry);
-  if (entry.kind === 'release')
-    return entry.action !== 'aborted' && entry.action !== 'rolled_back' && entry.documents.every(mayWrite);
-  if (entry.kind !== 'settings' && entry.kind !== 'override' && entry.kind !== 'drain') return false;
-  return !entry.automatic && viewer.allows(need.service('manage', entry.namespace, entry.service));
+  if (whyNotUndoable(entry) !== undefined) return false;
+  if ('service' in entry) return viewer.allows(need.service('manage', entry.namespace, entry.service));
+  return keysOfEntry(entry).every((key) => viewer.allows(need.document('write', entry.namespace, key)));
 }

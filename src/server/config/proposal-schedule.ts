@@ -9,7 +9,7 @@ import { MEMBER } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import type { ProposalMoveCommand } from '../../core/machine/commands/proposal-move.js';
-import { checkProposalFreeze } from '../../core/machine/config/proposing.js';
+import { heldBy } from '../../core/machine/gate.js';
 import type { Outcome } from '../../core/machine/types.js';
 import { fullName } from '../../core/model/config-keys.js';
 import { displayText } from '../../core/model/messages/display.js';
@@ -122,7 +122,7 @@ export class ProposalSchedule {
     const proposal = replica.machine.proposals.get(id);
     if (!proposal) return true;
     // Once the proposal says that it is held, further commands would only fill the log.
-    if (isHeld(proposal) && checkProposalFreeze({ rules: replica.machine.rules, wallMs: nowMs }, proposal, proposal)) {
+    if (isHeld(proposal) && heldBy({ rules: replica.machine.rules, wallMs: nowMs }, proposal.changes)) {
       this.postpone(id, displayText(proposal.why), retryMs);
       return true;
     }

@@ -8,6 +8,7 @@ import { since } from '../../../base/levels.js';
 import type { CommandIn, Command as CommandOut } from '../../../wire/proto/gen/internal.js';
 import { need, type RequiredPermission } from '../../model/grant.js';
 import type { Permissions } from '../../model/permissions.js';
+import { checkScope } from '../gate.js';
 import { type Growth, plainGrowth } from '../growth.js';
 import type { Parts } from '../parts.js';
 import type { DeleteRangeCommand, ErrorResult, PutCommand, Result, TxnCommand } from '../types.js';
@@ -122,11 +123,23 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   webhookReport,
 };
 
+export type Declaration = Pick<CommandType<Kind, never>, 'timeline' | 'undo'>;
+
+export const declarations: Readonly<Record<SingleKind, Declaration>> = types;
+
 type Of<K extends SingleKind> = Commands[K] & { readonly kind: K };
 
 /** See CommandType.apply. */
 export function applyCommand<K extends SingleKind>(parts: Parts, command: Of<K>, detail: boolean): Result {
-  return types[command.kind].apply(parts, command, detail);
+  const type = types[command.kind];
+  return admit(type, parts, command) ?? type.apply(parts, command, detail);
+}
+
+function admit<K extends Kind, C>(type: CommandType<K, C>, parts: Parts, command: C): ErrorResult | undefined {
+  const { scope } = type;
+  const invalid = type.validate?.(parts, command);
+  if (invalid || parts.rules.isEmpty) return invalid;
+  return checkScope(parts, typeof scope === 'function' ? scope(parts, command) : scope);
 }
 
 /** See CommandType.level. */
@@ -140,7 +153,8 @@ function declaredLevel<K extends SingleKind>(command: Of<K>): number | undefined
 
 /** See CommandType.check. */
 export function checkCommand<K extends SingleKind>(parts: Parts, command: Of<K>): ErrorResult | undefined {
-  return types[command.kind].check?.(parts, command);
+  const type = types[command.kind];
+  return admit(type, parts, command) ?? type.check?.(parts, command);
 }
 
 /**

@@ -7,7 +7,8 @@ import type { AuditHead } from '../../model/audit-head.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import { failure, levelTooLow } from '../failure.js';
-import { asJson, type CommandType } from './command-type.js';
+import { scopes } from '../gate.js';
+import { asJson, type CommandType, hasNoEntry } from './command-type.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
 export interface AuditHeadsCommand {
@@ -26,6 +27,9 @@ export interface AuditHeadsCommand {
 export const auditHeads: CommandType<'auditHeads', AuditHeadsCommand> = {
   ...asJson,
   missingPermission: () => need.admin,
+  scope: scopes.noNamespace,
+  timeline: { omits: ['housekeeping'] },
+  undo: hasNoEntry,
   apply({ auth: { auditHeads: kept }, level, principal }, { member, heads, oldest, gone }) {
     if (level < since.users) return levelTooLow('the audit needs all members to know it');
     if (principal !== MEMBER) return failure('PERMISSION_DENIED', message('auditHeadsDenied'));

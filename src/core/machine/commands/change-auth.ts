@@ -32,10 +32,12 @@ import {
   type UserRole,
 } from '../auth/user-changes.js';
 import { levelTooLow } from '../failure.js';
+import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import { surchargeOfAuth } from '../surcharge.js';
 import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
+import { hasNoEntry } from './command-type.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
 export type AuthChange = AuthAction & {
@@ -90,6 +92,9 @@ export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
     const isOwn = holder !== undefined && !holder.token && holder.user.name === ownerOf(change);
     return isOwn ? undefined : permissions.missing(need.admin);
   },
+  scope: scopes.noNamespace,
+  timeline: { omits: ['administration'] },
+  undo: hasNoEntry,
   apply(parts, { change }) {
     if (parts.level < since.users) return levelTooLow('users need all members to know them');
     const checksLockout = change.preventsLockout && parts.level >= since.lockoutCheck;

@@ -6,9 +6,10 @@ import { message } from '../../model/messages/message.js';
 import type { Webhook, WebhookSettings } from '../../model/webhook.js';
 import { PREVIOUS_WEBHOOK_SECRET_MS } from '../bounds.js';
 import { failure, levelTooLow } from '../failure.js';
+import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
-import { asJson, type CommandType } from './command-type.js';
+import { asJson, type CommandType, hasNoEntry } from './command-type.js';
 
 /** Omitted settings keep their values. An empty `botSecret` removes it. */
 export type WebhookUpdate = { readonly [Name in keyof WebhookSettings]?: WebhookSettings[Name] | undefined };
@@ -27,6 +28,9 @@ export const changeWebhook: CommandType<'changeWebhook', ChangeWebhookCommand> =
   ...asJson,
   level: levelFor,
   missingPermission: () => need.admin,
+  scope: scopes.noNamespace,
+  timeline: { omits: ['administration'] },
+  undo: hasNoEntry,
   apply: (parts, command) => applyChange(parts, command) ?? { kind: 'ok' },
   // The number of webhooks is bounded, and a full cluster is when an operator needs them most.
   growth: () => 'none',

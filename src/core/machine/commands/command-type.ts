@@ -1,7 +1,10 @@
+import type { ChangeKind, Omission } from '../../../base/change-kinds.js';
 import type { Principal } from '../../../base/ids.js';
 import type { CommandIn, Command as CommandOut } from '../../../wire/proto/gen/internal.js';
+import type { ChangeEntry } from '../../model/change-entry.js';
 import type { RequiredPermission } from '../../model/grant.js';
 import type { Permissions } from '../../model/permissions.js';
+import type { Scope } from '../gate.js';
 import type { Growth, GrowthKind } from '../growth.js';
 import type { KeySpace } from '../kv/key-space.js';
 import type { Parts } from '../parts.js';
@@ -10,7 +13,21 @@ import type { ErrorResult, Result } from '../types.js';
 /** Command kinds, named after the fields of the Command message in proto/quorate/internal/command.proto. */
 export type Kind = NonNullable<CommandOut['kind']>;
 
-/** The encoding, authorization and state transition of one kind of command. */
+type Some<T> = readonly [T, ...T[]];
+
+/** The kinds of entries that a command causes, the writes that it makes without one, or both. */
+export type TimelineRule =
+  | { readonly entries: Some<ChangeKind>; readonly omits?: Some<Omission> }
+  | { readonly entries?: never; readonly omits: Some<Omission> };
+
+/** Says why an entry cannot be undone and what to do instead, or returns undefined if `quorate undo` reverts it. */
+export type UndoRule = (entry: ChangeEntry) => string | undefined;
+
+/** The entry names the earlier state, which src/server/undo writes again. */
+export const restoresEarlier: UndoRule = () => undefined;
+export const hasNoEntry: UndoRule = () => 'the timeline does not keep the earlier state';
+
+/** The encoding, authorization, safeguards and state transition of one kind of command. */
 export interface CommandType<K extends Kind, C> {
   toMessage(command: C): NonNullable<CommandIn[K]>;
   fromMessage(message: NonNullable<CommandOut[K]>): C;
@@ -28,8 +45,15 @@ export interface CommandType<K extends Kind, C> {
     parts: Parts,
     principal: Principal,
   ): RequiredPermission | undefined;
+  /** Rejects an invalid command, and changes nothing. Its errors take precedence over those of `scope`. */
+  validate?(parts: Parts, command: C): ErrorResult | undefined;
+  /** What a valid command touches. From this, gate.ts decides whether a freeze or a release policy stops it. */
+  readonly scope: Scope | ((parts: Parts, command: C) => Scope);
+  readonly timeline: TimelineRule;
+  /** Applies to the entries of the kinds that `timeline` names. */
+  readonly undo: UndoRule;
   /**
-   * Applies the command. A failed command leaves the state unchanged.
+   * Applies a command that has passed `validate` and the gate. A failed command leaves the state unchanged.
    * @param detail true if the full result is needed, including previous values and range results
    */
   apply(parts: Parts, command: C, detail: boolean): Result;

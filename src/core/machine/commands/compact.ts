@@ -1,8 +1,10 @@
 import type { Revision } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
+import { scopes } from '../gate.js';
 import type { TenantHistory } from '../quotas/history-floors.js';
 import type { CommandType } from './command-type.js';
+import { hasNoEntry } from './command-type.js';
 
 export interface CompactCommand {
   readonly kind: 'compact';
@@ -19,6 +21,9 @@ export const compact: CommandType<'compact', CompactCommand> = {
     revision: revision as Revision,
     ...(tenant !== '' && { tenant: JSON.parse(tenant) as TenantHistory }),
   }),
+  scope: scopes.noNamespace,
+  timeline: { omits: ['housekeeping'] },
+  undo: hasNoEntry,
   // Earlier versions ignore the tenant.
   apply: ({ compaction, level }, { revision, tenant }) =>
     tenant && level >= since.tenantHistory ? compaction.beginFor(tenant, revision) : compaction.begin(revision),

@@ -6,9 +6,11 @@ import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import { configVersion } from '../config/config-view.js';
 import { failure, levelTooLow } from '../failure.js';
+import { scopes } from '../gate.js';
 import { EMPTY_VALUE } from '../kv/values.js';
 import type { Parts } from '../parts.js';
 import type { CommandType } from './command-type.js';
+import { hasNoEntry } from './command-type.js';
 
 export interface ConfigForgetCommand {
   readonly kind: 'configForget';
@@ -23,6 +25,9 @@ export const configForget: CommandType<'configForget', ConfigForgetCommand> = {
   level: () => since.secrets,
   /** Admin only: writers must not be able to hide what they wrote. */
   missingPermission: () => need.admin,
+  scope: scopes.exempt('a leaked value must be erased at once'),
+  timeline: { omits: ['administration'] },
+  undo: hasNoEntry,
   apply(parts, command) {
     if (parts.level < since.secrets) return levelTooLow('forgetting needs all members to know it');
     const { namespace, key, version } = command;

@@ -4,9 +4,9 @@ import type { DocumentName } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
 import { prune } from '../config/publishing.js';
 import { levelTooLow } from '../failure.js';
+import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
-import { checkFreeze } from '../releases/policy.js';
-import { asJson, type CommandType } from './command-type.js';
+import { asJson, type CommandType, hasNoEntry } from './command-type.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
 export interface ConfigPurgeCommand {
@@ -20,12 +20,13 @@ export const configPurge: CommandType<'configPurge', ConfigPurgeCommand> = {
   ...asJson,
   /** Admin only: writers must not be able to hide what they wrote. */
   missingPermission: () => need.admin,
+  // A purge removes the versions that an undo would restore.
+  scope: (_parts, command) => scopes.ordinary([command]),
+  timeline: { omits: ['administration'] },
+  undo: hasNoEntry,
   /** The result has the number of versions removed from each document. */
   apply(parts, command) {
     if (parts.level < since.stableHistory) return levelTooLow('purging needs feature level 10');
-    // A purge removes the versions that an undo would restore.
-    const frozen = checkFreeze(parts, [command]);
-    if (frozen) return frozen;
     const { namespace } = command;
     const pending = parts.proposals.pendingKeys(namespace);
     const purged: string[] = [];

@@ -1,13 +1,16 @@
-import { configKey, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
+import { present } from '../../../base/assert.js';
+import { type ConfigVersion, configKey, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import { type ForceFlags, forceFlagsOf, type Publication, type VersionLabel } from '../../model/publication.js';
+import { undoOfPublication } from '../changes/undo-rules.js';
 import { attributeToCaller } from '../config/attribution.js';
 import { writePublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
 import { checkVersion } from '../config/publishing.js';
-import { checkRollback, notRestorable } from '../config/rollback.js';
+import { checkRollback, checkRollbackQuota, notRestorable, scopeOfRollback } from '../config/rollback.js';
 import { stale } from '../config/staleness.js';
+import type { Parts } from '../parts.js';
 import { type CommandType, isLive } from './command-type.js';
 
 export interface ConfigRollbackCommand extends VersionLabel, ForceFlags {
@@ -38,21 +41,24 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
     prepared: prepared ? publicationFromMessage(prepared) : undefined,
     ...forceFlagsOf(rest),
   }),
-  /** Republishes an old version's content as a new version. Fails if the old version is a deletion. */
-  apply(parts, command) {
+  validate(parts, command) {
     const { namespace, key, toVersion, ifVersion } = command;
     const mismatch = ifVersion === undefined ? undefined : checkVersion(parts, namespace, key, ifVersion);
     if (mismatch !== undefined) return mismatch;
-    const entry = parts.keys.index.get(historyKey(namespace, key, toVersion));
-    const target = entry?.live ? parseHistoryRecord(parts.keys.newest(entry)) : undefined;
+    const target = targetOf(parts, command);
     if (target === undefined || target.deleted || target.forgotten) return notRestorable(command, toVersion, target);
     if (target.source && !command.prepared) return stale(message('versionHasLayers', `${namespace}/${key}`, toVersion));
-    const publication = command.prepared ?? {
-      changes: [{ namespace, key, content: target, ifVersion }],
-      preconditions: [],
-      ...forceFlagsOf(command),
-    };
-    const error = checkRollback(parts, publication, [target]);
+    return checkRollback(parts, publicationOf(parts, command), [target]);
+  },
+  scope: (parts, command) =>
+    scopeOfRollback(parts, publicationOf(parts, command), [{ ...command, version: command.toVersion }]),
+  timeline: { entries: ['document', 'release'] },
+  undo: undoOfPublication,
+  /** Republishes an old version's content as a new version. */
+  apply(parts, command) {
+    const { namespace, key, toVersion } = command;
+    const publication = publicationOf(parts, command);
+    const error = checkRollbackQuota(parts, publication);
     if (error !== undefined) return error;
     const label = attributeToCaller(parts, command, [{ namespace, key, version: toVersion }]);
     const versions = writePublication(parts, publication, label);
@@ -62,3 +68,15 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
   missingPermission: (permissions, { namespace, key }) => permissions.missing(need.document('write', namespace, key)),
   growth: ({ keys }, { namespace, key }) => (isLive(keys, configKey(namespace, key)) ? 'change' : 'new'),
 };
+
+function targetOf({ keys }: Parts, { namespace, key, toVersion }: ConfigRollbackCommand): ConfigVersion | undefined {
+  const entry = keys.index.get(historyKey(namespace, key, toVersion));
+  return entry?.live ? parseHistoryRecord(keys.newest(entry)) : undefined;
+}
+
+function publicationOf(parts: Parts, command: ConfigRollbackCommand): Publication {
+  const { namespace, key, ifVersion, prepared } = command;
+  if (prepared) return prepared;
+  const content = present(targetOf(parts, command), 'a valid rollback has a target');
+  return { changes: [{ namespace, key, content, ifVersion }], preconditions: [], ...forceFlagsOf(command) };
+}

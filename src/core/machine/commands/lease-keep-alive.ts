@@ -1,8 +1,10 @@
 import type { LeaseId, Principal } from '../../../base/ids.js';
 import { need } from '../../model/grant.js';
 import { mayRenewLease } from '../auth/lease-permissions.js';
+import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import type { CommandType } from './command-type.js';
+import { hasNoEntry } from './command-type.js';
 
 export interface LeaseKeepAliveCommand {
   readonly kind: 'leaseKeepAlive';
@@ -21,6 +23,9 @@ export const leaseKeepAlive: CommandType<'leaseKeepAlive', LeaseKeepAliveCommand
     ids: ids as LeaseId[],
     ...(principals.length > 0 && { principals: principals as Principal[] }),
   }),
+  scope: scopes.noNamespace,
+  timeline: { omits: ['housekeeping'] },
+  undo: hasNoEntry,
   /** Renews each existing lease for its full TTL. */
   apply(parts, { ids, principals }) {
     const { leases, clock, auth } = parts;

@@ -2,6 +2,7 @@
  * State transitions of a proposal: approval, rejection, withdrawal, and reaching a scheduled time.
  */
 
+import { present } from '../../../base/assert.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { type Message, message, nested, storedAt } from '../../model/messages/message.js';
@@ -13,20 +14,24 @@ import {
   permissionsFor,
   proposerOf,
 } from '../../model/proposal.js';
+import type { Publication } from '../../model/publication.js';
+import { undoOfPublication } from '../changes/undo-rules.js';
 import { isAmong, isReady, signatureOf } from '../config/approvals.js';
 import { callingUser } from '../config/attribution.js';
 import {
-  checkProposalFreeze,
   pendingPublication,
   proposalEnded,
   proposalNotFound,
+  publishesNothing,
   publishProposal,
+  scopeOfPublished,
   undoProposal,
 } from '../config/proposing.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
 import { checkRemerged, type Remerged } from '../config/remerging.js';
 import { reviewNeedsUsers } from '../config/review.js';
 import { failure } from '../failure.js';
+import { checkScope, scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import { checkPublicationQuota, demandOfPublication } from '../quotas/publication-quota.js';
 import type { ErrorResult } from '../types.js';
@@ -77,9 +82,23 @@ export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
     // An approver may also withdraw a proposal, but undoing a published one requires write permission.
     return proposal?.state !== 'TEMPORARY' && !missing('approve') ? undefined : missing('write');
   },
-  apply(parts, command) {
+  validate(parts, command) {
     const proposal = parts.proposals.get(command.id);
-    const moved = proposal ? applyMove(parts, proposal, command) : proposalNotFound(command.id);
+    if (!proposal) return proposalNotFound(command.id);
+    return mayPublish(proposal, command) ? checkRemerged(parts, proposal, command.remerged) : undefined;
+  },
+  scope(parts, command) {
+    if (command.move === 'due') return scopes.waits;
+    if (command.move !== 'approve') return scopes.rollback;
+    const approval = approvalOf(parts, proposalOf(parts, command), command.remerged);
+    return 'approved' in approval && isReady(parts, approval.approved)
+      ? scopeOfPublished(approval.approved, approval.publication)
+      : publishesNothing;
+  },
+  timeline: { entries: ['document', 'release'], omits: ['proposals'] },
+  undo: undoOfPublication,
+  apply(parts, command) {
+    const moved = applyMove(parts, proposalOf(parts, command), command);
     if (!Array.isArray(moved)) return moved;
     parts.keys.commit();
     return { kind: 'configPublish', versions: moved };
@@ -88,10 +107,12 @@ export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
   growth: () => 'none',
 };
 
+function proposalOf({ proposals }: Parts, { id }: ProposalMoveCommand): Proposal {
+  return present(proposals.get(id), 'a valid move has a proposal');
+}
+
 function applyMove(parts: Parts, proposal: Proposal, command: ProposalMoveCommand): Moved {
   const { remerged } = command;
-  const stale = mayPublish(proposal, command) && checkRemerged(parts, proposal, remerged);
-  if (stale) return stale;
   if (command.move === 'approve') return approve(parts, proposal, remerged);
   if (command.move === 'due') return applyDue(parts, proposal, command.nowMs, remerged);
   const who = signatureOf(parts)?.user ?? command.author;
@@ -120,7 +141,23 @@ function reject(parts: Parts, proposal: Proposal, rejectedBy: string, reason: st
   return saveProposal(parts, { ...proposal, state: 'WITHDRAWN', why: cause, rejectedBy });
 }
 
+interface Approval {
+  /** The proposal with the caller among its approvers. */
+  readonly approved: Proposal;
+  readonly publication: Publication;
+}
+
 function approve(parts: Parts, proposal: Proposal, remerged?: Remerged): Moved {
+  const approval = approvalOf(parts, proposal, remerged);
+  if (!('approved' in approval)) return approval;
+  const { approved, publication } = approval;
+  if (!isReady(parts, approved)) return saveProposal(parts, approved);
+  return (
+    checkPublicationQuota(parts, publication, proposal.terms.plan) ?? publishProposal(parts, approved, publication)
+  );
+}
+
+function approvalOf(parts: Parts, proposal: Proposal, remerged?: Remerged): Approval | ErrorResult {
   const { auth } = parts;
   const { id, authors, approvers } = proposal;
   if (!auth.enabled) return reviewNeedsUsers();
@@ -134,13 +171,7 @@ function approve(parts: Parts, proposal: Proposal, remerged?: Remerged): Moved {
   const approved = isAmong(parts, approver, approvers)
     ? proposal
     : { ...proposal, approvers: [...approvers, approver] };
-  if (isReady(parts, approved))
-    return (
-      checkProposalFreeze(parts, proposal, publication) ??
-      checkPublicationQuota(parts, publication, proposal.terms.plan) ??
-      publishProposal(parts, approved, publication)
-    );
-  if (approved !== proposal) return saveProposal(parts, approved);
+  if (approved !== proposal || isReady(parts, approved)) return { approved, publication };
   return cannotApprove(message('alreadyApproved', approver.person, id));
 }
 
@@ -157,7 +188,7 @@ function applyDue(parts: Parts, proposal: Proposal, nowMs: number, remerged?: Re
   if (typeof publication === 'string') return saveProposal(parts, { ...proposal, state: 'OUTDATED', why: publication });
   const due = { ...proposal, isDue: true, why: '' };
   if (!isReady(parts, due)) return saveProposal(parts, due);
-  const frozen = checkProposalFreeze(parts, proposal, publication);
+  const frozen = checkScope(parts, scopeOfPublished(proposal, publication));
   if (frozen) {
     // The proposal stays due, and the leader retries.
     const why = message('heldByFreeze', frozen.metadata.namespace ?? '');

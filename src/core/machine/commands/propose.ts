@@ -14,18 +14,22 @@ import {
 } from '../../model/proposal.js';
 import type { Publication, VersionLabel } from '../../model/publication.js';
 import { isSecret } from '../../model/secret.js';
+import { undoOfPublication } from '../changes/undo-rules.js';
 import { approvalsNeeded, isReady, signatureOf } from '../config/approvals.js';
 import {
-  checkProposalFreeze,
   proposalEnded,
   proposalNotFound,
   proposedChanges,
+  publishesNothing,
   publishProposal,
+  scopeOfPending,
+  scopeOfPublished,
 } from '../config/proposing.js';
 import { checkPublication, growthOfPublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
 import { reviewNeedsUsers } from '../config/review.js';
 import { failure, levelTooLow } from '../failure.js';
+import { checkScope } from '../gate.js';
 import type { Parts } from '../parts.js';
 import { OVERDRAFT_FACTOR } from '../quotas/ceilings.js';
 import { checkUserQuota, demandOf } from '../quotas/demand.js';
@@ -62,18 +66,26 @@ export const propose: CommandType<'propose', ProposeCommand> = {
       ...permissionsFor('write', parts.proposals.get(command.replaces)),
       ...(command.terms.override ? permissionsToBypass(parts, command.changes) : []),
     ].find((each) => !permissions.allows(each)),
-  check(parts, command) {
-    const superseded = parts.proposals.get(command.replaces);
-    const invalid = checkChanges(parts, command) ?? checkSuperseded(command.replaces, superseded);
-    return invalid ?? checkProposal(parts, proposalOf(parts, command, superseded), command, superseded);
-  },
-  apply(parts, command) {
+  validate(parts, command) {
     if (parts.level < since.proposals) return levelTooLow('proposals need all members to know them');
     const superseded = parts.proposals.get(command.replaces);
     const invalid = checkChanges(parts, command) ?? checkSuperseded(command.replaces, superseded);
-    if (invalid) return invalid;
+    return invalid ?? checkAuthors(parts, proposalOf(parts, command, superseded));
+  },
+  check(parts, command) {
+    const superseded = parts.proposals.get(command.replaces);
+    return checkLimits(parts, proposalOf(parts, command, superseded), command, superseded);
+  },
+  scope(parts, command) {
+    const proposal = proposalOf(parts, command, parts.proposals.get(command.replaces));
+    return isReady(parts, proposal) ? scopeOfPublished(proposal, command) : publishesNothing;
+  },
+  timeline: { entries: ['document', 'release'], omits: ['proposals'] },
+  undo: undoOfPublication,
+  apply(parts, command) {
+    const superseded = parts.proposals.get(command.replaces);
     const proposal = proposalOf(parts, command, superseded);
-    const error = checkProposal(parts, proposal, command, superseded);
+    const error = checkLimits(parts, proposal, command, superseded);
     if (error) return error;
     if (superseded)
       parts.proposals.write({ ...superseded, state: 'WITHDRAWN', why: message('superseded', proposal.id) });
@@ -91,29 +103,20 @@ export const propose: CommandType<'propose', ProposeCommand> = {
   },
 };
 
-function checkProposal(
+function checkLimits(
   parts: Parts,
   proposal: Proposal,
   command: ProposeCommand,
   superseded: Proposal | undefined,
 ): ErrorResult | undefined {
-  return (
-    checkAuthors(parts, proposal) ??
-    (isReady(parts, proposal) ? checkProposalFreeze(parts, proposal, command) : undefined) ??
-    checkOpenLimit(parts, proposal, superseded) ??
-    checkProposalQuota(parts, proposal, command, superseded)
-  );
+  return checkOpenLimit(parts, proposal, superseded) ?? checkProposalQuota(parts, proposal, command, superseded);
 }
 
 function checkChanges(parts: Parts, command: ProposeCommand): ErrorResult | undefined {
-  const { plan, untilMs, override } = command.terms;
+  const { plan, untilMs } = command.terms;
   return (
-    checkPublication(parts, command, {
-      needsNoReview: true,
-      rollout: plan,
-      skipsPolicy: Boolean(override),
-      skipsFreeze: true,
-    }) ??
+    checkPublication(parts, command, { needsNoReview: true }) ??
+    checkScope(parts, scopeOfPending(command, command)) ??
     (plan && checkRelease(parts, command)) ??
     (untilMs ? (checkUndoable(parts, command) ?? checkNotTemporary(parts, command)) : undefined)
   );

@@ -7,6 +7,7 @@ import type { Freeze, ReleasePolicy, ReleaseRules } from '../../model/releases/p
 import { callingUser } from '../config/attribution.js';
 import { checkApprovals } from '../config/review.js';
 import { failure, levelTooLow } from '../failure.js';
+import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType, isLive } from './command-type.js';
@@ -27,6 +28,9 @@ export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
   ...asJson,
   level: (command) => Math.max(levelFor(command), levelToEnforce(command)),
   missingPermission: () => need.admin,
+  scope: scopes.exempt('administrators set the rules, including the freeze'),
+  timeline: { entries: ['policy', 'freeze'] },
+  undo: () => 'policies, schemas and freezes are changed with their own commands',
   apply(parts, command) {
     const { namespace, change, policy, freeze } = command;
     const { keys, rules, level } = parts;

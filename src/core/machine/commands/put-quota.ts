@@ -7,9 +7,10 @@ import { message } from '../../model/messages/message.js';
 import { quotaOwnerText } from '../../model/quota.js';
 import { userNotFound } from '../auth/errors.js';
 import { failure, levelTooLow } from '../failure.js';
+import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
-import { asJson, type CommandType } from './command-type.js';
+import { asJson, type CommandType, hasNoEntry } from './command-type.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
 export interface PutQuotaCommand extends QuotaTarget {
@@ -24,6 +25,9 @@ export const putQuota: CommandType<'putQuota', PutQuotaCommand> = {
   ...asJson,
   level: () => since.quotas,
   missingPermission: () => need.admin,
+  scope: scopes.exempt('a quota may be what ends an incident'),
+  timeline: { omits: ['administration'] },
+  undo: hasNoEntry,
   apply: (parts, command) => applyChange(parts, command) ?? { kind: 'ok' },
   // An operator must be able to stop the tenant that has filled the cluster.
   growth: () => 'none',

@@ -8,10 +8,10 @@ import { PROPOSAL_ROOT } from '../../model/proposal.js';
 import { releasePrefix } from '../../model/releases/release.js';
 import { stale } from '../config/staleness.js';
 import { failure, levelTooLow } from '../failure.js';
+import { scopes } from '../gate.js';
 import { lastChangeIn } from '../kv/range.js';
 import type { Parts } from '../parts.js';
 import { checkPutQuota } from '../quotas/demand.js';
-import { checkFreeze } from '../releases/policy.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType, isLive } from './command-type.js';
 
@@ -28,12 +28,15 @@ export const putSchema: CommandType<'putSchema', PutSchemaCommand> = {
   ...asJson,
   level: () => since.schemas,
   missingPermission: (permissions, command) => permissions.missing(coveredBy('write', command)),
+  validate,
+  scope: (_parts, command) => scopes.ordinary([command]),
+  timeline: { entries: ['policy'] },
+  undo: () => 'policies, schemas and freezes are changed with their own commands',
   apply(parts, command) {
     const { namespace, pattern, text } = command;
     const key = schemaKey(namespace, pattern);
     const value = text === undefined ? undefined : Buffer.from(text);
-    const error =
-      check(parts, command) ?? checkFreeze(parts, [command]) ?? (value && checkPutQuota(parts, key, value.length));
+    const error = value && checkPutQuota(parts, key, value.length);
     if (error !== undefined) return error;
     parts.rules.write(key, value);
     parts.keys.commit();
@@ -49,7 +52,7 @@ export function schemaNotFound({ namespace, pattern }: SchemaName): ErrorResult 
   return failure('SCHEMA_NOT_FOUND', message('schemaNotFound', namespace, pattern), { namespace, pattern });
 }
 
-function check({ keys, rules, level }: Parts, command: PutSchemaCommand): ErrorResult | undefined {
+function validate({ keys, rules, level }: Parts, command: PutSchemaCommand): ErrorResult | undefined {
   const { namespace, pattern, text, checkedAt } = command;
   if (level < since.schemas) return levelTooLow('schemas need all members to know them');
   const exists = isLive(keys, schemaKey(namespace, pattern));

@@ -9,6 +9,7 @@ import { message } from '../../model/messages/message.js';
 import { SELF_PRESERVATION_ROOT, settingsKey } from '../../model/registry-keys.js';
 import { floorOfNextVersion } from '../../model/timeline.js';
 import { failure } from '../failure.js';
+import { scopes } from '../gate.js';
 import { growthOfPut } from '../growth.js';
 import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
@@ -16,9 +17,9 @@ import { checkPutQuota } from '../quotas/demand.js';
 import { cancelHealthReset, startHealthReset } from '../registry/passing.js';
 import { withKeptSettings } from '../registry/service-settings.js';
 import type { ServiceState } from '../registry/services.js';
-import { checkFreeze } from '../releases/policy.js';
 import type { Result } from '../types.js';
 import type { CommandType } from './command-type.js';
+import { restoresEarlier } from './command-type.js';
 
 export interface PutServiceCommand {
   readonly kind: 'putService';
@@ -45,11 +46,28 @@ export const putService: CommandType<'putService', PutServiceCommand> = {
     ...(comment && { comment }),
     ...(rollback && { rollback }),
   }),
+  validate({ keys }, { namespace, service, ifVersion }) {
+    const actual = keys.index.get(settingsKey(namespace, service))?.version ?? 0;
+    if (ifVersion === undefined || ifVersion === actual) return undefined;
+    return failure('VERSION_MISMATCH', message('settingsVersionMismatch', namespace, service, actual, ifVersion), {
+      namespace,
+      name: service,
+      expected: String(ifVersion),
+      actual: String(actual),
+    });
+  },
+  scope: (parts, command) => (isRollback(parts, command) ? scopes.rollback : scopes.ordinary([command])),
+  timeline: { entries: ['settings'] },
+  undo: restoresEarlier,
   apply: putSettings,
   missingPermission: (permissions, { namespace, service }) =>
     permissions.missing(need.service('manage', namespace, service)),
   growth: (parts, { namespace, service, json }) => growthOfPut(parts, settingsKey(namespace, service), json),
 };
+
+function isRollback({ level }: Parts, { rollback }: PutServiceCommand): boolean {
+  return rollback === true && level >= since.undo;
+}
 
 /**
  * Stores the settings. Those that older clients cannot send are preserved if the command omits them.
@@ -57,27 +75,19 @@ export const putService: CommandType<'putService', PutServiceCommand> = {
  * self-preservation is disabled, its held instances and records are released.
  */
 function putSettings(parts: Parts, command: PutServiceCommand): Result {
-  const { namespace, service, ifVersion } = command;
+  const { namespace, service } = command;
   const { keys, services } = parts;
   const key = settingsKey(namespace, service);
   const entry = keys.index.get(key);
   const actual = entry?.version ?? 0;
-  if (ifVersion !== undefined && ifVersion !== actual) {
-    return failure('VERSION_MISMATCH', message('settingsVersionMismatch', namespace, service, actual, ifVersion), {
-      namespace,
-      name: service,
-      expected: String(ifVersion),
-      actual: String(actual),
-    });
-  }
-  const isRollback = command.rollback && parts.level >= since.undo;
-  const error =
-    (isRollback ? undefined : checkFreeze(parts, [command])) ?? checkPutQuota(parts, key, command.json.length);
+  const error = checkPutQuota(parts, key, command.json.length);
   if (error) return error;
   const name = `${namespace}/${service}`;
   const wasChecked = services.get(name)?.settings.checked ?? false;
   const json =
-    entry?.live && !isRollback ? withKeptSettings(command.json, keys.newest(entry).value, parts.level) : command.json;
+    entry?.live && !isRollback(parts, command)
+      ? withKeptSettings(command.json, keys.newest(entry).value, parts.level)
+      : command.json;
   const createdAt = entry?.live ? entry.createRevision : undefined;
   const versionFloor = floorOfNextVersion(parts.timeline.current, parts.level, createdAt);
   keys.put(key, json, NO_LEASE, versionFloor);

@@ -6,6 +6,7 @@ import type { Put, PutIn } from '../../../wire/proto/gen/internal.js';
 import { message } from '../../model/messages/message.js';
 import { missingForPut } from '../auth/key-permissions.js';
 import { failure } from '../failure.js';
+import { scopes } from '../gate.js';
 import { growthOfPut } from '../growth.js';
 import { isReserved, reservedKey } from '../kv/reserved.js';
 import { leaseNotFound } from '../leases/grant.js';
@@ -15,10 +16,14 @@ import { valueBytesOf } from '../quotas/txn-quota.js';
 import type { ErrorResult, PutCommand, PutResult } from '../types.js';
 import { checkRawPut } from '../znodes/discovery/raw-puts.js';
 import type { CommandType } from './command-type.js';
+import { hasNoEntry } from './command-type.js';
 
 export const put: CommandType<'put', PutCommand> = {
   toMessage: putToMessage,
   fromMessage: putFromMessage,
+  scope: scopes.noNamespace,
+  timeline: { omits: ['rawKeys'] },
+  undo: hasNoEntry,
   apply(parts, command, detail) {
     const error = checkPut(parts, command);
     if (error !== undefined) return error;

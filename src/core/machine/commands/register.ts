@@ -6,7 +6,9 @@ import { need } from '../../model/grant.js';
 import { instanceKey, REGISTRY_ROOT, selfPreservationKey, serviceOf } from '../../model/registry-keys.js';
 import { missingForLease } from '../auth/lease-permissions.js';
 import { MAX_FORMER_LEASES } from '../bounds.js';
+import { undoOfInstance } from '../changes/undo-rules.js';
 import { LEASE_BYTES } from '../footprint.js';
+import { scopes } from '../gate.js';
 import { growthOfPut } from '../growth.js';
 import { grant, leaseNotFound } from '../leases/grant.js';
 import type { Parts } from '../parts.js';
@@ -39,6 +41,9 @@ export const register: CommandType<'register', RegisterCommand> = {
     lease: lease as LeaseId,
     ttlMs,
   }),
+  scope: scopes.instances,
+  timeline: { entries: ['deployment', 'drain'], omits: ['registrations'] },
+  undo: undoOfInstance,
   /**
    * Registers or replaces an instance, on the given lease or a new one. The newest registration wins. A superseded
    * registration keeps its lease, so its client does not treat the lease as expired and register again, and it cannot

@@ -4,9 +4,11 @@ import { since } from '../../../base/levels.js';
 import { type Publication, requiredPermissions, type VersionLabel } from '../../model/publication.js';
 import { RELEASE_ROOT } from '../../model/releases/release.js';
 import type { ReleasePlan } from '../../model/releases/rollout.js';
+import { undoOfPublication } from '../changes/undo-rules.js';
 import { attributeToCaller } from '../config/attribution.js';
 import { checkPublication, growthOfPublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
+import { scopes } from '../gate.js';
 import { checkPublicationQuota } from '../quotas/publication-quota.js';
 import { beginRelease, checkRelease } from '../releases/releasing.js';
 import { surchargeOf } from '../surcharge.js';
@@ -26,12 +28,13 @@ export const releaseBegin: CommandType<'releaseBegin', ReleaseBeginCommand> = {
     plan: JSON.parse(plan) as ReleasePlan,
   }),
   level: () => since.canaryAnalysis,
+  validate: checkPublication,
+  scope: (_parts, { changes, plan }) => scopes.publishing(changes, plan),
+  timeline: { entries: ['release'] },
+  undo: undoOfPublication,
   /** Starts a canary release. The release's id is the revision that this command creates. */
   apply(parts, command) {
-    const error =
-      checkPublication(parts, command, { rollout: command.plan }) ??
-      checkRelease(parts, command) ??
-      checkPublicationQuota(parts, command, command.plan);
+    const error = checkRelease(parts, command) ?? checkPublicationQuota(parts, command, command.plan);
     if (error !== undefined) return error;
     const versions = beginRelease(parts, command, attributeToCaller(parts, command), command.plan);
     parts.keys.commit();

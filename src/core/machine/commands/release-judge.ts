@@ -6,7 +6,9 @@ import { message } from '../../model/messages/message.js';
 import type { Decision } from '../../model/releases/analysis.js';
 import type { Evidence } from '../../model/releases/legacy-analysis.js';
 import { isOpen, type Pins, type Release, type Step } from '../../model/releases/release.js';
+import { undoOfPublication } from '../changes/undo-rules.js';
 import { failure, levelTooLow } from '../failure.js';
+import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import { applyDecision, applyEvidence, refillMove } from '../releases/analysis.js';
 import { asJson, type CommandType } from './command-type.js';
@@ -38,6 +40,9 @@ export interface ReleaseJudgeCommand {
 
 export const releaseJudge: CommandType<'releaseJudge', ReleaseJudgeCommand> = {
   ...asJson,
+  scope: scopes.waits,
+  timeline: { entries: ['document', 'release'], omits: ['housekeeping'] },
+  undo: undoOfPublication,
   apply(parts, command) {
     if (parts.level < since.canaryAnalysis) return levelTooLow('the guard needs all members to know it');
     if (parts.principal !== MEMBER) return failure('PERMISSION_DENIED', message('analysisDenied'));

@@ -1,14 +1,17 @@
+import { present } from '../../../base/assert.js';
 import { since } from '../../../base/levels.js';
 import { need, type RequiredPermission } from '../../model/grant.js';
 import { type Message, message } from '../../model/messages/message.js';
 import type { Permissions } from '../../model/permissions.js';
 import { currentStep, isOpen, isSuspended, type Pins, type Release, type Step } from '../../model/releases/release.js';
+import { undoOfPublication } from '../changes/undo-rules.js';
 import { callingUser } from '../config/attribution.js';
 import { failure } from '../failure.js';
+import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import { checkPromotionQuota } from '../quotas/publication-quota.js';
 import { abort, advance, pause, promote, resume } from '../releases/moves.js';
-import { analysisRequired, checkFreeze, permissionsToBypass } from '../releases/policy.js';
+import { permissionsToBypass } from '../releases/policy.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType } from './command-type.js';
 
@@ -33,16 +36,26 @@ export interface ReleaseMoveCommand {
 export const releaseMove: CommandType<'releaseMove', ReleaseMoveCommand> = {
   ...asJson,
   level: ({ move }) => (move === 'RESUME' ? since.canaryRules : since.first),
-  apply(parts, { namespace, id, move, ifStep, limit, pins, inserted, author, comment, override }) {
+  validate(parts, { namespace, id, move, ifStep }) {
     const release = parts.releases.get(namespace, id);
     if (!release) return releaseNotFound(namespace, id);
-    const error =
-      checkMove(release, move, ifStep) ?? (move === 'FINISH' ? checkPromotionQuota(parts, release) : undefined);
-    if (error) return error;
-    const frozen = !override && move !== 'BACK' && move !== 'HOLD' && checkFreeze(parts, [release]);
-    if (frozen) return frozen;
-    if (!override && skipsAnalysis(parts, release, move) && parts.rules.policyOfRelease(release).requireSignal)
-      return analysisRequired(namespace);
+    return checkMove(release, move, ifStep) ?? (move === 'FINISH' ? checkPromotionQuota(parts, release) : undefined);
+  },
+  scope(parts, command) {
+    const { move, override } = command;
+    if (override) return scopes.override;
+    if (move === 'BACK' || move === 'HOLD') return scopes.rollback;
+    const release = releaseOf(parts, command);
+    return {
+      ...scopes.ordinary([release]),
+      skipsAnalysisOf: skipsAnalysis(parts, release, move) ? release : undefined,
+    };
+  },
+  timeline: { entries: ['document', 'release'] },
+  undo: undoOfPublication,
+  apply(parts, command) {
+    const { move, limit, pins, inserted, author, comment } = command;
+    const release = releaseOf(parts, command);
     const user = callingUser(parts);
     const mover = { movedBy: author || (user ?? ''), movedByUser: user, byGuard: false, why: comment };
     if (move === 'RESUME') resume(parts, release, mover);
@@ -64,6 +77,10 @@ export const releaseMove: CommandType<'releaseMove', ReleaseMoveCommand> = {
   },
   growth: (_parts, { move }) => (move === 'BACK' || move === 'HOLD' ? 'none' : 'change'),
 };
+
+function releaseOf({ releases }: Parts, { namespace, id }: ReleaseMoveCommand): Release {
+  return present(releases.get(namespace, id), 'a valid move has a release');
+}
 
 /** Approving a step that is still healthy does not. */
 function skipsAnalysis({ releases }: Parts, release: Release, move: ReleaseMoveCommand['move']): boolean {

@@ -11,9 +11,10 @@ import {
   type WrappedKey,
 } from '../../model/secret.js';
 import { failure, levelTooLow } from '../failure.js';
+import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import type { Result } from '../types.js';
-import { asJson, type CommandType } from './command-type.js';
+import { asJson, type CommandType, hasNoEntry } from './command-type.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
 export type SecretKeysCommand = { readonly kind: 'secretKeys' } & (
@@ -30,6 +31,9 @@ export const secretKeys: CommandType<'secretKeys', SecretKeysCommand> = {
     command.action === 'add' && command.key.number === 1
       ? permissions.missing(need.some(need.documents('write', command.key.namespace, '')))
       : need.admin,
+  scope: scopes.exempt('a new key changes no value'),
+  timeline: { omits: ['administration'] },
+  undo: hasNoEntry,
   apply(parts, command) {
     if (parts.level < since.secrets) return levelTooLow('secrets need all members to know them');
     if (command.action === 'use') return write(parts, [[MASTER_KEY_RECORD, command.master]]);

@@ -1,8 +1,10 @@
 import type { LeaseId } from '../../../base/ids.js';
 import { need } from '../../model/grant.js';
 import { instanceKey } from '../../model/registry-keys.js';
+import { scopes } from '../gate.js';
 import { failsByResults, withHealth } from '../registry/instance-json.js';
 import type { CommandType } from './command-type.js';
+import { hasNoEntry } from './command-type.js';
 
 export interface SetHealthCommand {
   readonly kind: 'setHealth';
@@ -28,6 +30,9 @@ export const setHealth: CommandType<'setHealth', SetHealthCommand> = {
     atMs,
     lease: lease as LeaseId,
   }),
+  scope: scopes.instances,
+  timeline: { omits: ['registrations'] },
+  undo: hasNoEntry,
   /**
    * Records a health check result. Has no effect if the health is unchanged or the instance has since re-registered.
    */

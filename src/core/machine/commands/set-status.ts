@@ -3,7 +3,9 @@ import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import { instanceKey, selfPreservationKey } from '../../model/registry-keys.js';
+import { undoOfInstance } from '../changes/undo-rules.js';
 import { failure } from '../failure.js';
+import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import { withStatus } from '../registry/instance-json.js';
 import { withOverride, withReportedStatus } from '../registry/instance-status-json.js';
@@ -46,6 +48,9 @@ export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
     ...(operatorName === '' ? {} : { operatorName }),
     ...(force && { force }),
   }),
+  scope: scopes.instances,
+  timeline: { entries: ['drain', 'override'], omits: ['registrations'] },
+  undo: undoOfInstance,
   /** Changes the status in the instance's JSON. The lease and all other fields are unchanged. */
   apply(parts, command) {
     const { keys } = parts;

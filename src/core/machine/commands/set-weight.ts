@@ -2,6 +2,8 @@ import { objectBytes, parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { instanceKey, selfPreservationKey } from '../../model/registry-keys.js';
+import { undoOfInstance } from '../changes/undo-rules.js';
+import { scopes } from '../gate.js';
 import { weightFields } from '../registry/instance-weight-json.js';
 import { instanceNotFound } from '../registry/ownership.js';
 import { setWeightOverride, weightOverrideOf } from '../registry/status-overrides.js';
@@ -25,6 +27,9 @@ export interface SetWeightCommand {
 export const setWeight: CommandType<'setWeight', SetWeightCommand> = {
   ...asJson,
   level: () => since.weightOverrides,
+  scope: scopes.instances,
+  timeline: { entries: ['override'] },
+  undo: undoOfInstance,
   /** Also works for an expired instance that has a self-preservation record or an existing override. */
   apply(parts, command) {
     const { keys } = parts;

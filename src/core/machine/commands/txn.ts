@@ -6,7 +6,9 @@ import { since } from '../../../base/levels.js';
 import { ttlRoot } from '../../model/consul-keys.js';
 import { need } from '../../model/grant.js';
 import { missingForKeys, restrictTxn } from '../auth/key-permissions.js';
+import { undoOfInstance } from '../changes/undo-rules.js';
 import { LEASE_BYTES, memoryOfKey } from '../footprint.js';
+import { scopes } from '../gate.js';
 import { type Growth, growthOfPut } from '../growth.js';
 import { holds } from '../kv/compare.js';
 import type { KeySpace } from '../kv/key-space.js';
@@ -27,6 +29,9 @@ export const txn: CommandType<'txn', TxnCommand> = {
   toMessage: txnToMessage,
   fromMessage: txnFromMessage,
   level: ({ ownsRecords }) => (ownsRecords ? since.ownedRecords : since.first),
+  scope: scopes.noNamespace,
+  timeline: { entries: ['deployment', 'drain', 'override'], omits: ['rawKeys', 'registrations', 'housekeeping'] },
+  undo: undoOfInstance,
   apply(parts, command, detail) {
     if (isForbidden(parts, command)) return reservedKey();
     const permissions = parts.auth.enabled && parts.auth.permissionsOf(parts.principal, parts.wallMs);

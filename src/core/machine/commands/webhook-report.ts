@@ -6,8 +6,9 @@ import { message } from '../../model/messages/message.js';
 import type { Webhook } from '../../model/webhook.js';
 import type { AlarmData } from '../../model/webhook-event.js';
 import { failure, levelTooLow } from '../failure.js';
+import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
-import { asJson, type CommandType } from './command-type.js';
+import { asJson, type CommandType, hasNoEntry } from './command-type.js';
 
 /** The webhook as it was when the attempt started. */
 type Attempted = Pick<Webhook, 'id' | 'version'>;
@@ -23,6 +24,9 @@ export type WebhookReportCommand = WebhookReport & { readonly kind: 'webhookRepo
 export const webhookReport: CommandType<'webhookReport', WebhookReportCommand> = {
   ...asJson,
   missingPermission: () => need.admin,
+  scope: scopes.noNamespace,
+  timeline: { omits: ['housekeeping'] },
+  undo: hasNoEntry,
   apply(parts, command) {
     if (parts.level < since.webhooks) return levelTooLow('webhooks need feature level 14');
     if (parts.principal !== MEMBER) return failure('PERMISSION_DENIED', message('webhookReportDenied'));

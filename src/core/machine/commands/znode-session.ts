@@ -8,9 +8,11 @@ import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { levelTooLow } from '../failure.js';
 import { LEASE_BYTES } from '../footprint.js';
+import { scopes } from '../gate.js';
 import { leaseNotFound } from '../leases/grant.js';
 import { checkUserQuota } from '../quotas/demand.js';
 import type { CommandType } from './command-type.js';
+import { hasNoEntry } from './command-type.js';
 import { leaseRevoke } from './lease-revoke.js';
 
 export interface ZnodeSessionCommand {
@@ -35,6 +37,9 @@ export const znodeSession: CommandType<'znodeSession', ZnodeSessionCommand> = {
     passwordHash,
     ...(owner > 0 && { owner: owner as Principal }),
   }),
+  scope: scopes.noNamespace,
+  timeline: { omits: ['rawKeys', 'registrations', 'housekeeping'] },
+  undo: hasNoEntry,
   apply(parts, { id, epoch, ttlMs, passwordHash, owner }) {
     const { leases, clock } = parts;
     if (parts.level < since.znodes) return levelTooLow('znodes need all members to know them');

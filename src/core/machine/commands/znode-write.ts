@@ -5,6 +5,8 @@ import { keyBytes, keyOf, type LeaseId } from '../../../base/ids.js';
 import type { ZnodeOperation as Message, ZnodeOperationIn as MessageIn } from '../../../wire/proto/gen/internal.js';
 import { permissionOf, type ZnodeCode, type ZnodeOperation } from '../../model/znode.js';
 import { type Identity, packedAcl, unpackedAcl } from '../../model/znode-acl.js';
+import { undoOfInstance } from '../changes/undo-rules.js';
+import { scopes } from '../gate.js';
 import { leaseNotFound } from '../leases/grant.js';
 import { growthOfOperations } from '../znodes/growth.js';
 import { Transaction } from '../znodes/transaction.js';
@@ -35,6 +37,9 @@ export const znodeWrite: CommandType<'znodeWrite', ZnodeWriteCommand> = {
     identities,
     transactions: transactions.map(({ operations }) => operations.map(operationFromMessage)),
   }),
+  scope: scopes.noNamespace,
+  timeline: { entries: ['deployment', 'drain'], omits: ['rawKeys', 'registrations'] },
+  undo: undoOfInstance,
   apply(parts, command, detail) {
     const { session, epoch, transactions } = command;
     if (parts.leases.get(session)?.session?.epoch !== epoch) return leaseNotFound(session);

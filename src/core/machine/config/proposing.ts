@@ -8,8 +8,8 @@ import { legacyText, type Message, message, nested, verbatim } from '../../model
 import { type Proposal, type ProposedChange, permissionsFor, proposerOf } from '../../model/proposal.js';
 import type { ConfigChange, Publication, VersionLabel } from '../../model/publication.js';
 import { failure } from '../failure.js';
+import { checkScope, type Scope, scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
-import { checkFreeze } from '../releases/policy.js';
 import { beginRelease, checkRelease } from '../releases/releasing.js';
 import type { ErrorResult } from '../types.js';
 import { approversOf } from './approvals.js';
@@ -42,27 +42,24 @@ export function pendingPublication(parts: Parts, proposal: Proposal, remerged?: 
     again: proposal.again || isUndoing,
   };
   const error =
-    checkPublication(parts, publication, {
-      stored: true,
-      needsNoReview: true,
-      rollout: proposal.terms.plan,
-      skipsPolicy: isUndoing || Boolean(proposal.terms.override),
-      skipsFreeze: true,
-    }) ??
+    checkPublication(parts, publication, { stored: true, needsNoReview: true }) ??
+    (isUndoing ? undefined : checkScope(parts, scopeOfPending(proposal, publication))) ??
     (proposal.terms.plan && checkRelease(parts, publication));
   if (error?.reason !== 'RELEASE_RUNNING') return error?.message ?? publication;
   const { namespace = '', key = '', release = '' } = error.metadata;
   return message('blockedByRelease', namespace, key, release);
 }
 
-/** A freeze stops a proposal from being published, unless it is an emergency override. */
-export function checkProposalFreeze(
-  parts: Parameters<typeof checkFreeze>[0],
-  { terms }: Proposal,
-  { changes }: Publication | Proposal,
-): ErrorResult | undefined {
-  return terms.override ? undefined : checkFreeze(parts, changes);
+/** A proposal must follow the release policies from the start, but touches nothing until it is published. */
+export function scopeOfPending({ terms }: Pick<Proposal, 'terms'>, { changes }: Publication): Scope {
+  return terms.override ? scopes.override : { ...scopes.publishing(changes, terms.plan), touches: [] };
 }
+
+export function scopeOfPublished({ terms }: Pick<Proposal, 'terms'>, { changes }: Publication): Scope {
+  return terms.override ? scopes.override : scopes.ordinary(changes);
+}
+
+export const publishesNothing = scopes.exempt('it publishes nothing');
 
 /** A scheduled change must not be published after its author has lost the permission for it. */
 function checkAuthorPermission({ auth, wallMs }: Parts, proposal: Proposal): Message | undefined {

@@ -6,14 +6,12 @@ import { configKey, fullName, historyKey } from '../../model/config-keys.js';
 import { layersKey } from '../../model/layers.js';
 import { message } from '../../model/messages/message.js';
 import type { Publication } from '../../model/publication.js';
-import type { Rollout } from '../../model/releases/rollout.js';
 import { isSecret } from '../../model/secret.js';
 import { failure } from '../failure.js';
 import { memoryOfKey } from '../footprint.js';
 import { type Growth, growthOfPut, plainGrowth } from '../growth.js';
 import type { Parts } from '../parts.js';
 import { abortReplaced, checkAgainstReleases } from '../releases/conflicts.js';
-import { checkFreeze, checkPolicy } from '../releases/policy.js';
 import type { ErrorResult } from '../types.js';
 import type { Attribution } from './attribution.js';
 import { checkKeptTypes } from './kept-types.js';
@@ -27,19 +25,13 @@ export interface CheckOptions {
   readonly stored?: boolean;
   /** Skips the review check, for a proposal (which counts its own approvals) or a rollback to a recent version. */
   readonly needsNoReview?: boolean;
-  /** Set if the publication starts a release. */
-  readonly rollout?: Rollout | undefined;
-  /** Skips the release policy, for a rollback or an emergency override. */
-  readonly skipsPolicy?: boolean;
-  /** Skips the freeze, for a rollback or a proposal (which checks it when it is published). */
-  readonly skipsFreeze?: boolean;
 }
 
-/** Returns an error, or undefined if the publication can be written. */
+/** Returns an error if the publication is invalid. Freezes and release policies are left to gate.ts. */
 export function checkPublication(
   parts: Parts,
   publication: Publication,
-  { stored = false, needsNoReview = false, rollout, skipsPolicy = false, skipsFreeze = false }: CheckOptions = {},
+  { stored = false, needsNoReview = false }: CheckOptions = {},
 ): ErrorResult | undefined {
   return (
     checkNames(publication) ??
@@ -50,9 +42,7 @@ export function checkPublication(
     checkAgainstReleases(parts, publication) ??
     checkNewLayers(parts, publication) ??
     checkStaysEncrypted(parts, publication) ??
-    checkDeletions(parts, publication) ??
-    (skipsPolicy ? undefined : checkPolicy(parts, publication, rollout)) ??
-    (skipsFreeze ? undefined : checkFreeze(parts, publication.changes))
+    checkDeletions(parts, publication)
   );
 }
 

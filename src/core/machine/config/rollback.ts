@@ -3,6 +3,7 @@ import type { ConfigVersion, DocumentName } from '../../model/config-keys.js';
 import { message } from '../../model/messages/message.js';
 import type { Publication } from '../../model/publication.js';
 import { failure } from '../failure.js';
+import { type Scope, scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import { OVERDRAFT_FACTOR } from '../quotas/ceilings.js';
 import { demandOfPublication } from '../quotas/publication-quota.js';
@@ -44,17 +45,24 @@ export function checkRollback(
   publication: Publication,
   targets: readonly RollbackTarget[],
 ): ErrorResult | undefined {
-  // The version of an aborted release was never stable, so publishing it is no rollback.
-  const wereStable = targets.every(({ release }) => release === undefined);
   return (
     targets.map((target) => checkTimeLimit(parts, target)).find((error) => error !== undefined) ??
     checkPublication(parts, publication, {
       needsNoReview: targets.every((target) => canRollBackUnreviewed(parts, target)),
-      skipsPolicy: wereStable,
-      skipsFreeze: wereStable,
-    }) ??
-    demandOfPublication(parts, publication)?.check(OVERDRAFT_FACTOR)
+    })
   );
+}
+
+export function scopeOfRollback(parts: Parts, publication: Publication, restored = restoredBy(publication)): Scope {
+  // The version of an aborted release was never stable, so publishing it is no rollback.
+  const wereStable = restored.every(
+    ({ namespace, key, version }) => configVersion(parts.keys, namespace, key, version)?.release === undefined,
+  );
+  return wereStable ? scopes.rollback : scopes.publishing(publication.changes);
+}
+
+export function checkRollbackQuota(parts: Parts, publication: Publication): ErrorResult | undefined {
+  return demandOfPublication(parts, publication)?.check(OVERDRAFT_FACTOR);
 }
 
 export function notRestorable(

@@ -1,4 +1,4 @@
-/** Enforces release policies and freezes. None exists below feature level `releaseEvidence`. */
+/** The rules of release policies, which gate.ts enforces. None exists below feature level `releaseEvidence`. */
 import { fullName } from '../../model/config-keys.js';
 import { need, type RequiredPermission } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
@@ -13,7 +13,7 @@ import type { ErrorResult } from '../types.js';
 /** @param rollout undefined if all consumers would get the publication at once */
 export function checkPolicy(
   parts: Parts,
-  { changes }: Publication,
+  { changes }: Pick<Publication, 'changes'>,
   rollout: Rollout | undefined,
 ): ErrorResult | undefined {
   if (parts.rules.isEmpty) return undefined;
@@ -32,23 +32,6 @@ export function checkPolicy(
       remedy,
     );
     return failure('RELEASE_REQUIRED', reason, { namespace, key });
-  }
-  return undefined;
-}
-
-/** Rejects a change that touches a frozen namespace. That includes a change to a layer that the namespace uses. */
-export function checkFreeze(
-  { rules, wallMs }: { readonly rules: Pick<Parts['rules'], 'freezeOf'>; readonly wallMs: number },
-  changed: readonly { readonly namespace: string; readonly derived?: boolean | undefined }[],
-): ErrorResult | undefined {
-  for (const { namespace, derived = false } of changed) {
-    const freeze = rules.freezeOf(namespace, wallMs);
-    if (!freeze) continue;
-    // The owner of a layer may have no access to the namespaces that use it.
-    const text = derived
-      ? message('dependentFrozen', namespace, freeze.untilMs)
-      : message('namespaceFrozen', namespace, freeze.untilMs, freeze.reason);
-    return failure('NAMESPACE_FROZEN', text, { namespace, untilMs: String(freeze.untilMs) });
   }
   return undefined;
 }

@@ -2,7 +2,7 @@
 import { since } from '../../../base/levels.js';
 import { wallNow } from '../../../base/wall-clock.js';
 import { asError } from '../../../core/machine/failure.js';
-import { checkFreeze } from '../../../core/machine/releases/policy.js';
+import { heldBy } from '../../../core/machine/gate.js';
 import { need } from '../../../core/model/grant.js';
 import { shown } from '../../../core/model/validate.js';
 import { atLevel } from '../../../server/call/level.js';
@@ -123,7 +123,7 @@ function store(call: HttpCall, txn: RecordTxn, service: ServiceRef, record: Serv
 /** A freeze stops what an operator does, but not what a client does in order to register. */
 function requireManage(call: HttpCall, { namespace, service }: ServiceRef): void {
   call.require(need.service('manage', namespace, service));
-  const frozen = checkFreeze({ rules: call.machine.rules, wallMs: wallNow() }, [{ namespace }]);
+  const frozen = heldBy({ rules: call.machine.rules, wallMs: wallNow() }, [{ namespace }]);
   if (frozen) throw asError(frozen);
 }
 
