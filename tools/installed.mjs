@@ -7,6 +7,7 @@ const cache = path.join(caches, 'quorate-verify');
 
 export const condaPrefix = path.join(cache, 'conda');
 export const envoyPrefix = path.join(cache, 'envoy');
+export const helm3Prefix = path.join(cache, 'helm3');
 export const keycloakPrefix = path.join(cache, 'keycloak');
 
 /** Under root, Patroni runs as `nobody`, who cannot read root's home directory. */

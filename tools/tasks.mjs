@@ -70,7 +70,7 @@ const tasks = {
       vitest('test/release/vitest.config.ts'),
     ],
     deploy: [
-      'The procedures of docs/operations on hosts in network namespaces; parts: production, systemd, operations, slow-links, container, compose, kubernetes (15 min; needs root and Prometheus)',
+      'The procedures of docs/operations on hosts in network namespaces; parts: production, systemd, agent-shutdown, operations, slow-links, container, compose, kubernetes (15 min; needs root and Prometheus)',
       {
         needs: ['root', 'iproute2', 'podman', 'compose', 'kubernetes', 'promtool'],
         reads: ['src/console', 'deploy', ...adapters('dns', 'etcd', 'nacos', 'xds')],
@@ -79,9 +79,9 @@ const tasks = {
       vitest('test/deploy/vitest.config.ts'),
     ],
     manifests: [
-      'The Helm chart and the sidecar on a real control plane, and the alert rules; parts: chart, rollout, pods, procedures, region-sync, alerts; --update regenerates deploy/kubernetes (17 min; needs root, helm, promtool and Kubernetes)',
+      'The Helm chart and the sidecar on a real control plane, and the alert rules; parts: chart, rollout, pods, procedures, region-sync, alerts; --update regenerates deploy/kubernetes (17 min; needs root, Helm 3 and 4, promtool and Kubernetes)',
       {
-        needs: ['root', 'iproute2', 'kubernetes', 'helm', 'promtool'],
+        needs: ['root', 'iproute2', 'kubernetes', 'helm', 'helm3', 'promtool'],
         reads: ['deploy', 'src/programs/kubernetes', ...adapters('consul', 'dns', 'etcd', 'nacos', 'xds')],
       },
       vitest('test/deploy/manifests/vitest.config.ts'),

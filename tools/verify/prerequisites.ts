@@ -1,6 +1,6 @@
 /** The prerequisites that tasks.mjs can name: how to check for each, and how to install it. */
 import path from 'node:path';
-import { condaPrefix, envoyPrefix, keycloakPrefix, patroniPrefix } from '../installed.mjs';
+import { condaPrefix, envoyPrefix, helm3Prefix, keycloakPrefix, patroniPrefix } from '../installed.mjs';
 import type { Command } from '../tasks.mjs';
 import type { Prerequisite } from './runner.js';
 
@@ -16,10 +16,10 @@ function debian(packages: string, check = hasPackages(packages)): Recipe {
   return { check, install: [shell(`apt-get update -q || true; DEBIAN_FRONTEND=noninteractive ${install}`)] };
 }
 
-function conda(packages: string, check: Command): Recipe {
+function conda(packages: string, check: Command, prefix = condaPrefix): Recipe {
   const script = `if [ -d "$0/conda-meta" ]; then action=install; else action=create; fi
     micromamba $action -q -y -p "$0" --override-channels -c conda-forge ${packages}`;
-  return { check, install: [[...shell(script), condaPrefix]] };
+  return { check, install: [[...shell(script), prefix]] };
 }
 
 function virtualEnvironment(python: string, prefix: string, ...requirements: string[]): Command[] {
@@ -61,6 +61,7 @@ const recipes: Record<string, Recipe> = {
   coredns: conda('coredns=1', onPath('coredns')),
   go: { install: [['bash', '.ci/install-go']] },
   helm: conda('kubernetes-helm=4', onPath('helm')),
+  helm3: conda('kubernetes-helm=3', [path.join(helm3Prefix, 'bin/helm'), 'version'], helm3Prefix),
   rust: conda('rust=1', onPath('cargo')),
   rclone: conda('rclone=1', onPath('rclone')),
   kubernetes: conda(

@@ -89,7 +89,7 @@ service:
 
 # Serve xDS on port 7501, for gRPC clients and Envoy (docs/guides/xds.md).
 xds: false
-# Serve DNS on port 7301, over UDP and TCP (docs/guides/dns.md).
+# Serve DNS on port 7301 of the Service quorate-dns, over UDP and TCP (docs/guides/dns.md).
 dns: false
 # Serve Nacos clients on ports 8848 and 9848 (docs/compatibility/nacos.md).
 nacos: false

@@ -1,5 +1,6 @@
 /** Installs the Helm chart on a real API server, controller manager and scheduler, and checks placement and rollouts. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { helm3Prefix } from '../../../tools/installed.mjs';
 import { Hosts } from '../../support/hosts.js';
 import { until } from '../../support/until.js';
 import { api, ControlPlane } from '../control-plane.js';
@@ -126,4 +127,28 @@ test('the RollingUpdate of 0.2.0 loses the majority while pod 0 is down, and the
   await desk.type('kubectl apply --warnings-as-errors -k deploy/kubernetes');
   const strategy = await desk.type('kubectl -n quorate get statefulset quorate -o jsonpath={.spec.updateStrategy}');
   expect(JSON.parse(strategy)).toEqual({ type: 'OnDelete' });
+});
+
+test.each([
+  [3, false, ['dns-udp/UDP']],
+  [3, true, ['dns-udp/UDP', 'dns-tcp/TCP']],
+  [4, false, ['dns-udp/UDP', 'dns-tcp/TCP']],
+])('Helm %i serves DNS over UDP and TCP after an upgrade from dns=%s', async (major, before, onClientService) => {
+  const helm = major === 3 ? `${helm3Prefix}/bin/helm` : 'helm';
+  const namespace = `dns-${major}-${before}`;
+  const deploy = (values: string) =>
+    desk.type(
+      `${helm} upgrade --install quorate deploy/helm/quorate -n ${namespace} --create-namespace --set ${values}`,
+    );
+  const dnsPorts = async (service: string) => {
+    const ports = '{range .spec.ports[?(@.port==7301)]}{.name}/{.protocol} {end}';
+    return (await desk.type(`kubectl -n ${namespace} get service ${service} -o 'jsonpath=${ports}'`)).trim().split(' ');
+  };
+  await deploy(`dns=${before}`);
+  for (const values of ['dns=true', 'dns=true,xds=true,nacos=true', 'dns=true']) {
+    await deploy(values);
+    expect(await dnsPorts('quorate')).toEqual(onClientService);
+    expect(await dnsPorts('quorate-dns')).toEqual(['dns-udp/UDP', 'dns-tcp/TCP']);
+  }
+  await desk.type(`${helm} uninstall quorate -n ${namespace}`);
 });

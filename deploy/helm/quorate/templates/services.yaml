@@ -36,4 +36,20 @@ spec:
   ports:
     - { name: client, port: 7101 }
     {{- with include "quorate.optionalPorts" (list . "port") }}{{ trim . | nindent 4 }}{{ end }}
+{{- if .Values.dns }}
+---
+# Helm 3 patches a Service's ports by number, so an upgrade cannot add both UDP and TCP to an existing Service
+# (kubernetes/kubernetes#105610). This one is created with both.
+apiVersion: v1
+kind: Service
+metadata:
+  name: quorate-dns
+  namespace: {{ quote .Release.Namespace }}
+spec:
+  selector:
+    app.kubernetes.io/name: quorate
+  ports:
+    - { name: dns-udp, port: 7301, protocol: UDP }
+    - { name: dns-tcp, port: 7301, protocol: TCP }
+{{- end }}
 {{- end }}
