@@ -10,16 +10,26 @@ export const changeKinds = [
   'failover',
   'policy',
   'freeze',
+  'instance',
+  'nacos',
+  'history',
+  'access',
+  'issuer',
+  'quota',
+  'webhook',
+  'encryption',
+  'member',
+  'restore',
 ] as const;
 
 export type ChangeKind = (typeof changeKinds)[number];
 
 /** The writes that have no entries, each with the place to look instead. */
 export const omissions = {
-  rawKeys: 'raw keys, such as etcd keys, Consul KV and znodes (see "quorate audit")',
+  rawKeys:
+    'raw keys, such as etcd keys, Consul KV and znodes (see "quorate audit", or follow them with "quorate kv watch")',
   registrations: 'what instances report about themselves, and check results (see "quorate service health")',
   proposals: 'proposals that are not published (see "quorate config proposals")',
-  administration: 'administrative changes (see "quorate audit")',
   housekeeping: 'leases, sessions, logins, compaction and the records that the cluster keeps for itself',
 } as const;
 

@@ -2,8 +2,8 @@
 
 import { Raft } from '../core/raft/raft.js';
 import type { HardState } from '../core/raft/types.js';
-import { membershipCodec } from '../wire/proto/membership.js';
 import { replicaBounds } from './bounds.js';
+import { notingCodec } from './codec/membership-note.js';
 import type { ReplicaOptions } from './options.js';
 
 /** @param hardState the stored hard state, or one that marks this member as recovering */
@@ -25,7 +25,7 @@ export function createRaft(
       inflightAppends,
       inflightBytes,
       logTailBytes,
-      membershipCodec,
+      membershipCodec: notingCodec(() => options.scheduler.wall()),
     },
     {
       hardState,

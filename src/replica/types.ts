@@ -32,7 +32,12 @@ export interface MemberInfo {
 }
 
 /** A membership change that a client can request. */
-export type MemberChange =
+export type MemberChange = MemberAction & {
+  /** The authenticated user who asks, for the change log. */
+  readonly user?: string | undefined;
+};
+
+type MemberAction =
   | {
       readonly kind: 'add';
       /**

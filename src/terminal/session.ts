@@ -5,6 +5,7 @@ import { QuorateError } from '../base/errors.js';
 import type { Connection } from '../client/connection/connection.js';
 import { reasonOf } from '../client/errors.js';
 import { QuorateClient } from '../client/quorate-client.js';
+import { changeHeader, formatChangeHeader } from '../wire/change-header.js';
 import { type CallSettings, callSettings, type Format, printResult, type Servers } from './call.js';
 import { openConnection } from './connect/connect.js';
 import { consumerOfCommand } from './consumer-option.js';
@@ -45,6 +46,7 @@ export async function withClient<T>(
   const connection = openConnection({ ...settings, consumer: consumerOfCommand(command, terminal) }, terminal);
   // Identify the cluster before the first write, because the write may invalidate the login.
   connection.beforeWrite = () => void announceOnce();
+  connection.writeHeaders = { [changeHeader]: formatChangeHeader({ author: terminal.user() }) };
   const client = new QuorateClient(connection);
   const suggestion = async (error?: unknown): Promise<string | undefined> => {
     const name = format ? undefined : await (await import('./suggestions.js')).intendedName(client, command, error);

@@ -9,6 +9,7 @@ import type { Plan } from '../../programs/apply/plan.js';
 import { changeLine, planJson, planText } from '../../programs/apply/plan-text.js';
 import { checkUpToDate, readPlan, savedOptions, toSaved } from '../../programs/apply/saved-plan.js';
 import { confirmed } from '../../terminal/auth/prompts.js';
+import { startChange } from '../../terminal/change.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { gitCommitOf } from '../../terminal/files/git-commit.js';
 import { warn } from '../../terminal/folder/changes.js';
@@ -79,6 +80,7 @@ async function apply(directory: Directory, given: Options, session: Session, ter
   };
   checkLabel(options.author, '--author');
   checkComment(commentOf(directory.name, options.comment));
+  await startChange(session, directory.path, options, terminal);
   const run = new Apply(session, directory, options);
   await session.announceCluster();
   const first = await run.preview();

@@ -16,6 +16,7 @@ import {
 } from '../errors.js';
 import type { Backoff } from './backoff.js';
 import type { Endpoint } from './endpoint.js';
+import { opaque } from './opaque.js';
 import type { Ring, RpcResponse } from './ring.js';
 import type { Cancellable } from './transport.js';
 import type { WaitingCall, WaitingCalls } from './waiting.js';
@@ -44,6 +45,8 @@ interface Attempt {
 }
 
 export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall {
+  /** Sent in addition to the credentials. */
+  headers: SentMetadata | undefined;
   /** The encoded request, reused for every attempt. */
   private request: Buffer | undefined;
   private timeoutMs = 0;
@@ -158,7 +161,7 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
     attempt.call = endpoint.transport.unary(
       this.procedure.method,
       this.request,
-      credentials,
+      this.headers ? opaque({ ...this.headers, ...credentials }) : credentials,
       deadline,
       (error, response) => {
         if (this.done) return;

@@ -8,6 +8,7 @@ import path from 'node:path';
 import { QuorateError } from '../../base/errors.js';
 import { silentLog } from '../../base/log.js';
 import { errorMessage } from '../../base/thrown.js';
+import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import {
   authService,
   clusterService,
@@ -65,6 +66,8 @@ export class Connection {
   readonly cacheDir: string | undefined;
   /** Called before each unary write. */
   beforeWrite: (() => void) | undefined;
+  /** Sent with each unary write. */
+  writeHeaders: SentMetadata | undefined;
   private readonly waiting: WaitingCalls;
   private readonly adopted = new Set<Closable>();
   private readonly cacheWrites = new Set<Promise<void>>();
@@ -146,7 +149,10 @@ export class Connection {
       const timeoutMs = milliseconds(options.timeoutMs ?? this.timeoutMs, 'timeoutMs');
       const call = new ClientCall(this.ring, this.waiting, this.identity, procedure, resolve, reject);
       const writes = procedure.writes ?? 'requestId' in request;
-      if (writes) this.beforeWrite?.();
+      if (writes) {
+        this.beforeWrite?.();
+        call.headers = this.writeHeaders;
+      }
       call.start(encodeRequest(procedure.method.request, request), timeoutMs, signal, only, writes);
     });
   }

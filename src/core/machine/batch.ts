@@ -1,6 +1,7 @@
 /** The input of the state machine: a committed log entry, decoded. */
 
 import type { ClusterTime, Index, MemberId, Principal, Term } from '../../base/ids.js';
+import type { MembershipNote } from '../model/change-entry.js';
 import type { TimelineStart } from '../model/timeline.js';
 import type { Command } from './commands/all.js';
 
@@ -50,4 +51,5 @@ export interface Batch {
   /** Raises the cluster's feature level from this entry on. A lower level is ignored. */
   readonly level?: number;
   readonly timeline?: TimelineStart | undefined;
+  readonly membership?: MembershipNote | undefined;
 }

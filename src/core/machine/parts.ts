@@ -1,6 +1,8 @@
 /** The components of the state machine, and the context of the entry being applied. Passed to every command. */
 
 import type { ClusterTime, Index, Principal } from '../../base/ids.js';
+import type { WithContext } from '../model/change-context.js';
+import type { ConfigChange } from '../model/publication.js';
 import type { AuthTable } from './auth/table.js';
 import type { Bounds } from './bounds.js';
 import type { DocumentVersions } from './config/document-versions.js';
@@ -52,12 +54,15 @@ export interface Parts {
   command: StatedCommand | undefined;
 }
 
-/** The fields in which commands state who sent them and why. */
-interface StatedCommand {
+/** The fields in which commands state who sent them, why, and for what. */
+interface StatedCommand extends WithContext {
   readonly kind: string;
   readonly author?: string | undefined;
   readonly operatorName?: string | undefined;
   readonly comment?: string | undefined;
   readonly reason?: string | undefined;
   readonly lease?: string | undefined;
+  readonly override?: string | undefined;
+  readonly id?: number | string;
+  readonly changes?: readonly ConfigChange[];
 }

@@ -341,8 +341,11 @@ export class StateMachine {
     this.appliedTerm = batch.term;
     this.remembered = 0;
     if (batch.level !== undefined && batch.level > parts.level) this.raiseLevel(batch.level);
-    if (batch.timeline && parts.level >= since.timelines && parts.timeline.start(parts, batch.timeline, batch.term))
+    if (batch.timeline && parts.level >= since.timelines && parts.timeline.start(parts, batch.timeline, batch.term)) {
+      this.log.onFork(batch.timeline);
       pauseRevivedReleases(parts, batch.timeline.atMs);
+    }
+    if (batch.membership) this.log.onMembership(batch.membership);
     if (batch.clock > parts.clock) parts.clock = batch.clock;
     parts.wallMs = batch.wallMs;
     this.deduplication.expire(parts.clock);
@@ -422,7 +425,7 @@ export class StateMachine {
     const denial = authorize(parts, command, parts.principal, parts.wallMs);
     if (denial) return denial;
     parts.command = command;
-    if (command.kind !== 'bulk') return applyCommand(parts, command, detail);
+    if (command.kind !== 'bulk') return applyCommand(parts, command, detail, this.log);
     const stream = scopeToUser(this.auth, parts.principal, command.stream);
     return checkFreshPacket(parts, command) ?? this.bulk.apply({ ...command, stream }, this.runOperation);
   }

@@ -3,6 +3,11 @@
  * ones are omitted. They name document versions, but never contain a value, a hash or a message that could quote one.
  */
 
+import type { QuotaTarget } from '../../base/quotas/quotas.js';
+import type { ChangeContext, ChangeGroup } from './change-context.js';
+import type { DocumentName } from './config-keys.js';
+import type { Grant } from './grant.js';
+
 /** The author of a change, and its reason. */
 export interface Authorship {
   /** The name that the caller stated. */
@@ -12,6 +17,8 @@ export interface Authorship {
   readonly commit?: string | undefined;
   /** Set if the cluster or an instance made the change. The `reason` of a release is then a stored message. */
   readonly automatic?: true | undefined;
+  /** The reason for bypassing a freeze or a release policy. */
+  readonly override?: string | undefined;
 }
 
 export interface ChangedDocument {
@@ -30,6 +37,10 @@ export interface DocumentChange extends ChangedDocument {
   readonly rollbackTo?: number | undefined;
   /** The release that was promoted. */
   readonly release?: number | undefined;
+  /** Set if the document changed only because these layers did. */
+  readonly layers?: readonly DocumentName[] | undefined;
+  /** Set for a rollback to the time before the first version. */
+  readonly undoesCreation?: true | undefined;
 }
 
 export interface ReleaseChange {
@@ -65,6 +76,8 @@ export interface StatusChange {
   /** The status overrides. Each is absent if there was none. */
   readonly before?: { readonly status: string; readonly reason?: string | undefined } | undefined;
   readonly after?: { readonly status: string } | undefined;
+  /** Set if a caller without a lease or an operator name changed the instance's status itself, not its override. */
+  readonly direct?: true | undefined;
 }
 
 export interface WeightChange {
@@ -130,6 +143,9 @@ export interface SchemaChange {
   readonly kind: 'policy';
   readonly action: 'schema_set' | 'schema_deleted';
   readonly pattern: string;
+  /** The texts. Each is absent if there was no schema, and both are below feature level `fullTimeline`. */
+  readonly before?: string | undefined;
+  readonly after?: string | undefined;
 }
 
 /** A freeze that reaches its end has no second entry. */
@@ -139,7 +155,64 @@ export interface FreezeChange {
   readonly untilMs?: number | undefined;
 }
 
+/** The instances of a service that one request removed without showing that it owns them. */
+export interface Deregistration {
+  readonly kind: 'instance';
+  readonly action: 'deregistered';
+  readonly service: string;
+  /** The first instance. */
+  readonly instance: string;
+  readonly count: number;
+  /** How many of them were usable. */
+  readonly usable: number;
+}
+
+/** Something that the log records field by field. `namespace` is empty if it belongs to the whole cluster. */
+export type Resource = { readonly namespace: string; readonly name: string } & (
+  | { readonly kind: 'access'; readonly type: 'user' | 'role' | 'token' | 'authentication' }
+  | { readonly kind: 'issuer' | 'webhook' | 'encryption' }
+  | { readonly kind: 'quota'; readonly scope: QuotaTarget['scope'] }
+  | { readonly kind: 'nacos'; readonly service: string }
+  /** One version of a document, or all of them. */
+  | { readonly kind: 'history'; readonly key: string; readonly version?: number }
+);
+
+export type FieldValue = string | number | boolean | readonly string[] | undefined;
+
+export type ResourceChange = Resource & {
+  readonly action: 'added' | 'changed' | 'removed';
+  /** A list has only the items that were removed (`before`) or added (`after`). A credential is `true` if it is set. */
+  readonly fields: readonly {
+    readonly name: string;
+    readonly before?: FieldValue;
+    readonly after?: FieldValue;
+    readonly hidden?: true | undefined;
+  }[];
+  /** The grants that the user, role or token has lost. */
+  readonly revoked?: readonly Grant[] | undefined;
+};
+
+export interface MemberChange {
+  readonly kind: 'member';
+  readonly action: 'added' | 'promoted' | 'changed' | 'removed';
+  readonly name: string;
+}
+
+/** What the leader writes into a membership entry for the change log. */
+export interface MembershipNote {
+  readonly atMs: number;
+  readonly changes: readonly (MemberChange & Authorship)[];
+}
+
+export interface RestoreChange {
+  readonly kind: 'restore';
+  readonly action: 'restored' | 'loss_accepted';
+  /** The last revision that survived. */
+  readonly fromRevision: number;
+}
+
 export type ServiceChange =
+  | Deregistration
   | SettingsChange
   | StatusChange
   | WeightChange
@@ -149,8 +222,20 @@ export type ServiceChange =
   | FailoverChange;
 
 /** An entry before the log has numbered it. */
-export type NewEntry = (DocumentChange | ReleaseChange | ServiceChange | PolicyChange | SchemaChange | FreezeChange) &
-  Authorship & { readonly namespace: string };
+export type NewEntry = (
+  | DocumentChange
+  | ReleaseChange
+  | ServiceChange
+  | PolicyChange
+  | SchemaChange
+  | FreezeChange
+  | ResourceChange
+  | MemberChange
+  | RestoreChange
+) &
+  Authorship &
+  ChangeGroup &
+  Pick<ChangeContext, 'undoes'> & { readonly namespace: string };
 
 export interface Stamp {
   /** Increases with every record. */
@@ -164,7 +249,7 @@ export type ChangeEntry = NewEntry & Stamp;
 
 /** Returns the keys of the documents that an entry is about. */
 export function keysOfEntry(entry: ChangeEntry): string[] {
-  if (entry.kind === 'document') return [entry.key];
+  if ('key' in entry) return [entry.key];
   return entry.kind === 'release' ? entry.documents.map(({ key }) => key) : [];
 }
 

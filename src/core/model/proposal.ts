@@ -6,6 +6,7 @@
  */
 import { asBuffer, decodeJson } from '../../base/bytes.js';
 import { ANONYMOUS, type Key, type Principal, type Revision } from '../../base/ids.js';
+import type { ChangeGroup } from './change-context.js';
 import type { DocumentName } from './config-keys.js';
 import { allNames, need, type RequiredPermission, type VerbOf } from './grant.js';
 import type { ConfigContent } from './publication.js';
@@ -70,6 +71,8 @@ export interface Proposal {
   /** The author of the published versions, if the caller stated another one than `author`. */
   readonly statedAuthor?: string | undefined;
   readonly commit?: string | undefined;
+  /** The change that its publication will be part of. */
+  readonly partOf?: ChangeGroup | undefined;
 }
 
 export function proposalKey({ namespace, id }: Pick<Proposal, 'namespace' | 'id'>): Key {

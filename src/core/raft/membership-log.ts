@@ -16,6 +16,7 @@ export class MembershipLog {
   /** Oldest first and never empty. All but the first are in the log and not known to be committed. */
   private configs: ConfigEntry[];
   private newest: ConfigEntry;
+  private requester: string | undefined;
 
   constructor(
     first: Membership,
@@ -45,7 +46,15 @@ export class MembershipLog {
 
   /** Encodes a configuration as the data of a log entry. */
   encode(membership: Membership): Uint8Array {
-    return this.codec.encode(membership);
+    return this.codec.encode(membership, this.current, this.requester);
+  }
+
+  /** Passes the requester to the codec for the configuration that `change` appends. */
+  onBehalfOf<T>(requester: string, change: () => T): T {
+    this.requester = requester;
+    const result = change();
+    this.requester = undefined;
+    return result;
   }
 
   /** Called when a membership entry is appended to the log. The configuration takes effect immediately. */

@@ -111,8 +111,8 @@ export class Raft {
    * Starts a membership change on the leader. Only one can be in progress at a time. A change of voters uses joint
    * consensus (dissertation §4.3), which the leader leaves automatically once it commits.
    */
-  changeMembership(change: MembershipChange): ChangeResult {
-    return changeMembership(this.state, change);
+  changeMembership(change: MembershipChange, requester = ''): ChangeResult {
+    return this.state.memberships.onBehalfOf(requester, () => changeMembership(this.state, change));
   }
 
   /**

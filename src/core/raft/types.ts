@@ -61,7 +61,8 @@ export interface Membership {
 
 /** Encodes a configuration as the data of a 'membership' entry. */
 export interface MembershipCodec {
-  encode(membership: Membership): Uint8Array;
+  /** @param requester undefined if the leader makes the change by itself */
+  encode(membership: Membership, previous?: Membership, requester?: string): Uint8Array;
   decode(data: Uint8Array): Membership;
 }
 

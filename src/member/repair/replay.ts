@@ -34,7 +34,7 @@ export class Replay {
     const membership = entry.kind === 'membership' ? membershipCodec.decode(entry.data) : this.membership;
     for (let at = this.machine.appliedIndex + 1; at < entry.index; at++) {
       this.missing++;
-      await this.applyBatch({ ...batch, index: index(at), clock: 0 as ClusterTime, runs: [] });
+      await this.applyBatch({ ...batch, index: index(at), clock: 0 as ClusterTime, runs: [], membership: undefined });
     }
     if (this.missing > 0) for (const run of batch.runs) this.skipGap(run);
     this.membership = membership;

@@ -17,7 +17,7 @@ import { headerOf } from '../../server/call/header.js';
 import { atLevel, featureLevelError } from '../../server/call/level.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { ChangeReader } from '../../server/changes/change-reader.js';
-import { describeEntry } from '../../server/changes/describe.js';
+import { TimelineView } from '../../server/changes/timeline-view.js';
 import { requireEntry } from '../../server/changes/visibility.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
 import type { ServiceName } from '../../server/registry/indexed-service.js';
@@ -35,7 +35,8 @@ export function onListChanges(
   call: UnaryCall<wire.ListChangesResponseIn>,
   reader: ChangeReader,
 ): void {
-  const { namespace, service, key, kinds, sinceMs, untilMs } = request;
+  const { namespace, service, key, kinds, sinceMs, untilMs, author, afterId, group } = request;
+  checkNotNegative(afterId, 'after_id');
   checkNotNegative(sinceMs, 'since_ms');
   checkNotNegative(untilMs, 'until_ms');
   const unknown = kinds.find((kind) => !changeKinds.some((known) => known === kind));
@@ -48,11 +49,11 @@ export function onListChanges(
     checkConfigKey(key);
     call.require(need.document('read', namespace, key));
   } else requireScope(call, request);
-  const filter = { namespace, service, key, sinceMs, untilMs, kinds: [...new Set(kinds)] };
+  const filter = { namespace, service, key, sinceMs, untilMs, author, afterId, group, kinds: [...new Set(kinds)] };
   readChangeLog(call, request.read, () => {
     const header = headerOf(call.replica, call.revision);
-    call.after(reader.list(call.permissions, filter, limit, beforeId), ({ changes, more, silent }) =>
-      call.reply({ header, changes, nextPageToken: more ? String(changes.at(-1)?.id) : '', silent }),
+    call.after(reader.list(call.permissions, filter, limit, beforeId), ({ changes, more, ...notes }) =>
+      call.reply({ header, changes, nextPageToken: more ? String(changes.at(-1)?.id) : '', ...notes }),
     );
   });
 }
@@ -61,7 +62,7 @@ export function onGetChange({ id, read }: wire.GetChangeRequest, call: UnaryCall
   checkNotNegative(id, 'id');
   call.require(need.status);
   readChangeLog(call, read, () => {
-    const change = describeEntry(requireEntry(call, id), call.permissions);
+    const change = new TimelineView(call.machine.changeLog, call.permissions).describe(requireEntry(call, id));
     call.reply({ header: headerOf(call.replica, call.revision), change });
   });
 }

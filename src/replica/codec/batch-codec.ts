@@ -10,6 +10,7 @@ import { Reader, reading } from '../../wire/proto/reader.js';
 import { fieldSize, sectionSize } from '../../wire/proto/varint.js';
 import { BYTES, FIXED64, WireWriter } from '../../wire/proto/wire-writer.js';
 import { decodeCommand } from './command-codec.js';
+import { decodeNote } from './membership-note.js';
 import { principalTag } from './principal-codec.js';
 import { FINGERPRINT, putTag, REQUEST_ID, readPut } from './put-codec.js';
 import { readTxn, txnTag } from './txn-codec.js';
@@ -79,6 +80,7 @@ export function decodeBatch(entry: Entry): Batch {
     const { level, timelineId: id, wallMs: atMs, followsLoss } = Level.decode(data);
     return { ...noCommands, index, term, level, ...(id !== 0 && { timeline: { id, atMs, followsLoss } }) };
   }
+  if (entry.kind === 'membership') return { ...noCommands, index, term, membership: decodeNote(data) };
   if (entry.kind !== 'commands') return { ...noCommands, index, term };
   return reading('batch', () => {
     const bytes = asBuffer(data);

@@ -3,7 +3,11 @@ import { createHash } from 'node:crypto';
 import { type ClusterId, index, type MemberId } from '../../base/ids.js';
 import type { Raft } from '../../core/raft/raft.js';
 import type { ChangeRejection, MemberRecord, Membership } from '../../core/raft/types.js';
-import { ChangeRequest, ChangeAnswer as ChangeResponseMessage } from '../../wire/proto/gen/internal.js';
+import {
+  ChangeRequest,
+  type ChangeRequestIn,
+  ChangeAnswer as ChangeResponseMessage,
+} from '../../wire/proto/gen/internal.js';
 import type { MemberChange } from '../types.js';
 
 export type Rejection = ChangeRejection | 'exists' | 'levelNotKnown';
@@ -11,7 +15,7 @@ export type Rejection = ChangeRejection | 'exists' | 'levelNotKnown';
 /** A change that a member requests from the leader. */
 export type Change = MemberChange | { readonly kind: 'raiseLevel'; readonly level: number };
 
-type Description = Omit<MemberChange & { kind: 'describe' }, 'kind' | 'id'>;
+type Description = Omit<MemberChange & { kind: 'describe' }, 'kind' | 'id' | 'user'>;
 
 export interface ChangeResponse {
   /** Why the leader rejected the membership change. Undefined if the change is in progress or already in effect. */
@@ -22,23 +26,30 @@ export interface ChangeResponse {
 }
 
 export function encodeRequest(change: Change): Uint8Array {
-  if (change.kind === 'raiseLevel') return ChangeRequest.encode({ raiseLevel: change.level });
-  if (change.kind === 'promote') return ChangeRequest.encode({ promote: change.id });
-  if (change.kind === 'remove') return ChangeRequest.encode({ remove: change.id });
-  if (change.kind === 'setReadReplica')
-    return ChangeRequest.encode({ setReadReplica: { id: change.id, readReplica: change.enabled } });
-  if (change.kind === 'describe') {
-    const { id, name, clientAddress, peerAddress } = change;
-    return ChangeRequest.encode({ describe: { id, name, clientAddress, peerAddress } });
-  }
-  const { name, clientAddress, peerAddress, promote, replaces } = change;
-  return ChangeRequest.encode({ add: { id: 0, name, clientAddress, peerAddress, promote, replaces: replaces ?? 0 } });
+  return ChangeRequest.encode(
+    change.kind === 'raiseLevel' ? { raiseLevel: change.level } : { ...messageOf(change), user: change.user },
+  );
+}
+
+function messageOf(change: MemberChange): ChangeRequestIn {
+  if (change.kind === 'promote') return { promote: change.id };
+  if (change.kind === 'remove') return { remove: change.id };
+  if (change.kind === 'setReadReplica') return { setReadReplica: { id: change.id, readReplica: change.enabled } };
+  const { name, clientAddress, peerAddress } = change;
+  if (change.kind === 'describe') return { describe: { id: change.id, name, clientAddress, peerAddress } };
+  return { add: { id: 0, name, clientAddress, peerAddress, promote: change.promote, replaces: change.replaces ?? 0 } };
 }
 
 /** Returns undefined for a kind of change that this version does not support. */
 export function decodeRequest(data: Uint8Array): Change | undefined {
-  const { add, promote, remove, describe, raiseLevel, setReadReplica } = ChangeRequest.decode(data);
+  const message = ChangeRequest.decode(data);
+  const { raiseLevel, user } = message;
   if (raiseLevel) return { kind: 'raiseLevel', level: raiseLevel };
+  const change = changeOf(message);
+  return change && user ? { ...change, user } : change;
+}
+
+function changeOf({ add, promote, remove, describe, setReadReplica }: ChangeRequest): MemberChange | undefined {
   if (add) {
     const { name, clientAddress, peerAddress } = add;
     const replaces = add.replaces === 0 ? undefined : (add.replaces as MemberId);
@@ -128,14 +139,19 @@ export function decide(raft: Raft, clusterId: ClusterId, change: MemberChange): 
     // options.
     if (unstarted) {
       const { id: same } = unstarted;
-      return responseOf(raft.changeMembership({ kind: 'describe', id: same, name, clientAddress, peerAddress }));
+      return responseOf(
+        raft.changeMembership({ kind: 'describe', id: same, name, clientAddress, peerAddress }, change.user),
+      );
     }
     const fresh = newMemberId(clusterId, name, `${term}/${lastIndex + 1}`);
     return responseOf(
-      raft.changeMembership({
-        kind: 'add',
-        record: { id: fresh, name, clientAddress, peerAddress, promote, replaces },
-      }),
+      raft.changeMembership(
+        {
+          kind: 'add',
+          record: { id: fresh, name, clientAddress, peerAddress, promote, replaces },
+        },
+        change.user,
+      ),
     );
   }
   if (change.kind === 'remove' && change.id === id && membership.voters.length > 1) {
@@ -143,13 +159,15 @@ export function decide(raft: Raft, clusterId: ClusterId, change: MemberChange): 
     raft.transferLeadership(undefined);
     return { refused: 'notLeader', why: 'the leader is transferring leadership before it is removed', index: 0 };
   }
-  if (change.kind !== 'describe') return responseOf(raft.changeMembership(change));
+  if (change.kind !== 'describe') return responseOf(raft.changeMembership(change, change.user));
   const record = membership.records.find((each) => each.id === change.id);
   if (!record) return { refused: 'unknownMember', why: 'the cluster has no such member', index: 0 };
   const rejection = duplicateOf(change, membership.records, record.id);
   if (rejection) return { ...rejection, index: 0 };
   const { name, clientAddress, peerAddress } = { ...record, ...change };
-  return responseOf(raft.changeMembership({ kind: 'describe', id: change.id, name, clientAddress, peerAddress }));
+  return responseOf(
+    raft.changeMembership({ kind: 'describe', id: change.id, name, clientAddress, peerAddress }, change.user),
+  );
 }
 
 /**

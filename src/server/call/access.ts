@@ -211,7 +211,8 @@ export abstract class Access implements Suspendable {
   /** Changes the cluster's membership and audits the outcome (see Replica.changeMembership). */
   changeMembership(change: MemberChange): Promise<MemberId> {
     const what = actionOfMemberChange(change, this.replica.members);
-    const changed = this.calls.replica.changeMembership(change, this.waitUntil, () => this.over);
+    const user = this.machine.auth.holderOf(this.caller.principal)?.user.name;
+    const changed = this.calls.replica.changeMembership({ ...change, user }, this.waitUntil, () => this.over);
     return this.audited(changed, () => what);
   }
 

@@ -1,11 +1,12 @@
 import type { Socket } from 'node:net';
 import { isDenial, QuorateError } from '../../base/errors.js';
 import { ANONYMOUS, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
 import { wallNow } from '../../base/wall-clock.js';
 import type { LoginSession } from '../../core/machine/auth/ended-sessions.js';
 import { denied, invalidToken } from '../../core/machine/auth/errors.js';
 import type { AuthTable, Holder } from '../../core/machine/auth/table.js';
-import type { Command } from '../../core/machine/commands/all.js';
+import type { Command, SingleCommand } from '../../core/machine/commands/all.js';
 import { asError } from '../../core/machine/failure.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ErrorResult } from '../../core/machine/types.js';
@@ -16,6 +17,7 @@ import type { Metadata } from '../../net/grpc/call.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
 import { rejectUnlessRetry } from '../../replica/writes/quota-rejection.js';
+import { changeHeader } from '../../wire/change-header.js';
 import { parseBasicAuth } from '../auth/authenticator.js';
 import { type Origin, originOf } from '../auth/origin.js';
 import type { Session } from '../auth/sessions.js';
@@ -24,6 +26,7 @@ import { CallerUsage } from '../usage/caller-usage.js';
 import { replicateUnlessOverQuota } from '../usage/early-rejection.js';
 import { CallAudit, enablesAuthentication } from './call-audit.js';
 import type { Calls } from './calls.js';
+import { contextOfHeader, groupFor, takesContext } from './change-context.js';
 import { leasesUsedBy, memberChecksLeaseOwners, mustRejectLease } from './foreign-leases.js';
 import type { Failure } from './status.js';
 
@@ -90,6 +93,7 @@ export class Caller {
   private audited: CallAudit | undefined;
   /** The auth revision at which the caller was identified. */
   private identifiedAt = 0;
+  private group: string | undefined;
 
   /**
    * @param path the RPC path or route pattern, without caller-supplied parameters
@@ -383,8 +387,21 @@ export class Caller {
     const onOutcome = write?.onOutcome ?? done;
     const { principal } = this;
     const fingerprint = requestId === '' ? 0 : this.fingerprint;
-    const waiting = this.calls.replica.submit(command, requestId, deadlineMs, onOutcome, queue, principal, fingerprint);
+    const sent = takesContext(command) ? this.withContext(command) : command;
+    const waiting = this.calls.replica.submit(sent, requestId, deadlineMs, onOutcome, queue, principal, fingerprint);
     return write?.submitted(waiting) ?? waiting;
+  }
+
+  /** Makes the request's further writes one change in the timeline. */
+  groupWrites(): void {
+    this.group ??= groupFor(this.holder?.user.name);
+  }
+
+  private withContext(command: SingleCommand): SingleCommand {
+    const { group } = this;
+    const header = this.headers?.get(changeHeader)[0]?.toString() ?? '';
+    if (!(header || group) || this.machine.level < since.fullTimeline) return command;
+    return { ...command, context: { group, ...contextOfHeader(header, this.holder?.user.name), ...command.context } };
   }
 
   private foreignLeaseDenial(command: Command): ErrorResult | undefined {

@@ -1,9 +1,11 @@
 /** Shared helpers with which all protocols change users, roles and tokens. */
-import { QuorateError } from '../../base/errors.js';
+import { isProvisional, QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
+import { accessDigest } from '../../core/machine/auth/lockout.js';
 import type { AuthChange } from '../../core/machine/commands/change-auth.js';
+import { asError } from '../../core/machine/failure.js';
 import { checkChange, needsChecks, nestsRule } from '../auth/change-checks.js';
 import { isSaslPassword } from '../secrets/sasl-passwords.js';
 import type { Call } from './call.js';
@@ -15,16 +17,20 @@ export function changeAuth<Res>(
   requestId: string,
   toResponse: (revision: Revision) => Res,
 ): void {
-  const submit = (): void =>
-    call.executeOrFail({ kind: 'changeAuth', change }, requestId, 'ok', (_result, revision) =>
-      call.reply(toResponse(revision)),
-    );
+  const submit = (checked: AuthChange): void =>
+    call.execute({ kind: 'changeAuth', change: checked }, requestId, ({ result, revision }) => {
+      if (result.kind !== 'error') call.reply(toResponse(revision));
+      // Another change to the caller's access came first, so check again.
+      else if (isProvisional(result.reason)) changeAuth(call, change, requestId, toResponse);
+      else throw asError(result);
+    });
   const isRetry = (): boolean => call.machine.hasCachedOutcome(requestId, call.caller.principal);
-  if (!needsChecks(change) || isRetry()) submit();
+  if (!needsChecks(change) || isRetry()) submit(change);
   else
     call.readAt(undefined, ({ auth }) => {
       if (!isRetry()) checkChange(auth, call.caller, change);
-      atLevel(call, nestsRule(auth, change) ? since.nestedRules : since.first, submit);
+      const checked = auth.enabled ? { ...change, ifAccess: accessDigest(auth, call.caller.principal) } : change;
+      atLevel(call, nestsRule(auth, change) ? since.nestedRules : since.first, () => submit(checked));
     });
 }
 

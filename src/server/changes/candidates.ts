@@ -5,9 +5,9 @@ import type { CandidateChange } from '../../wire/proto/plain-change.js';
 import type { ServiceName } from '../registry/indexed-service.js';
 import type { MachineHost } from '../releases/in-turns.js';
 import type { Decline } from './decline.js';
-import { describeEntry } from './describe.js';
 import { scan } from './scan.js';
 import type { Relation, Relations } from './service-documents.js';
+import { TimelineView } from './timeline-view.js';
 import { type Viewer, visiblePart } from './visibility.js';
 
 export type DeclinedService = ServiceName & Pick<Decline, 'sinceMs' | 'revision'>;
@@ -17,7 +17,7 @@ export function windowStartOf({ sinceMs }: Pick<Decline, 'sinceMs'>): number {
 }
 
 /**
- * Returns the closest changes first, except that instances draining themselves come last: that is more often a symptom.
+ * Returns the closest changes first, except that instances leaving by themselves come last: that is more often a symptom.
  * @param at the service's position in the query of `relations`
  */
 export async function candidatesOf(
@@ -32,16 +32,23 @@ export async function candidatesOf(
   const startMs = windowStartOf(declined);
   await scan(machine.changeLog.before(), (stored) => {
     if (stored.revision > declined.revision || stored.atMs < startMs) return true;
-    if (stored.kind === 'outage' || stored.kind === 'failover') return true;
+    if (stored.kind === 'outage' || stored.kind === 'failover' || stored.kind === 'history') return true;
+    // These have no revision of their own, but that of the write before them.
+    if ((stored.kind === 'access' || stored.kind === 'quota') && stored.revision === declined.revision) return true;
     const entry = relations.of(at, stored) && visiblePart(stored, viewer);
     const relation = entry && relations.of(at, entry);
     if (relation && !found.some((later) => isSameRelease(entry, later.entry)))
-      (entry.action === 'self_drained' ? symptoms : found).push({ relation, entry });
+      (isSymptom(entry) ? symptoms : found).push({ relation, entry });
     return found.length < limits.candidateChanges;
   });
+  const view = new TimelineView(machine.changeLog, viewer);
   return [...found, ...symptoms]
     .slice(0, limits.candidateChanges)
-    .map(({ relation, entry }) => ({ relation, change: describeEntry(entry, viewer) }));
+    .map(({ relation, entry }) => ({ relation, change: view.describe(entry) }));
+}
+
+function isSymptom(entry: ChangeEntry): boolean {
+  return entry.action === 'self_drained' || (entry.kind === 'instance' && (entry.automatic || entry.usable === 0));
 }
 
 /** A release is named once, by its latest step or by the versions that it has published. */

@@ -1,14 +1,22 @@
 /** The queries of the change log, for all APIs. The caller has checked the request and the feature level. */
+
+import type { Key } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import { notCovered } from '../../core/machine/changes/declarations.js';
+import { groupIdOf } from '../../core/machine/changes/related-entries.js';
+import { current } from '../../core/machine/kv/range-query.js';
 import { type ChangeEntry, keysOfEntry, type UsablePoint } from '../../core/model/change-entry.js';
 import { need } from '../../core/model/grant.js';
+import { NACOS_SERVICE_ROOT, SERVICE_ROOT } from '../../core/model/registry-keys.js';
 import type { Replica } from '../../replica/types.js';
 import type { CandidateChange, Change, Degradation } from '../../wire/proto/plain-change.js';
 import type { ServiceName } from '../registry/indexed-service.js';
 import { candidatesOf, type DeclinedService, windowStartOf } from './candidates.js';
 import { declineOf, mayHaveDeclined } from './decline.js';
-import { describeEntry } from './describe.js';
+import { concernsNamespace } from './reach.js';
 import { scan } from './scan.js';
 import { ServiceDocuments } from './service-documents.js';
+import { TimelineView } from './timeline-view.js';
 import { type Viewer, visiblePart } from './visibility.js';
 
 /** Empty fields and 0 match everything. */
@@ -17,14 +25,20 @@ export interface ChangeFilter extends ServiceName {
   readonly untilMs: number;
   readonly key: string;
   readonly kinds: readonly string[];
+  readonly author?: string;
+  readonly afterId?: number;
+  readonly group?: string;
 }
 
 export interface ChangePage {
   readonly changes: Change[];
   readonly more: boolean;
   readonly silent: string[];
+  readonly unknownService: boolean;
+  readonly notCovered: string[];
 }
 
+const notCoveredYet = 'deregistrations and administrative changes, below feature level 20 (see "quorate audit")';
 const maxDegradations = 20;
 /** A page ends early once its entries have this many characters, so that it fits in a message. */
 const pageCharacters = 512 * 1_024;
@@ -38,7 +52,7 @@ export class ChangeReader {
 
   /** Returns the entries below `beforeId`, newest first. */
   async list(viewer: Viewer, filter: ChangeFilter, limit: number, beforeId?: number): Promise<ChangePage> {
-    const { namespace, service, key, kinds, sinceMs, untilMs } = filter;
+    const { namespace, service, key, kinds, sinceMs, untilMs, author, afterId = 0, group } = filter;
     const relations = service
       ? await this.documents.relations({ services: [{ namespace, service }], sinceMs })
       : undefined;
@@ -46,21 +60,43 @@ export class ChangeReader {
       entry.atMs >= sinceMs &&
       (untilMs === 0 || entry.atMs <= untilMs) &&
       (kinds.length === 0 || kinds.includes(entry.kind)) &&
-      (relations ? relations.of(0, entry) !== undefined : namespace === '' || entry.namespace === namespace) &&
+      (relations ? relations.of(0, entry) !== undefined : namespace === '' || concernsNamespace(entry, namespace)) &&
+      (!author || [entry.user, entry.author, entry.commitAuthor].includes(author)) &&
+      (!group || groupIdOf(entry) === group) &&
       (key === '' || keysOfEntry(entry).includes(key));
     const changes: Change[] = [];
     let [characters, more] = [0, false];
-    await scan(this.replica.machine.changeLog.before(beforeId), (stored) => {
+    const { changeLog, level } = this.replica.machine;
+    const view = new TimelineView(changeLog, viewer);
+    await scan(changeLog.before(beforeId), (stored) => {
+      if (stored.id <= afterId) return false;
       const entry = matches(stored) && visiblePart(stored, viewer);
       // A release must match through a document that the viewer may read.
       if (!entry || !matches(entry)) return true;
       more = changes.length >= limit || characters > pageCharacters;
       if (more) return false;
-      const change = describeEntry(entry, viewer);
+      const change = view.describe(entry);
       characters += JSON.stringify(change).length;
       return changes.push(change) > 0;
     });
-    return { changes, more, silent: relations?.silent ?? [] };
+    // A program that only reads documents is no registered service. A quota or a restore concerns any name.
+    const isInUse = changes.some((change) => change.service !== '' || change.documents.length > 0);
+    return {
+      changes,
+      more,
+      silent: relations?.silent ?? [],
+      unknownService: service !== '' && !isInUse && !this.isKnown(filter),
+      notCovered: level < since.fullTimeline ? [...notCovered, notCoveredYet] : notCovered,
+    };
+  }
+
+  private isKnown({ namespace, service }: ServiceName): boolean {
+    const { machine } = this.replica;
+    return (
+      machine.service(namespace, service) !== undefined ||
+      machine.changeLog.pointsOf(namespace, service).length > 0 ||
+      [SERVICE_ROOT, NACOS_SERVICE_ROOT].some((root) => current(machine, `${root}${namespace}/${service}` as Key))
+    );
   }
 
   /** Returns the services that have got worse, the worst first. */
@@ -69,12 +105,12 @@ export class ChangeReader {
     const nowMs = Date.now();
     const declined: (DeclinedService & Omit<Degradation, 'candidates'>)[] = [];
     const seen = new Set<string>();
-    const examine = (current: UsablePoint): undefined => {
-      const { namespace, service, usable, instances } = current;
+    const examine = (point: UsablePoint): undefined => {
+      const { namespace, service, usable, instances } = point;
       const name = `${namespace}/${service}`;
       if ((filter.namespace && namespace !== filter.namespace) || seen.has(name)) return;
       seen.add(name);
-      if (!mayHaveDeclined(current, nowMs) || !viewer.allows(need.service('read', namespace, service))) return;
+      if (!mayHaveDeclined(point, nowMs) || !viewer.allows(need.service('read', namespace, service))) return;
       const decline = declineOf(changeLog.pointsOf(namespace, service), nowMs);
       if (decline) declined.push({ namespace, service, usable, instances, ...decline });
     };

@@ -13,19 +13,27 @@ import {
   type StatusChange,
   type WeightChange,
 } from '../../core/model/change-entry.js';
+import { fullName } from '../../core/model/config-keys.js';
+import { coveredBy } from '../../core/model/config-schema.js';
 import { need } from '../../core/model/grant.js';
 import { displayText } from '../../core/model/messages/display.js';
 import type { Change, ChangedField } from '../../wire/proto/plain-change.js';
 import { policyFields, serviceFields } from './changed-fields.js';
+import { resourceFields, resourceSummary } from './describe-resource.js';
+import { someOf } from './some-of.js';
 import type { Viewer } from './visibility.js';
 
-const namedItems = 3;
+const memberVerbs = { added: 'Added', promoted: 'Promoted', changed: 'Changed', removed: 'Removed' };
+
+/** TimelineView adds the fields that depend on other entries. */
+type Described = Omit<Change, 'group' | 'groupSize' | 'subject' | 'undoneBy'>;
 
 /** @param entry the part that the viewer may see */
-export function describeEntry(entry: ChangeEntry, viewer: Viewer): Change {
+export function describeEntry(entry: ChangeEntry, viewer: Viewer): Described {
   const { id, revision, atMs, kind, action, namespace, author = '', user = '', reason = '', commit = '' } = entry;
   const documents = entry.kind === 'document' ? [entry] : entry.kind === 'release' ? entry.documents : [];
   const fields = fieldsOf(entry, viewer);
+  const layer = layerOf(entry, viewer);
   return {
     id,
     revision,
@@ -43,7 +51,7 @@ export function describeEntry(entry: ChangeEntry, viewer: Viewer): Change {
       secret,
     })),
     release: ('release' in entry && entry.release) || 0,
-    summary: summaryOf(entry, fields),
+    summary: summaryOf(entry, fields) + (layer && `, because its layer ${layer} changed`),
     author,
     user,
     automatic: entry.automatic ?? false,
@@ -51,13 +59,26 @@ export function describeEntry(entry: ChangeEntry, viewer: Viewer): Change {
     commit,
     fields,
     undoable: isUndoable(entry, viewer),
+    commitAuthor: entry.commitAuthor ?? '',
+    layer,
+    name: 'pattern' in entry ? entry.pattern : 'name' in entry ? entry.name : '',
+    override: entry.override ?? '',
+    ...('pattern' in entry &&
+      (entry.before ?? entry.after) && { schema: { before: entry.before ?? '', after: entry.after ?? '' } }),
   };
+}
+
+function layerOf(entry: ChangeEntry, viewer: Viewer): string {
+  const layers = entry.kind === 'document' ? entry.layers : undefined;
+  const layer = layers?.find(({ namespace, key }) => viewer.allows(need.document('read', namespace, key)));
+  return layer ? fullName(layer) : '';
 }
 
 function fieldsOf(entry: ChangeEntry, viewer: Viewer): ChangedField[] {
   const field = (name: string, before: string | number = '', after: string | number = '') => [
     { name, before: String(before), after: String(after) },
   ];
+  if ('fields' in entry) return resourceFields(entry);
   if (entry.kind === 'settings') return serviceFields(entry);
   if (entry.kind === 'policy') return entry.action === 'changed' ? policyFields(entry, viewer) : [];
   if (entry.kind === 'deployment') return field('version', entry.previousVersion, entry.version);
@@ -68,6 +89,7 @@ function fieldsOf(entry: ChangeEntry, viewer: Viewer): ChangedField[] {
 }
 
 function summaryOf(entry: ChangeEntry, fields: readonly ChangedField[]): string {
+  if ('fields' in entry) return resourceSummary(entry);
   const { namespace } = entry;
   const service = 'service' in entry ? `${namespace}/${entry.service}` : '';
   const changed = fields.length > 0 ? `: ${someOf(fields.map(({ name }) => name))}` : '';
@@ -102,6 +124,14 @@ function summaryOf(entry: ChangeEntry, fields: readonly ChangedField[]): string 
     case 'freeze':
       if (entry.untilMs === undefined) return `Ended the freeze of namespace ${namespace}`;
       return `Froze namespace ${namespace} until ${formatInstant(entry.untilMs)}`;
+    case 'instance':
+      return `Deregistered ${entry.count > 1 ? `${entry.count} instances of ${service}` : `${service}/${entry.instance}`}`;
+    case 'member':
+      return `${memberVerbs[entry.action]} member ${entry.name}`;
+    case 'restore':
+      return entry.action === 'restored'
+        ? `Restored the cluster from a backup of revision ${entry.fromRevision}`
+        : `Accepted the loss of the writes after revision ${entry.fromRevision}`;
     default:
       return unreachable(entry);
   }
@@ -135,13 +165,9 @@ function overrideSummary(entry: StatusChange | WeightChange, instance: string): 
   return entry.after ? `Set ${instance} to ${entry.after.status}` : `Cleared the status override of ${instance}`;
 }
 
-function someOf(names: readonly string[]): string {
-  const others = names.length - namedItems;
-  return names.slice(0, namedItems).join(', ') + (others > 0 ? ` and ${others} more` : '');
-}
-
 function isUndoable(entry: ChangeEntry, viewer: Viewer): boolean {
   if (whyNotUndoable(entry) !== undefined) return false;
   if ('service' in entry) return viewer.allows(need.service('manage', entry.namespace, entry.service));
+  if (entry.kind === 'policy') return viewer.allows('pattern' in entry ? coveredBy('write', entry) : need.admin);
   return keysOfEntry(entry).every((key) => viewer.allows(need.document('write', entry.namespace, key)));
 }

@@ -1,6 +1,8 @@
 /** Finds out which of the recently changed documents a service reads. Only the members that serve its programs know. */
 import { limits } from '../../base/limits.js';
 import { type ChangeEntry, keysOfEntry } from '../../core/model/change-entry.js';
+import { need } from '../../core/model/grant.js';
+import { splitQuotaName } from '../../core/model/quota.js';
 import type { Replica } from '../../replica/types.js';
 import { idOf, type ServiceReader, servicesOf } from '../../replica/watch/former-readers.js';
 import { isDocumentSubscription, readersOf } from '../../replica/watch/subscriptions.js';
@@ -8,6 +10,7 @@ import type { Pollers } from '../config/polling/pollers.js';
 import { PeerQuerier } from '../peer-query/peer-querier.js';
 import { mayHaveClients } from '../peer-query/unresponsive-members.js';
 import type { ServiceName } from '../registry/indexed-service.js';
+import { revokes } from './reach.js';
 import { scan } from './scan.js';
 
 export interface ServiceDocumentsQuery {
@@ -16,8 +19,8 @@ export interface ServiceDocumentsQuery {
   readonly sinceMs: number;
 }
 
-/** How an entry concerns a service: it changed the service, a document that it reads, or one that is named after it. */
-export type Relation = 'service' | 'reads' | 'name';
+/** How an entry concerns a service. See CandidateChange. */
+export type Relation = 'service' | 'reads' | 'name' | 'quota' | 'access';
 
 export interface Relations {
   /** @param at the service's position in the query */
@@ -105,6 +108,15 @@ function relationOf(
 ): Relation | undefined {
   const isNear = entry.namespace === name.namespace;
   if ('service' in entry) return isNear && entry.service === name.service ? 'service' : undefined;
+  if (entry.kind === 'restore') return 'service';
+  if (entry.kind === 'access')
+    return revokes(entry, [need.service('read', name.namespace, name.service)]) ? 'access' : undefined;
+  if (entry.kind === 'quota') {
+    const covers = isNear
+      ? name.service.startsWith(splitQuotaName(entry.name).prefix)
+      : entry.scope === 'default-namespace';
+    return covers ? 'quota' : undefined;
+  }
   const keys = keysOfEntry(entry);
   if (keys.some((key) => read?.has(`${entry.namespace}/${key}`))) return 'reads';
   return isNear && keys.some((key) => isNamedAfter(key, name.service)) ? 'name' : undefined;

@@ -5,6 +5,7 @@ import { coveredBy } from '../../core/model/config-schema.js';
 import { need } from '../../core/model/grant.js';
 import type { Permissions } from '../../core/model/permissions.js';
 import type { Access } from '../call/access.js';
+import { isVisible as isUsageVisible } from '../usage/report.js';
 import { policyFields } from './changed-fields.js';
 
 export type Viewer = Pick<Permissions, 'allows'>;
@@ -16,13 +17,29 @@ export function visiblePart(entry: ChangeEntry, viewer: Viewer): ChangeEntry | u
   return documents.length > 0 ? { ...entry, documents } : undefined;
 }
 
-function isVisible(entry: ChangeEntry, viewer: Viewer): boolean {
+function isVisible(entry: Exclude<ChangeEntry, { kind: 'release' }>, viewer: Viewer): boolean {
   const { namespace } = entry;
   if ('service' in entry) return viewer.allows(need.service('read', namespace, entry.service));
   if ('key' in entry) return viewer.allows(need.document('read', namespace, entry.key));
   if ('pattern' in entry) return viewer.allows(need.some(coveredBy('read', entry)));
-  if (!viewer.allows(need.some(need.documents('read', namespace, '')))) return false;
-  return entry.action !== 'changed' || policyFields(entry, viewer).length > 0;
+  switch (entry.kind) {
+    case 'policy':
+    case 'freeze':
+      if (!viewer.allows(need.some(need.documents('read', namespace, '')))) return false;
+      return entry.kind === 'freeze' || policyFields(entry, viewer).length > 0;
+    case 'member':
+    case 'restore':
+      return viewer.allows(need.status);
+    case 'quota':
+      // A tenant sees the quotas of its data in `quorate usage` too.
+      if (entry.scope !== 'namespace' && entry.scope !== 'prefix') return viewer.allows(need.admin);
+      return isUsageVisible({ scope: entry.scope, name: entry.name }, viewer, undefined);
+    case 'access':
+    case 'issuer':
+    case 'webhook':
+    case 'encryption':
+      return viewer.allows(need.admin);
+  }
 }
 
 /**

@@ -99,8 +99,8 @@ function ownerUsageOf({ scope, name, totals, peaks, limits }: Entry): OwnerUsage
  * permission shows everything, as /metrics does.
  */
 export function isVisible(
-  { scope, name }: OwnerUsage,
-  permissions: Permissions,
+  { scope, name }: Pick<OwnerUsage, 'scope' | 'name'>,
+  permissions: Pick<Permissions, 'allows'>,
   userName: string | undefined,
 ): boolean {
   if (permissions.allows(need.metrics)) return true;

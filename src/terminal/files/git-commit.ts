@@ -41,6 +41,27 @@ export async function gitCommitOf(target: string, { environment }: Terminal): Pr
   }
 }
 
+/** Returns undefined if the repository of `target` does not have the commit, or if Git fails. */
+export async function describeCommit(target: string, commit: string, { environment }: Terminal) {
+  try {
+    const real = realpathSync(target);
+    const directory = statSync(real).isDirectory() ? real : path.dirname(real);
+    if (!isCommit(commit) || !isInRepository(directory)) return undefined;
+    const format = ['-z', '--no-show-signature', '--encoding=UTF-8', '--format=%an%n%s'];
+    const [text = ''] = await runGit(directory, environment, [
+      'log',
+      '-1',
+      ...format,
+      commit.replace(DIRTY_SUFFIX, ''),
+      '--',
+    ]);
+    const [commitAuthor, subject] = text.split('\n');
+    return { commitAuthor, subject };
+  } catch {
+    return undefined;
+  }
+}
+
 /** Avoids starting Git in vain. On a Mac without it, that opens an installation dialog. */
 export function isInRepository(directory: string): boolean {
   const parent = path.dirname(directory);

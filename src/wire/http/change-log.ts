@@ -34,6 +34,20 @@ export const ChangeEntry = z
       .array(z.object({ name: z.string(), before: z.string(), after: z.string() }))
       .describe('The settings that changed. A value is empty if it was not set. Credentials are hidden.'),
     undoable: z.boolean().describe('Entries like this one can be undone, and the caller has the permission.'),
+    group: z.string().describe('An opaque ID that the entries of one change share.'),
+    groupSize: count.describe('The number of entries of the group that the caller may read.'),
+    commitAuthor: z.string().describe('The author of the Git commit; may be empty.'),
+    subject: z.string().describe('The subject of the Git commit. Empty unless the caller may read the whole change.'),
+    layer: z.string().describe('The layer that changed the document, if the caller may read it; otherwise empty.'),
+    undoneBy: count.describe('The ID of the entry that has undone this one, or 0.'),
+    name: z
+      .string()
+      .describe('The pattern of a schema, or the name of a user, role, member or the like; may be empty.'),
+    override: z.string().describe('The reason for bypassing a freeze or a release policy; may be empty.'),
+    schema: z
+      .object({ before: z.string(), after: z.string() })
+      .optional()
+      .describe('The texts of a changed schema. Each is empty if there was none.'),
   })
   .meta({ id: 'ChangeEntry' });
 export type ChangeEntry = z.infer<typeof ChangeEntry>;
@@ -43,7 +57,7 @@ export const CandidateChange = z
     relation: z
       .string()
       .describe(
-        '`service`: the service itself changed. `reads`: it reads the document. `name`: the document is named after it.',
+        '`service`: the service itself changed. `reads`: it reads the document. `name`: the document is named after it. `quota`: a quota covers it. `access`: a revoked grant covered it.',
       ),
     change: ChangeEntry,
   })

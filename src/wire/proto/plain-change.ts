@@ -47,11 +47,30 @@ export interface Change {
   readonly fields: ChangedField[];
   /** True if entries like this one can be undone, and the caller has the permission. */
   readonly undoable: boolean;
+  /** An opaque ID that the entries of one change share, and the number of them that the caller may read. */
+  readonly group: string;
+  readonly groupSize: number;
+  readonly commitAuthor: string;
+  /** The Git commit's subject. Empty unless the caller may read the whole change. */
+  readonly subject: string;
+  /** The layer that changed the document, as `namespace/key`, if the caller may read it. */
+  readonly layer: string;
+  /** The ID of the entry that has undone this one. */
+  readonly undoneBy: number;
+  /** The schema's pattern, or the name of the user, role, token, issuer, quota, webhook or member. */
+  readonly name: string;
+  /** The reason for bypassing a freeze or a release policy. */
+  readonly override: string;
+  /** The texts of a changed schema. Each is empty if there was none. */
+  readonly schema?: { readonly before: string; readonly after: string } | undefined;
 }
 
 /** A change that came shortly before a service got worse. It is not necessarily the cause. */
 export interface CandidateChange {
-  /** `service` (the service itself changed), `reads` (it reads the document) or `name` (the document is named after it). */
+  /**
+   * `service` (the service itself changed), `reads` (it reads the document), `name` (the document is named after it),
+   * `quota` (a quota covers it) or `access` (a revoked grant covered it).
+   */
   readonly relation: string;
   readonly change: Change;
 }
@@ -71,9 +90,12 @@ export interface Degradation {
 export function plainChange(message: wire.ChangeEntry): Change {
   const { id, revision, atMs, kind, action, namespace, service, instance, release, summary } = message;
   const { author, user, automatic, reason, commit, undoable } = message;
+  const { group, groupSize, commitAuthor, subject, layer, undoneBy, name, override, schema } = message;
   return {
     ...{ id, revision, atMs, kind, action, namespace, service, instance, release, summary },
     ...{ author, user, automatic, reason, commit, undoable },
+    ...{ group, groupSize, commitAuthor, subject, layer, undoneBy, name, override },
+    ...(schema && { schema: { before: schema.before, after: schema.after } }),
     documents: message.documents.map(({ key, version, previousVersion, deleted, secret }) => ({
       key,
       version,

@@ -64,12 +64,17 @@ describe('entries', () => {
     driver.all(write('prod/a', 'first value'), write('prod/a', 'second value'), rollback('prod/a', 1));
     driver.all(write('prod/a', 'delete'), write('prod/a', 'again'), put('raw', 'key'));
     driver.all({ kind: 'configForget', namespace: 'prod', key: 'a', version: 2 }, compact(driver.machine.revision));
-    expect(driver.entries.map((each) => 'key' in each && [each.action, each.previousVersion, each.version])).toEqual([
+    expect(
+      driver.entries.map((each) =>
+        each.kind !== 'document' ? each.kind : [each.action, each.previousVersion, each.version],
+      ),
+    ).toEqual([
       ['published', undefined, 1],
       ['published', 1, 2],
       ['rolled_back', 2, 3],
       ['deleted', 3, 4],
       ['published', undefined, 5],
+      'history',
     ]);
     expect(driver.entries[2]).toMatchObject({ author: 'bob', reason: 'back', rollbackTo: 1, atMs: WALL, revision: 4 });
     expect(JSON.stringify(driver.entries)).not.toContain('value');
@@ -117,7 +122,7 @@ describe('entries', () => {
     driver.start('canary', { version: '3' });
     driver.all(deregister('canary'));
     driver.start('canary', { version: '3' });
-    expect(driver.entries).toMatchObject([
+    expect(driver.entries.filter(({ kind }) => kind !== 'instance')).toMatchObject([
       { kind: 'deployment', version: '1' },
       { action: 'self_drained', count: 3 },
       { kind: 'deployment', version: '2', previousVersion: '1' },

@@ -8,6 +8,7 @@ import { strangeEncoding } from '../../../base/system/text-file.js';
 import type { ConfigClient, PublishChange, ReleasePolicy } from '../../../client/index.js';
 import { confirmed } from '../../../terminal/auth/prompts.js';
 import { callCommand } from '../../../terminal/call.js';
+import { startChange } from '../../../terminal/change.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { GitHead } from '../../../terminal/files/git-history.js';
 import { withoutEditorArtifacts } from '../../../terminal/files/saved-text.js';
@@ -120,6 +121,7 @@ async function push(
   terminal: Terminal,
 ): Promise<void> {
   const options = { ...given, commit: await commitFor(directory, given, terminal) };
+  await startChange(session, directory, options, terminal);
   const comparison = await compare(session.client, directory, prefix, options);
   const { folder, base, isForeign, warnings } = comparison;
   warn([...folder.errors, ...warnings], terminal);

@@ -1,7 +1,10 @@
 /** Keeps an administrator who can log in with a password, which is the only way into the console. */
+
+import type { Principal } from '../../../base/ids.js';
+import { sha256 } from '../../model/digest.js';
 import type { Grant } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
-import { ROOT_ROLE, type User } from '../../model/users.js';
+import { ANONYMOUS_ROLE, ROOT_ROLE, type User } from '../../model/users.js';
 import type { AuthChange } from '../commands/change-auth.js';
 import { failure } from '../failure.js';
 import type { ErrorResult } from '../types.js';
@@ -40,4 +43,18 @@ function removesAccess(change: AuthChange, user: string, role: string): boolean 
 
 function hasAdmin(grants: readonly Grant[]): boolean {
   return grants.some(({ kind }) => kind === 'admin');
+}
+
+/**
+ * Hashes the records that give a caller its access. The auth revision would not do as a precondition, because every token
+ * exchange moves it. Members of different versions must agree on the result.
+ */
+export function accessDigest(auth: AuthTable, principal: Principal): string {
+  const { user, token } = auth.holderOf(principal) ?? {};
+  const roles = [...(user?.roles ?? []), ANONYMOUS_ROLE].map((name) => auth.roles.get(name));
+  const usesIssuer = user?.sso ?? token?.rule ?? token?.derived;
+  const trust = usesIssuer && [auth.issuers.all(), auth.tokens.all(({ rule }) => rule !== undefined)];
+  // A workload that loses its rule may match another user's.
+  const others = token?.rule && [auth.users.all(({ sso }) => !sso), auth.roles.all()];
+  return sha256(JSON.stringify([user, roles, trust, others]));
 }

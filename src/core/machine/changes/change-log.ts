@@ -1,20 +1,29 @@
 /**
  * The change log, which the manual calls the timeline: what changed, who changed it and why. Like webhook events, entries
- * are derived from each revision's records, so no command or protocol has to emit them.
+ * are derived from each revision's records, or from the resources that a command declares, so no protocol has to emit them.
  */
-import type { ChangeEntry, InstanceCounts, NewEntry, UsablePoint } from '../../model/change-entry.js';
+
+import { since } from '../../../base/levels.js';
+import { type ChangeGroup, groupIn } from '../../model/change-context.js';
+import type { ChangeEntry, InstanceCounts, MembershipNote, NewEntry, UsablePoint } from '../../model/change-entry.js';
+import type { TimelineStart } from '../../model/timeline.js';
 import type { Journal } from '../kv/journal.js';
 import type { Parts } from '../parts.js';
 import type { InstanceTransition, ServiceTransition } from '../registry/instance-states.js';
 import type { Change } from '../types.js';
 import { configEntries } from './config-entries.js';
 import { FairLog } from './fair-log.js';
-import { operatorEntry, statusAction } from './operator-entries.js';
-import { authorshipOfCommand } from './revision.js';
+import { deregistrationOf, operatorEntry, statusAction } from './operator-entries.js';
+import { entriesOfGroup, entriesOfRelease, tagsOf, undoOf } from './related-entries.js';
+import { type ResourceState, resourceEntry } from './resource-entries.js';
+import { authorshipOfCaller, authorshipOfCommand } from './revision.js';
 import { UsableSeries } from './usable-series.js';
 
 /** The part of the log that code outside the state machine may use. */
-export type ChangeLogView = Pick<ChangeLog, 'size' | 'get' | 'before' | 'allPoints' | 'pointsOf' | 'countsOf'>;
+export type ChangeLogView = Pick<
+  ChangeLog,
+  'size' | 'get' | 'before' | 'groupOf' | 'undoneBy' | 'allPoints' | 'pointsOf' | 'countsOf'
+>;
 
 /** An entry counts once for every so many characters of its record. */
 const ENTRY_CHARACTERS = 400;
@@ -36,6 +45,7 @@ export class ChangeLog {
       weightOf: ({ action }, json) => (action === 'self_drained' ? 1 : Math.ceil(json.length / ENTRY_CHARACTERS)),
       sourceOf,
       isCapped: (entry) => 'service' in entry,
+      tagsOf,
     });
     this.series = new UsableSeries(journal, bounds);
   }
@@ -51,6 +61,15 @@ export class ChangeLog {
   /** Yields the entries below an ID, newest first. The iteration stays valid while the log changes. */
   before(id?: number): Iterable<ChangeEntry> {
     return this.entries.before(id);
+  }
+
+  /** Returns the retained entries of the same change, oldest first. */
+  groupOf(entry: ChangeEntry): ChangeEntry[] {
+    return entriesOfGroup(this.entries, entry);
+  }
+
+  undoneBy(entry: ChangeEntry): ChangeEntry | undefined {
+    return undoOf(this.entries, entry);
   }
 
   /** Like `before`, for the points of all services. */
@@ -78,10 +97,34 @@ export class ChangeLog {
         this.append(this.deploymentOf(service, instance));
         this.recordStatus(service, instance);
       }
+      this.append(deregistrationOf(parts, service));
       this.append(this.outageOf(service));
       this.append(failoverOf(service));
       this.series.record(service, this.stamp(), parts.command === undefined);
     }
+  }
+
+  /** See TimelineRule.resources. */
+  onResources(before: readonly ResourceState[], after: readonly ResourceState[]): void {
+    for (const [at, state] of before.entries()) {
+      const entry = resourceEntry(state, after[at] ?? state);
+      this.append(entry && { ...entry, ...authorshipOfCaller(this.parts) });
+    }
+  }
+
+  onMembership({ atMs, changes }: MembershipNote): void {
+    for (const change of changes) this.appendAt(atMs, { ...change, namespace: '' });
+  }
+
+  /** Call this after a restore or accepted data loss has started a new history. */
+  onFork({ atMs, followsLoss }: TimelineStart): void {
+    const fromRevision = this.parts.timeline.current.gaps.at(-1)?.after ?? 0;
+    this.appendAt(atMs, {
+      kind: 'restore',
+      action: followsLoss ? 'loss_accepted' : 'restored',
+      namespace: '',
+      fromRevision,
+    });
   }
 
   /** Restores a record from a snapshot. Ignores records that do not belong to the change log. */
@@ -96,7 +139,28 @@ export class ChangeLog {
   }
 
   private append(entry: NewEntry | undefined): void {
-    if (entry) this.entries.append((id) => ({ id, ...this.stamp(), ...entry }));
+    if (entry) this.entries.append((id) => ({ id, ...this.stamp(), ...entry, ...this.contextFor(entry) }));
+  }
+
+  /** For the log entries without commands, which bring their own time. */
+  private appendAt(atMs: number, entry: NewEntry): void {
+    if (this.parts.level >= since.fullTimeline) this.entries.append((id) => ({ id, ...this.stamp(), atMs, ...entry }));
+  }
+
+  /** A promotion belongs to the change that started the release, and a proposal's publication to the one that made it. */
+  private contextFor(entry: NewEntry): Pick<NewEntry, keyof ChangeGroup | 'undoes' | 'override'> | undefined {
+    const { command, level, proposals, keys } = this.parts;
+    if (!command || level < since.fullTimeline || (entry.automatic && 'service' in entry)) return undefined;
+    const promoted =
+      (entry.kind === 'document' || (entry.kind === 'release' && entry.action === 'promoted')) && entry.release;
+    const moved = proposals.get(command.kind === 'proposalMove' ? Number(command.id) : keys.revision);
+    const proposal = moved?.publishedAt === keys.revision ? moved : undefined;
+    const origin = promoted ? entriesOfRelease(this.entries, promoted)[0] : proposal?.partOf;
+    return {
+      ...(groupIn(origin) ?? groupIn(command.context)),
+      undoes: command.context?.undoes,
+      override: command.override || proposal?.terms.override || undefined,
+    };
   }
 
   /** A new leader's first entry has no wall-clock time. It can only continue what the last records were part of. */
@@ -124,10 +188,18 @@ export class ChangeLog {
   ): void {
     const { parts } = this;
     const { command } = parts;
-    if (!before || !after || before.status === after.status || before.isOverridden || after.isOverridden) return;
+    if (!before || !after || before.status === after.status) return;
+    const direct =
+      parts.level >= since.fullTimeline && command?.kind === 'setStatus' && !command.lease && !command.operatorName;
+    if (!direct && (before.isOverridden || after.isOverridden)) return;
     if (command?.kind === 'setStatus' && !command.lease) {
       const [from, to] = [before, after].map(({ status }) => (status === 'UP' ? undefined : { status }));
-      const statuses = { ...statusAction(from?.status, to?.status), before: from, after: to };
+      const statuses = {
+        ...statusAction(from?.status, to?.status),
+        before: from,
+        after: to,
+        direct: direct || undefined,
+      };
       this.append({ namespace, service, instance, ...statuses, ...authorshipOfCommand(parts) });
     } else if (after.condition === 'withdrawn') {
       const last = this.entries.newestOf(namespace, `self_drained ${service}`);
@@ -163,5 +235,7 @@ function failoverOf({ namespace, service, failover, after }: ServiceTransition):
  */
 function sourceOf(entry: ChangeEntry): string {
   if ('service' in entry) return `${entry.action === 'self_drained' ? entry.action : entry.kind} ${entry.service}`;
+  // Any user can create tokens, which must not evict the changes to users and roles.
+  if (entry.kind === 'access') return entry.type;
   return entry.kind === 'document' ? `document ${entry.key.slice(0, entry.key.indexOf('/') + 1)}` : entry.kind;
 }

@@ -1,11 +1,20 @@
 /** Derives the entries of documents, releases, policies and freezes from the records that one revision has written. */
 import { asBuffer } from '../../../base/bytes.js';
 import { isObject, parseObject } from '../../../base/json/json-object.js';
-import type { Authorship, ChangedDocument, NewEntry, ReleaseChange } from '../../model/change-entry.js';
+import { since } from '../../../base/levels.js';
+import type {
+  Authorship,
+  ChangedDocument,
+  DocumentChange,
+  NewEntry,
+  ReleaseChange,
+  SchemaChange,
+} from '../../model/change-entry.js';
 import {
   CONFIG_ROOT,
   type ConfigVersion,
   configKey,
+  type DocumentName,
   HISTORY_ROOT,
   parseHistoryRecord,
   splitNamespace,
@@ -16,6 +25,7 @@ import { defaultNamespaceSettings, NAMESPACE_ROOT } from '../../model/namespace-
 import { currentStep, isSuspended, parseRelease, RELEASE_ROOT, type Release } from '../../model/releases/release.js';
 import { isSecret } from '../../model/secret.js';
 import { configVersion } from '../config/config-view.js';
+import { differsOnlyByLayers } from '../config/proposal-table.js';
 import type { Parts } from '../parts.js';
 import type { Change } from '../types.js';
 import { releaseEventType } from '../webhooks/config-events.js';
@@ -35,13 +45,35 @@ export function configEntries(parts: Parts, changes: readonly Change[]): NewEntr
     else if (key.startsWith(SCHEMA_ROOT)) entries.push(...schemaEntries(parts, change));
   }
   // A history record is also written for a canary version, and again when a version is redacted.
-  for (const version of versions)
-    if (version.release === undefined && !version.forgotten)
-      entries.push(documentEntry(parts, version, replaced.has(configKey(version.namespace, version.key))));
+  const stable = versions.filter(({ release, forgotten }) => release === undefined && !forgotten);
+  for (const version of stable) {
+    const entry = documentEntry(parts, version, replaced.has(configKey(version.namespace, version.key)));
+    const hasCause = parts.level >= since.fullTimeline && (version.deleted || version.source);
+    entries.push(hasCause ? { ...entry, ...causeOf(parts, version, entry.previousVersion, stable) } : entry);
+  }
   return entries;
 }
 
-function documentEntry(parts: Parts, published: ConfigVersion, existed: boolean): NewEntry {
+/** @param all the versions of the same revision */
+function causeOf(
+  { keys, command }: Parts,
+  published: ConfigVersion,
+  previousVersion: number | undefined,
+  all: readonly ConfigVersion[],
+): Pick<DocumentChange, 'layers' | 'undoesCreation'> {
+  const named = (name: DocumentName) => (each: DocumentName) =>
+    each.key === name.key && each.namespace === name.namespace;
+  if (published.deleted)
+    return { undoesCreation: command?.changes?.find(named(published))?.restores === 0 || undefined };
+  const layers = published.source?.layers.filter((layer) => all.some(named(layer))) ?? [];
+  if (layers.length === 0 || previousVersion === undefined) return {};
+  // At a full quota, a version that follows a layer replaces the one before it.
+  const previous = configVersion(keys, published.namespace, published.key, previousVersion);
+  if (previous && !differsOnlyByLayers(previous, published)) return {};
+  return { layers: layers.map(({ namespace, key }) => ({ namespace, key })) };
+}
+
+function documentEntry(parts: Parts, published: ConfigVersion, existed: boolean): NewEntry & DocumentChange {
   const { namespace, key, version, deleted, rollbackTo } = published;
   const release = parts.releases.ofVersion(namespace, key, version);
   const former =
@@ -135,11 +167,21 @@ function namespaceEntries(parts: Parts, change: Change): NewEntry[] {
   ];
 }
 
-function schemaEntries(parts: Parts, { current }: Change): NewEntry[] {
+function schemaEntries(parts: Parts, change: Change): NewEntry[] {
+  const { current } = change;
   const name = splitNamespace(current.key.slice(SCHEMA_ROOT.length));
   if (!name) return [];
   const action = current.deleted ? 'schema_deleted' : 'schema_set';
-  return [{ kind: 'policy', action, namespace: name.namespace, pattern: name.key, ...authorshipOfCommand(parts) }];
+  const entry: NewEntry & SchemaChange = {
+    kind: 'policy',
+    action,
+    namespace: name.namespace,
+    pattern: name.key,
+    ...authorshipOfCommand(parts),
+  };
+  if (parts.level < since.fullTimeline) return [entry];
+  const [before, after] = [textBefore(parts, change), current.deleted ? undefined : asBuffer(current.value).toString()];
+  return before === after ? [] : [{ ...entry, before, after }];
 }
 
 function authorshipOf(label: Pick<Release, 'author' | 'user' | 'comment' | 'commit'>): Authorship {

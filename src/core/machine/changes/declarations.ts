@@ -13,6 +13,8 @@ export const clusterEvents: readonly Declaration[] = [
     timeline: { entries: ['failover'] },
     undo: () => 'the region sync starts and ends a failover; see "quorate region status"',
   },
+  { timeline: { entries: ['member'] }, undo: () => 'members are added and removed with "quorate cluster"' },
+  { timeline: { entries: ['restore'] }, undo: () => 'the later writes are gone, unless another backup has them' },
 ];
 
 const all = [...Object.values(declarations), ...clusterEvents];

@@ -14,6 +14,8 @@ export interface Retention<Item> {
   sourceOf(item: Item): string;
   /** Whether the item's source may use only a hundredth of the capacity, even while there is room. */
   isCapped(item: Item): boolean;
+  /** The names under which `tagged` finds the item. */
+  tagsOf?(item: Item): readonly string[];
 }
 
 /** In a full log, items of this age go first. Otherwise retired namespaces would keep their shares forever. */
@@ -21,6 +23,7 @@ const STALE_MS = 30 * 86_400_000;
 
 interface Slot<Item> {
   readonly id: number;
+  readonly revision: number;
   /** Undefined once it is evicted. */
   item: Item | undefined;
 }
@@ -33,6 +36,7 @@ export class FairLog<Item extends Stamp & { readonly namespace: string }> {
   private head = 0;
   /** Each namespace is its own owner, and has its slots by source. */
   private readonly namespaces = new FairMap<string, FairMap<number, Slot<Item>>>();
+  private readonly tags = new Map<string, Set<Slot<Item>>>();
   private loaded: { readonly item: Item; readonly weight: number }[] = [];
 
   constructor(
@@ -69,6 +73,21 @@ export class FairLog<Item extends Stamp & { readonly namespace: string }> {
     for (const { item } of this.namespaces.get(namespace)?.value.valuesOf(source) ?? []) if (item) yield item;
   }
 
+  /** Returns the items with a tag, oldest first. */
+  tagged(tag: string): Item[] {
+    return [...(this.tags.get(tag) ?? [])].flatMap(({ item }) => item ?? []);
+  }
+
+  /** Returns the items that have the same revision as this one, oldest first. */
+  sameRevision({ id, revision }: Stamp): Item[] {
+    const { slots } = this;
+    let from = this.positionOf(id);
+    let to = from;
+    while (slots[from - 1]?.revision === revision) from--;
+    while (slots[to]?.revision === revision) to++;
+    return slots.slice(from, to).flatMap(({ item }) => item ?? []);
+  }
+
   append(create: (id: number) => Item): void {
     const { item, json } = this.store(create((this.slots.at(-1)?.id ?? 0) + 1));
     const own = this.add(item, this.retention.weightOf(item, json));
@@ -79,7 +98,7 @@ export class FairLog<Item extends Stamp & { readonly namespace: string }> {
     while (this.namespaces.weight > capacity) if (!this.evict(this.victim(item, capacity))) break;
   }
 
-  /** Rewrites an item in place. Its source and weight must stay the same. */
+  /** Rewrites an item in place. Its source, tags and weight must stay the same. */
   replace(item: Item): void {
     const slot = this.slots[this.positionOf(item.id)];
     if (slot?.id === item.id && slot.item) slot.item = this.store(item).item;
@@ -110,11 +129,13 @@ export class FairLog<Item extends Stamp & { readonly namespace: string }> {
   }
 
   private add(item: Item, weight: number): FairMap<number, Slot<Item>> {
-    const slot = { id: item.id, item };
+    const slot = { id: item.id, revision: item.revision, item };
     const own = this.namespaces.get(item.namespace)?.value ?? new FairMap();
     own.set(item.id, slot, this.retention.sourceOf(item), weight);
     this.namespaces.set(item.namespace, own, item.namespace, own.weight);
     this.slots.push(slot);
+    for (const tag of this.retention.tagsOf?.(item) ?? [])
+      this.tags.set(tag, (this.tags.get(tag) ?? new Set<Slot<Item>>()).add(slot));
     this.size++;
     return own;
   }
@@ -139,6 +160,10 @@ export class FairLog<Item extends Stamp & { readonly namespace: string }> {
     if (own?.size) this.namespaces.set(namespace, own, namespace, own.weight);
     else this.namespaces.delete(namespace);
     this.journal.write({ kind: 'named', name: this.nameOf(slot.id), json: undefined });
+    for (const tag of this.retention.tagsOf?.(slot.item) ?? []) {
+      const tagged = this.tags.get(tag);
+      if (tagged?.delete(slot) && tagged.size === 0) this.tags.delete(tag);
+    }
     slot.item = undefined;
     if (--this.size < this.slots.length / 2) {
       this.slots = this.slots.filter(({ item }) => item);

@@ -1,12 +1,15 @@
-/** Derives the entries of service settings and overrides from the records that one revision has written. */
+/** Derives the entries of service settings, overrides and deregistrations from the records that one revision has written. */
 import { asBuffer } from '../../../base/bytes.js';
+import { MEMBER } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
 import type { NewEntry, StatusChange } from '../../model/change-entry.js';
 import { OVERRIDE_ROOT, SERVICE_ROOT, WEIGHT_ROOT } from '../../model/registry-keys.js';
 import type { Parts } from '../parts.js';
+import type { ServiceTransition } from '../registry/instance-states.js';
 import { parseOverride } from '../registry/instance-status-json.js';
 import { parseWeightOverride } from '../registry/instance-weight-json.js';
 import type { Change } from '../types.js';
-import { authorshipOfCommand, textBefore } from './revision.js';
+import { authorshipOfCaller, authorshipOfCommand, textBefore } from './revision.js';
 
 /** A write that repeats the stored value has no entry. */
 export function operatorEntry(parts: Parts, change: Change): NewEntry | undefined {
@@ -20,6 +23,32 @@ export function operatorEntry(parts: Parts, change: Change): NewEntry | undefine
 export function statusAction(before?: string, after?: string): Pick<StatusChange, 'kind' | 'action'> {
   if ((after ?? before) === 'DRAINING') return { kind: 'drain', action: after ? 'started' : 'ended' };
   return { kind: 'override', action: after ? 'set' : 'cleared' };
+}
+
+/**
+ * An owner names its lease or ends its session. Consul, Eureka, Nacos and ZooKeeper have one request for owners and
+ * operators, so all of theirs count.
+ */
+export function deregistrationOf(parts: Parts, transition: ServiceTransition): NewEntry | undefined {
+  const { command, level, principal } = parts;
+  if (!command || command.lease || command.kind === 'register' || command.kind === 'znodeSession') return undefined;
+  const { namespace, service, instances } = transition;
+  const removed = instances.filter(({ after }) => !after);
+  const instance = removed[0]?.instance;
+  if (instance === undefined || level < since.fullTimeline) return undefined;
+  const usable = removed.filter(({ before }) => before?.condition === 'serving').length;
+  // Members revoke the leases of closed connections, and owners revoke theirs after draining.
+  if (command.kind === 'leaseRevoke' && (principal === MEMBER || usable === 0)) return undefined;
+  const counts = { count: removed.length, usable };
+  return {
+    kind: 'instance',
+    action: 'deregistered',
+    namespace,
+    service,
+    instance,
+    ...counts,
+    ...authorshipOfCaller(parts),
+  };
 }
 
 function settingsEntry(parts: Parts, change: Change): NewEntry | undefined {

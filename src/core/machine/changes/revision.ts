@@ -1,5 +1,8 @@
 /** Facts about the revision being committed that its records do not hold. */
 import { asBuffer } from '../../../base/bytes.js';
+import { MEMBER } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
+import type { ChangeContext } from '../../model/change-context.js';
 import type { Authorship } from '../../model/change-entry.js';
 import { callingUser } from '../config/attribution.js';
 import type { Parts } from '../parts.js';
@@ -8,11 +11,22 @@ import type { Change } from '../types.js';
 export function authorshipOfCommand(parts: Parts): Authorship {
   if (!parts.command) return { automatic: true };
   const { author, operatorName, comment, reason } = parts.command;
+  const context = contextOf(parts);
   return {
-    author: author || operatorName || undefined,
+    author: author || operatorName || context?.author || undefined,
     user: callingUser(parts),
-    reason: comment || reason || undefined,
+    reason: comment || reason || context?.comment || undefined,
+    commit: context?.commit,
   };
+}
+
+/** Like authorshipOfCommand, for the commands that members also send in their own name. */
+export function authorshipOfCaller(parts: Parts): Authorship {
+  return parts.principal === MEMBER ? { automatic: true } : authorshipOfCommand(parts);
+}
+
+export function contextOf({ command, level }: Parts): ChangeContext | undefined {
+  return level >= since.fullTimeline ? command?.context : undefined;
 }
 
 /** Returns the value that a change has replaced, or undefined if the key did not exist. */

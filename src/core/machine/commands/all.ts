@@ -6,8 +6,10 @@
 import type { Principal } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import type { CommandIn, Command as CommandOut } from '../../../wire/proto/gen/internal.js';
+import type { ChangeContext, WithContext } from '../../model/change-context.js';
 import { need, type RequiredPermission } from '../../model/grant.js';
 import type { Permissions } from '../../model/permissions.js';
+import type { ChangeLog } from '../changes/change-log.js';
 import { checkScope } from '../gate.js';
 import { type Growth, plainGrowth } from '../growth.js';
 import type { Parts } from '../parts.js';
@@ -83,7 +85,7 @@ interface Commands {
 }
 
 /** Any command except a bulk packet. */
-export type SingleCommand = Commands[keyof Commands];
+export type SingleCommand = Commands[keyof Commands] & WithContext;
 export type Command = SingleCommand | BulkCommand;
 
 type SingleKind = keyof Commands & Kind;
@@ -127,12 +129,23 @@ export type Declaration = Pick<CommandType<Kind, never>, 'timeline' | 'undo'>;
 
 export const declarations: Readonly<Record<SingleKind, Declaration>> = types;
 
-type Of<K extends SingleKind> = Commands[K] & { readonly kind: K };
+type Of<K extends SingleKind> = Commands[K] & WithContext & { readonly kind: K };
 
 /** See CommandType.apply. */
-export function applyCommand<K extends SingleKind>(parts: Parts, command: Of<K>, detail: boolean): Result {
+export function applyCommand<K extends SingleKind>(
+  parts: Parts,
+  command: Of<K>,
+  detail: boolean,
+  log: Pick<ChangeLog, 'onResources'>,
+): Result {
   const type = types[command.kind];
-  return admit(type, parts, command) ?? type.apply(parts, command, detail);
+  const error = admit(type, parts, command);
+  if (error) return error;
+  const { resources } = type.timeline;
+  const before = resources && parts.level >= since.fullTimeline ? resources(parts, command) : undefined;
+  const result = type.apply(parts, command, detail);
+  if (resources && before?.length) log.onResources(before, resources(parts, command));
+  return result;
 }
 
 function admit<K extends Kind, C>(type: CommandType<K, C>, parts: Parts, command: C): ErrorResult | undefined {
@@ -189,14 +202,17 @@ export function growthOf<K extends SingleKind>(parts: Parts, command: Of<K>): Gr
 
 export function commandToMessage<K extends SingleKind>(command: Of<K>): CommandIn {
   const message: CommandIn = {};
-  message[command.kind] = types[command.kind].toMessage(command);
+  const { context } = command;
+  message[command.kind] = types[command.kind].toMessage(context ? { ...command, context: undefined } : command);
+  if (context) message.context = JSON.stringify(context);
   return message;
 }
 
 /** Returns undefined if the command's kind is missing or unknown to this version. */
 export function commandFromMessage(message: CommandOut): SingleCommand | undefined {
-  const { kind } = message;
-  return kind === undefined || kind === 'bulk' ? undefined : fromField(message, kind);
+  const { kind, context } = message;
+  const command = kind === undefined || kind === 'bulk' ? undefined : fromField(message, kind);
+  return command && context ? { ...command, context: JSON.parse(context) as ChangeContext } : command;
 }
 
 function fromField<K extends SingleKind>(message: CommandOut, kind: K): Commands[K] | undefined {

@@ -3,6 +3,7 @@
 import { unreachable } from '../../../base/assert.js';
 import { since } from '../../../base/levels.js';
 import { need, type VerbOf } from '../../model/grant.js';
+import { message } from '../../model/messages/message.js';
 import { type Derivation, deriveToken, isExtension } from '../auth/derived-tokens.js';
 import type { LoginSession } from '../auth/ended-sessions.js';
 import {
@@ -14,7 +15,8 @@ import {
   setIssuerKeys,
   updateIssuer,
 } from '../auth/issuer-changes.js';
-import { checkLockout } from '../auth/lockout.js';
+import { accessDigest, checkLockout } from '../auth/lockout.js';
+import { resourcesOfChange } from '../auth/resources.js';
 import { addGrants, addRole, deleteRole, type RoleGrants, revokeGrants } from '../auth/role-changes.js';
 import { type SsoLogin, syncSsoUser } from '../auth/sso-users.js';
 import type { AuthTable } from '../auth/table.js';
@@ -31,18 +33,20 @@ import {
   setSaslPassword,
   type UserRole,
 } from '../auth/user-changes.js';
+import { stale } from '../config/staleness.js';
 import { levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import { surchargeOfAuth } from '../surcharge.js';
 import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
-import { hasNoEntry } from './command-type.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
 export type AuthChange = AuthAction & {
   /** Rejects the change if no administrator with a password would remain. */
   readonly preventsLockout?: true;
+  /** The caller's accessDigest when the member found that the change does not lock it out. */
+  readonly ifAccess?: string | undefined;
 };
 
 type AuthAction =
@@ -92,9 +96,20 @@ export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
     const isOwn = holder !== undefined && !holder.token && holder.user.name === ownerOf(change);
     return isOwn ? undefined : permissions.missing(need.admin);
   },
+  validate({ auth, level, principal }, { change: { ifAccess } }) {
+    const hasMoved = ifAccess && level >= since.fullTimeline && ifAccess !== accessDigest(auth, principal);
+    return hasMoved ? stale(message('changedSinceRead')) : undefined;
+  },
   scope: scopes.noNamespace,
-  timeline: { omits: ['administration'] },
-  undo: hasNoEntry,
+  timeline: {
+    entries: ['access', 'issuer'],
+    resources: ({ auth }, { change }) => resourcesOfChange(auth, change),
+    omits: ['housekeeping'],
+  },
+  undo: ({ kind }) =>
+    kind === 'issuer'
+      ? 'an undo never grants access; use "quorate issuer"'
+      : 'an undo never grants access; use "quorate grant", "quorate revoke", "quorate user" or "quorate token"',
   apply(parts, { change }) {
     if (parts.level < since.users) return levelTooLow('users need all members to know them');
     const checksLockout = change.preventsLockout && parts.level >= since.lockoutCheck;

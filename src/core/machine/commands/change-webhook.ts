@@ -5,11 +5,12 @@ import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import type { Webhook, WebhookSettings } from '../../model/webhook.js';
 import { PREVIOUS_WEBHOOK_SECRET_MS } from '../bounds.js';
+import type { ResourceState } from '../changes/resource-entries.js';
 import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
-import { asJson, type CommandType, hasNoEntry } from './command-type.js';
+import { asJson, type CommandType } from './command-type.js';
 
 /** Omitted settings keep their values. An empty `botSecret` removes it. */
 export type WebhookUpdate = { readonly [Name in keyof WebhookSettings]?: WebhookSettings[Name] | undefined };
@@ -29,12 +30,23 @@ export const changeWebhook: CommandType<'changeWebhook', ChangeWebhookCommand> =
   level: levelFor,
   missingPermission: () => need.admin,
   scope: scopes.noNamespace,
-  timeline: { omits: ['administration'] },
-  undo: hasNoEntry,
+  timeline: { entries: ['webhook'], resources: (parts, { name }) => [stateOf(parts, name)], omits: ['housekeeping'] },
+  undo: () => 'the timeline keeps no URLs or secrets; use "quorate webhook set"',
   apply: (parts, command) => applyChange(parts, command) ?? { kind: 'ok' },
   // The number of webhooks is bounded, and a full cluster is when an operator needs them most.
   growth: () => 'none',
 };
+
+/** The URL of a chat bot is its credential. */
+function stateOf({ webhooks }: Parts, name: string): ResourceState {
+  const webhook = webhooks.get(name);
+  const { format, events, namespaces, paused, url, secret, botSecret } = webhook ?? {};
+  return {
+    resource: { kind: 'webhook', namespace: '', name },
+    fields: webhook && { format, events, namespaces, paused },
+    hidden: { url, secret, botSecret },
+  };
+}
 
 function levelFor(change: WebhookChange): number {
   const { format, botSecret, events }: WebhookUpdate = 'settings' in change ? change.settings : {};

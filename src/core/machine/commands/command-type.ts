@@ -4,6 +4,7 @@ import type { CommandIn, Command as CommandOut } from '../../../wire/proto/gen/i
 import type { ChangeEntry } from '../../model/change-entry.js';
 import type { RequiredPermission } from '../../model/grant.js';
 import type { Permissions } from '../../model/permissions.js';
+import type { ResourceState } from '../changes/resource-entries.js';
 import type { Scope } from '../gate.js';
 import type { Growth, GrowthKind } from '../growth.js';
 import type { KeySpace } from '../kv/key-space.js';
@@ -16,9 +17,17 @@ export type Kind = NonNullable<CommandOut['kind']>;
 type Some<T> = readonly [T, ...T[]];
 
 /** The kinds of entries that a command causes, the writes that it makes without one, or both. */
-export type TimelineRule =
-  | { readonly entries: Some<ChangeKind>; readonly omits?: Some<Omission> }
-  | { readonly entries?: never; readonly omits: Some<Omission> };
+export type TimelineRule<C> =
+  | {
+      readonly entries: Some<ChangeKind>;
+      /**
+       * Reads the resources that the command may change, before and after it. Each difference becomes an entry. The
+       * entries of documents, rules and instances need none, because they are derived from the revision's records.
+       */
+      readonly resources?: (parts: Parts, command: C) => readonly ResourceState[];
+      readonly omits?: Some<Omission>;
+    }
+  | { readonly entries?: never; readonly resources?: never; readonly omits: Some<Omission> };
 
 /** Says why an entry cannot be undone and what to do instead, or returns undefined if `quorate undo` reverts it. */
 export type UndoRule = (entry: ChangeEntry) => string | undefined;
@@ -49,7 +58,7 @@ export interface CommandType<K extends Kind, C> {
   validate?(parts: Parts, command: C): ErrorResult | undefined;
   /** What a valid command touches. From this, gate.ts decides whether a freeze or a release policy stops it. */
   readonly scope: Scope | ((parts: Parts, command: C) => Scope);
-  readonly timeline: TimelineRule;
+  readonly timeline: TimelineRule<C>;
   /** Applies to the entries of the kinds that `timeline` names. */
   readonly undo: UndoRule;
   /**

@@ -10,7 +10,6 @@ import { scopes } from '../gate.js';
 import { EMPTY_VALUE } from '../kv/values.js';
 import type { Parts } from '../parts.js';
 import type { CommandType } from './command-type.js';
-import { hasNoEntry } from './command-type.js';
 
 export interface ConfigForgetCommand {
   readonly kind: 'configForget';
@@ -26,8 +25,14 @@ export const configForget: CommandType<'configForget', ConfigForgetCommand> = {
   /** Admin only: writers must not be able to hide what they wrote. */
   missingPermission: () => need.admin,
   scope: scopes.exempt('a leaked value must be erased at once'),
-  timeline: { omits: ['administration'] },
-  undo: hasNoEntry,
+  timeline: {
+    entries: ['history'],
+    resources({ keys }, { namespace, key, version }) {
+      const fields = configVersion(keys, namespace, key, version)?.forgotten ? undefined : {};
+      return [{ resource: { kind: 'history', namespace, name: '', key, version }, fields }];
+    },
+  },
+  undo: () => 'the values are erased, and only a backup has them',
   apply(parts, command) {
     if (parts.level < since.secrets) return levelTooLow('forgetting needs all members to know it');
     const { namespace, key, version } = command;

@@ -1,4 +1,5 @@
 import { since } from '../../../base/levels.js';
+import { need, type RequiredPermission } from '../../model/grant.js';
 import { type Publication, requiredPermissions, type VersionLabel } from '../../model/publication.js';
 import { undoOfPublication } from '../changes/undo-rules.js';
 import { attributeToCaller } from '../config/attribution.js';
@@ -9,23 +10,33 @@ import { checkRestoring, checkRollbackQuota, isRollback, restoredBy, scopeOfRoll
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import { checkPublicationQuota } from '../quotas/publication-quota.js';
+import { permissionsToBypass } from '../releases/policy.js';
 import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 import { missingForMove } from './release-move.js';
 
 export interface ConfigPublishCommand extends Publication, VersionLabel {
   readonly kind: 'configPublish';
+  /** The reason for which a rollback bypasses freezes, release policies and review. Other overrides are proposals. */
+  readonly override?: string | undefined;
 }
 
 export const configPublish: CommandType<'configPublish', ConfigPublishCommand> = {
-  toMessage: publicationToMessage,
-  fromMessage: (message) => ({ kind: 'configPublish', ...publicationFromMessage(message) }),
-  level: (command) => (isRollback(command) ? since.undo : since.first),
+  toMessage: (command) => ({ ...publicationToMessage(command), override: command.override }),
+  fromMessage: (message) => ({
+    kind: 'configPublish',
+    ...publicationFromMessage(message),
+    ...(message.override && { override: message.override }),
+  }),
+  level: (command) => (command.override ? since.fullTimeline : isRollback(command) ? since.undo : since.first),
   validate(parts, given) {
     const command = withCurrentTypes(parts, given);
-    return isRollback(command) ? checkRestoring(parts, command) : checkPublication(parts, command);
+    return isRollback(command)
+      ? checkRestoring(parts, command, Boolean(command.override))
+      : checkPublication(parts, command);
   },
   scope(parts, given) {
+    if (given.override) return scopes.override;
     const command = withCurrentTypes(parts, given);
     return isRollback(command) ? scopeOfRollback(parts, command) : scopes.publishing(command.changes);
   },
@@ -49,13 +60,24 @@ export const configPublish: CommandType<'configPublish', ConfigPublishCommand> =
     return { kind: 'configPublish', versions };
   },
   check: (parts, given) => checkQuota(parts, withCurrentTypes(parts, given)),
-  missingPermission: (permissions, command, { releases }) =>
-    requiredPermissions(command).find((each) => !permissions.allows(each)) ??
+  missingPermission: (permissions, command, parts) =>
+    [...requiredPermissions(command), ...permissionsToOverride(parts, command)].find(
+      (each) => !permissions.allows(each),
+    ) ??
     command.aborts
-      ?.flatMap(({ namespace, id }) => releases.get(namespace, id) ?? [])
+      ?.flatMap(({ namespace, id }) => parts.releases.get(namespace, id) ?? [])
       .flatMap((release) => missingForMove(permissions, release, 'BACK') ?? [])[0],
   growth: growthOfPublication,
 };
+
+function permissionsToOverride(parts: Parts, { changes, override }: ConfigPublishCommand): RequiredPermission[] {
+  if (!override) return [];
+  const named = changes.filter(({ derived }) => !derived);
+  return [
+    ...named.map(({ namespace, key }) => need.document('override', namespace, key)),
+    ...permissionsToBypass(parts, changes),
+  ];
+}
 
 function checkQuota(parts: Parts, command: ConfigPublishCommand): ErrorResult | undefined {
   if (!isRollback(command)) return checkPublicationQuota(parts, command);

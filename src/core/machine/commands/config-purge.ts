@@ -6,7 +6,7 @@ import { prune } from '../config/publishing.js';
 import { levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
-import { asJson, type CommandType, hasNoEntry } from './command-type.js';
+import { asJson, type CommandType } from './command-type.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
 export interface ConfigPurgeCommand {
@@ -22,8 +22,15 @@ export const configPurge: CommandType<'configPurge', ConfigPurgeCommand> = {
   missingPermission: () => need.admin,
   // A purge removes the versions that an undo would restore.
   scope: (_parts, command) => scopes.ordinary([command]),
-  timeline: { omits: ['administration'] },
-  undo: hasNoEntry,
+  timeline: {
+    entries: ['history'],
+    resources: (parts, { namespace, documents }) =>
+      documents.map(({ key }) => ({
+        resource: { kind: 'history', namespace, name: '', key },
+        fields: parts.documents.keptVersions(namespace, key).length > 0 ? {} : undefined,
+      })),
+  },
+  undo: () => 'the values are erased, and only a backup has them',
   /** The result has the number of versions removed from each document. */
   apply(parts, command) {
     if (parts.level < since.stableHistory) return levelTooLow('purging needs feature level 10');

@@ -3,6 +3,7 @@ import { type Key, keyBytes, keyOf } from '../../../base/ids.js';
 import type { DeleteRange, DeleteRangeIn } from '../../../wire/proto/gen/internal.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { missingForKeys } from '../auth/key-permissions.js';
+import { undoOfInstance } from '../changes/undo-rules.js';
 import { scopes } from '../gate.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import { eachKey } from '../kv/range.js';
@@ -10,14 +11,13 @@ import { reservedKey, touchesReserved } from '../kv/reserved.js';
 import type { Parts } from '../parts.js';
 import type { DeleteRangeCommand, DeleteRangeResult } from '../types.js';
 import type { CommandType } from './command-type.js';
-import { hasNoEntry } from './command-type.js';
 
 export const deleteRange: CommandType<'deleteRange', DeleteRangeCommand> = {
   toMessage: deleteRangeToMessage,
   fromMessage: deleteRangeFromMessage,
   scope: scopes.noNamespace,
-  timeline: { omits: ['rawKeys'] },
-  undo: hasNoEntry,
+  timeline: { entries: ['instance'], omits: ['rawKeys'] },
+  undo: undoOfInstance,
   apply(parts, command, detail) {
     if (touchesReserved(parts.keys, command)) return reservedKey();
     const result = runDeleteRange(parts, command, detail);

@@ -1,6 +1,7 @@
 import type { Key, LeaseId } from '../../../base/ids.js';
 import { need } from '../../model/grant.js';
 import { instanceKey, selfPreservationKey } from '../../model/registry-keys.js';
+import { undoOfInstance } from '../changes/undo-rules.js';
 import { scopes } from '../gate.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import type { Parts } from '../parts.js';
@@ -8,7 +9,6 @@ import { checkOwner, instanceNotFound, removeIfIdle } from '../registry/ownershi
 import { leaveShared } from '../registry/sharing.js';
 import { deleteLeased } from '../registry/status-overrides.js';
 import type { CommandType } from './command-type.js';
-import { hasNoEntry } from './command-type.js';
 
 export interface DeregisterCommand {
   readonly kind: 'deregister';
@@ -28,8 +28,8 @@ export const deregister: CommandType<'deregister', DeregisterCommand> = {
     lease: lease as LeaseId,
   }),
   scope: scopes.instances,
-  timeline: { omits: ['registrations'] },
-  undo: hasNoEntry,
+  timeline: { entries: ['instance'], omits: ['registrations'] },
+  undo: undoOfInstance,
   /**
    * Removes an instance. If the command names a lease, the instance must be attached to that lease, or have been until
    * it expired. The instance's self-preservation record is deleted too, so that self-preservation never keeps an

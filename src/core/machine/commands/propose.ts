@@ -2,6 +2,7 @@ import { present } from '../../../base/assert.js';
 import { ANONYMOUS, revision } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
+import { groupIn, type WithContext } from '../../model/change-context.js';
 import { fullName } from '../../model/config-keys.js';
 import { message } from '../../model/messages/message.js';
 import {
@@ -40,7 +41,7 @@ import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 
 /** Creates a proposal. The proposal's id is the revision that this command creates. */
-export interface ProposeCommand extends Publication, VersionLabel {
+export interface ProposeCommand extends Publication, VersionLabel, WithContext {
   readonly kind: 'propose';
   readonly terms: Terms;
   /** The id of the proposal that this one supersedes and withdraws, or 0 for none. */
@@ -215,6 +216,7 @@ function proposalOf(parts: Parts, command: ProposeCommand, superseded: Proposal 
       statedAuthor: author && command.author && command.author !== author.user ? command.author : undefined,
       commit: command.commit,
     }),
+    ...(parts.level >= since.fullTimeline && { partOf: groupIn(command.context) }),
   };
 }
 

@@ -6,6 +6,7 @@ import { type NamespaceSettings, namespaceKey } from '../../model/namespace-sett
 import type { Freeze, ReleasePolicy, ReleaseRules } from '../../model/releases/policy.js';
 import { callingUser } from '../config/attribution.js';
 import { checkApprovals } from '../config/review.js';
+import { checkUnchanged } from '../config/staleness.js';
 import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
@@ -22,15 +23,18 @@ export interface PutNamespaceCommand {
   readonly policy?: { readonly pattern: string; readonly rules?: ReleaseRules | undefined };
   /** Starts or replaces the freeze. Null ends it. */
   readonly freeze?: Omit<Freeze, 'sinceMs'> | null;
+  /** The revision that the namespace's record must still have, or 0 for none. */
+  readonly ifRevision?: number | undefined;
 }
 
 export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
   ...asJson,
   level: (command) => Math.max(levelFor(command), levelToEnforce(command)),
   missingPermission: () => need.admin,
+  validate: (parts, { namespace, ifRevision }) => checkUnchanged(parts, namespaceKey(namespace), ifRevision),
   scope: scopes.exempt('administrators set the rules, including the freeze'),
   timeline: { entries: ['policy', 'freeze'] },
-  undo: () => 'policies, schemas and freezes are changed with their own commands',
+  undo: ({ kind }) => (kind === 'freeze' ? 'use "quorate config freeze" or "quorate config unfreeze"' : undefined),
   apply(parts, command) {
     const { namespace, change, policy, freeze } = command;
     const { keys, rules, level } = parts;

@@ -4,13 +4,13 @@ import { limits } from '../../../base/limits.js';
 import { amountsOf, type QuotaLimits, type QuotaResource, type QuotaTarget } from '../../../base/quotas/quotas.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
-import { quotaOwnerText } from '../../model/quota.js';
+import { quotaOwnerText, splitQuotaName } from '../../model/quota.js';
 import { userNotFound } from '../auth/errors.js';
 import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
-import { asJson, type CommandType, hasNoEntry } from './command-type.js';
+import { asJson, type CommandType } from './command-type.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
 export interface PutQuotaCommand extends QuotaTarget {
@@ -26,8 +26,14 @@ export const putQuota: CommandType<'putQuota', PutQuotaCommand> = {
   level: () => since.quotas,
   missingPermission: () => need.admin,
   scope: scopes.exempt('a quota may be what ends an incident'),
-  timeline: { omits: ['administration'] },
-  undo: hasNoEntry,
+  timeline: {
+    entries: ['quota'],
+    resources({ quotas }, { scope, name }) {
+      const namespace = scope === 'namespace' ? splitQuotaName(name).namespace : '';
+      return [{ resource: { kind: 'quota', namespace, scope, name }, fields: quotas.get({ scope, name })?.limits }];
+    },
+  },
+  undo: () => 'set the earlier limits with "quorate quota set", or use "quorate quota remove"',
   apply: (parts, command) => applyChange(parts, command) ?? { kind: 'ok' },
   // An operator must be able to stop the tenant that has filled the cluster.
   growth: () => 'none',

@@ -6,7 +6,7 @@ import { coveredBy, coveredKeys, type SchemaName, schemaKey } from '../../model/
 import { message } from '../../model/messages/message.js';
 import { PROPOSAL_ROOT } from '../../model/proposal.js';
 import { releasePrefix } from '../../model/releases/release.js';
-import { stale } from '../config/staleness.js';
+import { checkUnchanged, stale } from '../config/staleness.js';
 import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import { lastChangeIn } from '../kv/range.js';
@@ -22,16 +22,25 @@ export interface PutSchemaCommand extends SchemaName {
   readonly text?: string | undefined;
   /** The revision at which all matching documents were validated. If undefined, existing documents were not checked. */
   readonly checkedAt?: Revision | undefined;
+  /** The revision that the schema must still have, or 0 for none. */
+  readonly ifRevision?: number | undefined;
+  /** Set if the command restores an earlier state, which a freeze allows. */
+  readonly rollback?: true | undefined;
 }
 
 export const putSchema: CommandType<'putSchema', PutSchemaCommand> = {
   ...asJson,
-  level: () => since.schemas,
+  level: ({ rollback }) => (rollback ? since.fullTimeline : since.schemas),
   missingPermission: (permissions, command) => permissions.missing(coveredBy('write', command)),
-  validate,
-  scope: (_parts, command) => scopes.ordinary([command]),
+  validate: (parts, command) =>
+    checkUnchanged(parts, schemaKey(command.namespace, command.pattern), command.ifRevision) ??
+    checkSchema(parts, command),
+  scope: (_parts, command) => (command.rollback ? scopes.rollback : scopes.ordinary([command])),
   timeline: { entries: ['policy'] },
-  undo: () => 'policies, schemas and freezes are changed with their own commands',
+  undo: (entry) =>
+    'pattern' in entry && entry.before === undefined && entry.after === undefined
+      ? 'the earlier schema was not kept below feature level 20; use "quorate config schema put"'
+      : undefined,
   apply(parts, command) {
     const { namespace, pattern, text } = command;
     const key = schemaKey(namespace, pattern);
@@ -52,7 +61,7 @@ export function schemaNotFound({ namespace, pattern }: SchemaName): ErrorResult 
   return failure('SCHEMA_NOT_FOUND', message('schemaNotFound', namespace, pattern), { namespace, pattern });
 }
 
-function validate({ keys, rules, level }: Parts, command: PutSchemaCommand): ErrorResult | undefined {
+function checkSchema({ keys, rules, level }: Parts, command: PutSchemaCommand): ErrorResult | undefined {
   const { namespace, pattern, text, checkedAt } = command;
   if (level < since.schemas) return levelTooLow('schemas need all members to know them');
   const exists = isLive(keys, schemaKey(namespace, pattern));

@@ -32,11 +32,13 @@ export interface PutServiceCommand {
   readonly comment?: string | undefined;
   /** Set if `json` holds earlier settings. They are restored exactly, even during a freeze. */
   readonly rollback?: true | undefined;
+  /** The reason for bypassing a freeze. */
+  readonly override?: string | undefined;
 }
 
 export const putService: CommandType<'putService', PutServiceCommand> = {
   toMessage: ({ kind: _, json, ...message }) => ({ ...message, json: asBuffer(json) }),
-  fromMessage: ({ namespace, service, json, ifVersion, author, comment, rollback }) => ({
+  fromMessage: ({ namespace, service, json, ifVersion, author, comment, rollback, override }) => ({
     kind: 'putService',
     namespace,
     service,
@@ -45,7 +47,9 @@ export const putService: CommandType<'putService', PutServiceCommand> = {
     ...(author && { author }),
     ...(comment && { comment }),
     ...(rollback && { rollback }),
+    ...(override && { override }),
   }),
+  level: ({ override }) => (override ? since.fullTimeline : since.first),
   validate({ keys }, { namespace, service, ifVersion }) {
     const actual = keys.index.get(settingsKey(namespace, service))?.version ?? 0;
     if (ifVersion === undefined || ifVersion === actual) return undefined;
@@ -56,12 +60,16 @@ export const putService: CommandType<'putService', PutServiceCommand> = {
       actual: String(actual),
     });
   },
-  scope: (parts, command) => (isRollback(parts, command) ? scopes.rollback : scopes.ordinary([command])),
+  scope(parts, command) {
+    if (command.override) return scopes.override;
+    return isRollback(parts, command) ? scopes.rollback : scopes.ordinary([command]);
+  },
   timeline: { entries: ['settings'] },
   undo: restoresEarlier,
   apply: putSettings,
-  missingPermission: (permissions, { namespace, service }) =>
-    permissions.missing(need.service('manage', namespace, service)),
+  missingPermission: (permissions, { namespace, service, override }) =>
+    permissions.missing(need.service('manage', namespace, service)) ??
+    (override ? permissions.missing(need.documents('override', namespace, '')) : undefined),
   growth: (parts, { namespace, service, json }) => growthOfPut(parts, settingsKey(namespace, service), json),
 };
 

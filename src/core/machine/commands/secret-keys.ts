@@ -14,7 +14,7 @@ import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import type { Result } from '../types.js';
-import { asJson, type CommandType, hasNoEntry } from './command-type.js';
+import { asJson, type CommandType } from './command-type.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
 export type SecretKeysCommand = { readonly kind: 'secretKeys' } & (
@@ -32,8 +32,17 @@ export const secretKeys: CommandType<'secretKeys', SecretKeysCommand> = {
       ? permissions.missing(need.some(need.documents('write', command.key.namespace, '')))
       : need.admin,
   scope: scopes.exempt('a new key changes no value'),
-  timeline: { omits: ['administration'] },
-  undo: hasNoEntry,
+  timeline: {
+    entries: ['encryption'],
+    resources: ({ secrets: { master } }) => [
+      {
+        resource: { kind: 'encryption', namespace: '', name: '' },
+        fields: master && { masterKey: master.name, fingerprint: master.fingerprint },
+      },
+    ],
+    omits: ['housekeeping'],
+  },
+  undo: () => 'every member must have the earlier key; use "quorate secrets use"',
   apply(parts, command) {
     if (parts.level < since.secrets) return levelTooLow('secrets need all members to know them');
     if (command.action === 'use') return write(parts, [[MASTER_KEY_RECORD, command.master]]);

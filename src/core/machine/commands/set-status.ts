@@ -2,8 +2,9 @@ import { type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
-import { instanceKey, selfPreservationKey } from '../../model/registry-keys.js';
+import { instanceKey, overrideKey, selfPreservationKey } from '../../model/registry-keys.js';
 import { undoOfInstance } from '../changes/undo-rules.js';
+import { checkUnchanged } from '../config/staleness.js';
 import { failure } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
@@ -32,11 +33,13 @@ export interface SetStatusCommand {
   readonly operatorName?: string | undefined;
   /** Ignores the service's minimum of usable instances. */
   readonly force?: boolean | undefined;
+  /** The revision that the override, or without an operator the instance, must still have, or 0 for none. */
+  readonly ifRevision?: number | undefined;
 }
 
 export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
   toMessage: ({ kind: _, ...message }) => message,
-  fromMessage: ({ namespace, service, instance, status, reason, atMs, lease, operatorName, force }) => ({
+  fromMessage: ({ namespace, service, instance, status, reason, atMs, lease, operatorName, force, ifRevision }) => ({
     kind: 'setStatus',
     namespace,
     service,
@@ -47,7 +50,12 @@ export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
     ...(lease === '' ? {} : { lease: lease as LeaseId }),
     ...(operatorName === '' ? {} : { operatorName }),
     ...(force && { force }),
+    ...(ifRevision !== undefined && { ifRevision }),
   }),
+  validate(parts, { namespace, service, instance, operatorName, ifRevision }) {
+    const key = instanceKey(namespace, service, instance);
+    return checkUnchanged(parts, operatorName ? overrideKey(key) : key, ifRevision);
+  },
   scope: scopes.instances,
   timeline: { entries: ['drain', 'override'], omits: ['registrations'] },
   undo: undoOfInstance,

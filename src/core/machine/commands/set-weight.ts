@@ -1,8 +1,9 @@
 import { objectBytes, parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
-import { instanceKey, selfPreservationKey } from '../../model/registry-keys.js';
+import { instanceKey, selfPreservationKey, weightKey } from '../../model/registry-keys.js';
 import { undoOfInstance } from '../changes/undo-rules.js';
+import { checkUnchanged } from '../config/staleness.js';
 import { scopes } from '../gate.js';
 import { weightFields } from '../registry/instance-weight-json.js';
 import { instanceNotFound } from '../registry/ownership.js';
@@ -22,11 +23,15 @@ export interface SetWeightCommand {
   readonly reason?: string | undefined;
   /** Wall-clock time on the member that received the request, in Unix milliseconds. */
   readonly atMs: number;
+  /** The revision that the override must still have, or 0 for none. */
+  readonly ifRevision?: number | undefined;
 }
 
 export const setWeight: CommandType<'setWeight', SetWeightCommand> = {
   ...asJson,
   level: () => since.weightOverrides,
+  validate: (parts, { namespace, service, instance, ifRevision }) =>
+    checkUnchanged(parts, weightKey(instanceKey(namespace, service, instance)), ifRevision),
   scope: scopes.instances,
   timeline: { entries: ['override'] },
   undo: undoOfInstance,

@@ -8,7 +8,6 @@ import { need } from '../../model/grant.js';
 import { missingForKeys, restrictTxn } from '../auth/key-permissions.js';
 import { undoOfInstance } from '../changes/undo-rules.js';
 import { LEASE_BYTES, memoryOfKey } from '../footprint.js';
-import { scopes } from '../gate.js';
 import { type Growth, growthOfPut } from '../growth.js';
 import { holds } from '../kv/compare.js';
 import type { KeySpace } from '../kv/key-space.js';
@@ -16,6 +15,7 @@ import { checkRevisionInTxn, eachKey, rangeOf } from '../kv/range.js';
 import { reservedKey, touchesReserved } from '../kv/reserved.js';
 import type { Parts } from '../parts.js';
 import { checkTxnQuota } from '../quotas/txn-quota.js';
+import { resourcesOfTxn, scopeOfTxn } from '../registry/nacos-services.js';
 import type { DeleteRangeCommand, ErrorResult, Operation, OperationResult, TxnCommand, TxnResult } from '../types.js';
 import { checkRawPut } from '../znodes/discovery/raw-puts.js';
 import type { CommandType } from './command-type.js';
@@ -29,9 +29,13 @@ export const txn: CommandType<'txn', TxnCommand> = {
   toMessage: txnToMessage,
   fromMessage: txnFromMessage,
   level: ({ ownsRecords }) => (ownsRecords ? since.ownedRecords : since.first),
-  scope: scopes.noNamespace,
-  timeline: { entries: ['deployment', 'drain', 'override'], omits: ['rawKeys', 'registrations', 'housekeeping'] },
-  undo: undoOfInstance,
+  scope: scopeOfTxn,
+  timeline: {
+    entries: ['deployment', 'drain', 'override', 'instance', 'nacos'],
+    resources: resourcesOfTxn,
+    omits: ['rawKeys', 'registrations', 'housekeeping'],
+  },
+  undo: (entry) => (entry.kind === 'nacos' ? 'set the earlier values through the Nacos API' : undoOfInstance(entry)),
   apply(parts, command, detail) {
     if (isForbidden(parts, command)) return reservedKey();
     const permissions = parts.auth.enabled && parts.auth.permissionsOf(parts.principal, parts.wallMs);

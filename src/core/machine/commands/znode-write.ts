@@ -38,7 +38,7 @@ export const znodeWrite: CommandType<'znodeWrite', ZnodeWriteCommand> = {
     transactions: transactions.map(({ operations }) => operations.map(operationFromMessage)),
   }),
   scope: scopes.noNamespace,
-  timeline: { entries: ['deployment', 'drain'], omits: ['rawKeys', 'registrations'] },
+  timeline: { entries: ['deployment', 'drain', 'instance'], omits: ['rawKeys', 'registrations'] },
   undo: undoOfInstance,
   apply(parts, command, detail) {
     const { session, epoch, transactions } = command;

@@ -71,12 +71,16 @@ function checkLayers(
  * Returns true if a rollback can skip review, because the target was the stable version within the last day. An urgent
  * rollback must not wait for a second person.
  */
-export function canRollBackUnreviewed(
-  { keys, documents, releases, rules, wallMs }: Parts,
-  target: RollbackTarget,
+export function canRollBackUnreviewed(parts: Parts, target: RollbackTarget): boolean {
+  if (parts.rules.settingsOf(target.namespace).approvals === 0 || target.release !== undefined) return false;
+  return wasStableRecently(parts, target);
+}
+
+export function wasStableRecently(
+  { keys, documents, releases, wallMs }: Parts,
+  target: Omit<RollbackTarget, 'release'>,
 ): boolean {
   const { namespace, key } = target;
-  if (rules.settingsOf(namespace).approvals === 0 || target.release !== undefined) return false;
   for (const version of documents.keptVersions(namespace, key)) {
     if (version <= target.version || version > documents.stableVersion(namespace, key)) continue;
     const next = configVersion(keys, namespace, key, version);

@@ -1,7 +1,9 @@
 /** The rules for restoring earlier versions. A rollback ends an incident, so fewer rules apply than to other changes. */
+
+import { since } from '../../../base/levels.js';
 import type { ConfigVersion, DocumentName } from '../../model/config-keys.js';
 import { message } from '../../model/messages/message.js';
-import type { Publication } from '../../model/publication.js';
+import type { ConfigChange, Publication } from '../../model/publication.js';
 import { failure } from '../failure.js';
 import { type Scope, scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
@@ -10,7 +12,7 @@ import { demandOfPublication } from '../quotas/publication-quota.js';
 import type { ErrorResult } from '../types.js';
 import { configVersion } from './config-view.js';
 import { checkPublication } from './publication.js';
-import { canRollBackUnreviewed, checkTimeLimit, type RollbackTarget } from './review.js';
+import { canRollBackUnreviewed, checkTimeLimit, type RollbackTarget, wasStableRecently } from './review.js';
 
 export function isRollback({ changes, aborts }: Publication): boolean {
   return aborts !== undefined || changes[0]?.restores !== undefined;
@@ -24,7 +26,7 @@ export function restoredBy({ changes }: Publication): (DocumentName & { readonly
 }
 
 /** Checks a publication whose changes name the versions that they restore. */
-export function checkRestoring(parts: Parts, publication: Publication): ErrorResult | undefined {
+export function checkRestoring(parts: Parts, publication: Publication, isOverride: boolean): ErrorResult | undefined {
   const targets: RollbackTarget[] = [];
   for (const name of restoredBy(publication)) {
     const stored = configVersion(parts.keys, name.namespace, name.key, name.version);
@@ -37,7 +39,10 @@ export function checkRestoring(parts: Parts, publication: Publication): ErrorRes
   );
   if (promoted)
     return failure('RELEASE_MOVED', message('alreadyPromoted', promoted.id), { release: String(promoted.id) });
-  return targets.length > 0 ? checkRollback(parts, publication, targets) : undefined;
+  if (targets.length === 0) return undefined;
+  return isOverride
+    ? checkPublication(parts, publication, { needsNoReview: true })
+    : checkRollback(parts, publication, targets);
 }
 
 export function checkRollback(
@@ -58,7 +63,15 @@ export function scopeOfRollback(parts: Parts, publication: Publication, restored
   const wereStable = restored.every(
     ({ namespace, key, version }) => configVersion(parts.keys, namespace, key, version)?.release === undefined,
   );
-  return wereStable ? scopes.rollback : scopes.publishing(publication.changes);
+  if (!wereStable) return scopes.publishing(publication.changes);
+  const deletions = publication.changes.filter((change) => deletesEstablished(parts, change));
+  return deletions.length > 0 ? scopes.publishing(deletions) : scopes.rollback;
+}
+
+/** Undoing a creation ends an incident only while the document is new. After that, it is a deletion like any other. */
+function deletesEstablished(parts: Parts, { namespace, key, content, restores }: ConfigChange): boolean {
+  if (content !== 'delete' || restores === undefined || parts.level < since.fullTimeline) return false;
+  return !wasStableRecently(parts, { namespace, key, version: restores });
 }
 
 export function checkRollbackQuota(parts: Parts, publication: Publication): ErrorResult | undefined {

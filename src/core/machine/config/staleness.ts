@@ -4,6 +4,8 @@
  * pattern would stall every member.
  */
 
+import type { Key } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
 import { configKey, type DocumentName, fullName } from '../../model/config-keys.js';
 import type { Layer } from '../../model/layers.js';
 import { type Message, message } from '../../model/messages/message.js';
@@ -15,6 +17,17 @@ import type { ErrorResult } from '../types.js';
 /** Returns the error that makes the member that received the request prepare its command again. */
 export function stale(reason: Message): ErrorResult {
   return failure('PUBLICATION_STALE', reason);
+}
+
+/** @param revision the revision at which the member read the record, or 0 if there was none */
+export function checkUnchanged(
+  { keys, level }: Parts,
+  key: Key,
+  revision: number | undefined,
+): ErrorResult | undefined {
+  if (revision === undefined || level < since.fullTimeline) return undefined;
+  const entry = keys.index.get(key);
+  return (entry?.live ? entry.modRevision : 0) === revision ? undefined : stale(message('changedSinceRead'));
 }
 
 /**

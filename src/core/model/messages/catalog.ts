@@ -33,6 +33,7 @@ export const catalog = {
   roleNotFound: (role: string) => `there is no role ${role}`,
   rootRoleRequired: () =>
     'while authentication is enabled, the root role cannot be removed from the root user or from the last administrator',
+  changedSinceRead: () => 'a concurrent write has changed the state that this request was checked against; try again',
   lockout: () =>
     'no administrator with a password would remain; first give the role root to another user who has a password',
   roleExists: (role: string) => `role ${role} already exists`,

@@ -120,9 +120,10 @@ function store(call: HttpCall, txn: RecordTxn, service: ServiceRef, record: Serv
   txn.put(serviceKey(service), JSON.stringify(record));
 }
 
-/** A freeze stops what an operator does, but not what a client does in order to register. */
 function requireManage(call: HttpCall, { namespace, service }: ServiceRef): void {
   call.require(need.service('manage', namespace, service));
+  // From this level on, the state machine checks the freeze when it applies the txn.
+  if (call.machine.level >= since.fullTimeline) return;
   const frozen = heldBy({ rules: call.machine.rules, wallMs: wallNow() }, [{ namespace }]);
   if (frozen) throw asError(frozen);
 }

@@ -23,6 +23,8 @@ export function changeLogRoutes(reader: ChangeReader) {
         changes: response.changes.map(plainChange),
         nextPageToken: response.nextPageToken || undefined,
         silent: response.silent,
+        unknownService: response.unknownService,
+        notCovered: response.notCovered,
       }),
     ),
     'GET /change-log/{id}': native(
