@@ -46,6 +46,8 @@ type Client struct {
 	registration atomic.Pointer[registration]
 	draining     chan struct{} // Holds a token during a drain, so that concurrent calls wait for the first.
 	isCutOff     atomic.Bool   // True if no member has served the drain.
+	isServer     atomic.Bool   // True once Handler has counted a request.
+	hangLimit    hangLimit
 
 	mu       sync.Mutex
 	services map[string]*Service
@@ -69,14 +71,6 @@ func New(config Config) (*Client, error) {
 func (c *Client) Count(calls, errors int) {
 	if calls > 0 {
 		c.process.count(calls, max(0, min(errors, calls)))
-	}
-}
-
-func (c *Client) countRequest(hasFailed bool) {
-	if hasFailed {
-		c.Count(1, 1)
-	} else {
-		c.Count(1, 0)
 	}
 }
 

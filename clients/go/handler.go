@@ -13,12 +13,8 @@ import (
 	"time"
 )
 
-const (
-	// A caller that leaves after this long has timed out. It is just under the common timeout of one second.
-	hungAfter = 900 * time.Millisecond
-	// The limit for a request whose caller could leave unnoticed. It is just over the common long poll of 30 s.
-	unobservedHungAfter = 35 * time.Second
-)
+// A caller that leaves after this long has timed out. It is just under the common timeout of one second.
+const hungAfter = 900 * time.Millisecond
 
 // Health checks and scrapes say nothing about real requests, and would dilute their error rate.
 var monitor = regexp.MustCompile(`^(quorate-health|kube-probe/|Consul Health Check|ELB-HealthChecker/|GoogleHC/|Envoy/HC|Prometheus/)`)
@@ -28,8 +24,8 @@ var monitorPath = regexp.MustCompile(`^/(actuator/)?(healthz?|readyz?|livez|metr
 
 var longPollURL = regexp.MustCompile(`(?i)/(long[-_]?)?poll(ing)?(/|\?|$)|/watch(/|\?|$)|[?&](wait|waitMs|watch)(=|&|$)|[?&]transport=polling`)
 
-// Handler counts the requests of next for canary analysis. A status of 500 or more is an error, as are a panic and a
-// request that hangs until its caller times out. Early disconnects, streams and long polls are not.
+// Handler counts the requests of next for canary analysis: whether each one succeeded, was refused, failed or hung, and
+// how long it took. A panic is a failure. Early disconnects, streams and long polls are not hung.
 func (c *Client) Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, isCounted := w.(*statusWriter)
@@ -37,7 +33,7 @@ func (c *Client) Handler(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		e := &exchange{client: c, ctx: r.Context(), arrived: time.Now(), uri: r.RequestURI, asksToWait: asksToWait(r.Header)}
+		e := &exchange{client: c, ctx: r.Context(), arrived: time.Now(), isLongLived: isLongLived(r)}
 		e.writer.ResponseWriter, e.writer.ctx = w, e.ctx
 		if r.Body != nil && r.ContentLength != 0 {
 			// net/http inspects the original request: the type of its body, and the form whose files it must remove.
@@ -45,45 +41,56 @@ func (c *Client) Handler(next http.Handler) http.Handler {
 			r = r.WithContext(e.ctx)
 			e.body.ReadCloser, r.Body = r.Body, &e.body
 			defer func() { original.MultipartForm, original.Pattern = r.MultipartForm, r.Pattern }()
-			defer time.AfterFunc(unobservedHungAfter, e.onOverdue).Stop()
 		}
 		// A handler that hangs may never return.
+		defer time.AfterFunc(c.hangLimit.get(), e.onOverdue).Stop()
 		defer context.AfterFunc(e.ctx, e.onContextEnd)()
 		hasPanicked := true
-		defer func() {
-			// A proxy handler panics or responds with 502 if its caller has hung up.
-			if e.ctx.Err() != nil {
-				e.onContextEnd()
-			}
-			e.count(hasPanicked || e.writer.status.Load() >= http.StatusInternalServerError)
-		}()
+		defer func() { e.onEnd(hasPanicked) }()
 		next.ServeHTTP(&e.writer, r)
 		hasPanicked = false
 	})
 }
 
-func asksToWait(header http.Header) bool {
+func isLongLived(r *http.Request) bool {
+	header := r.Header
 	// Java's client offers h2c with ordinary requests.
 	upgrade := header.Get("Upgrade")
 	return (upgrade != "" && upgrade != "h2c") || strings.Contains(header.Get("Accept"), "text/event-stream") ||
-		strings.Contains(header.Get("Prefer"), "wait=")
+		strings.Contains(header.Get("Prefer"), "wait=") || longPollURL.MatchString(r.RequestURI)
 }
 
 // An exchange decides the outcome of one request, and counts it at most once.
 type exchange struct {
-	client     *Client
-	ctx        context.Context
-	arrived    time.Time
-	uri        string
-	asksToWait bool
-	writer     statusWriter
-	body       upload
-	isDecided  atomic.Bool
+	client      *Client
+	ctx         context.Context
+	arrived     time.Time
+	isLongLived bool
+	writer      statusWriter
+	body        upload
+	isDecided   atomic.Bool
 }
 
-func (e *exchange) count(hasFailed bool) {
+func (e *exchange) count(result outcome, took time.Duration) {
 	if !e.isDecided.Swap(true) {
-		e.client.countRequest(hasFailed)
+		e.client.isServer.Store(true)
+		e.client.process.countRequest(result, took)
+	}
+}
+
+func (e *exchange) onEnd(hasPanicked bool) {
+	status := int(e.writer.status.Load())
+	switch result, took := outcomeOf(status), time.Since(e.arrived); {
+	// A proxy handler panics or responds with 502 if its caller has hung up.
+	case e.ctx.Err() != nil:
+		e.onContextEnd()
+	case hasPanicked:
+		e.count(failed, untimed)
+	case result != succeeded || e.isLongLived || status == http.StatusSwitchingProtocols:
+		e.count(result, untimed)
+	default:
+		e.client.hangLimit.learn(took)
+		e.count(result, took)
 	}
 }
 
@@ -91,23 +98,23 @@ func (e *exchange) onContextEnd() {
 	// A deadline is the server's own, as with http.TimeoutHandler.
 	hasTimedOut := time.Since(e.arrived) >= hungAfter || errors.Is(e.ctx.Err(), context.DeadlineExceeded)
 	if status := e.writer.status.Load(); status != 0 {
-		e.count(status >= http.StatusInternalServerError)
-	} else if hasTimedOut && !e.mayTakeLong() {
-		e.count(true)
+		e.count(outcomeOf(int(status)), untimed)
+	} else if hasTimedOut && !e.isLongLived && !e.body.isInProgress() {
+		e.count(hung, untimed)
 	}
 	e.isDecided.Store(true)
 }
 
-// onOverdue covers the requests for which net/http notices no disconnect: those whose body has not been read.
 func (e *exchange) onOverdue() {
-	if !e.body.isComplete.Load() && e.writer.status.Load() == 0 && !e.mayTakeLong() {
-		e.count(true)
+	if e.isDecided.Load() || e.isLongLived || e.writer.status.Load() != 0 {
+		return
 	}
-}
-
-func (e *exchange) mayTakeLong() bool {
-	isUploading := e.body.isStarted.Load() && !e.body.isComplete.Load()
-	return isUploading || e.asksToWait || longPollURL.MatchString(e.uri)
+	// While the handler waits for an upload, the slow party is the caller.
+	if e.body.isInProgress() {
+		time.AfterFunc(e.client.hangLimit.get(), e.onOverdue)
+	} else {
+		e.count(hung, untimed)
+	}
 }
 
 // An upload records how far the handler has read a request's body.
@@ -115,6 +122,8 @@ type upload struct {
 	io.ReadCloser
 	isStarted, isComplete atomic.Bool
 }
+
+func (u *upload) isInProgress() bool { return u.isStarted.Load() && !u.isComplete.Load() }
 
 func (u *upload) Read(buffer []byte) (int, error) {
 	u.isStarted.Store(true)

@@ -40,12 +40,11 @@ type report struct {
 }
 
 type poll struct {
+	counts
 	Consumer   string   `json:"consumer"`
 	Zone       string   `json:"zone,omitempty"`
 	Documents  []report `json:"documents,omitempty"`
 	Services   []report `json:"services,omitempty"`
-	Calls      int64    `json:"calls,omitempty"`
-	Errors     int64    `json:"errors,omitempty"`
 	Exit       *exit    `json:"exit,omitempty"`
 	Leaving    bool     `json:"leaving,omitempty"`
 	WaitMs     int64    `json:"waitMs"`
@@ -69,6 +68,7 @@ type failure struct {
 type updates struct {
 	Documents, Services []update
 	StaleMs             int64 // The age of the member's state, or 0 if it has a quorum.
+	AcceptsOutcomes     bool
 }
 
 type pollResult struct {
@@ -105,8 +105,9 @@ type process struct {
 	left      chan struct{} // Closed after the last poll.
 	wakes     sync.WaitGroup
 	// Only the goroutine that polls uses these.
-	fallbackUntil  time.Time
-	polledServices int // How many services the last successful poll had.
+	fallbackUntil   time.Time
+	acceptsOutcomes bool // Older members reject a poll with outcomes.
+	polledServices  int  // How many services the last successful poll had.
 	// How many members have failed or were stale since the last current response, and for how many services.
 	tried, triedServices int
 
@@ -163,10 +164,13 @@ func (p *process) change(edit func()) {
 func (p *process) count(calls, errors int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	// Without polls, nothing takes the counts away.
-	if int64(calls) < 1<<31-p.next.Calls {
-		p.next.Calls, p.next.Errors = p.next.Calls+int64(calls), p.next.Errors+int64(errors)
-	}
+	p.next.add(int64(calls), int64(errors))
+}
+
+func (p *process) countRequest(result outcome, took time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.next.addRequest(result, took)
 }
 
 // announce reports that the process is ending. It goes on polling, and its silence later is no crash.
@@ -295,6 +299,9 @@ func (p *process) run() {
 // onPolled delivers the result of a poll, and returns the pause before the next.
 func (p *process) onPolled(documents, services []subscription, received updates, err error) time.Duration {
 	result, problem := pollResult{err: err, stale: time.Duration(received.StaleMs) * time.Millisecond}, err
+	if err == nil || statusOf(err) != 0 {
+		p.acceptsOutcomes = received.AcceptsOutcomes
+	}
 	if result.stale > 0 {
 		// Another member may be fresher, and this one serves no documents.
 		p.transport.skip(p.transport.polls.member.Load())
@@ -331,7 +338,10 @@ func (p *process) prepare(interrupt context.CancelFunc) (next poll, documents, s
 	case <-p.dirty:
 	default:
 	}
-	next, p.next.Calls, p.next.Errors, p.isWoken = p.next, 0, 0, false
+	next, p.next.counts, p.isWoken = p.next, counts{}, false
+	if !p.acceptsOutcomes {
+		next.Outcomes = nil
+	}
 	next.Documents, next.Services = reportsOf(p.documents), reportsOf(p.services)
 	isNew := slices.ContainsFunc(slices.Concat(next.Documents, next.Services), func(r report) bool { return r.Tag == "" })
 	// A member without a quorum then says so at once. An exit must reach a member that has one.

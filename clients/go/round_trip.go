@@ -42,14 +42,33 @@ func (p picking) RoundTrip(req *http.Request) (*http.Response, error) {
 		// A proxy is told the Host, and not the URL's host.
 		req.Host = peer.Authority()
 	}
+	started := time.Now()
 	res, err := p.base.RoundTrip(req)
 	if err != nil && attempt.hasFailed(req.Context(), err) {
 		p.service.Eject(peer)
 	}
 	if !errors.Is(req.Context().Err(), context.Canceled) {
-		p.service.client.countRequest(err != nil || res.StatusCode >= http.StatusInternalServerError)
+		p.service.client.countCall(req.Context(), res, err, time.Since(started))
 	}
 	return res, err
+}
+
+func (c *Client) countCall(ctx context.Context, res *http.Response, err error, took time.Duration) {
+	// Many fast calls would hide a server's slow responses.
+	if c.isServer.Load() {
+		took = untimed
+	}
+	// http.Client's own timer may cancel the request just before the context notices its deadline.
+	deadline, hasDeadline := ctx.Deadline()
+	var cause net.Error
+	switch {
+	case err == nil:
+		c.process.countRequest(outcomeOf(res.StatusCode), took)
+	case hasDeadline && !time.Now().Before(deadline), errors.As(err, &cause) && cause.Timeout():
+		c.process.countRequest(hung, untimed)
+	default:
+		c.process.countRequest(failed, untimed)
+	}
 }
 
 func (p picking) mayUseProxy(req *http.Request) bool {

@@ -10,6 +10,7 @@ const testedElsewhere = {
   '**Fork.**': 'clients/python/tests/test_process.py',
   'Python delays SIGTERM': 'clients/python/tests/test_process.py',
   'Python wraps `os._exit`': 'clients/python/tests/test_jobs.py',
+  'Python also wraps `sys.exit`': 'clients/python/tests/test_process.py',
   '**Unsupported setups.**': 'test/drills/servers/python/test_setups.py',
   'In Tomcat,': 'test/drills/servers/servers.verify.ts',
   '| `quorate run` |': 'test/drills/releases/releases.long.test.ts',

@@ -72,7 +72,7 @@ class FakeMember(ThreadingHTTPServer):
             known = [(self.updates[each["name"]], each) for each in reports if each["name"] in self.updates]
             return [update for update, report in known if update["tag"] != report["tag"]]
 
-        return {kind: news(poll[kind]) for kind in ("documents", "services")}
+        return {"acceptsOutcomes": True} | {kind: news(poll[kind]) for kind in ("documents", "services")}
 
 
 class _Handler(BaseHTTPRequestHandler):

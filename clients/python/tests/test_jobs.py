@@ -40,6 +40,15 @@ class JobTest(MemberTest):
         # On a busy host, a child may last long enough to poll.
         self.assertLess(len(exits), 10)
 
+    def test_outcomes_reach_the_parent(self):
+        self.run_parent(
+            "app = quorate.WSGIMiddleware(lambda environ, start: start(environ['status'], []) or [], client)\n"
+            "for status in ('200', '200', '429', '500'): job(lambda: app({'status': status}, lambda *_: None))"
+        )
+        reports = [poll["outcomes"] for poll in self.member.bodies("/poll") if "outcomes" in poll]
+        rows = [(each["calls"], each["refused"], sum(each["durations"])) for each in reports]
+        self.assertEqual([sum(column) for column in zip(*rows, strict=True)], [4, 1, 2])
+
     def test_a_grandchild_counts(self):
         self.assertEqual(self.run_parent("job(lambda: job(client.count))")[0], 1)
 

@@ -38,7 +38,12 @@ class ProcessTest(MemberTest):
             "try: 1 / 0\nfinally: client.close()": "crash ZeroDivisionError",
             "1 / 0": "crash ZeroDivisionError",
             "client.close(); sys.exit(1)": "unknown",
-            "sys.exit(1)": "unknown",
+            "sys.exit(1)": "crash exit status 1",
+            "sys.exit(0)": "orderly",
+            "pass": "orderly",
+            "try: sys.exit(2)\nexcept SystemExit: pass": "orderly",
+            "raise SystemExit(1)": "unknown",
+            "import threading; threading.Thread(target=lambda: 1 / 0).start()": "unknown",
         }.items():
             with self.subTest(code):
                 self.member.requests.clear()

@@ -47,7 +47,7 @@ export async function fetchFrom(
     try {
       const response = await send(url, init, timeoutMs);
       if (isLast || !isIdempotent || !retryableStatuses.has(response.status)) {
-        picked.done(response.status >= 500 ? 'error' : 'ok');
+        picked.done(response.status >= 500 ? 'error' : response.status >= 400 ? 'refused' : 'ok');
         return response;
       }
       picked.done('failed');
@@ -61,11 +61,11 @@ export async function fetchFrom(
 }
 
 /** A slow response ejects no instance: the request may be at fault, and ejections would overload the others. */
-function outcomeOf(error: unknown, url: string, isCanceled = false): 'ok' | 'error' | 'failed' {
+function outcomeOf(error: unknown, url: string, isCanceled = false): 'ok' | 'hung' | 'failed' {
   const { name, cause } = Object(error);
   const hasTimedOut = name === 'TimeoutError' || cause?.code === 'UND_ERR_HEADERS_TIMEOUT';
   if (!(hasTimedOut || isCanceled) || isStuckConnecting(url)) return 'failed';
-  return hasTimedOut ? 'error' : 'ok';
+  return hasTimedOut ? 'hung' : 'ok';
 }
 
 /** The timeout ends with the headers, so that it does not cut off a long download. */

@@ -50,10 +50,13 @@ export interface Picked {
    *
    * Pass `failed` if the instance is unreachable. It is then ejected for one second, doubling with each consecutive
    * failure up to 30 s. Requests that were already in flight at the ejection do not count as further failures.
-   * Pass `error` for a server error or a slow response. Canary analysis counts both as errors of this program.
+   * The other outcomes matter only to canary analysis: `error` for a server error, `hung` for a timeout, and `refused`
+   * for a status from 400 to 499.
    */
-  done(outcome?: 'ok' | 'error' | 'failed'): void;
+  done(outcome?: 'ok' | 'refused' | 'error' | 'hung' | 'failed'): void;
 }
+
+const countedAs = { ok: 'succeeded', refused: 'refused', error: 'failed', hung: 'hung', failed: 'failed' } as const;
 
 /** The initial and maximum time for which a failed instance is ejected, in milliseconds. */
 const ejectionMs = 1_000;
@@ -198,6 +201,7 @@ class ServiceTargets {
     if (!slot) throw new QuorateError('NO_INSTANCE', `no usable instance of ${this.options.namespace}/${this.name}`);
     slot.inFlight++;
     const pick = ++this.picks;
+    const pickedAtMs = this.now();
     let ended = false;
     return {
       instance: slot.target.instance,
@@ -207,7 +211,8 @@ class ServiceTargets {
         if (ended) return;
         ended = true;
         slot.inFlight--;
-        this.source.countRequest?.(outcome !== 'ok');
+        const request = { outcome: countedAs[outcome] ?? 'failed', ms: this.now() - pickedAtMs };
+        this.source.countRequest?.(outcome !== 'ok' && outcome !== 'refused', request);
         // Ignore the outcome of requests that were already in flight when the instance was ejected.
         if (pick <= (this.failures.get(slot.name)?.pick ?? 0)) return;
         if (outcome === 'failed') this.onFailed(slot.name);

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { QuorateError } from '../../base/errors.js';
 import { defaultPolicy, isPolicyName, type PolicyName } from '../../base/registry/balancing-policy.js';
 import { preferred } from '../../base/registry/traffic.js';
+import type { CountedRequest } from '../config/request-tally.js';
 import type { ReadOptions } from '../options.js';
 import { type Instance, isUsable } from '../registry/instance.js';
 import type { RegistryView, RegistryViewOptions } from '../registry/registry.js';
@@ -22,7 +23,7 @@ export interface ServiceSource {
   /** Why the cluster has not responded, for error messages. */
   readonly outageCause?: string;
   /** Counts a request to an instance for canary analysis. */
-  countRequest?(hasFailed: boolean): void;
+  countRequest?(hasFailed: boolean, request: CountedRequest): void;
 }
 
 /** How long to wait for the service settings before starting with the default policy, in milliseconds. */

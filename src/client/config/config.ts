@@ -473,12 +473,12 @@ export class ConfigClient {
   }
 
   /**
-   * Returns middleware that counts an HTTP server's requests for canary analysis. A status of 500 or more is an error,
-   * and so is a request that hangs until its caller times out.
+   * Returns middleware that counts an HTTP server's requests for canary analysis: whether each one succeeded, was
+   * refused, failed or hung, and how long it took.
    * Pass it to `server.on('request', …)`, or to `app.use` in Express.
    */
   requestCounter(): RequestCounter {
-    return requestCounter((hasFailed) => this.connection.consumer.countRequest(hasFailed));
+    return requestCounter((request) => this.connection.consumer.countServed(request));
   }
 
   /**

@@ -9,6 +9,7 @@ import type { ConnectOptions, ConsumerOptions } from '../options.js';
 import type { InstanceData } from '../registry/instance.js';
 import type { ConfigDocument } from './document.js';
 import { monitorExceptions, type ProcessExit } from './exit.js';
+import type { CountedRequest } from './request-tally.js';
 
 export const consumerVariable = 'QUORATE_CONSUMER';
 const consumerFields = ['name', 'service', 'instance', 'zone', 'version', 'labels'];
@@ -27,7 +28,8 @@ export class ConsumerIdentity {
   /** Set when the client is closed. */
   exit: ProcessExit | undefined;
   /** The open watches that report request counts. */
-  readonly counters = new Set<{ countAutomatically(hasFailed: boolean): void }>();
+  readonly counters = new Set<{ countAutomatically(request: CountedRequest): void }>();
+  private isServer = false;
   private facts: ConsumerOptions | undefined;
   private readonly isExplicit: boolean;
   private registration: { readonly state: string } | undefined;
@@ -77,9 +79,16 @@ export class ConsumerIdentity {
     this.notify('facts');
   }
 
-  /** Counts a request that a picker or middleware has seen. */
-  countRequest(hasFailed: boolean): void {
-    for (const counter of this.counters) counter.countAutomatically(hasFailed);
+  /** Counts a request that middleware has seen. */
+  countServed(request: CountedRequest): void {
+    this.isServer = true;
+    for (const counter of this.counters) counter.countAutomatically(request);
+  }
+
+  /** Counts a call to a service. A server's calls are not timed, because many fast ones would hide its slow responses. */
+  countCall(request: CountedRequest): void {
+    for (const counter of this.counters)
+      counter.countAutomatically(this.isServer ? { outcome: request.outcome } : request);
   }
 
   onClosed(registration: object): void {

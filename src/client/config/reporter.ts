@@ -4,6 +4,7 @@
  */
 
 import { setLongTimeout, type Timer } from '../../base/async/timers.js';
+import { type CallCounts, sumOfCounts } from '../../base/documents/outcomes.js';
 import { limits } from '../../base/limits.js';
 import { errorMessage } from '../../base/thrown.js';
 import { ExitCause } from '../../wire/proto/gen/quorate/v1/ExitCause.js';
@@ -20,11 +21,10 @@ import { reasonOf } from '../errors.js';
 import type { Feedback } from '../watch/resumable-watch.js';
 import type { ConsumerIdentity } from './consumer.js';
 import type { ProcessExit } from './exit.js';
+import { type CountedRequest, maxCount, RequestTally } from './request-tally.js';
 
 const procedure = { method: configService.report, convert: ({ known }: ReportResponse): boolean => known };
 const unpaced: ReportPace = { spreadMs: 0, everyMs: 0 };
-/** The largest count that fits into the uint32 fields of a report. */
-const maxCount = 2 ** 32 - 1;
 const causes = { orderly: ExitCause.EXIT_ORDERLY, crash: ExitCause.EXIT_CRASH, unknown: ExitCause.EXIT_UNKNOWN };
 
 export class Reporter implements Feedback {
@@ -47,12 +47,11 @@ export class Reporter implements Feedback {
   private appliedRevision = 0;
   private tookMs = 0;
   private heldBack: HeldBack[] = [];
-  private calls = 0;
-  private errors = 0;
+  private tally = new RequestTally();
   /** True once the program has counted requests itself. Its own definition of an error then applies. */
   private isCountedByProgram = false;
   /** The application's request and error counts from before the last config change was applied. */
-  private earlier: { readonly calls: number; readonly errors: number } | undefined;
+  private earlier: CallCounts | undefined;
   private soon: Timer | undefined;
   private counting: Timer | undefined;
 
@@ -92,18 +91,19 @@ export class Reporter implements Feedback {
   onApplied(revision: number): void {
     if (this.appliedRevision >= this.latestRevision) return;
     this.appliedRevision = Math.min(revision, this.latestRevision);
-    this.earlier = { calls: this.calls, errors: this.errors };
+    const sum = sumOfCounts([this.takeTally(), ...(this.earlier ? [this.earlier] : [])]);
+    if (sum.calls <= maxCount) this.earlier = sum;
     this.tookMs = Math.floor(performance.now() - this.behindSinceMs);
     this.sendSoon();
   }
 
   count(calls: number, errors: number): void {
     this.isCountedByProgram = true;
-    this.add(calls, errors);
+    this.nextCounts()?.add(calls, errors);
   }
 
-  countAutomatically(hasFailed: boolean): void {
-    if (!this.isCountedByProgram) this.add(1, Number(hasFailed));
+  countAutomatically(request: CountedRequest): void {
+    if (!this.isCountedByProgram) this.nextCounts()?.addRequest(request);
   }
 
   /** Reports how the watch ends, best effort. Without it, canary analysis treats the end of the watch as a crash. */
@@ -130,11 +130,17 @@ export class Reporter implements Feedback {
     this.soon = setLongTimeout(() => this.send(), tuning.acknowledgeMs + random() * this.pace.spreadMs).unref();
   }
 
-  private add(calls: number, errors: number): void {
-    if (this.pace.everyMs === 0 || !this.endpoint) return;
-    this.calls = Math.min(this.calls + calls, maxCount);
-    this.errors = Math.min(this.errors + errors, maxCount);
+  /** Schedules a report and returns its counts, or undefined if no member takes any. */
+  private nextCounts(): RequestTally | undefined {
+    if (this.pace.everyMs === 0 || !this.endpoint) return undefined;
     this.sendCountsLater();
+    return this.tally;
+  }
+
+  private takeTally(): CallCounts {
+    const { tally } = this;
+    this.tally = new RequestTally();
+    return tally;
   }
 
   private sendCountsLater(): void {
@@ -154,7 +160,7 @@ export class Reporter implements Feedback {
         else this.sendSoon();
       },
     );
-    if (this.calls > 0) this.sendCountsLater();
+    if (this.tally.calls > 0) this.sendCountsLater();
   }
 
   /** Builds the next report. Counts are sent at most once, because losing some does not change the error rate. */
@@ -162,15 +168,13 @@ export class Reporter implements Feedback {
     const { subscriber, appliedRevision, heldBack } = this;
     // The member attributes a report's counts to the previously reported revision. Requests served since a config
     // change therefore wait for the next report.
-    const { calls, errors } = this.earlier ?? { calls: this.calls, errors: this.errors };
+    const { calls, errors, outcomes } = this.earlier ?? this.takeTally();
     this.earlier = undefined;
-    this.calls -= calls;
-    this.errors -= errors;
     // A consumer that has applied every change is also current up to the revision that the watch resumed after.
     const revision =
       appliedRevision >= this.latestRevision ? Math.max(appliedRevision, this.resumedAfter) : appliedRevision;
     const { instances } = this.consumer;
-    const counts = { calls, errors };
+    const counts = { calls, errors, outcomes: outcomes && { ...outcomes, durations: [...outcomes.durations] } };
     return { subscriber, revision, heldBack, ...counts, instances, tookMs: Math.min(this.tookMs, maxCount) };
   }
 

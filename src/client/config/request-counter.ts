@@ -1,4 +1,6 @@
 /** Counts the requests of an HTTP server for canary analysis. */
+import { HangLimit } from './hang-limit.js';
+import { type CountedRequest, outcomeOfStatus } from './request-tally.js';
 
 /** A listener for the `request` event of `node:http`, and middleware for Express or Connect. */
 export type RequestCounter = (
@@ -30,41 +32,46 @@ const longPollUrl =
 
 /** A caller that leaves after this long has timed out. It is just under the common timeout of one second. */
 const hungAfterMs = 900;
-/** The limit for a request whose caller could leave unnoticed. It is just over the common long poll of 30 s. */
-const unobservedHungAfterMs = 35_000;
 
 type Exchange = Parameters<RequestCounter>;
+type Count = (request: CountedRequest) => void;
 type HeaderValues = Readonly<Record<string, unknown>>;
 
-export function requestCounter(count: (hasFailed: boolean) => void): RequestCounter {
+export function requestCounter(count: Count): RequestCounter {
+  const limit = new HangLimit();
   return (request, response, next) => {
     if (!monitor.test(request.headers['user-agent'] ?? '') && !monitorPath.test(request.url ?? ''))
-      observe(request, response, count);
+      observe(request, response, limit, count);
     next?.();
   };
 }
 
-function observe(request: Exchange[0], response: Exchange[1], count: (hasFailed: boolean) => void): void {
+function observe(request: Exchange[0], response: Exchange[1], limit: HangLimit, count: Count): void {
   // Routers rewrite the URL.
   const { url = '', headers } = request;
   const socket = request.httpVersionMajor === 1 ? request.socket : undefined;
   const arrivedAt = performance.now();
-  let isCounted = false;
-  // Node.js stops reading from the socket while a large body is unread, and then notices no disconnect.
+  const mayWait = isLongLived(url, headers);
+  let isHung = false;
   const onOverdue = (): void => {
-    isCounted =
-      request.complete === false && !request.readableDidRead && !response.headersSent && !isLongLived(url, headers);
-    if (isCounted) count(true);
+    if (response.headersSent) return;
+    // While the handler waits for an upload, the slow party is the caller.
+    isHung = !(request.complete === false && request.readableDidRead);
+    if (isHung) count({ outcome: 'hung' });
+    else timer?.refresh();
   };
-  const hasBody = 'content-length' in headers || 'transfer-encoding' in headers;
-  const timer = hasBody ? setTimeout(onOverdue, unobservedHungAfterMs).unref() : undefined;
+  const timer = mayWait ? undefined : setTimeout(onOverdue, limit.ms).unref();
   response.once('close', () => {
     clearTimeout(timer);
-    if (isCounted) return;
-    const wasUploading = request.complete === false;
-    if (wasDestroyed(socket, response) && !wasUploading && !isLongLived(url, headers)) count(true);
-    else if (response.headersSent) count(response.statusCode >= 500);
-    else if (performance.now() - arrivedAt >= hungAfterMs && !wasUploading && !isLongLived(url, headers)) count(true);
+    const ms = performance.now() - arrivedAt;
+    const outcome = outcomeOfStatus(response.statusCode);
+    const isTimed = !mayWait && outcome === 'succeeded' && response.headersSent && response.writableEnded !== false;
+    if (isTimed) limit.learn(ms);
+    if (isHung) return;
+    const owesResponse = request.complete !== false && !mayWait;
+    if (owesResponse && wasDestroyed(socket, response)) count({ outcome: 'failed' });
+    else if (response.headersSent) count({ outcome, ms: isTimed ? ms : undefined });
+    else if (owesResponse && ms >= hungAfterMs) count({ outcome: 'hung' });
   });
 }
 

@@ -10,6 +10,7 @@ import {
   type SetStatusResponse,
 } from '../../wire/proto/gen/quorate.js';
 import { flag, oneOf } from '../checks.js';
+import type { CountedRequest } from '../config/request-tally.js';
 import type { Connection } from '../connection/connection.js';
 import { readMessage } from '../connection/read.js';
 import type { CallOptions, ReadOptions } from '../options.js';
@@ -328,8 +329,8 @@ export class RegistryClient {
   }
 
   /** Counts a request to an instance for canary analysis. @internal */
-  countRequest(hasFailed: boolean): void {
-    this.connection.consumer.countRequest(hasFailed);
+  countRequest(_hasFailed: boolean, request: CountedRequest): void {
+    this.connection.consumer.countCall(request);
   }
 
   /** The interval for polling service settings, in milliseconds. @internal */

@@ -4,6 +4,7 @@ import http from 'node:http';
 import http2 from 'node:http2';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import type { Writable } from 'node:stream';
+import { type CallCounts, type Outcomes, sumOfCounts } from '../../../src/base/documents/outcomes.js';
 import { configService } from '../../../src/wire/proto/gen/quorate.js';
 import { Link } from '../../chaos/link.js';
 import { freePort } from '../../support/ports.js';
@@ -21,6 +22,7 @@ export type Fault = (
 interface Report {
   readonly calls?: number;
   readonly errors?: number;
+  readonly outcomes?: Outcomes | undefined;
   readonly exit?: { readonly cause: string; readonly reason?: string } | undefined;
 }
 
@@ -31,6 +33,7 @@ export class MemberProxy {
   readonly requests: { readonly path: string; body: string }[] = [];
   readonly connections = { open: 0, total: 0 };
   readonly counts = { calls: 0, errors: 0 };
+  private readonly reports: CallCounts[] = [];
   exit: Report['exit'];
   readonly events = new EventEmitter<{ request: [] }>();
   private fault: Fault | undefined;
@@ -54,6 +57,11 @@ export class MemberProxy {
     if (protocol === 'grpc') server.on('session', (session) => proxy.onSession(session));
     else server.on('request', (request, response) => proxy.onRequest(request, response));
     return proxy;
+  }
+
+  /** Returns the outcomes that were reported since the last time. */
+  takeOutcomes(): Outcomes | undefined {
+    return sumOfCounts(this.reports.splice(0)).outcomes;
   }
 
   /** Refuses connections, like the host of a member that has exited. */
@@ -146,9 +154,10 @@ export class MemberProxy {
       entry.body += chunk;
     });
     request.on('end', () => {
-      const { calls = 0, errors = 0, exit = this.exit } = reportOf(path, Buffer.concat(chunks));
+      const { calls = 0, errors = 0, outcomes, exit = this.exit } = reportOf(path, Buffer.concat(chunks));
       this.counts.calls += calls;
       this.counts.errors += errors;
+      this.reports.push({ calls, errors, outcomes });
       this.exit = exit;
     });
   }
@@ -162,7 +171,9 @@ export function firstTried(members: readonly MemberProxy[]): Promise<MemberProxy
 function reportOf(path: string, body: Buffer): Report {
   if (/\/poll(\?|$)/.test(path)) return JSON.parse(body.toString());
   if (path !== configService.report.path) return {};
-  const { calls, errors, exitCause, exitReason } = configService.report.request.decode(body.subarray(grpcPrefixBytes));
+  const { calls, errors, outcomes, exitCause, exitReason } = configService.report.request.decode(
+    body.subarray(grpcPrefixBytes),
+  );
   const cause = exitCauses[exitCause];
-  return { calls, errors, exit: cause ? { cause, reason: exitReason } : undefined };
+  return { calls, errors, outcomes: outcomes ?? undefined, exit: cause ? { cause, reason: exitReason } : undefined };
 }

@@ -161,7 +161,8 @@ export class Stage {
   async addServer(id: string, details: Partial<InstanceData> = {}): Promise<{ isHealthy: boolean }> {
     const [state, port] = [{ isHealthy: true }, await freePort()];
     const server = createServer({ keepAliveTimeout: 0 }, ({ url }, response) => {
-      if (url !== '/hang') response.writeHead(url === '/fail' || !state.isHealthy ? 500 : 200).end(id);
+      if (url === '/refuse') response.writeHead(401).end();
+      else if (url !== '/hang') response.writeHead(url === '/fail' || !state.isHealthy ? 500 : 200).end(id);
     });
     this.defer(() => server.close().closeAllConnections());
     await once(server.listen(port, '127.0.0.1'), 'listening');

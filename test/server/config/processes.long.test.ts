@@ -212,6 +212,10 @@ describe('the TypeScript client', () => {
     await until('the release is confirmed', () => reports.revision > 0);
     await client.close();
     await until('the exit is reported', () => reports.exit);
-    expect(reports.countsFrom(0, 0)).toEqual({ calls: 6, errors: 2 });
+    expect(reports.countsFrom(0, 0)).toMatchObject({
+      calls: 6,
+      errors: 2,
+      outcomes: { calls: 6, refused: 2, hung: 0 },
+    });
   });
 });

@@ -4,7 +4,8 @@ from contextlib import suppress
 from typing import Any
 
 from ._client import Client
-from ._outcome import HUNG_SECONDS, Outcome, has_body, is_monitor
+from ._disconnects import SocketOutcome
+from ._outcome import HUNG_SECONDS, has_body, is_monitor
 
 # Most requests end before this time, and need no task that listens for a disconnect.
 LISTEN_AFTER_SECONDS = 0.05
@@ -30,7 +31,9 @@ class ASGIMiddleware:
         if scope["type"] != "http" or is_monitor(header("user-agent"), path):
             await self._app(scope, receive, send)
             return
-        outcome = Outcome(self._client.count, f"{path}?{scope.get('query_string', b'').decode('latin-1')}", header)
+        target = f"{path}?{scope.get('query_string', b'').decode('latin-1')}"
+        # A timer would not fire if the request that hangs blocks the event loop.
+        outcome = self._client._disconnects.track(target, header, -1)
         outcome.is_uploading = has_body(header)
         exchange = _Exchange(outcome, receive, send)
         try:
@@ -51,7 +54,7 @@ class ASGIMiddleware:
 class _Exchange:
     """Passes on a request's messages, and sees a disconnect even if the application never calls `receive`."""
 
-    def __init__(self, outcome: Outcome, receive: Any, send: Any) -> None:
+    def __init__(self, outcome: SocketOutcome, receive: Any, send: Any) -> None:
         self._outcome, self._receive, self._send = outcome, receive, send
         self._unread: deque[Any] = deque()
         self._receiving = asyncio.Lock()
@@ -72,8 +75,10 @@ class _Exchange:
 
     async def send(self, message: Any) -> None:
         if message["type"] == "http.response.start":
-            self._outcome.status = message["status"]
+            self._outcome.start(message["status"])
         self._is_complete |= message["type"] == "http.response.body" and not message.get("more_body")
+        if self._is_complete:
+            self._outcome.stop_clock()
         try:
             await self._send(message)
         except OSError:

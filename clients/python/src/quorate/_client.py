@@ -186,7 +186,7 @@ class Client:
         self._ending = threading.RLock()
         self._registration: Registration | None = None
         self._is_cut_off = False
-        self._disconnects = Disconnects(self.count)
+        self._disconnects = Disconnects(self._process.counts.add_served)
 
     def _after_fork(self) -> None:
         if self._registration:

@@ -1,24 +1,25 @@
-"""A blocking server does not report that a caller has gone, so a background task checks the slow requests' sockets."""
+"""A background task finds the requests that hang. It checks their sockets too, which a blocking server does not."""
 
 import select
 import threading
 from collections.abc import Iterator
 from typing import Any
 
+from ._hang_limit import HangLimit
 from ._outcome import HUNG_SECONDS, Count, Header, Outcome
 from ._threads import Task, unpatched
 
 CHECK_SECONDS = 0.25
-# Without access to the socket, a request has hung if its response has not started by then.
-UNSEEN_HUNG_SECONDS = 35
 # Only Linux has this event. Unlike a peek, it sees the end of a connection behind TLS records and an unread body.
 _PEER_CLOSED = getattr(select, "POLLRDHUP", 0)
 _poll = unpatched("select", "poll") if _PEER_CLOSED else None
 
 
 class SocketOutcome(Outcome):
-    def __init__(self, count: Count, target: str, header: Header, fd: int, waiting: set["SocketOutcome"]) -> None:
-        super().__init__(count, target, header)
+    def __init__(
+        self, count: Count, limit: HangLimit, target: str, header: Header, fd: int, waiting: set["SocketOutcome"]
+    ) -> None:
+        super().__init__(count, limit, target, header)
         self._fd = fd if _poll else -1
         self._waiting = waiting
         # Whether the last check found the caller waiting for the response.
@@ -38,8 +39,7 @@ class SocketOutcome(Outcome):
     def check(self) -> None:
         self._note_disconnect()
         self._was_waiting = not self.is_uploading
-        if self._fd < 0 and self.seconds >= UNSEEN_HUNG_SECONDS and self._was_waiting and not self.is_long_lived():
-            self.abandon(True)
+        super().check()
 
     def _note_disconnect(self) -> None:
         if _poll and self._fd >= 0:
@@ -59,6 +59,7 @@ class Disconnects:
 
     def __init__(self, count: Count) -> None:
         self._count = count
+        self._limit = HangLimit()
         self._lock = threading.Lock()
         self._is_closed = threading.Event()
         self._waiting: set[SocketOutcome] = set()
@@ -66,7 +67,7 @@ class Disconnects:
 
     def track(self, target: str, header: Header, fd: int) -> SocketOutcome:
         """`fd` is the request's socket, or -1 if the server does not reveal it."""
-        outcome = SocketOutcome(self._count, target, header, fd, self._waiting)
+        outcome = SocketOutcome(self._count, self._limit, target, header, fd, self._waiting)
         with self._lock:
             self._waiting.add(outcome)
             self._task = self._task or Task("disconnects", self._run)

@@ -1,9 +1,11 @@
-"""Tells an unreachable instance from a slow one by the exception of a call, whichever HTTP library raised it."""
+"""Tells from the exception of a call whether the instance is unreachable or slow, whichever HTTP library raised it."""
 
 import errno
 import re
 import socket
 from traceback import walk_tb
+
+from ._counts import FAILED, HUNG, REFUSED
 
 # A shorter timeout shows only that the caller's deadline was nearly spent.
 MIN_CONNECT_SECONDS = 0.1
@@ -18,6 +20,14 @@ _NOT_CONNECTING = {"do_handshake", "start_tls", "_create_connection_transport", 
 
 def is_timeout(error: BaseException) -> bool:
     return isinstance(error, TimeoutError) or "Timeout" in type(error).__name__
+
+
+def outcome_of_error(error: BaseException, earlier: BaseException | None) -> int:
+    # urllib and aiohttp attach the status, and Requests and HTTPX the response.
+    status = getattr(error, "status", None) or getattr(getattr(error, "response", None), "status_code", None)
+    if isinstance(status, int) and 400 <= status < 500:
+        return REFUSED
+    return HUNG if any(map(is_timeout, _causes_of(error, earlier))) else FAILED
 
 
 def is_unreachable(error: BaseException, earlier: BaseException | None, seconds: float) -> bool:

@@ -12,7 +12,7 @@ from functools import cache, partial
 from types import FrameType
 from typing import Any, Protocol
 
-from . import _threads, _uwsgi
+from . import _exit_status, _threads, _uwsgi
 from ._process import ORDERLY, UNKNOWN, Exit, Process
 from ._threads import Task
 
@@ -206,13 +206,13 @@ def _at_exit() -> None:
         # uWSGI runs no hook in a worker that ends during a request.
         close_all(ORDERLY, _uwsgi.load_error())
     else:
-        # The status of sys.exit() is not visible here, so only an uncaught exception is known.
-        close_all(UNKNOWN, getattr(sys, "last_value", None))
+        close_all(UNKNOWN, _exit_status.cause())
 
 
 @cache
 def _add_hooks() -> None:
     os._exit = partial(_report_and_exit, os._exit)  # type: ignore[assignment]
+    _exit_status.add_hooks()
     if _uwsgi.api:
         _uwsgi.add_hooks(_after_uwsgi_fork, _at_exit)
         sys.excepthook = partial(_on_uwsgi_exception, sys.excepthook)

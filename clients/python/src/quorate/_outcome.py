@@ -1,9 +1,12 @@
-"""Decides how a served request counts for canary analysis: as a success, as an error, or not at all."""
+"""Decides how a served request counts for canary analysis: as succeeded, refused, failed or hung, or not at all."""
 
 import re
 import threading
 import time
 from collections.abc import Callable
+
+from ._counts import FAILED, HUNG, SUCCEEDED, outcome_of
+from ._hang_limit import HangLimit
 
 # A caller that gives up this late has timed out. It is below one second, which is a common timeout.
 HUNG_SECONDS = 0.9
@@ -18,7 +21,8 @@ _LONG_POLL = re.compile(
     r"/(long[-_]?)?poll(ing)?(/|\?|$)|/watch(/|\?|$)|[?&](wait|waitMs|watch)(=|&|$)|[?&]transport=polling", re.I
 )
 
-Count = Callable[[int, int], None]
+# Takes an outcome, and the duration if it says something about the service.
+Count = Callable[[int, float | None], None]
 # Returns a request header by its lower-case name, or "".
 Header = Callable[[str], str]
 
@@ -34,9 +38,12 @@ def has_body(header: Header) -> bool:
 class Outcome:
     """The first event that decides a request counts, and later ones are ignored. `target` is the path and query."""
 
-    def __init__(self, count: Count, target: str, header: Header) -> None:
+    def __init__(self, count: Count, limit: HangLimit, target: str, header: Header) -> None:
         self._count, self._target, self._header = count, target, header
+        self._limit, self._hung_after = limit, limit.seconds
+        self._is_abandoned = False
         self._arrived_at = time.monotonic()
+        self._responded_at = 0.0
         self._decided = threading.Lock()
         # This is 0 until the response has started.
         self.status = 0
@@ -44,19 +51,35 @@ class Outcome:
 
     @property
     def seconds(self) -> float:
-        return time.monotonic() - self._arrived_at
+        return (self._responded_at or time.monotonic()) - self._arrived_at
+
+    def stop_clock(self) -> None:
+        """Notes that the response is complete. The caller does not wait for background tasks that follow it."""
+        self._responded_at = time.monotonic()
 
     def finish(self, has_raised: bool = False) -> None:
+        outcome = FAILED if has_raised else outcome_of(self.status)
+        is_timed = outcome == SUCCEEDED and not self._is_abandoned and not self.is_long_lived()
+        if is_timed:
+            self._limit.learn(self.seconds)
         if self._decide():
-            self._count(1, int(has_raised or self.status >= 500))
+            self._count(outcome, self.seconds if is_timed else None)
 
     def abandon(self, has_waited: bool) -> None:
         """Notes that the caller has gone."""
+        self._is_abandoned = True
         if self._decide():
             if self.status:
-                self._count(1, int(self.status >= 500))
+                self._count(outcome_of(self.status), None)
             elif has_waited and not self.is_uploading and not self.is_long_lived():
-                self._count(1, 1)
+                self._count(HUNG, None)
+
+    def check(self) -> None:
+        """Counts the request as hung if its response is overdue."""
+        if self.is_uploading:
+            self._hung_after = self.seconds + self._limit.seconds
+        elif self.seconds >= self._hung_after and not self.status and not self.is_long_lived() and self._decide():
+            self._count(HUNG, None)
 
     def ignore(self) -> None:
         self._decide()

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple, Protocol
 from . import _fallback, _threads, _uwsgi
 from ._cache import Cache
 from ._channel import Channel, Interrupted
-from ._counts import Counts
+from ._counts import Counts, report_of
 from ._errors import NoQuorum, QuorateError, Retries, log, rejection
 from ._members import Members, Round, Target
 from ._threads import Task
@@ -102,6 +102,8 @@ class Process:
         # Both last until the next current response.
         self.is_in_outage = self.lacks_quorum = False
         self._obstacle = ""
+        # Older members reject a poll with outcomes.
+        self._accepts_outcomes = False
         self._reset()
         self._check_setup()
 
@@ -304,7 +306,8 @@ class Process:
             self._must_wake.clear()
             self._polls.is_interrupted = False
             self._sent = subscriptions = self._subscriptions
-            body = self._next_body()
+            counts = self.counts.take()
+            body = self._next_body() | report_of(counts, self._accepts_outcomes)
             self._is_held = body["waitMs"] > 0
         try:
             stale, updates = self._send(target, body, subscriptions)
@@ -312,7 +315,7 @@ class Process:
             raise
         except Exception as error:
             self._round.fail(target, error)
-            self.counts.add(body["calls"], body["errors"])
+            self.counts.add_cells(counts)
             return 0
         finally:
             self._is_held = False
@@ -332,7 +335,6 @@ class Process:
 
     def _next_body(self) -> dict[str, Any]:
         body: dict[str, Any] = {**self._identity, **_reports_of(self._subscriptions), "leaving": self._is_leaving}
-        body["calls"], body["errors"] = self.counts.take()
         for each in body["documents"] if self._obstacle else ():
             each.update(rejected=self._obstacle, using=0, pending=False)
         has_tags = all(each["tag"] for kind in MAX_NAMES for each in body[kind])
@@ -349,6 +351,7 @@ class Process:
 
     def _send(self, target: Target, body: dict[str, Any], subscriptions: list[Subscription]) -> tuple[float, _Updates]:
         def read(response: Any) -> tuple[float, _Updates]:
+            self._accepts_outcomes = response.get("acceptsOutcomes") is True
             return _age_of(response), _read_updates(response, subscriptions)
 
         if self._is_falling_back:
@@ -387,6 +390,7 @@ class Process:
         self.lacks_quorum, self._round, self._fallback_until = self._round.lacks_quorum, Round(self.members), 0
         is_rejected = isinstance(error, QuorateError) and error.status is not None
         self.is_in_outage |= not is_rejected
+        self._accepts_outcomes &= not is_rejected
         if not self._is_leaving:
             # Members would take old counts for recent ones.
             self.counts.take()

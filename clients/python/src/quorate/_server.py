@@ -64,6 +64,8 @@ class _Tracked(BaseHTTPRequestHandler):
         except ConnectionError:
             # If nothing was sent yet, the handler's own request to another service has failed.
             has_raised = not (self.__outcome and self.__outcome.status)
+            if self.__outcome and not has_raised:
+                self.__outcome.abandon(has_waited=False)
             raise
         finally:
             if self.__outcome:

@@ -13,7 +13,8 @@ from typing import Any
 from urllib.parse import quote
 
 from ._cache import Cache, label_of, replace_file
-from ._ejection import is_timeout, is_unreachable
+from ._counts import SUCCEEDED
+from ._ejection import is_timeout, is_unreachable, outcome_of_error
 from ._errors import QuorateError, failure_of, log
 from ._instance import Instance, check_name
 from ._process import CACHE_AFTER_SECONDS, RECHECK_SECONDS, Process
@@ -82,7 +83,8 @@ class Service:
     def call(self) -> Iterator[Instance]:
         """Picks the instance for the request in a `with` block, and counts that request for canary analysis.
 
-        An exception counts as an error. If it shows that the connection failed, the instance is ejected.
+        A timeout counts as hung, an HTTP error from 400 to 499 as refused, and any other exception as failed. If it
+        shows that the connection failed, the instance is ejected.
         """
         instance = self.pick()
         with self._counting(instance):
@@ -164,11 +166,11 @@ class Service:
         except BaseException as error:
             # A cancellation is no error, but gevent's Timeout is one.
             if isinstance(error, Exception) or is_timeout(error):
-                self._process.counts.add(1, 1)
+                self._process.counts.add_call(outcome_of_error(error, earlier), time.monotonic() - started)
                 if is_unreachable(error, earlier, time.monotonic() - started):
                     self.eject(instance)
             raise
-        self._process.counts.add(1, 0)
+        self._process.counts.add_call(SUCCEEDED, time.monotonic() - started)
 
     def _report(self) -> dict[str, Any]:
         if self._targets is None:

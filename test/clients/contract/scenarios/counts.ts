@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import type { OutgoingHttpHeaders } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
+import { durationBucket } from '../../../../src/base/documents/outcomes.js';
 import { eventually, ifPrompt } from '../expectations.js';
 import type { Program } from '../program.js';
 import type { Scenario } from '../scenario.js';
+import type { Stage } from '../stage.js';
 
 const monitorPaths = '/health /healthz /ready /readyz /livez /metrics /actuator/health/readiness /health/liveness';
 const monitorAgents = [
@@ -41,7 +43,65 @@ async function abandon(
   await response;
 }
 
+/** Returns the outcomes since the last time. `slow` is the number of requests that took over a second. */
+function outcomesOf({ member }: Stage) {
+  const { durations = [], ...rest } = member.takeOutcomes() ?? {};
+  const from = (ms: number) => durations.slice(durationBucket(ms)).reduce((sum, count) => sum + count, 0);
+  return { ...rest, timed: from(0), slow: from(1_024) };
+}
+
 export const counts: readonly Scenario[] = [
+  {
+    name: 'every request has one outcome, and one that takes far longer than usual is hung',
+    covers: ['No response has started', 'The *limit*', 'a histogram', "A server's own calls"],
+    after: { libraries: '0.5.0', members: '0.5.0' },
+    each: 'servers',
+    isSlow: true,
+    async run(s) {
+      const [program] = await Promise.all([s.serving(), s.addServer('a')]);
+      for (let n = 0; n < 22; n++) await program.request('/');
+      for (const status of [401, 429, 503]) await program.request(`/?status=${status}`);
+      await program.call(s.db);
+      await s.expectCounts(26, 1, 'fast requests and a call');
+      await ifPrompt(() => assert.deepEqual(outcomesOf(s), { calls: 26, refused: 2, hung: 0, timed: 22, slow: 0 }));
+
+      void program.request(`/?${forever}`);
+      for (const [path, headers] of longLived) void program.request(path, { headers });
+      const paths = ['/?ms=2000', '/?ms=7000', '/poll?ms=7000', '/?mode=stream&ms=7000'];
+      await Promise.all(paths.map((path) => program.request(path)));
+      await ifPrompt(() => s.expectCounts(5, 2, 'requests whose callers keep waiting'));
+      await ifPrompt(() => assert.deepEqual(outcomesOf(s), { calls: 5, refused: 0, hung: 2, timed: 2, slow: 2 }));
+
+      await program.request('/?ms=6000');
+      await s.expectCounts(1, 0, 'a duration that has become usual');
+    },
+  },
+  {
+    name: 'calls have outcomes, which a member gets only if it accepts them',
+    covers: ['and is refused if', 'Older members reject'],
+    after: { libraries: '0.5.0', members: '0.5.0' },
+    each: 'callers',
+    async run(s) {
+      const [program] = await Promise.all([s.watching(), s.addServer('a')]);
+      for (const path of ['/', '/refuse', '/fail']) await program.call(s.db, path);
+      await program.call(s.db, '/hang', 1_000);
+      await s.expectCounts(4, 2, 'one call of each outcome');
+      await ifPrompt(() => assert.deepEqual(outcomesOf(s), { calls: 4, refused: 1, hung: 1, timed: 1, slow: 0 }));
+      // Over gRPC, older members ignore unknown fields.
+      if (s.library === 'TypeScript') return;
+
+      let polls = 0;
+      s.member.inject((response) => {
+        polls++;
+        response.writeHead(200, { 'content-type': 'application/json' });
+        response.end('{"documents":[],"services":[]}');
+      });
+      await eventually(() => assert(polls > 2));
+      await program.call(s.db);
+      await eventually(() => assert.equal(s.member.counts.calls, 1));
+      assert.equal(s.member.takeOutcomes(), undefined);
+    },
+  },
   {
     name: 'a server counts exceptions and server errors, but not health checks',
     covers: ['a status of 500 or more', 'Health checks and scrapes are not counted', '`/healthz`', 'The `User-Agent`'],
@@ -154,7 +214,7 @@ export const counts: readonly Scenario[] = [
   },
   {
     name: 'calls to services are counted, and a timeout is an error',
-    covers: ['A call to a service is an error'],
+    covers: ['A call to a service hangs'],
     each: 'callers',
     after: { libraries: '0.5.0' },
     async run(s) {

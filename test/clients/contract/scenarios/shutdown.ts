@@ -11,7 +11,7 @@ type Causes = Partial<Record<Parameters<Program['end']>[0], 'orderly' | 'crash' 
 const everywhere: Causes = { failure: 'crash', close: 'unknown', SIGKILL: undefined };
 const causes: Record<LibraryName, Causes> = {
   TypeScript: { orderly: 'orderly', uncaught: 'crash', status: 'crash' },
-  Python: { orderly: 'orderly', SIGTERM: 'orderly', uncaught: 'crash', status: 'crash', return: 'unknown' },
+  Python: { orderly: 'orderly', SIGTERM: 'orderly', uncaught: 'crash', status: 'crash' },
   Go: { orderly: 'orderly', uncaught: 'crash' },
   Java: { SIGTERM: 'orderly', status: 'crash', return: 'unknown' },
 };
@@ -116,6 +116,19 @@ export const shutdown: readonly Scenario[] = [
       await program.untilLogged(/handling ms=600000/);
       await takes(2_000, 15_000, () => program.end('SIGINT'));
       assert.deepEqual([await hung, await s.instances(), s.member.exit?.cause], [0, [], 'orderly']);
+    },
+  },
+  {
+    name: 'a job ends in order, however short it is',
+    covers: ['needs no request counts'],
+    after: { libraries: '0.5.0' },
+    async run(s) {
+      await s.put('one');
+      const program = await s.start();
+      await program.run('watch', { name: s.document });
+      await program.end(s.library === 'Python' ? 'return' : 'orderly');
+      await eventually(() => assert.equal(s.member.connections.open, 0));
+      await ifPrompt(() => assert.equal(s.member.exit?.cause, 'orderly'));
     },
   },
   {

@@ -28,10 +28,10 @@ export class Updates {
     this.bytes += entry.length;
   }
 
-  encode(): Buffer {
+  encode(acceptsOutcomes: boolean): Buffer {
     const joined = (entries: readonly Buffer[]) => entries.flatMap((entry, at) => (at === 0 ? entry : [comma, entry]));
     return Buffer.concat([
-      Buffer.from('{"documents":['),
+      Buffer.from(acceptsOutcomes ? '{"acceptsOutcomes":true,"documents":[' : '{"documents":['),
       ...joined(this.entries.documents),
       Buffer.from('],"services":['),
       ...joined(this.entries.services),

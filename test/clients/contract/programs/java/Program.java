@@ -6,6 +6,7 @@ import io.quorate.client.QuorateException;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.lang.reflect.Proxy;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -32,7 +33,7 @@ public final class Program {
   private HttpClient http;
   private Runnable unlisten;
 
-  public static void main(String[] args) throws IOException {
+  public static void main(String[] args) throws Exception {
     var program = new Program();
     var gson = new Gson();
     var in = new BufferedReader(new InputStreamReader(System.in));
@@ -142,8 +143,16 @@ public final class Program {
     return response.body();
   }
 
-  private void end(String how) {
+  /** Uses reflection, because this program must also compile with older libraries. */
+  private void runJob() throws ReflectiveOperationException {
+    var type = Class.forName("io.quorate.client.Client$Job");
+    var job = Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (self, method, arguments) -> null);
+    Client.class.getMethod("runJob", type).invoke(client, job);
+  }
+
+  private void end(String how) throws ReflectiveOperationException {
     switch (how) {
+      case "orderly" -> runJob();
       case "failure" -> client.abort(new IllegalStateException("a secret"));
       case "status" -> System.exit(3);
       case "close" -> {

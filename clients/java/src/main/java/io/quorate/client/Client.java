@@ -70,7 +70,7 @@ public final class Client implements AutoCloseable {
             Map.of("service", me.service(), "instance", me.id(), "zone", me.zone(), "version", me.version()));
     String zone = me == null ? settings.getOrDefault("QUORATE_ZONE", "") : me.zone();
     poller = new Poller(new Members(settings, builder.sslContext), consumer, zone);
-    requests = new ServedRequests(poller);
+    requests = new ServedRequests(poller.counts);
     changeHooks(() -> Runtime.getRuntime().addShutdownHook(hook));
   }
 
@@ -159,7 +159,7 @@ public final class Client implements AutoCloseable {
     if (errors < 0 || errors > calls) {
       throw new IllegalArgumentException("errors must be between 0 and the number of calls");
     }
-    poller.count(calls, errors);
+    poller.counts.add(calls, errors);
   }
 
   /**
@@ -189,6 +189,20 @@ public final class Client implements AutoCloseable {
   public void abort(Throwable failure) {
     // The message is left out, because it may quote a secret.
     closeBy(Deadline.NEVER, Exit.crash(failure.getClass().getName()));
+  }
+
+  /**
+   * Does the work of a short-lived program, such as a cron job, and closes the client. Canary analysis counts a return
+   * as a good run and an exception as a crash, which {@link #close()} cannot tell apart.
+   */
+  public <E extends Exception> void runJob(Job<E> job) throws E {
+    try {
+      job.run();
+    } catch (Throwable e) {
+      abort(e);
+      throw e;
+    }
+    closeBy(Deadline.NEVER, Exit.ORDERLY);
   }
 
   /** Drains the instance of a server that is about to stop, and lets its requests finish. */
@@ -301,6 +315,13 @@ public final class Client implements AutoCloseable {
     } catch (IllegalStateException e) {
       // The JVM is shutting down already.
     }
+  }
+
+  /** The work of {@link #runJob}. */
+  @FunctionalInterface
+  public interface Job<E extends Exception> {
+    /** Throws if the run has failed. */
+    void run() throws E;
   }
 
   /** Configures a client. */

@@ -15,8 +15,8 @@ import java.io.IOException;
 import java.util.Objects;
 
 /**
- * Counts the requests of a Jakarta servlet container for canary analysis. A status of 500 or more, an exception or a
- * hang is an error. In Tomcat, it also drains the instance before the server or the application stops.
+ * Counts the requests of a Jakarta servlet container for canary analysis, with their outcomes and durations.
+ * In Tomcat, it also drains the instance before the server or the application stops.
  */
 public final class CountingFilter implements Filter {
   private final Client client;
@@ -47,7 +47,6 @@ public final class CountingFilter implements Filter {
     try {
       chain.doFilter(request, response);
       if (request.isAsyncStarted()) {
-        served.onAsync();
         request.getAsyncContext().addListener(new Completion(served, httpResponse));
       } else {
         served.end(httpResponse.getStatus(), null);

@@ -18,6 +18,10 @@ record Deadline(long atMs) {
     return Math.max(0, atMs - now());
   }
 
+  long elapsedMs() {
+    return now() - atMs;
+  }
+
   boolean hasPassed() {
     return remainingMs() == 0;
   }

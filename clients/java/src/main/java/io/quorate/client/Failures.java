@@ -1,5 +1,7 @@
 package io.quorate.client;
 
+import io.quorate.client.Counts.Outcome;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
@@ -31,6 +33,21 @@ final class Failures {
     return causes(failure).anyMatch(each -> each instanceof ConnectException || each instanceof NoRouteToHostException
         || each instanceof UnknownHostException || each instanceof UnresolvedAddressException
         || (each instanceof SocketException && NO_ROUTE.matcher(String.valueOf(each.getMessage())).find()));
+  }
+
+  /** Classifies an outgoing request that has thrown. */
+  static Outcome outcomeOf(Throwable failure) {
+    if (causes(failure).anyMatch(each -> each.getClass().getSimpleName().contains("Timeout"))) {
+      return Outcome.HUNG;
+    }
+    return causes(failure).anyMatch(Failures::isRefusal) ? Outcome.REFUSED : Outcome.FAILED;
+  }
+
+  /** HttpURLConnection throws for an error status, with a class of its own for 404 and 410. */
+  private static boolean isRefusal(Throwable failure) {
+    return hasFrame(failure, "sun.net.www.protocol.http.HttpURLConnection", "getInputStream")
+        && (failure instanceof FileNotFoundException
+            || String.valueOf(failure.getMessage()).contains("HTTP response code: 4"));
   }
 
   /** Only the outermost exception tells, because some clients implement a timeout by canceling. */

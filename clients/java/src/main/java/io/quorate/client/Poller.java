@@ -31,7 +31,7 @@ final class Poller {
   private static final int MAX_DOCUMENTS = 256;
   private static final int MAX_SERVICES = 1_000;
 
-  private record Updates(List<Update> documents, List<Update> services, long staleMs) {
+  private record Updates(List<Update> documents, List<Update> services, long staleMs, boolean acceptsOutcomes) {
     Updates {
       Channel.require(staleMs >= 0 && staleMs < 1L << 53);
       Channel.require(documents.stream().allMatch(each -> each.error() != null || each.value() != null));
@@ -44,6 +44,7 @@ final class Poller {
   /** Carries all other requests. */
   final Channel control;
   final Members members;
+  final Counts counts = new Counts();
   final Outage outage = new Outage();
   private final Retries retries = new Retries("the poll for documents and services");
   private final Channel polls;
@@ -64,8 +65,8 @@ final class Poller {
   private boolean isStopped;
   /** How many services the last poll had. */
   private int polledServices;
-  private long calls;
-  private long errors;
+  /** Older members reject a poll with outcomes. Only the thread that polls uses this. */
+  private boolean acceptsOutcomes;
   private Exit exit;
   private Exit reportedExit;
 
@@ -114,14 +115,6 @@ final class Poller {
   /** Writes what the program has seen, even if a listener is still running. */
   void flushCaches() {
     subscriptions().forEach(each -> each.cache.flush());
-  }
-
-  synchronized void count(long moreCalls, long moreErrors) {
-    // Without polls, nothing takes the counts away.
-    if (moreCalls < Integer.MAX_VALUE - calls) {
-      calls += moreCalls;
-      errors += moreErrors;
-    }
   }
 
   /** Reports that the process is ending. It goes on polling, and its silence later is no crash. */
@@ -205,13 +198,12 @@ final class Poller {
     polledServices = serviceReports.size();
     int waitMs = isHeld ? POLL_MS : 0;
     var body = new HashMap<String, Object>(identity);
-    body.putAll(Map.of("documents", documentReports, "services", serviceReports, "calls", calls, "errors", errors,
-        "leaving", isLeaving, "waitMs", waitMs));
+    body.putAll(Map.of("documents", documentReports, "services", serviceReports, "leaving", isLeaving, "waitMs", waitMs));
     body.put("exit", exit);
     // An exit must reach a member that has a quorum. For a new document, a member without one says so at once.
     boolean allowsStale = !services.isEmpty() || documentReports.stream().anyMatch(each -> each.tag() == null);
     body.put("allowStale", exit == null && allowsStale ? true : null);
-    calls = errors = 0;
+    body.putAll(counts.take(acceptsOutcomes));
     return new Request<>("POST", path + "/poll", body, waitMs, Updates.class);
   }
 
@@ -224,6 +216,7 @@ final class Poller {
       updates = fallback.send(request, round, timeouts());
     } catch (QuorateException e) {
       onPolled(request, e.status() != 0);
+      acceptsOutcomes &= e.status() == 0;
       if (e.reason().equals("CANCELLED")) {
         return 0;
       }
@@ -234,6 +227,7 @@ final class Poller {
       return failRound(e);
     }
     onPolled(request, true);
+    acceptsOutcomes = updates.acceptsOutcomes();
     subscriptions().forEach(Subscription::checkCache);
     if (updates.staleMs() > 0) {
       // Another member may be fresher, and this one serves no documents.

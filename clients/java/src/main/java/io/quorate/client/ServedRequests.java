@@ -2,6 +2,7 @@ package io.quorate.client;
 
 import static io.quorate.client.Retries.LOG;
 
+import io.quorate.client.Counts.Outcome;
 import java.lang.System.Logger.Level;
 import java.util.HashSet;
 import java.util.Objects;
@@ -15,7 +16,6 @@ import java.util.regex.Pattern;
  * caller has left until a write fails, so a thread looks for requests that hang.
  */
 final class ServedRequests {
-  private static final int HUNG_MS = 35_000;
   // A caller that leaves sooner has not timed out.
   private static final int PATIENCE_MS = 900;
   private static final int SAMPLE_MS = 200;
@@ -28,14 +28,15 @@ final class ServedRequests {
   private static final Pattern LONG_POLL = Pattern.compile(
       "(?i)/(long[-_]?)?poll(ing)?(/|\\?|$)|/watch(/|\\?|$)|[?&](wait|waitMs|watch)(=|&|$)|[?&]transport=polling");
 
-  private final Poller poller;
+  private final Counts counts;
+  private final HangLimit limit = new HangLimit();
   private final Set<Served> active = new HashSet<>();
   private Thread sampler;
   private boolean isSampling;
   private boolean isClosed;
 
-  ServedRequests(Poller poller) {
-    this.poller = poller;
+  ServedRequests(Counts counts) {
+    this.counts = counts;
   }
 
   /** Starts tracking a request. Another thread calls {@code hasStarted} to learn whether the response has begun. */
@@ -46,7 +47,10 @@ final class ServedRequests {
     // Java's client offers h2c with ordinary requests.
     boolean asksToWait = !(upgrade.isEmpty() || upgrade.equalsIgnoreCase("h2c"))
         || header.apply("Accept").contains("text/event-stream") || header.apply("Prefer").contains("wait=");
-    var request = new Served(() -> asksToWait || LONG_POLL.matcher(path + "?" + query).find(), hasStarted);
+    // A handler that waits for a slow upload looks like one that hangs. Six digits are 100 kB.
+    boolean isUpload = header.apply("Content-Length").length() >= 6 || !header.apply("Transfer-Encoding").isEmpty();
+    int limitMs = Math.max(limit.ms(), isUpload ? HangLimit.INITIAL_MS : 0);
+    var request = new Served(asksToWait || LONG_POLL.matcher(path + "?" + query).find(), limitMs, hasStarted);
     if (!isMonitor) {
       add(request);
     }
@@ -55,7 +59,7 @@ final class ServedRequests {
 
   /** Waits for all requests but long polls and event streams. */
   synchronized void awaitFinished(Deadline end) throws InterruptedException {
-    while (!end.hasPassed() && !active.stream().allMatch(each -> each.isLongLived.getAsBoolean())) {
+    while (!end.hasPassed() && !active.stream().allMatch(each -> each.isLongLived)) {
       wait(50);
     }
   }
@@ -99,37 +103,40 @@ final class ServedRequests {
   /** One request, which is counted at most once. */
   final class Served {
     private final Deadline arrived = Deadline.in(0);
-    private final BooleanSupplier isLongLived;
+    private final boolean isLongLived;
+    private final int limitMs;
     private final BooleanSupplier hasStarted;
     /** The last time at which the caller was seen waiting for the response to start. */
     private Deadline waiting = arrived;
     private boolean isSampled = true;
     private boolean isHung;
 
-    private Served(BooleanSupplier isLongLived, BooleanSupplier hasStarted) {
+    private Served(boolean isLongLived, int limitMs, BooleanSupplier hasStarted) {
       this.isLongLived = isLongLived;
+      this.limitMs = limitMs;
       this.hasStarted = hasStarted;
-    }
-
-    /** An asynchronous request may wait for as long as it likes. */
-    void onAsync() {
-      synchronized (ServedRequests.this) {
-        isSampled = false;
-      }
     }
 
     /** Counts the request. The failure is the handler's exception, or null. */
     void end(int status, Throwable failure) {
-      if (!remove(this) || isHung) {
+      if (!remove(this)) {
+        return;
+      }
+      Outcome outcome = failure == null ? Outcome.of(status) : Outcome.FAILED;
+      long ms = outcome == Outcome.SUCCEEDED && !isLongLived ? arrived.elapsedMs() : Counts.UNTIMED;
+      if (ms != Counts.UNTIMED) {
+        limit.learn(ms);
+      }
+      if (isHung) {
         return;
       }
       if (failure == null || !Failures.isDisconnect(failure)) {
-        poller.count(1, failure != null || status >= 500 ? 1 : 0);
+        counts.addServed(outcome, ms);
       } else if (!Failures.isInUpload(failure)) {
         // If the first writes of a late response fail, the caller has given up waiting for it.
         boolean hasTimedOut = arrived.plus(PATIENCE_MS).hasPassed() && !waiting.plus(2 * SAMPLE_MS).hasPassed()
-            && !isLongLived.getAsBoolean();
-        poller.count(1, hasTimedOut || status >= 500 ? 1 : 0);
+            && !isLongLived;
+        counts.addServed(hasTimedOut ? Outcome.HUNG : Outcome.of(status), Counts.UNTIMED);
       }
     }
 
@@ -139,11 +146,11 @@ final class ServedRequests {
         return;
       }
       waiting = Deadline.in(0);
-      if (arrived.plus(HUNG_MS).hasPassed()) {
+      if (arrived.plus(limitMs).hasPassed()) {
         isSampled = false;
-        isHung = !isLongLived.getAsBoolean();
+        isHung = !isLongLived;
         if (isHung) {
-          poller.count(1, 1);
+          counts.addServed(Outcome.HUNG, Counts.UNTIMED);
         }
       }
     }

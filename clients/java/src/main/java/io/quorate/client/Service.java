@@ -2,6 +2,7 @@ package io.quorate.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.client.Counts.Outcome;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
@@ -116,19 +117,21 @@ public final class Service extends Subscription {
   }
 
   /**
-   * Picks an instance, sends one request to it, and counts that for canary analysis. An exception is an error, as is an
-   * {@link HttpResponse} with a status of 500 or more. An instance that cannot be connected to is ejected.
+   * Picks an instance, sends one request to it, and counts that for canary analysis. An {@link HttpResponse} counts by
+   * its status, a timeout as hung, and another exception as failed.
+   * An instance that cannot be connected to is ejected.
    */
   public <T> T call(Call<T> call) throws IOException, InterruptedException {
     Instance instance = pick();
     long startNanos = System.nanoTime();
     try {
       T result = call.send(instance);
-      poller.count(1, result instanceof HttpResponse<?> response && response.statusCode() >= 500 ? 1 : 0);
+      var outcome = result instanceof HttpResponse<?> response ? Outcome.of(response.statusCode()) : Outcome.SUCCEEDED;
+      poller.counts.addCall(outcome, (System.nanoTime() - startNanos) / 1_000_000);
       return result;
     } catch (IOException | RuntimeException e) {
       if (!Failures.isCancellation(e)) {
-        poller.count(1, 1);
+        poller.counts.addCall(Failures.outcomeOf(e), Counts.UNTIMED);
       }
       if (Failures.isConnectFailure(e, Duration.ofNanos(System.nanoTime() - startNanos))) {
         eject(instance);
