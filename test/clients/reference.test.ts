@@ -14,6 +14,7 @@ const testedElsewhere = {
   '**Unsupported setups.**': 'test/drills/servers/python/test_setups.py',
   'In Tomcat,': 'test/drills/servers/servers.verify.ts',
   '| `quorate run` |': 'test/drills/releases/releases.long.test.ts',
+  '| `quorate run --job` |': 'test/e2e/run-job.long.test.ts',
   '| `config sync` |': 'test/drills/releases/releases.long.test.ts',
 };
 

@@ -4,6 +4,7 @@ import { consumerOf, consumerVariable } from '../../client/config/consumer.js';
 import type { InstanceData } from '../../client/index.js';
 import { QuorateClient } from '../../client/quorate-client.js';
 import type { Registration } from '../../client/registry/registration.js';
+import { checkLabel } from '../../core/model/validate.js';
 import { Configuration } from '../../programs/run/configuration.js';
 import {
   addConfigurationOptions,
@@ -11,6 +12,7 @@ import {
   checkConfigurationOptions,
 } from '../../programs/run/configuration-options.js';
 import { inheritedCredentials } from '../../programs/run/inherited.js';
+import { jobStartupMs, runJob } from '../../programs/run/job.js';
 import { freePort, ownAddress } from '../../programs/run/own-address.js';
 import { Program, shellExitCode } from '../../programs/run/program.js';
 import { ProgramToken } from '../../programs/run/program-token.js';
@@ -33,9 +35,9 @@ import { RenamedOption } from '../renamed-option.js';
 import { XdsRelay } from '../xds/relay.js';
 
 interface Options extends InstanceOptions, ConfigurationOptions {
-  readonly service: { readonly namespace?: string; readonly service: string };
+  readonly service?: { readonly namespace?: string; readonly service: string };
   readonly namespace: string;
-  readonly port: number | 'auto';
+  readonly port?: number | 'auto';
   readonly address?: string;
   readonly ttl: number;
   readonly startWithin?: number;
@@ -45,15 +47,25 @@ interface Options extends InstanceOptions, ConfigurationOptions {
   readonly xds?: boolean;
 }
 
+const instanceOnly = [
+  ...['service', 'port', 'address', 'id', 'portName', 'weight', 'ttl', 'drainWait', 'check', 'xds'],
+  ...['reload', 'reloadSignal', 'restart'],
+];
+
 export function runCommand(terminal: Terminal): Command {
   const basics = callCommand(
     'run',
     'run any program as a service instance, with registration, health checks and graceful shutdown',
   )
     .addArgument(new Argument('<program...>', 'the program and its arguments'))
-    .requiredOption('--service <name>', 'service to register with: name, or namespace/name', shortServiceName)
+    .option('--service <name>', 'service to register with: name, or namespace/name', shortServiceName)
     .addOption(new Option('--namespace <name>', 'namespace of the service').env('QUORATE_NAMESPACE').default('default'))
-    .requiredOption('--port <port>', 'port that the program listens on, or auto to pick a free port', portOrAuto)
+    .option('--port <port>', 'port that the program listens on, or auto to pick a free port', portOrAuto)
+    .addOption(
+      new Option('--job <name>', 'run the program once under this consumer name, in place of --service and --port')
+        .argParser(jobName)
+        .conflicts(instanceOnly),
+    )
     .option('--address <host>', 'host to advertise to consumers (default: the local address used to reach the cluster)')
     .option('--id <id>', 'instance ID (default: derived from the address and port)')
     .option('--xds', 'let the program dial xds:///service.namespace with gRPC');
@@ -115,6 +127,9 @@ cluster is unreachable. A change that fails --sync-check, --reload or --restart 
 rejected, which rolls back a canary release. With --restart, a service's instances take turns.
 See docs/guides/files.md.
 
+With --job, the program is a cron job or a script. It keeps the configuration that it starts with, and waits up to
+30s for it. A canary release tries a run, and any exit code but 0 counts against it. See docs/guides/jobs.md.
+
 With authentication enabled, this command requires the "service register" permission. The program inherits the
 token, or the user and password, through QUORATE_TOKEN_FILE and related variables, unless the secret was typed
 or piped. In place of a JWT, it gets an ordinary token that lasts for as long as the JWT is replaced.
@@ -126,7 +141,8 @@ Examples:
   quorate run --service prod/web --port 8080 --check http/ready --zone eu-1 -- ./web --verbose
   quorate run --service prod/rpc --port auto --check grpc -- python3 server.py
   quorate run --service prod/web --port 8080 --sync prod/web --sync-dir conf --reload-signal HUP -- ./web
-  quorate run --service prod/api --port auto --env prod/api/app.env --expand --restart -- node api.js`,
+  quorate run --service prod/api --port auto --env prod/api/app.env --expand --restart -- node api.js
+  quorate run --job report --env prod/report/app.env --expand -- ./report`,
     )
     .action(([file = '', ...arguments_]: string[], options: Options, self: Command) =>
       run(file, arguments_, options, self, terminal),
@@ -139,13 +155,13 @@ async function run(file: string, arguments_: string[], options: Options, self: C
     throw new CommandError('--stop-signal and --reload-signal must differ', CommandExit.USAGE);
   const settings = callSettings(self, terminal);
   const { endpoints, tls, tlsEnvironment, format } = settings;
-  const instance = await describe(options, endpoints);
-  const { namespace, service, id } = instance;
-  const name = `${namespace}/${service}/${id}`;
+  const { job, zone, version, meta: labels } = options;
+  const instance = job === undefined ? await describe(options, endpoints) : undefined;
+  const name = instance ? `${instance.namespace}/${instance.service}/${instance.id}` : job;
   const report = (event: RunEvent, message: string) =>
     terminal.writeError(format ? eventText(format, { event, instance: name, text: message }) : `${name}: ${message}`);
   warnIfOrphansLeak((message) => report('trouble', message));
-  const consumer = consumerOf(instance);
+  const consumer = instance ? consumerOf(instance) : { name, zone, version, labels };
   const connection = openConnection({ ...settings, consumer: options.sync || options.env ? consumer : false });
   const client = new QuorateClient(connection);
   const configuration = new Configuration(connection, options, [file, ...arguments_], terminal.environment, report);
@@ -164,15 +180,14 @@ async function run(file: string, arguments_: string[], options: Options, self: C
     // The program gets this command's cluster and credentials below, and must not mix them with others.
     ...withoutConnectionVariables(terminal.environment),
     ...configuration.variables(),
-    PORT: String(instance.port),
+    ...(instance && { PORT: String(instance.port), QUORATE_INSTANCE: name }),
     QUORATE_ENDPOINTS: endpoints.map((endpoint) => (tls ? `https://${endpoint}` : endpoint)).join(','),
     ...tlsEnvironment,
     ...credentials,
     ...xdsVariables,
-    QUORATE_INSTANCE: name,
     [consumerVariable]: JSON.stringify(consumer),
   });
-  const runOptions: RunOptions = {
+  const runOptions: RunOptions | undefined = instance && {
     client,
     instance,
     startChecks: startChecks(instance),
@@ -184,15 +199,19 @@ async function run(file: string, arguments_: string[], options: Options, self: C
   const ending = new AbortController();
   const end = (reason = 'the program did not start') => {
     ending.abort();
-    void configuration.stopFollowing(signals.ended.aborted ? { cause: 'orderly' } : { cause: 'crash', reason });
+    void configuration.stopFollowing(
+      signals.ended.aborted ? { cause: instance ? 'orderly' : 'unknown' } : { cause: 'crash', reason },
+    );
   };
   signals.ended.addEventListener('abort', () => end());
   try {
     if (token) credentials = await token.start(credentials, onTrouble);
-    xdsVariables = await relay?.start({ id: `${service}.${namespace}:${id}`, zone: instance.zone }, token?.secret);
-    await configuration.load(signals.ended, options.startWithin);
+    const node = instance && { id: `${instance.service}.${instance.namespace}:${instance.id}`, zone: instance.zone };
+    xdsVariables = node && (await relay?.start(node, token?.secret));
+    await configuration.load(signals.ended, options.startWithin ?? (instance ? undefined : jobStartupMs));
     if (signals.ended.aborted) throw new ProgramExit(shellExitCode(null, signals.terminationSignal ?? null));
     program = new Supervisor(start, signals.ended);
+    if (!runOptions) throw new ProgramExit(await runJob(program, signals, configuration));
     program.exited.then(
       (code) => end(`the program exited with status ${code}`),
       () => end(),
@@ -215,10 +234,23 @@ async function run(file: string, arguments_: string[], options: Options, self: C
 }
 
 async function describe(options: Options, endpoints: readonly string[]): Promise<InstanceData & { id: string }> {
+  if (!options.service || options.port === undefined) {
+    const flag = options.service ? '--port <port>' : '--service <name>';
+    throw new CommandError(
+      `required option '${flag}' not specified; for a cron job or a script, use --job`,
+      CommandExit.USAGE,
+    );
+  }
   const { namespace = options.namespace, service } = options.service;
   const host = options.address ?? (await ownAddress(endpoints));
   const port = options.port === 'auto' ? await freePort(host) : options.port;
   return instanceData({ namespace, service }, { host, port }, options);
+}
+
+function jobName(text: string): string {
+  if (text.trim() === '') throw new InvalidArgumentError('Expected a name that is the same for every run.');
+  checkLabel(text, '--job');
+  return text;
 }
 
 function portOrAuto(text: string): number | 'auto' {

@@ -9,6 +9,7 @@ import { parseSignal } from './signals.js';
 import { type VariableOptions, variableOptions } from './variables.js';
 
 export interface ConfigurationOptions extends VariableOptions {
+  readonly job?: string;
   readonly sync?: DocumentName;
   readonly syncDir?: string;
   readonly syncMode?: number;
@@ -66,6 +67,7 @@ export function checkConfigurationOptions(options: ConfigurationOptions): void {
     ['--reload', options.reload, '--sync', sync],
     ['--reload-signal', options.reloadSignal, '--sync', sync],
     ['--restart', options.restart, '--sync or --env', sync ?? env],
+    ['--job', options.job, '--sync or --env', sync ?? env],
     ['--expand', options.expand, '--env', env],
     ['--allow-env', options.allowEnv, '--env', env],
   ] as const;

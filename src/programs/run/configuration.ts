@@ -48,7 +48,8 @@ export class Configuration {
     });
     await Promise.race([Promise.all(this.syncs.map((sync) => this.loaded(sync))), aborted(stop), timedOut]);
     // Without restarts, later changes would never reach the program, so they must not be reported as applied.
-    if (!this.options.restart && this.env && !this.env.isShared) await this.env.sync.close();
+    if (this.options.job !== undefined) await Promise.all(this.syncs.map((sync) => sync.pin()));
+    else if (!this.options.restart && this.env && !this.env.isShared) await this.env.sync.close();
   }
 
   variables(): Record<string, string> {

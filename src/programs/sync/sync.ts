@@ -102,6 +102,7 @@ export class Sync {
   private usesEarlier = false;
   /** True if those files had to be repaired, and the program has not been told. */
   private needsReload = false;
+  private isPinned = false;
   private fallingBack = Promise.resolve();
   /** Set while the cluster has no documents in the scope. */
   private foundNothing: Error | undefined;
@@ -178,6 +179,14 @@ export class Sync {
       },
       undefined,
     );
+  }
+
+  /** Keeps the current documents, and confirms no later ones. The watch stays open in order to report the exit. */
+  async pin(): Promise<void> {
+    this.isPinned = true;
+    await this.rounds.run(async () => {});
+    // The exit of a program that runs on cached files says nothing about the versions that the cluster has.
+    if (this.usesEarlier && !this.rejection) await this.close();
   }
 
   /**
@@ -322,7 +331,7 @@ export class Sync {
     const { scope, report, directory } = this.options;
     const { publications, source } = this;
     await pause(coalesceMs);
-    if (this.stopping.signal.aborted) return;
+    if (this.isPinned || this.stopping.signal.aborted) return;
     this.retry?.cancel();
     const { revision } = this;
     for (const publication of this.arrived.splice(0)) {
