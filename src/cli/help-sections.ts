@@ -98,7 +98,7 @@ const flags = (names: string): string[] => names.split(' ').map((name) => `--${n
 const publishing: Sections = {
   Content: flags('file secret content-type part encoding to-utf8 strict verbatim'),
   'Canary release': flags(
-    'release follow to for approve-after service where by condition bake accept-rejections manual',
+    'release follow to for approve-after service where by condition bake tolerate accept-rejections manual',
   ),
   'Review and scheduling': flags('propose approvals renew at until override'),
   History: flags('author comment commit'),
@@ -106,7 +106,7 @@ const publishing: Sections = {
 
 const applying: Sections = {
   'Deletion and ownership': flags('prune max-deletions disown take-over'),
-  'Bypassing safeguards': flags('overwrite replace again override allow-older-commit'),
+  'Bypassing safeguards': flags('overwrite replace again tolerate override allow-older-commit'),
   History: flags('author comment commit'),
 };
 

@@ -20,6 +20,7 @@ const fields = [
   'steps',
   'conditions',
   'bakeMs',
+  'tolerate',
   'requireRelease',
   'requireSignal',
   'requireTraffic',
@@ -44,10 +45,10 @@ export class PolicyClient {
     if (typeof rules !== 'object' || !rules || Object.keys(rules).some((field) => !fields.includes(field)))
       throw invalidArgument('rules', `an object with only the fields ${fields.slice(1).join(', ')}`, rules);
     const { namespace, pattern } = partsOf(name);
-    const { steps, conditions } = checkedRollout(rules);
+    const { steps, conditions, tolerate } = checkedRollout(rules);
     const request = {
       namespace,
-      policy: { ...rules, pattern, steps, conditions, tolerate: rules.tolerate?.slice() },
+      policy: { ...rules, pattern, steps, conditions, tolerate },
       requestId: this.connection.nextRequestId(),
     };
     const method = { method: releaseService.putPolicy, convert: plainPolicies };
@@ -58,6 +59,11 @@ export class PolicyClient {
       throw new QuorateError(
         'LEVEL_NOT_KNOWN',
         'the policy was stored without its approval steps or traffic rule, which need version 0.5.0: upgrade all members',
+      );
+    if (tolerate?.length && !stored?.tolerate)
+      throw new QuorateError(
+        'LEVEL_NOT_KNOWN',
+        'the policy was stored without "tolerate", which needs feature level 20: upgrade all members',
       );
     return policies;
   }

@@ -201,13 +201,15 @@ export class ReleaseClient {
   private async checkSupport(changes: readonly PublishChange[], options: BeginReleaseOptions): Promise<void> {
     const needsApproval = !(options.manual ?? options.byHand) && options.steps?.some((step) => step?.approval);
     const needsEvidence = options.conditions?.length || options.bakeMs;
-    if (!needsEvidence && !needsApproval) return;
+    if (!needsEvidence && !needsApproval && !options.tolerate?.length) return;
     const request = { release: this.beginRequest(changes, options), skipChecks: true };
     const rollout = await this.connection.unary(procedures.rollout, request, options);
     if (needsEvidence && !rollout?.conditions.length && !rollout?.bakeMs)
       throw new QuorateError('LEVEL_NOT_KNOWN', 'conditions and bake time need version 0.4.0: upgrade all members');
     if (needsApproval && !rollout?.steps.some(({ approval }) => approval))
       throw new QuorateError('LEVEL_NOT_KNOWN', 'approval steps need version 0.5.0: upgrade all members');
+    if (options.tolerate?.length && !rollout?.byHand && !rollout?.tolerate.length)
+      throw new QuorateError('LEVEL_NOT_KNOWN', '"tolerate" needs feature level 20: upgrade all members');
   }
 
   private beginRequest(changes: readonly PublishChange[], options: BeginReleaseOptions) {
@@ -224,6 +226,7 @@ export function checkedRollout(options: CanaryOptions): RolloutIn {
     if (typeof step !== 'object' || !step || Object.keys(step).some((name) => !stepFields.includes(name)))
       throw invalidArgument(`steps[${i}]`, `an object with only the fields ${stepFields.join(', ')}`, step);
   list(options.conditions ?? [], 'conditions');
+  list(options.tolerate ?? [], 'tolerate');
   const { manual = options.byHand, acceptRejections = options.acceptRefusals } = options;
   return rolloutRequest({ ...options, byHand: manual, acceptRefusals: acceptRejections });
 }

@@ -24,6 +24,7 @@ export interface Plan {
   readonly policySteps?: boolean | undefined;
   readonly bakeTime: string;
   readonly condition: string;
+  readonly tolerate: readonly string[];
   readonly at: string;
   readonly until: string;
   readonly reviewed: boolean;
@@ -44,6 +45,7 @@ export const defaultPlan: Plan = {
   stepTime: '5m',
   bakeTime: '',
   condition: '',
+  tolerate: [],
   at: '',
   until: '',
   reviewed: false,
@@ -98,6 +100,7 @@ export function rolloutOf(plan: Plan): Input<'POST /proposals'>['rollout'] {
   const analysis = plan.analyzed && {
     bakeMs: parseDuration(plan.bakeTime.trim()),
     conditions: condition ? [condition] : undefined,
+    tolerate: plan.tolerate.length > 0 ? [...plan.tolerate] : undefined,
   };
   return { steps: plan.policySteps ? [] : steps, byHand: !plan.analyzed, ...analysis };
 }

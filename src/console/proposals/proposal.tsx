@@ -74,6 +74,7 @@ function Details({ of }: { of: Proposal }) {
         <Fact name="Publish at">{atMs && instant(atMs)}</Fact>
         <Fact name="Revert at">{untilMs && instant(untilMs)}</Fact>
         <Fact name="Rejections allowed">{rollout?.acceptRefusals}</Fact>
+        <Fact name="Tolerates">{rollout?.tolerate?.join(' and ')}</Fact>
         <Fact name="Release">
           {rollout && revision && <a href={releaseHref({ namespace, id: revision })}>release {revision}</a>}
         </Fact>

@@ -8,6 +8,7 @@ import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
 import { HistoryPlots } from './history-plots.js';
+import { RequestComparison } from './request-comparison.js';
 
 type Side = NonNullable<Release['judgement']>['chosen'] & { readonly who: string };
 
@@ -84,6 +85,9 @@ export function CanaryAnalysis({ of: { judgement, state, steps, step, suspended,
       {services.length > 0 && (
         <Table label="Services" columns={serviceColumns} rows={services} keyOf={({ service }) => service} />
       )}
+      {services.map((each) => (
+        <RequestComparison key={each.service} of={each} />
+      ))}
       <Table
         label="Canary analysis counts"
         columns={columns}

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { type Degradation, degradations } from '../../base/documents/degradation.js';
 import { type Plan, planProblems } from '../documents/plan.js';
 import { Checkbox } from '../ui/checkbox.js';
 import { TextField } from '../ui/text-field.js';
@@ -11,6 +12,11 @@ interface Props {
   readonly plan: Plan;
   readonly onChange: (plan: Plan) => void;
 }
+
+const intentions: Record<Degradation, string> = {
+  refusals: 'Tolerate refusals: more 4xx responses are intended',
+  slowdown: 'Tolerate a slowdown: slower responses are intended',
+};
 
 /** The settings of a canary release: its canaries, steps and analysis. */
 export function CanaryFields(props: Props) {
@@ -41,6 +47,20 @@ export function CanaryFields(props: Props) {
             problem={planProblems(plan).bakeTime}
             hint="Keeps analyzing all consumers before the promotion. A release policy may set a minimum."
           />
+          {degradations.map((effect) => (
+            <Checkbox
+              key={effect}
+              checked={plan.tolerate.includes(effect)}
+              onChange={(isOn) =>
+                onChange({
+                  ...plan,
+                  tolerate: isOn ? [...plan.tolerate, effect] : plan.tolerate.filter((each) => each !== effect),
+                })
+              }
+            >
+              {intentions[effect]}
+            </Checkbox>
+          ))}
         </>
       )}
     </>

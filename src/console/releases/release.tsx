@@ -64,6 +64,7 @@ function Details({ of }: { of: Release }) {
       <Section title={of.byHand ? 'Steps (manual)' : 'Steps'}>
         <Steps steps={of.steps} release={of} />
         <Conditions of={of.conditions} />
+        {of.tolerate && <p class="field">This release tolerates {of.tolerate.join(' and ')}.</p>}
         <Moves of={of} />
       </Section>
       {!of.byHand && <CanaryAnalysis of={of} />}

@@ -24,6 +24,7 @@ export function PolicyFacts({ namespace }: { namespace: string }) {
 function describe({
   steps,
   bakeMs,
+  tolerate = [],
   requireRelease,
   requireSignal,
   requireTraffic,
@@ -36,6 +37,7 @@ function describe({
     protectInUse && 'Documents in use cannot be deleted.',
     steps.length > 0 && `The default steps are ${defaults.join(', then ')}.`,
     bakeMs > 0 && `Releases bake for at least ${formatDuration(bakeMs)}.`,
+    tolerate.length > 0 && `Releases tolerate ${tolerate.join(' and ')}.`,
   ]
     .filter(Boolean)
     .join(' ');

@@ -3,6 +3,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { callCommand, formatOf, printResult } from '../../terminal/call.js';
 import { count, filePath } from '../../terminal/parse.js';
 import type { Terminal } from '../../terminal/terminal.js';
+import { tolerateOption } from '../../terminal/tolerate-option.js';
 import { problemsMarkdown } from './plan-text.js';
 import { InvalidDirectory, problemLine } from './problems.js';
 
@@ -20,6 +21,7 @@ export function directoryCommand(name: string, description: string): Command {
     .option('--overwrite', "undo other people's changes, even if the manifest has onDrift: stop")
     .option('--replace', "abort other people's canary releases of the directory's documents")
     .option('--again', 'allow content that canary analysis has already rolled back')
+    .addOption(tolerateOption())
     .option('--force', "change services' health checks without trying them first")
     .option('--override <reason>', 'bypass required approvals and release policies, and record this reason', reason);
 }

@@ -22,6 +22,7 @@ const optionsSchema = z.object({
   overwrite: flag,
   replace: flag,
   again: flag,
+  tolerate: z.array(z.string()).optional(),
   force: flag,
   override: z.string().optional(),
 });

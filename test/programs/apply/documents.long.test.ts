@@ -123,6 +123,20 @@ describe('a release policy', () => {
     expect([(await following).code, await site.text('prod/a')]).toEqual([0, '2']);
   });
 
+  it('tolerates an effect for one release, also through a saved plan', async () => {
+    expect((await site.quorate('plan shop --tolerate slowdown --out plan.json')).output).toContain(
+      'tolerates slowdown',
+    );
+    await site.quorate('apply shop --plan plan.json');
+    expect((await site.config.releases.get(await openRelease())).tolerate).toEqual(['slowdown']);
+  });
+
+  it('stores the effects that a policy tolerates, in any order', async () => {
+    write({ ...manifest('policies: {prod/*: {tolerate: [slowdown, refusals]}}'), 'documents/prod/a': '1' });
+    await site.converge();
+    expect((await site.config.policies.list('prod'))[0]?.tolerate).toEqual(['refusals', 'slowdown']);
+  });
+
   it('fails on a rollback, and does not release the same content again', async () => {
     const following = site.quorate('apply shop --follow');
     site.rollBack(await openRelease());

@@ -11,6 +11,7 @@ import type { StoredDocuments } from './stored.js';
 /** How documents and other resources are written. */
 export interface WriteOptions {
   readonly replace?: boolean | undefined;
+  readonly tolerate?: string[] | undefined;
   readonly again?: boolean | undefined;
   readonly force?: boolean | undefined;
   readonly override?: string | undefined;

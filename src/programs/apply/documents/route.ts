@@ -26,7 +26,8 @@ export function isImmediate({ approvals, rollout }: Route): boolean {
 export function routeText({ approvals, rollout, override }: Route): string | undefined {
   if (override) return 'bypasses review and release policies';
   const review = approvals && `needs ${counted(approvals, 'approval')}`;
-  return [review, rollout && 'canary release'].filter(Boolean).join(', then a ') || undefined;
+  const tolerated = rollout?.tolerate?.length ? ` that tolerates ${rollout.tolerate.join(' and ')}` : '';
+  return [review, rollout && `canary release${tolerated}`].filter(Boolean).join(', then a ') || undefined;
 }
 
 export function addsLayers({ current, desired }: DocumentChange): boolean {
@@ -80,8 +81,8 @@ async function releaseOf(context: DocumentContext, changes: readonly DocumentCha
     // A new document has no consumers, so its release would wait for one.
     if (before?.requireRelease || (graph.current(name) && isGradual(before))) rollout = {};
     else if (graph.current(name) && after) {
-      const { steps, conditions, bakeMs } = rulesOf(after);
-      added = { steps, conditions, bakeMs };
+      const { steps, conditions, bakeMs, tolerate } = rulesOf(after);
+      added = { steps, conditions, bakeMs, tolerate };
     }
     if (rollout ?? added) guarded ??= name;
   }
@@ -90,7 +91,10 @@ async function releaseOf(context: DocumentContext, changes: readonly DocumentCha
   const obstacle =
     (outside && `a release covers one namespace, and this changes both ${namespace} and ${outside}: move the layer`) ??
     (relayered && `a release cannot add layers to ${relayered.name}: add them in a commit that keeps its merged value`);
-  return { guarded, rollout: rollout ?? added, obstacle };
+  rollout ??= added;
+  const { tolerate } = context.options;
+  if (rollout && tolerate) rollout = { ...rollout, tolerate: [...new Set([...(rollout.tolerate ?? []), ...tolerate])] };
+  return { guarded, rollout, obstacle };
 }
 
 async function policyOf(

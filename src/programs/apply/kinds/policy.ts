@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { concurrently } from '../../../base/async/concurrently.js';
+import { degradations } from '../../../base/documents/degradation.js';
 import { limits } from '../../../base/limits.js';
 import type { ReleasePolicy, ReleaseStep } from '../../../client/index.js';
 import { checkConditions, checkStepDuration, stepsOf } from '../../../validation/rollout.js';
@@ -23,6 +24,7 @@ const spec = z.strictObject({
   steps: z.array(step).optional(),
   conditions: texts.optional().describe('PromQL queries that end with a threshold.'),
   bake: duration.optional(),
+  tolerate: z.array(z.enum(degradations)).optional().describe('Intended effects that cause no rollback.'),
   requireRelease: z.boolean().optional(),
   requireSignal: z.boolean().optional(),
   requireTraffic: z.boolean().optional(),
@@ -99,6 +101,7 @@ function canonical({
   steps = [],
   conditions,
   bakeMs,
+  tolerate = [],
   requireRelease,
   requireSignal,
   requireTraffic,
@@ -120,6 +123,7 @@ function canonical({
     steps: steps.map(stepOf),
     conditions: conditions?.slice(),
     bake: durationText(bakeMs),
+    tolerate: degradations.filter((each) => tolerate.includes(each)),
     requireRelease,
     requireSignal: requireSignal || requireTraffic,
     requireTraffic,

@@ -55,11 +55,18 @@ function stateText(proposal: Proposal): string {
   return `is published ${changes.length === 1 ? `as version ${changes[0]?.version}` : `in revision ${revision}`}`;
 }
 
-function rolloutText({ steps, byHand, acceptRefusals, conditions = [] }: NonNullable<Proposal['rollout']>): string {
+function rolloutText({
+  steps,
+  byHand,
+  acceptRefusals,
+  conditions = [],
+  tolerate,
+}: NonNullable<Proposal['rollout']>): string {
   const each = steps.map((step) => `to ${audienceText(step)}${byHand ? '' : ` for ${formatSpan(step.forMs ?? 0)}`}`);
   const requires = conditions.map((condition) => `; requires ${condition}`).join('');
   const accepts = acceptRefusals > 0 ? `; accepts ${counted(acceptRefusals, 'rejection')}` : '';
-  return `${each.join(', ')}, then promoted${byHand ? '; manual' : accepts}${requires}`;
+  const tolerates = tolerate ? `; tolerates ${tolerate.join(' and ')}` : '';
+  return `${each.join(', ')}, then promoted${byHand ? '; manual' : accepts}${tolerates}${requires}`;
 }
 
 function audienceText(step: ReleaseStep): string {

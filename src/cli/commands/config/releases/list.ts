@@ -1,5 +1,6 @@
 import { Argument, type Command } from 'commander';
 import { byline } from '../../../../base/documents/provenance.js';
+import { requestRows, requestTitles } from '../../../../base/documents/requests-text.js';
 import { reasonOf } from '../../../../client/errors.js';
 import type { ConfigClient, Release } from '../../../../client/index.js';
 import { callCommand } from '../../../../terminal/call.js';
@@ -27,6 +28,9 @@ export function releasesCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
+For the newest release and those in progress, a second table shows 30 s of requests: of the canaries, of the control
+group, and from before the step. Durations are estimates.
+
 Examples:
   quorate config releases --open
   quorate config releases prod
@@ -39,7 +43,10 @@ Examples:
           : await newestOfAll(config, { open, limit });
         const rows = releases.flatMap((release) => rowsOf(release, name ? '' : `${release.namespace}/`));
         printResult({ releases }, () =>
-          table(['RELEASE', 'DOCUMENT', 'VERSION', 'STARTED', 'AUTHOR', 'STATE'], rows, ['VERSION']),
+          [
+            table(['RELEASE', 'DOCUMENT', 'VERSION', 'STARTED', 'AUTHOR', 'STATE'], rows, ['VERSION']),
+            ...requestTable(releases),
+          ].join('\n\n'),
         );
         if (name && releases.length === 0) await suggestName();
       }),
@@ -74,6 +81,17 @@ function ignoring(reason: ReturnType<typeof reasonOf>): (error: unknown) => Rele
     if (reasonOf(error) !== reason) throw error;
     return [];
   };
+}
+
+function requestTable(newestFirst: readonly Release[]): string[] {
+  const shown = newestFirst.filter(({ state }, at) => at === 0 || state === 'RUNNING' || state === 'WAITING');
+  const rows = shown.flatMap(({ id, judgement }) =>
+    (judgement?.services ?? []).flatMap((each) =>
+      requestRows(each).map(({ group, cells }) => [id, each.service, group, ...cells]),
+    ),
+  );
+  const figures = requestTitles.map((title) => title.toUpperCase());
+  return rows.length > 0 ? [table(['RELEASE', 'SERVICE', 'GROUP', ...figures], rows, ['SUCCEEDED', 'P90'])] : [];
 }
 
 function rowsOf(release: Release, prefix: string): Cell[][] {

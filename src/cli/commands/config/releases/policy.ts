@@ -52,11 +52,12 @@ Examples:
     .action((name: string, options: PolicyOptions, self: Command) =>
       withClient(self, terminal, async (session) => {
         const { requireRelease, requireSignal, requireTraffic, protectInUse } = options;
-        const { steps, conditions, bakeMs } = rolloutOptions(options);
+        const { steps, conditions, bakeMs, tolerate } = rolloutOptions(options);
         const rules = {
           steps: hasSteps(options) ? steps : [],
           conditions,
           bakeMs,
+          tolerate,
           requireRelease,
           requireSignal,
           requireTraffic,
@@ -120,6 +121,7 @@ function print({ printResult }: Session, name: string, policies: readonly Releas
       policy.requireRelease && 'require-release',
       policy.requireSignal && (policy.requireTraffic ? 'require-traffic' : 'require-signal'),
       policy.protectInUse && 'protect-in-use',
+      policy.tolerate && `tolerate=${policy.tolerate.join()}`,
     ]
       .filter(Boolean)
       .join(' '),

@@ -5,6 +5,7 @@ import { QuorateError } from '../../../../base/errors.js';
 import type { ReleaseStep, RolloutOptions } from '../../../../client/index.js';
 import { CommandError, CommandExit } from '../../../../terminal/exit-codes.js';
 import { count, duration, list, positive } from '../../../../terminal/parse.js';
+import { tolerateOption } from '../../../../terminal/tolerate-option.js';
 import { RenamedOption } from '../../../renamed-option.js';
 import { conditions } from '../../service/selector-options.js';
 
@@ -17,6 +18,7 @@ export interface StepOptions {
   readonly approveAfter?: readonly number[];
   readonly condition?: readonly string[];
   readonly bake?: number;
+  readonly tolerate?: readonly string[];
   readonly byHand?: boolean;
   readonly acceptRefusals?: number;
 }
@@ -51,7 +53,8 @@ export function addStepOptions(command: Command): Command {
       '--bake <duration>',
       'after the last step, keep analyzing all consumers for this long before the promotion',
       duration,
-    );
+    )
+    .addOption(tolerateOption());
 }
 
 export function addRolloutOptions(command: Command): Command {
@@ -68,7 +71,7 @@ export function addRolloutOptions(command: Command): Command {
         '--manual',
         '--by-hand',
         'disable canary analysis; control the release with "config advance", "promote" and "abort"',
-      ).conflicts(['for', 'acceptRefusals', 'condition', 'bake', 'approveAfter']),
+      ).conflicts(['for', 'acceptRefusals', 'condition', 'bake', 'tolerate', 'approveAfter']),
     );
 }
 
@@ -77,8 +80,8 @@ export function hasSteps({ to, for: forMs, service, where, by, approveAfter }: S
 }
 
 export function hasRollout(options: StepOptions): boolean {
-  const { byHand, acceptRefusals, condition, bake } = options;
-  return hasSteps(options) || (byHand ?? acceptRefusals ?? condition ?? bake) !== undefined;
+  const { byHand, acceptRefusals, condition, bake, tolerate } = options;
+  return hasSteps(options) || (byHand ?? acceptRefusals ?? condition ?? bake ?? tolerate) !== undefined;
 }
 
 export function rolloutOptions(options: StepOptions): RolloutOptions {
@@ -108,6 +111,7 @@ export function rolloutOptions(options: StepOptions): RolloutOptions {
     preferPolicySteps: !options.to,
     conditions: options.condition,
     bakeMs: options.bake,
+    tolerate: options.tolerate,
     byHand,
     acceptRefusals,
   };
