@@ -255,7 +255,8 @@ export const reasons = {
   UNDO_BLOCKED: Code.FAILED_PRECONDITION,
   /**
    * Something has changed again since the change that is to be undone, or since the preview.
-   * @action Preview the undo again. `force` discards the later changes too.
+   * @action Preview the undo again. `force` discards the later changes too, and skips the trial of changed
+   * health checks and the minimum of usable instances.
    */
   UNDO_CONFLICT: Code.FAILED_PRECONDITION,
   /**

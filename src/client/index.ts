@@ -42,7 +42,7 @@ export type {
   UnwatchedReaders,
 } from '../wire/proto/plain-release.js';
 export type { FoundDocument, FoundLine, SearchPage } from '../wire/proto/plain-search.js';
-export type { UndoPlan, UndoStep } from '../wire/proto/plain-undo.js';
+export type { LeftEntry, UndoPlan, UndoStep } from '../wire/proto/plain-undo.js';
 export type {
   AuditClient,
   AuditEntry,
@@ -141,7 +141,7 @@ export type { RequestCounter } from './config/request-counter.js';
 export type { ConfigSchema, PutSchemaOptions, SchemaClient, SchemaSummary } from './config/schemas.js';
 export type { SearchOptions } from './config/search.js';
 export type { MasterKeyStatus, SecretsClient, SecretsStatus } from './config/secrets.js';
-export type { Undone, UndoOptions, UndoSelection } from './config/undo.js';
+export type { UndoChangeOptions, Undone, UndoOptions, UndoSelection } from './config/undo.js';
 export type { TlsOptions } from './connection/tls.js';
 export type { CallOptions, ConnectOptions, ConsumerOptions, ReadOptions } from './options.js';
 export { QuorateClient } from './quorate-client.js';

@@ -4,7 +4,7 @@ import type * as wire from '../../wire/proto/gen/quorate.js';
 import { changeService } from '../../wire/proto/gen/quorate.js';
 import { type Change, type Degradation, plainChange, plainDegradation } from '../../wire/proto/plain-change.js';
 import { invalidArgument } from '../checks.js';
-import { type Undone, type UndoOptions, undoChange } from '../config/undo.js';
+import { type UndoChangeOptions, type Undone, undoChange } from '../config/undo.js';
 import type { Connection } from '../connection/connection.js';
 import { readMessage } from '../connection/read.js';
 import type { ReadOptions } from '../options.js';
@@ -19,6 +19,12 @@ export interface ChangeQuery extends ReadOptions {
   /** Only this document. Requires `namespace`. */
   readonly key?: string;
   readonly kinds?: readonly ChangeKind[];
+  /** Only the entries with this `author` or `user`. */
+  readonly author?: string;
+  /** Only the entries with this `group`. */
+  readonly group?: string;
+  /** Only the entries with a higher ID. Pass the newest ID that you have seen to poll for new entries. */
+  readonly afterId?: number;
   /** The page size, up to 1,000. Default: 100. */
   readonly limit?: number;
   readonly pageToken?: string;
@@ -32,6 +38,10 @@ export interface ChangePage {
   readonly nextPageToken: string | undefined;
   /** Members that did not say which documents the service reads. */
   readonly silent: readonly string[];
+  /** True if the query names a service that does not exist. */
+  readonly unknownService?: boolean;
+  /** The kinds of writes that have no entries, each with the place to look instead. */
+  readonly notCovered?: readonly string[];
 }
 
 /** The result of `changes.degradations`. */
@@ -48,7 +58,7 @@ export class ChangesClient {
 
   /** Returns one page of entries. */
   async list(query: ChangeQuery = {}): Promise<ChangePage> {
-    const { namespace, service, key, kinds = [], limit, pageToken } = query;
+    const { namespace, service, key, kinds = [], author, group, afterId, limit, pageToken } = query;
     const times = { sinceMs: timeOf(query.since, 'since'), untilMs: timeOf(query.until, 'until') };
     const request = {
       ...times,
@@ -56,11 +66,17 @@ export class ChangesClient {
       service,
       key,
       kinds: [...kinds],
+      author,
+      group,
+      afterId,
       limit,
       pageToken,
       read: readMessage(query),
     };
-    return this.connection.unary({ method: changeService.list, convert: pageOf }, request, query);
+    return filtered(
+      await this.connection.unary({ method: changeService.list, convert: pageOf }, request, query),
+      query,
+    );
   }
 
   /**
@@ -73,10 +89,16 @@ export class ChangesClient {
   }
 
   /**
-   * Undoes an entry: a change to a document or to service settings, a release, a drain or an override.
+   * Undoes an entry: a change to a document, a schema, a policy or service settings, a release, a drain or an override.
    * @throws QuorateError UNDO_CONFLICT if it has changed again since; UNDO_BLOCKED, NOT_UNDOABLE, CHANGE_NOT_FOUND
    */
-  undo(id: number, options?: UndoOptions): Promise<Undone> {
+  async undo(id: number, options?: UndoChangeOptions): Promise<Undone> {
+    // An older member would ignore the option, and undo only a part.
+    if (options?.whole && !options.ifPlan && !(await this.get(id, options)).group)
+      throw new QuorateError(
+        'LEVEL_NOT_KNOWN',
+        'this member cannot undo a whole change: upgrade it, or undo each entry',
+      );
     return undoChange(this.connection, id, options);
   }
 
@@ -94,8 +116,22 @@ function timeOf(date: Date | undefined, name: string): number {
   return Math.max(1, date.getTime());
 }
 
-function pageOf({ changes, nextPageToken, silent }: wire.ListChangesResponse): ChangePage {
-  return { changes: changes.map(plainChange), nextPageToken: nextPageToken || undefined, silent };
+function pageOf({ changes, nextPageToken, silent, unknownService, notCovered }: wire.ListChangesResponse): ChangePage {
+  return {
+    changes: changes.map(plainChange),
+    nextPageToken: nextPageToken || undefined,
+    silent,
+    unknownService,
+    notCovered,
+  };
+}
+
+/** Applies the filters that an older member ignores. Its entries have no group. */
+function filtered(page: ChangePage, { author, group, afterId = 0 }: ChangeQuery): ChangePage {
+  if (page.changes.every((each) => each.group)) return page;
+  const newer = page.changes.filter(({ id }) => id > afterId);
+  const changes = group ? [] : newer.filter((each) => !author || each.author === author || each.user === author);
+  return { ...page, changes, nextPageToken: newer.length < page.changes.length ? undefined : page.nextPageToken };
 }
 
 function changeOf({ change }: wire.GetChangeResponse): Change {

@@ -14,8 +14,19 @@ export interface UndoOptions extends MutationOptions, WaitOptions {
   readonly ifPlan?: string | undefined;
   /** Skips the steps that are `blocked`. Otherwise they cause UNDO_BLOCKED. */
   readonly partial?: boolean | undefined;
-  /** Also takes the steps that have `changedSince`. Otherwise they cause UNDO_CONFLICT. */
+  /**
+   * Also takes the steps that have `changedSince`. Otherwise they cause UNDO_CONFLICT. For a service, it also skips the
+   * trial of changed health checks and the minimum of usable instances.
+   */
   readonly force?: boolean | undefined;
+  /** A reason to bypass the freeze, release policy or review that blocks a document's step. Requires `config override`. */
+  readonly override?: string | undefined;
+}
+
+/** Options for `changes.undo`. */
+export interface UndoChangeOptions extends UndoOptions {
+  /** Also undoes the other entries of the entry's group, such as the documents that were published with it. */
+  readonly whole?: boolean | undefined;
 }
 
 /** Selects documents and the state that they return to. Without `key` or `prefix`, it selects the whole namespace. */
@@ -63,8 +74,13 @@ export async function undoDocuments(
   return send(connection, undoService.documents, request, options);
 }
 
-export async function undoChange(connection: Connection, id: number, options: UndoOptions = {}): Promise<Undone> {
-  return send(connection, undoService.change, { id: integer(id, 'id') }, options);
+export async function undoChange(connection: Connection, id: number, options: UndoChangeOptions = {}): Promise<Undone> {
+  return send(
+    connection,
+    undoService.change,
+    { id: integer(id, 'id'), whole: flag(options.whole ?? false, 'whole') },
+    options,
+  );
 }
 
 function send<Req extends object>(
@@ -73,7 +89,7 @@ function send<Req extends object>(
   request: Req,
   options: UndoOptions,
 ): Promise<Undone> {
-  const { dryRun = false, partial = false, force = false, ifPlan, author, comment, commit } = options;
+  const { dryRun = false, partial = false, force = false, ifPlan, override, author, comment, commit } = options;
   const waitMs = options.waitMs == null ? 0 : Math.max(1, Math.ceil(milliseconds(options.waitMs, 'waitMs')));
   const flags = { dryRun: flag(dryRun, 'dryRun'), partial: flag(partial, 'partial'), force: flag(force, 'force') };
   const timeoutMs = options.timeoutMs ?? Math.max(connection.timeoutMs, minTimeoutMs) + waitMs;
@@ -86,7 +102,7 @@ function send<Req extends object>(
     { method, convert, hedgeAfterMs: timeoutMs },
     {
       ...request,
-      options: { ...flags, ifPlan, author, comment, commit, waitMs },
+      options: { ...flags, ifPlan, override, author, comment, commit, waitMs },
       requestId: connection.nextRequestId(),
     },
     { ...options, timeoutMs },

@@ -115,6 +115,8 @@ export interface PutServiceOptions extends CallOptions {
   readonly ifVersion?: number;
   /** Stores changed health checks without trying them on the instances. */
   readonly force?: boolean;
+  /** A reason to bypass a freeze. Requires `config override` on the namespace. */
+  readonly override?: string;
   /** The author of the change and a comment. Both are shown in the timeline. */
   readonly author?: string;
   readonly comment?: string;
@@ -280,6 +282,7 @@ export class RegistryClient {
       settings: settingsMessage(namespace, name, settings),
       ifVersion: options?.ifVersion,
       tryChecks: !options?.force,
+      override: options?.override,
       author: options?.author,
       comment: options?.comment,
       requestId: this.connection.nextRequestId(),

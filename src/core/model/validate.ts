@@ -327,3 +327,9 @@ export function checkInstanceName(name: {
   checkServiceName(name.service);
   checkInstanceId(name.id);
 }
+
+/** Checks the reason for an emergency override, which is empty if there is none. */
+export function checkOverride(reason: string): void {
+  checkLabel(reason, 'override');
+  if (reason !== '' && reason.trim() === '') throw invalidField('override', 'must state a reason');
+}

@@ -20,6 +20,7 @@ import {
   checkLabel,
   checkNamespace,
   checkNotNegative,
+  checkOverride,
   checkRequestId,
   checkServiceName,
 } from '../../core/model/validate.js';
@@ -52,11 +53,13 @@ export function onPutService(
   if (ifVersion !== undefined) checkNotNegative(ifVersion, 'if_version');
   checkLabel(author, 'author');
   checkComment(comment);
+  checkOverride(request.override);
+  const override = request.override || undefined;
   checkRequestId(requestId);
   const { namespace, name: service } = settings;
   const store = (): void =>
     call.executeAndReply(
-      { kind: 'putService', namespace, service, json: settingsJson(settings), ifVersion, author, comment },
+      { kind: 'putService', namespace, service, json: settingsJson(settings), ifVersion, author, comment, override },
       requestId,
       'putService',
       ({ version }, header) => ({ header, version }),

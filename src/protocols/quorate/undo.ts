@@ -1,6 +1,8 @@
 /** `quorate.v1.UndoService`. */
+import { QuorateError } from '../../base/errors.js';
 import { since } from '../../base/levels.js';
-import { parsePastInstant } from '../../base/text/instant.js';
+import { limits } from '../../base/limits.js';
+import { formatInstant, parsePastInstant } from '../../base/text/instant.js';
 import { wallNow } from '../../base/wall-clock.js';
 import { checkVersion } from '../../core/machine/config/publishing.js';
 import { asError, failure } from '../../core/machine/failure.js';
@@ -12,6 +14,7 @@ import {
   checkLabel,
   checkNamespace,
   checkNotNegative,
+  checkOverride,
   invalidField,
 } from '../../core/model/validate.js';
 import { inSteps, readBarrier, runAsync, waitForLevel } from '../../server/call/async-call.js';
@@ -22,6 +25,7 @@ import type { Handlers } from '../../server/grpc/handlers.js';
 import type { CheckRunner } from '../../server/registry/check-change.js';
 import { planDocuments } from '../../server/undo/documents.js';
 import { planEntry } from '../../server/undo/entry.js';
+import { type Left, leftSince } from '../../server/undo/left.js';
 import { carryOut, checkConsent, type Plan, tokenOf } from '../../server/undo/plan.js';
 import { type Targets, targetsAt, targetsOfLastChange, targetsOfVersion } from '../../server/undo/targets.js';
 import {
@@ -40,7 +44,7 @@ interface Undo extends UndoOptions {
   readonly requestId: string;
 }
 
-interface Planned extends Plan {
+interface Planned extends Plan, Partial<Left> {
   /** The comment to record if the caller gave none. */
   readonly comment: string;
   readonly toMs?: number | undefined;
@@ -51,6 +55,7 @@ const defaults: UndoOptions = {
   ifPlan: '',
   partial: false,
   force: false,
+  override: '',
   author: '',
   comment: '',
   commit: '',
@@ -75,28 +80,34 @@ export function onUndoDocuments(request: UndoDocumentsRequest, call: UndoCall): 
     ...(undo.dryRun ? [] : [key === '' ? need.some(selected('write')) : selected('write')]),
   );
   serve(call, undo, async () => {
-    const plan = await planDocuments(call, await targetsOf(call, request, toMs));
-    const comment = toMs === undefined ? '' : `rolled back to ${new Date(toMs).toISOString()}`;
-    return { ...plan, comment, toMs };
+    const plan = await planDocuments(call, await targetsOf(call, request, toMs), undo);
+    if (toMs === undefined) return { ...plan, comment: '' };
+    return {
+      ...plan,
+      ...(await leftSince(call, request, toMs)),
+      comment: `rolled back to ${formatInstant(toMs)}`,
+      toMs,
+    };
   });
 }
 
 export function onUndoChange(request: UndoChangeRequest, call: UndoCall, checks: CheckRunner): void {
-  const { id } = request;
+  const { id, whole } = request;
   const undo = undoOf(request);
   checkNotNegative(id, 'id');
   requireWait(call, undo.waitMs, []);
   call.require(need.status);
   serve(call, undo, async () => {
-    const plan = await planEntry(call, requireEntry(call, id), { force: undo.force, checks });
+    const plan = await planEntry(call, requireEntry(call, id), { ...undo, whole, checks });
     return { ...plan, comment: `undo of entry ${id}` };
   });
 }
 
 function undoOf({ options, requestId }: Pick<UndoDocumentsRequest, 'options' | 'requestId'>): Undo {
-  const { dryRun, ifPlan, partial, force, author, comment, commit, waitMs } = options ?? defaults;
-  const undo = { dryRun, ifPlan, partial, force, author, comment, commit, waitMs, requestId };
+  const { dryRun, ifPlan, partial, force, override, author, comment, commit, waitMs } = options ?? defaults;
+  const undo = { dryRun, ifPlan, partial, force, override, author, comment, commit, waitMs, requestId };
   checkProvenance(undo);
+  checkOverride(override);
   checkLabel(undo.ifPlan, 'if_plan');
   return undo;
 }
@@ -115,41 +126,54 @@ function checkSelection({ namespace, key, prefix, to, toVersion, ifVersion }: Un
 }
 
 async function targetsOf(call: UndoCall, request: UndoDocumentsRequest, toMs: number | undefined): Promise<Targets> {
-  const { namespace, key, prefix, toVersion, ifVersion } = request;
+  const { namespace, key, toVersion, ifVersion } = request;
   const mismatch = ifVersion === undefined ? undefined : checkVersion(call.machine, namespace, key, ifVersion);
   if (mismatch) throw asError(mismatch);
   if (toVersion > 0) return targetsOfVersion(call.machine, request, toVersion);
   if (toMs === undefined) return targetsOfLastChange(call.machine, request);
-  const selects = (each: string) => (key === '' ? each.startsWith(prefix) : each === key);
-  return inSteps(call, targetsAt(call, namespace, selects, toMs));
+  return inSteps(call, targetsAt(call, request, toMs));
 }
 
 function serve(call: UndoCall, undo: Undo, makePlan: () => Promise<Planned>): void {
   runAsync(call, async () => {
-    await waitForLevel(call, since.undo);
-    await readBarrier(call);
-    // A retry must not be planned again, because it would undo the first attempt. That may also finish in the meantime.
-    if (repliedToRetry(call, undo)) return;
-    const plan = await makePlan();
-    if (repliedToRetry(call, undo)) return;
-    if (!undo.dryRun) checkConsent(call, plan, undo);
-    const label = labelOf({ ...undo, comment: undo.comment || plan.comment });
-    const revision = undo.dryRun ? undefined : await carryOut(plan, label, undo.requestId);
-    const response = {
-      header: headerOf(call.replica, revision ?? call.revision),
-      applied: revision !== undefined,
-      steps: plan.steps.map((step) => ({ ...step, warnings: [...step.warnings] })),
-      warnings: [...plan.warnings],
-      revisions: plan.writes.length,
-      token: tokenOf(plan),
-      toMs: plan.toMs,
-    };
-    const documents = plan.steps
-      .filter(({ kind, blocked }) => (kind === 'document' || kind === 'release') && blocked === undefined)
-      .map(({ namespace, name }) => ({ namespace, key: name }));
-    if (revision === undefined || documents.length === 0) call.reply(response);
-    else replyToPublisher(call, undo.waitMs, { documents, revision }, response);
+    await waitForLevel(call, undo.override ? since.fullTimeline : since.undo);
+    for (let attempt = 1; ; attempt++)
+      try {
+        return await attemptUndo(call, undo, makePlan);
+      } catch (error) {
+        // Something that the plan had read changed before the first write.
+        const isStale = error instanceof QuorateError && error.reason === 'PUBLICATION_STALE';
+        if (!isStale || attempt >= limits.prepareAttempts) throw error;
+      }
   });
+}
+
+async function attemptUndo(call: UndoCall, undo: Undo, makePlan: () => Promise<Planned>): Promise<void> {
+  await readBarrier(call);
+  // A retry must not be planned again, because it would undo the first attempt. That may also finish in the meantime.
+  if (repliedToRetry(call, undo)) return;
+  const plan = await makePlan();
+  if (repliedToRetry(call, undo)) return;
+  if (!undo.dryRun) checkConsent(call, plan, undo);
+  const label = labelOf({ ...undo, comment: undo.comment || plan.comment });
+  if (plan.writes.length > 1) call.caller.groupWrites();
+  const revision = undo.dryRun ? undefined : await carryOut(plan, label, undo.requestId);
+  const response = {
+    header: headerOf(call.replica, revision ?? call.revision),
+    applied: revision !== undefined,
+    steps: plan.steps.map((step) => ({ ...step, warnings: [...step.warnings] })),
+    warnings: [...plan.warnings],
+    revisions: plan.writes.length,
+    token: tokenOf(plan),
+    toMs: plan.toMs,
+    left: plan.left,
+    moreLeft: plan.moreLeft,
+  };
+  const documents = plan.steps
+    .filter(({ kind, blocked }) => (kind === 'document' || kind === 'release') && blocked === undefined)
+    .map(({ namespace, name }) => ({ namespace, key: name }));
+  if (revision === undefined || documents.length === 0) call.reply(response);
+  else replyToPublisher(call, undo.waitMs, { documents, revision }, response);
 }
 
 function repliedToRetry(call: UndoCall, { dryRun, requestId }: Undo): boolean {

@@ -59,6 +59,9 @@ export function actionsOf(command: SingleCommand, result?: Result, releases?: Re
       return [
         ...command.changes.map(onPublished),
         ...(command.aborts ?? []).map((release) => onRelease({ ...release, move: 'BACK' })),
+        ...(command.override ? command.changes : []).map(({ namespace, key }) =>
+          on('config override', `${namespace}/${key}`, command.override),
+        ),
       ];
     case 'configRollback':
       return [on('config rollback', `${command.namespace}/${command.key}`, `to version ${command.toVersion}`)];
@@ -100,7 +103,10 @@ export function actionsOf(command: SingleCommand, result?: Result, releases?: Re
     case 'setHealth':
       return [onService('health', command, `${command.instance} ${command.health}`)];
     case 'putService':
-      return [onService('settings', command, routingDetail(command.json))];
+      return [
+        onService('settings', command, routingDetail(command.json)),
+        ...(command.override ? [onService('override', command, command.override)] : []),
+      ];
     case 'changeAuth':
       return authActions(command.change);
     case 'configForget':

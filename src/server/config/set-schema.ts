@@ -17,8 +17,11 @@ import type { Call } from '../call/call.js';
 import { ContentJob, checkMayValidate } from './content-job.js';
 import { tryApply } from './publish.js';
 
-export interface NewSchema extends SchemaName {
+export interface SchemaText extends SchemaName {
   readonly text: string;
+}
+
+export interface NewSchema extends SchemaText {
   readonly fromNowOn: boolean;
   readonly dryRun: boolean;
   readonly requestId: string;
@@ -59,25 +62,41 @@ export async function setSchema<Res>(call: Call<Res>, schema: NewSchema): Promis
   }
 }
 
-async function checkAll<Res>(
+async function checkAll<Res>(call: Call<Res>, schema: NewSchema, contents: Iterable<Covered>): Promise<void> {
+  const violations = await violationsIn(call, schema, contents);
+  if (violations.length === 0) return;
+  const name = `${schema.namespace}/${schema.pattern}`;
+  const message = `existing documents do not match schema ${name}; fix them or use --skip-existing: ${violations.join('; ')}`;
+  throw new QuorateError('SCHEMA_MISMATCH', message, { schema: name });
+}
+
+/** Returns the first violations of a schema by the content that it would cover. */
+export function violationsOf<Res>(
   call: Call<Res>,
-  { namespace, pattern, text }: NewSchema,
+  schema: SchemaText,
+  skips: (name: DocumentName) => boolean,
+): Promise<string[]> {
+  function* contents(): Generator<Covered> {
+    for (const each of coveredContents(call, schema, revisionOf(0))) if (!skips(each)) yield each;
+  }
+  return violationsIn(call, schema, contents());
+}
+
+async function violationsIn<Res>(
+  call: Call<Res>,
+  { namespace, pattern, text }: SchemaText,
   contents: Iterable<Covered>,
-): Promise<void> {
+): Promise<string[]> {
   const schema = { name: `${namespace}/${pattern}`, text };
   const violations: string[] = [];
   for (const { job, documents } of inJobs(call, contents)) {
     violations.push(...(await job.run('misfits', { schema, documents })));
     if (violations.length > limits.violationsListed || call.over) break;
   }
-  if (violations.length === 0) return;
   const listed = violations
     .slice(0, limits.violationsListed)
     .map((each) => (each.length > 300 ? `${each.slice(0, 300)}…` : each));
-  if (violations.length > listed.length) listed.push('and more');
-  const advice = 'fix them or use --skip-existing';
-  const message = `existing documents do not match schema ${schema.name}; ${advice}: ${listed.join('; ')}`;
-  throw new QuorateError('SCHEMA_MISMATCH', message, { schema: schema.name });
+  return violations.length > listed.length ? [...listed, 'and more'] : listed;
 }
 
 /** Always yields at least one job, so that the schema itself is validated. */

@@ -1,9 +1,11 @@
 /** Describes what an undo does to each document and release, and where the result differs from the earlier state. */
+
 import { type DocumentName, fullName } from '../../core/model/config-keys.js';
 import { need } from '../../core/model/grant.js';
 import type { Access } from '../call/access.js';
 import type { Group } from './groups.js';
 import { requiring, type Step, withOwner } from './plan.js';
+import { RecentRollbacks } from './recent-rollbacks.js';
 import type { Abort, Target, Targets } from './targets.js';
 
 export class DocumentSteps {
@@ -11,12 +13,15 @@ export class DocumentSteps {
   private readonly changed: ReadonlySet<string>;
   private readonly dependents: readonly DocumentName[];
   private readonly rejections = new Map<Target | Abort, string>();
+  private readonly recent: RecentRollbacks;
 
   constructor(
     private readonly call: Access,
     private readonly accepted: readonly Group[],
     rejected: ReadonlyMap<Group, string>,
+    private readonly verb: 'write' | 'override',
   ) {
+    this.recent = new RecentRollbacks(call.machine);
     this.dependents = accepted.flatMap(({ dependents }) => dependents);
     this.changed = new Set([...accepted.flatMap(({ documents }) => documents), ...this.dependents].map(fullName));
     for (const [{ documents, aborts }, rejection] of rejected)
@@ -62,11 +67,12 @@ export class DocumentSteps {
       summary: summaryOf(target),
       blocked: target.blocked ?? this.rejections.get(target),
       changedSince,
+      recentRollback: this.recent.describe(target),
       warnings: differing ? [`${differing}, so the result can differ from version ${restores}`] : [],
     };
     if (action === 'none') return step;
     const owned = withOwner(this.call, { kind: 'document', name: fullName(target) }, step);
-    return requiring(this.call, need.document('write', namespace, key), owned);
+    return requiring(this.call, need.document(this.verb, namespace, key), owned);
   }
 
   /** Only the document's layers have changed, so it returns to its earlier value only if they do. */
@@ -110,7 +116,7 @@ export class DocumentSteps {
       warnings: [],
     };
     const owned = withOwner(this.call, { kind: 'document', name: `${namespace}/${key}` }, step);
-    return requiring(this.call, need.document('write', namespace, key), owned);
+    return requiring(this.call, need.document(this.verb, namespace, key), owned);
   }
 
   /** Names a layer that keeps other content than the target was merged from. */

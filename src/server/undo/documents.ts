@@ -1,52 +1,106 @@
 /** Plans the publications that return documents to their targets, and checks them as if they were written. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Steps } from '../../base/async/steps.js';
 import { Code, QuorateError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { wallNow } from '../../base/wall-clock.js';
 import type { ConfigPublishCommand } from '../../core/machine/commands/config-publish.js';
 import { notRestorable } from '../../core/machine/config/rollback.js';
 import { asError } from '../../core/machine/failure.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import type { DocumentName } from '../../core/model/config-keys.js';
+import { type DocumentName, fullName } from '../../core/model/config-keys.js';
 import { need } from '../../core/model/grant.js';
 import type { VersionLabel } from '../../core/model/publication.js';
+import { inSteps } from '../call/async-call.js';
 import type { Call } from '../call/call.js';
 import { dryRun } from '../config/dry-run.js';
 import { publish } from '../config/publish.js';
 import { asRequested, type RequestedChange } from '../config/publish-request.js';
 import { DocumentSteps } from './document-steps.js';
 import { type Group, groupsOf, inBatches } from './groups.js';
-import type { Plan, Write } from './plan.js';
+import { replacedAtMs } from './history.js';
+import type { Plan, Step, Write } from './plan.js';
 import type { Target, Targets } from './targets.js';
 
 const noLabel: VersionLabel = { author: '', comment: '', publishedAtMs: 0 };
 
-export async function planDocuments<Res>(call: Call<Res>, targets: Targets): Promise<Plan> {
-  const mayWrite = ({ namespace, key }: DocumentName) =>
-    call.permissions.allows(need.document('write', namespace, key));
+const namedRollbacks = 5;
+
+export interface DocumentOptions {
+  /** The reason for an emergency override, or empty. */
+  readonly override: string;
+  /** Set if the undo restores schemas first. The write validates the documents against those. */
+  readonly skipsSchemas?: boolean;
+}
+
+type Check = (batch: readonly Group[]) => Promise<string | undefined>;
+
+export async function planDocuments<Res>(call: Call<Res>, targets: Targets, options: DocumentOptions): Promise<Plan> {
+  const { override } = options;
+  const verb = override ? 'override' : 'write';
+  const mayWrite = ({ namespace, key }: DocumentName) => call.permissions.allows(need.document(verb, namespace, key));
   const groups = groupsOf(
     call.machine,
     targets.documents.filter((each) => each.action !== 'none' && each.action !== 'merge' && mayWrite(each)),
     targets.aborts.filter(({ release, key }) => mayWrite({ namespace: release.namespace, key })),
   );
-  const rejected = new Map<Group, string>();
+  const rejected = override ? new Map<Group, string>() : await inSteps(call, lateDeletions(call.machine, groups));
+  const check: Check = (batch) => rejectionOf(call, batch, options);
+  const candidates = groups.filter((group) => !rejected.has(group));
   const batches: Group[][] = [];
-  for (const batch of inBatches(call.machine, groups)) batches.push(...(await accepted(call, batch, rejected)));
+  for (const batch of inBatches(call.machine, candidates)) batches.push(...(await accepted(check, batch, rejected)));
   const writeOf =
     (batch: Group[]): Write =>
     async (label, requestId) =>
-      (await publish(call, commandOf(call.machine, batch, label), requestId)).revision;
-  const steps = new DocumentSteps(call, batches.flat(), rejected);
+      (await publish(call, commandOf(call.machine, batch, label, override), requestId)).revision;
+  const described = new DocumentSteps(call, batches.flat(), rejected, verb);
+  const steps = described.of(targets);
   return {
-    steps: steps.of(targets),
-    warnings: [...targets.warnings, ...steps.warnings()],
+    steps,
+    warnings: [...rollbackWarnings(steps), ...targets.warnings, ...described.warnings()],
     writes: batches.map(writeOf),
   };
 }
 
+/**
+ * Finds the groups that would delete an established document despite a freeze or a required release. The state machine
+ * rejects these too, but only from feature level 20, and without saying that the document's age is the reason.
+ */
+function* lateDeletions(machine: StateMachine, groups: readonly Group[]): Steps<Map<Group, string>> {
+  const { rules } = machine;
+  const [nowMs, found] = [wallNow(), new Map<Group, string>()];
+  for (const group of groups)
+    for (const target of group.documents.filter(({ action }) => action === 'delete')) {
+      const isFrozen = rules.freezeOf(target.namespace, nowMs) !== undefined;
+      if (!isFrozen && !rules.policyOf(target)?.requireRelease) continue;
+      yield;
+      if (nowMs - replacedAtMs(machine, target, target.restores) <= limits.freeRollbackMs) continue;
+      const rule = isFrozen ? `${target.namespace} is frozen` : 'its policy requires a release';
+      found.set(
+        group,
+        `${fullName(target)} was created more than 24 hours ago, and ${rule}, so deleting it needs --override REASON`,
+      );
+    }
+  return found;
+}
+
+function rollbackWarnings(steps: readonly Step[]): string[] {
+  const all = steps.flatMap(({ namespace, name, recentRollback }) =>
+    recentRollback ? `${namespace}/${name}: ${recentRollback}` : [],
+  );
+  if (all.length <= namedRollbacks + 1) return all;
+  return [
+    ...all.slice(0, namedRollbacks),
+    `${all.length - namedRollbacks} more documents were rolled back within the last hour`,
+  ];
+}
+
 /** Returns the batches that pass every check. It bisects a batch that fails, to find the groups that are at fault. */
-async function accepted<Res>(call: Call<Res>, batch: Group[], rejected: Map<Group, string>): Promise<Group[][]> {
+async function accepted(check: Check, batch: Group[], rejected: Map<Group, string>): Promise<Group[][]> {
   const [first] = batch;
   if (!first) return [];
-  const rejection = await rejectionOf(call, batch);
+  const rejection = await check(batch);
   if (rejection === undefined) return [batch];
   if (batch.length === 1) {
     rejected.set(first, rejection);
@@ -54,29 +108,39 @@ async function accepted<Res>(call: Call<Res>, batch: Group[], rejected: Map<Grou
   }
   const middle = batch.length >> 1;
   const parts = [
-    ...(await accepted(call, batch.slice(0, middle), rejected)),
-    ...(await accepted(call, batch.slice(middle), rejected)),
+    ...(await accepted(check, batch.slice(0, middle), rejected)),
+    ...(await accepted(check, batch.slice(middle), rejected)),
   ];
   const rest = parts.flat();
   const mayFit = parts.length > 1 && rest.length < batch.length;
-  return mayFit && (await rejectionOf(call, rest)) === undefined ? [rest] : parts;
+  return mayFit && (await check(rest)) === undefined ? [rest] : parts;
 }
 
-async function rejectionOf<Res>(call: Call<Res>, batch: readonly Group[]): Promise<string | undefined> {
+async function rejectionOf<Res>(
+  call: Call<Res>,
+  batch: readonly Group[],
+  { override, skipsSchemas }: DocumentOptions,
+): Promise<string | undefined> {
   await nextTurn();
   if (call.over) throw new QuorateError('DEADLINE_EXCEEDED', 'the request ended while the undo was being planned');
   try {
-    await dryRun(call, commandOf(call.machine, batch, noLabel));
+    await dryRun(call, commandOf(call.machine, batch, noLabel, override), { skipsSchemas });
     return undefined;
   } catch (error) {
     const isRejection =
       error instanceof QuorateError && error.reason !== 'OVERLOADED' && error.code !== Code.UNAVAILABLE;
     if (!isRejection) throw error;
-    return error.message;
+    if (error.reason !== 'SCHEMA_MISMATCH') return error.message;
+    return `${error.message}; if the schema has changed, undo that first ("quorate changes --kind policy" lists it)`;
   }
 }
 
-function commandOf(machine: StateMachine, batch: readonly Group[], label: VersionLabel): ConfigPublishCommand {
+function commandOf(
+  machine: StateMachine,
+  batch: readonly Group[],
+  label: VersionLabel,
+  override: string,
+): ConfigPublishCommand {
   const documents = batch.flatMap((group) => group.documents);
   const aborts = batch.flatMap((group) => group.aborts).map(({ release: { namespace, id } }) => ({ namespace, id }));
   return {
@@ -88,6 +152,7 @@ function commandOf(machine: StateMachine, batch: readonly Group[], label: Versio
     again: documents.every(
       ({ namespace, key, restores }) => !machine.documents.unstableVersions(namespace, key).includes(restores),
     ),
+    override: override || undefined,
     ...label,
   };
 }

@@ -1,105 +1,99 @@
-/** Plans the undo of one entry of the change log. */
-
-import { byline } from '../../base/documents/provenance.js';
+/** Plans the undo of one entry of the change log, or of the whole change that it is part of. */
+import type { Steps } from '../../base/async/steps.js';
 import { QuorateError } from '../../base/errors.js';
-import { formatInstant } from '../../base/text/instant.js';
-import type { StateMachine } from '../../core/machine/state-machine.js';
-import {
-  type ChangedDocument,
-  type ChangeEntry,
-  isWeightChange,
-  type ReleaseChange,
-} from '../../core/model/change-entry.js';
-import type { ConfigVersion } from '../../core/model/config-keys.js';
-import { isOpen } from '../../core/model/releases/release.js';
+import { type ChangeEntry, isWeightChange } from '../../core/model/change-entry.js';
+import type { Access } from '../call/access.js';
+import { inSteps } from '../call/async-call.js';
 import type { Call } from '../call/call.js';
-import { planDocuments } from './documents.js';
-import { type Earlier, hasSameOwnContent, stateBefore } from './history.js';
-import type { Plan } from './plan.js';
-import { planSettings, planStatus, planWeight, type ServiceOptions } from './services.js';
-import { laterReleases, noTargets, type Target, type Targets, targetOf } from './targets.js';
+import { visiblePart } from '../changes/visibility.js';
+import { type DocumentOptions, planDocuments } from './documents.js';
+import { hasNoOwnChange, targetsOfEntries } from './entry-targets.js';
+import { planStatus, planWeight } from './instances.js';
+import { isEffect, type Left, leftOf, obstacleTo } from './left.js';
+import { combined, type Plan } from './plan.js';
+import { planPolicies } from './policies.js';
+import { planSchema } from './schemas.js';
+import { planSettings, type ServiceOptions } from './services.js';
+
+export interface EntryOptions extends ServiceOptions, DocumentOptions {
+  readonly whole: boolean;
+}
+
+const namedEntries = 5;
 
 /** @throws QuorateError NOT_UNDOABLE */
-export async function planEntry<Res>(call: Call<Res>, entry: ChangeEntry, options: ServiceOptions): Promise<Plan> {
-  switch (entry.kind) {
-    case 'document':
-      return planDocuments(call, targetsBefore(call.machine, entry.namespace, [entry]));
-    case 'release':
-      return planDocuments(call, targetsOfRelease(call.machine, entry));
-    case 'settings':
-      return planSettings(call, entry, options);
-    case 'drain':
-    case 'override':
-      if (entry.action === 'self_drained') throw notUndoable(entry, 'the instance drained itself');
-      if (entry.automatic) throw notUndoable(entry, 'the cluster made this change by itself');
-      return isWeightChange(entry) ? planWeight(call, entry) : planStatus(call, entry, options);
-    case 'deployment':
-      throw notUndoable(
-        entry,
-        'Quorate does not deploy programs; "quorate service set --split" can move their traffic',
-      );
-    case 'outage':
-      throw notUndoable(entry, 'an outage is not a change; "quorate service health" names the changes before it');
-    case 'failover':
-      throw notUndoable(entry, 'the region sync starts and ends a failover; see "quorate region status"');
-    default:
-      throw notUndoable(entry, 'policies, schemas and freezes are changed with their own commands');
+export async function planEntry<Res>(call: Call<Res>, entry: ChangeEntry, options: EntryOptions): Promise<Plan & Left> {
+  const obstacle = obstacleTo(call.machine, entry);
+  if (obstacle)
+    throw new QuorateError('NOT_UNDOABLE', `entry ${entry.id} cannot be undone: ${obstacle}`, { id: String(entry.id) });
+  const rest = await inSteps(call, restOfChange(call, entry));
+  const undoable = rest.filter((each) => !obstacleTo(call.machine, each));
+  if (options.whole) {
+    // A dependent returns with its layer, and keeps any later change of its own.
+    const follows = undoable.length > 0 && entry.kind === 'document' && hasNoOwnChange(call.machine, entry);
+    const entries = [...undoable, ...(follows ? [] : [entry])].sort((a, b) => a.id - b.id);
+    const left = rest.filter((each) => obstacleTo(call.machine, each));
+    return { ...(await planEntries(call, entries, options)), ...leftOf(call, left) };
   }
+  const plan = await planEntries(call, [entry], options);
+  return { ...plan, warnings: [...partWarning(call, undoable), ...plan.warnings], ...leftOf(call, rest) };
 }
 
-function notUndoable({ id }: Pick<ChangeEntry, 'id'>, reason: string): QuorateError {
-  return new QuorateError('NOT_UNDOABLE', `entry ${id} cannot be undone: ${reason}`, { id: String(id) });
+/** Returns the other entries of the group that undoing this one would leave in effect, newest first. */
+function* restOfChange(call: Access, entry: ChangeEntry): Steps<ChangeEntry[]> {
+  const rest: ChangeEntry[] = [];
+  const releaseOf = (each: ChangeEntry) => ('release' in each ? each.release : undefined);
+  for (const stored of [...call.machine.changeLog.groupOf(entry)].reverse()) {
+    const each = stored.id !== entry.id && visiblePart(stored, call.permissions);
+    if (!each || isEffect(each) || call.machine.changeLog.undoneBy(stored)) continue;
+    if ((entry.kind === 'release' || each.kind === 'release') && releaseOf(each) === releaseOf(entry)) continue;
+    if (each.kind !== 'document' || !hasNoOwnChange(call.machine, each)) rest.push(each);
+    yield;
+  }
+  return rest;
 }
 
-/** Any entry of a release stands for the whole release: an open one is aborted, and a promoted one is rolled back. */
-function targetsOfRelease(machine: StateMachine, entry: ChangeEntry & ReleaseChange): Targets {
-  const { namespace, documents, action } = entry;
-  if (action === 'aborted' || action === 'rolled_back')
-    throw notUndoable(entry, 'an aborted release cannot continue; start a new one');
-  const release = machine.releases.get(namespace, entry.release);
-  if (!release) throw notUndoable(entry, 'the release is no longer retained');
-  const named = documents.filter(({ key }) => !release.versions.some((each) => each.key === key && each.derived));
-  if (isOpen(release)) return { ...noTargets, aborts: documents.slice(0, 1).map(({ key }) => ({ release, key })) };
-  if (release.state !== 'FOR_ALL') return noTargets;
-  const targets = targetsBefore(machine, namespace, named.length > 0 ? named : documents);
-  const warnings = [
-    ...(action === 'promoted'
-      ? []
-      : [`release ${release.id} has been promoted since, so this changes it for all consumers`]),
-    ...(documents.length < release.versions.length ? ['the release has other documents, which you may not read'] : []),
-  ];
-  return { ...targets, warnings };
+function partWarning(call: Access, rest: readonly ChangeEntry[]): string[] {
+  if (rest.length === 0) return [];
+  const named = leftOf(call, rest.slice(0, namedEntries)).left.map(({ id, summary }) => `entry ${id} (${summary})`);
+  const more = rest.length > named.length ? ` and ${rest.length - named.length} more` : '';
+  return [`this undoes only part of a change, and leaves ${named.join(', ')}${more}; --whole undoes all of it`];
 }
 
-function targetsBefore(machine: StateMachine, namespace: string, changed: readonly ChangedDocument[]): Targets {
-  const documents = changed.flatMap((change): Target | [] => {
-    const name = { namespace, key: change.key };
-    const target = targetOf(machine, name, replacedBy(machine, namespace, change));
-    return target ? { ...target, changedSince: laterChange(machine, namespace, change) } : [];
-  });
-  return { documents, aborts: laterReleases(machine, documents), warnings: [] };
+/** Schemas go first, because the earlier documents may match only the earlier schemas. */
+async function planEntries<Res>(
+  call: Call<Res>,
+  entries: readonly ChangeEntry[],
+  options: EntryOptions,
+): Promise<Plan> {
+  const targets = targetsOfEntries(call.machine, entries);
+  const rules = entries.filter((each) => each.kind === 'policy');
+  const instances = entries.flatMap((each) =>
+    (each.kind === 'drain' || each.kind === 'override') && each.action !== 'self_drained' ? [each] : [],
+  );
+  const schemas: Plan[] = [];
+  for (const own of bySubject(rules.filter((each) => each.action !== 'changed')))
+    schemas.push(await planSchema(call, own, targets.documents));
+  const skipsSchemas = schemas.some(({ writes }) => writes.length > 0);
+  return combined([
+    ...schemas,
+    await planDocuments(call, targets, { ...options, skipsSchemas }),
+    ...bySubject(entries.filter((each) => each.kind === 'settings')).map((own) => planSettings(call, own, options)),
+    ...bySubject(instances.filter((each) => !isWeightChange(each))).map((own) => planStatus(call, own, options.force)),
+    ...bySubject(instances.filter((each) => isWeightChange(each))).map((own) => planWeight(call, own)),
+    ...bySubject(rules.filter((each) => each.action === 'changed')).map((own) => planPolicies(call, own)),
+  ]);
 }
 
-function replacedBy(
-  machine: StateMachine,
-  namespace: string,
-  { key, version, previousVersion }: ChangedDocument,
-): Earlier {
-  if (previousVersion) return machine.configVersion(namespace, key, previousVersion) ?? 'pruned';
-  const before = stateBefore(machine, { namespace, key }, version);
-  return typeof before !== 'string' && before.deleted ? before : 'none';
-}
+type Subject = Partial<Record<'namespace' | 'pattern' | 'service' | 'instance', string>>;
 
-/** A later version with the same content, or one that only follows a layer, is no reason to ask. */
-function laterChange(machine: StateMachine, namespace: string, { key, version }: ChangedDocument): string | undefined {
-  const stable = machine.stableConfig(namespace, key);
-  if (!stable || stable.version === version) return undefined;
-  const written = machine.configVersion(namespace, key, version);
-  if (written && written.deleted === stable.deleted && hasSameOwnContent(stable, written)) return undefined;
-  return `${stable.deleted ? 'it was deleted' : `version ${stable.version} was published`}${signature(stable)}`;
-}
-
-function signature(version: ConfigVersion): string {
-  const who = byline(version);
-  return `${who && ` by ${who}`} at ${formatInstant(version.publishedAtMs)}`;
+function bySubject<Entry extends Subject>(entries: readonly Entry[]): [Entry, ...Entry[]][] {
+  const found = new Map<string, [Entry, ...Entry[]]>();
+  for (const entry of entries) {
+    const subject = JSON.stringify([entry.namespace, entry.pattern, entry.service, entry.instance]);
+    const known = found.get(subject);
+    if (known) known.push(entry);
+    else found.set(subject, [entry]);
+  }
+  return [...found.values()];
 }

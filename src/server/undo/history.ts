@@ -26,6 +26,31 @@ export function* stateAt(machine: StateMachine, name: DocumentName, atMs: number
   return beforeHistory(machine, name);
 }
 
+/**
+ * Returns the stable version that the history shows with exactly this time. It can differ from the state at that time,
+ * because a release is promoted later, and because versions get their times from different members' clocks.
+ */
+export function* versionShownAt(
+  machine: StateMachine,
+  name: DocumentName,
+  atMs: number,
+  meter: StepMeter,
+): Steps<ConfigVersion | undefined> {
+  for (const version of stableVersions(machine, name).reverse()) {
+    const found = machine.configVersion(name.namespace, name.key, version);
+    if (found?.publishedAtMs === atMs) return found;
+    if (meter.add(found?.value.length ?? 0)) yield;
+  }
+  return undefined;
+}
+
+/** Returns the time at which the next stable version replaced this one. Version 0 is the time before the first. */
+export function replacedAtMs(machine: StateMachine, name: DocumentName, version: number): number {
+  const next = stableVersions(machine, name).find((each) => each > version);
+  const found = next && machine.configVersion(name.namespace, name.key, next);
+  return found ? stableSinceMs(machine, found) : 0;
+}
+
 /** A version of a canary release becomes stable when the release is promoted. */
 export function stableSinceMs(
   { releases }: StateMachine,

@@ -1,22 +1,32 @@
 /** An undo is planned from the member's state, and then previewed or carried out with ordinary commands. */
+
 import { hash } from 'node:crypto';
 import { ownerWarning } from '../../base/documents/provenance.js';
 import { QuorateError } from '../../base/errors.js';
+import { forcedSafeguards } from '../../base/forced-undo.js';
 import type { Revision } from '../../base/ids.js';
+import type { SingleCommand } from '../../core/machine/commands/all.js';
+import { asError } from '../../core/machine/failure.js';
+import type { ChangeEntry } from '../../core/model/change-entry.js';
 import type { RequiredPermission } from '../../core/model/grant.js';
 import { grantText } from '../../core/model/grant-text.js';
 import type { Resource } from '../../core/model/ownership.js';
 import type { VersionLabel } from '../../core/model/publication.js';
 import type { UndoStep } from '../../wire/proto/plain-undo.js';
 import type { Access } from '../call/access.js';
+import { execute } from '../call/async-call.js';
+import type { Call } from '../call/call.js';
 import { ownerOf } from '../config/owner.js';
 
 export interface Step extends UndoStep {
   /** Set if the step is blocked because the caller lacks this permission. */
   readonly missing?: RequiredPermission | undefined;
-  /** The revision of the override that the step replaces. */
+  /** The revision of the record that the step replaces. */
   readonly replaces?: number | undefined;
 }
+
+/** Entries that changed the same thing, oldest first. */
+export type Entries<Change> = readonly [Change & ChangeEntry, ...(Change & ChangeEntry)[]];
 
 /** Writes one revision. */
 export type Write = (label: VersionLabel, requestId: string) => Promise<Revision>;
@@ -26,6 +36,36 @@ export interface Plan {
   readonly warnings: readonly string[];
   /** They take the steps that are not blocked. */
   readonly writes: readonly Write[];
+}
+
+export const noPlan: Plan = { steps: [], warnings: [], writes: [] };
+
+/** Returns a plan that takes the given ones in order. */
+export function combined(plans: readonly Plan[]): Plan {
+  return {
+    steps: plans.flatMap(({ steps }) => steps),
+    warnings: plans.flatMap(({ warnings }) => warnings),
+    writes: plans.flatMap(({ writes }) => writes),
+  };
+}
+
+export function planOf(step: Step, write: Write): Plan {
+  return { steps: [step], warnings: [], writes: step.blocked === undefined ? [write] : [] };
+}
+
+/** Returns a write that executes the command, and marks the entries as undone. */
+export function undoing<Res>(
+  call: Call<Res>,
+  entries: readonly ChangeEntry[],
+  commandOf: (label: VersionLabel) => SingleCommand,
+): Write {
+  return async (label, requestId) => {
+    const { author, comment, commit } = label;
+    const command = { ...commandOf(label), context: { author, comment, commit, undoes: entries.map(({ id }) => id) } };
+    const { result, revision } = await execute(call, command, requestId);
+    if (result.kind === 'error') throw asError(result);
+    return revision;
+  };
 }
 
 export interface Consent {
@@ -67,7 +107,7 @@ export function checkConsent(call: Access, plan: Plan, { ifPlan, partial, force 
   if (changed && !force)
     throw new QuorateError(
       'UNDO_CONFLICT',
-      `${subjectOf(changed)} has changed again: ${changed.changedSince}; --force discards that too`,
+      `${subjectOf(changed)} has changed again: ${changed.changedSince}; --force discards that too${forcedSafeguards(plan.steps)}`,
     );
 }
 
@@ -83,8 +123,9 @@ export async function carryOut(
       revision = await write(label, done === writes.length - 1 ? requestId : '');
     } catch (error) {
       if (done === 0 || !(error instanceof QuorateError)) throw error;
-      const progress = `${done} of the undo's ${writes.length} revisions were written, so repeat it with the same time`;
-      throw new QuorateError(error.reason, `${error.message}; ${progress}`, error.metadata);
+      const progress = `${done} of the undo's ${writes.length} revisions were written, so repeat it with the same time or entry`;
+      const reason = error.reason === 'PUBLICATION_STALE' ? 'UNDO_CONFLICT' : error.reason;
+      throw new QuorateError(reason, `${error.message}; ${progress}`, error.metadata);
     }
   return revision;
 }
@@ -104,5 +145,5 @@ export function withOwner({ machine }: Access, resource: Resource, step: Step): 
 
 function subjectOf({ namespace, name, instance, release }: Step): string {
   if (release) return `release ${release} of ${namespace}/${name}`;
-  return `${namespace}/${name}${instance ? `/${instance}` : ''}`;
+  return [namespace, name, instance].filter(Boolean).join('/');
 }

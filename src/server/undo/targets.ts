@@ -10,7 +10,7 @@ import { type ConfigVersion, type DocumentName, fullName, purgedKey } from '../.
 import type { Release } from '../../core/model/releases/release.js';
 import type { UndoStep } from '../../wire/proto/plain-undo.js';
 import type { Access } from '../call/access.js';
-import { type Earlier, hasSameOwnContent, stateAt, stateBefore } from './history.js';
+import { type Earlier, hasSameOwnContent, stateAt, stateBefore, versionShownAt } from './history.js';
 
 /** A document that differs from its earlier state. It holds no content, because there can be thousands. */
 export interface Target extends DocumentName {
@@ -108,13 +108,18 @@ export function laterReleases({ releases }: StateMachine, names: readonly Docume
   return [...found.values()];
 }
 
+/** One document if `key` is set, and otherwise those with the prefix. */
+export interface Selection extends DocumentName {
+  readonly prefix: string;
+}
+
+export function selects({ namespace, key, prefix }: Selection, name: DocumentName): boolean {
+  return name.namespace === namespace && (key === '' ? name.key.startsWith(prefix) : name.key === key);
+}
+
 /** @throws QuorateError TOO_MANY_CHANGES */
-export function* targetsAt(
-  call: Access,
-  namespace: string,
-  selects: (key: string) => boolean,
-  atMs: number,
-): Steps<Targets> {
+export function* targetsAt(call: Access, selection: Selection, atMs: number): Steps<Targets> {
+  const { namespace } = selection;
   const meter = new StepMeter();
   const documents: Target[] = [];
   const aborts = new Map<number, Abort>();
@@ -124,9 +129,10 @@ export function* targetsAt(
   let revisionBefore = 0;
   for (const name of call.machine.documents.names()) {
     if (meter.add(0)) yield;
-    if (name.namespace !== namespace || !selects(name.key)) continue;
+    if (!selects(selection, name)) continue;
     hasHistory = true;
-    const earlier = yield* stateAt(call.machine, name, atMs, meter);
+    const shown = selection.key === '' ? undefined : yield* versionShownAt(call.machine, name, atMs, meter);
+    const earlier = shown ?? (yield* stateAt(call.machine, name, atMs, meter));
     if (typeof earlier !== 'string') revisionBefore = Math.max(revisionBefore, earlier.revision);
     const target = targetOf(call.machine, name, earlier);
     if (target && documents.push(target) > limits.documentsPerUndo)

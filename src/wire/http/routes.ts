@@ -209,6 +209,7 @@ export const routes = {
         .optional()
         .describe('The usable instances that operators must leave. 0 removes the minimum.'),
       force: flag.describe('Store changed health checks without trying them on the instances.'),
+      override: text.describe('A reason to bypass a freeze. Requires `config override` on the namespace.'),
       comment: text,
       author,
       ifVersion,
@@ -443,7 +444,11 @@ export const routes = {
     { toVersion: count, ...publishing },
     Published.extend({ directory: text.describe('The directory whose next `quorate apply` overwrites the rollback.') }),
   ),
-  'POST /change-log/{id}/undo': route('Undo an entry of the timeline', undoing, UndoPlan),
+  'POST /change-log/{id}/undo': route(
+    'Undo an entry of the timeline',
+    { whole: flag.describe("Also undo the other entries of the entry's group."), ...undoing },
+    UndoPlan,
+  ),
   'POST /undo/{namespace}': route(
     'Roll back a document, a prefix or a namespace to a time, or a document to its previous version',
     {

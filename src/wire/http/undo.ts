@@ -8,7 +8,10 @@ export const undoing = {
   dryRun: flag.describe('Return the plan without changing anything.'),
   ifPlan: text.describe('The `token` of a dry run. The request fails if the plan is no longer the same.'),
   partial: flag.describe('Skip the steps that are `blocked`.'),
-  force: flag.describe('Also take the steps that have `changedSince`.'),
+  force: flag.describe(
+    'Also take the steps that have `changedSince`. For a service, also skip the trial of changed health checks and the minimum of usable instances.',
+  ),
+  override: text.describe("A reason to bypass the freeze, release policy or review that blocks a document's step."),
   comment: text,
   author,
   commit,
@@ -17,9 +20,11 @@ export const undoing = {
 
 export const UndoStep = z
   .object({
-    kind: z.enum(['document', 'release', 'settings', 'status', 'weight']),
+    kind: z.enum(['document', 'release', 'settings', 'status', 'weight', 'schema', 'policy']),
     namespace: z.string(),
-    name: z.string().describe("The document's key or the service's name. For a release, one of its documents."),
+    name: z
+      .string()
+      .describe("The document's key, the service's name or the pattern. For a release, one of its documents."),
     instance: text,
     release: count.optional(),
     action: z
@@ -32,9 +37,21 @@ export const UndoStep = z
     changedSince: text.describe('The later change that the step would discard too.'),
     directory: text.describe('The directory whose next `quorate apply` overwrites the undo.'),
     warnings: z.array(z.string()).readonly(),
+    recentRollback: text.describe('Set if the document was rolled back within the last hour. It says by whom.'),
+    fromText: text.describe("A schema's current text."),
+    toText: text.describe('The text that the schema returns to.'),
   })
   .meta({ id: 'UndoStep' });
 export type UndoStep = z.infer<typeof UndoStep>;
+
+const LeftEntry = z
+  .object({
+    id: count,
+    summary: z.string(),
+    undoable: z.boolean().describe('False if nobody can undo it.'),
+    remedy: z.string().describe('The command that undoes it, or why there is none.'),
+  })
+  .meta({ id: 'LeftEntry' });
 
 export const UndoPlan = z
   .object({
@@ -45,6 +62,12 @@ export const UndoPlan = z
     revisions: count.describe('The number of revisions that the steps take. With one, the undo is atomic.'),
     token: z.string().describe('Identifies the steps, for `ifPlan`.'),
     toMs: time.optional().describe('The time that `to` stands for.'),
+    left: z
+      .array(LeftEntry)
+      .readonly()
+      .optional()
+      .describe("The entries that stay in effect: the rest of the entry's group, or those since `to`."),
+    moreLeft: count.optional().describe('The number of such entries that `left` has no room for.'),
   })
   .meta({ id: 'UndoPlan' });
 export type UndoPlan = z.infer<typeof UndoPlan>;

@@ -3,9 +3,9 @@ import type { UndoResponse } from './gen/quorate.js';
 
 /** One thing that an undo changes, or cannot change. */
 export interface UndoStep {
-  readonly kind: 'document' | 'release' | 'settings' | 'status' | 'weight';
+  readonly kind: 'document' | 'release' | 'settings' | 'status' | 'weight' | 'schema' | 'policy';
   readonly namespace: string;
-  /** The document's key or the service's name. For a release, one of its documents. */
+  /** The document's key, the service's name or the pattern. For a release, one of its documents. */
   readonly name: string;
   readonly instance?: string | undefined;
   readonly release?: number | undefined;
@@ -22,6 +22,21 @@ export interface UndoStep {
   /** The directory that manages this with `quorate apply`. Its next apply overwrites the undo. */
   readonly directory?: string | undefined;
   readonly warnings: readonly string[];
+  /** Set if the document was rolled back within the last hour. It says by whom. */
+  readonly recentRollback?: string | undefined;
+  /** For a schema: its current text and the one that it returns to. Each is absent if there is none. */
+  readonly fromText?: string | undefined;
+  readonly toText?: string | undefined;
+}
+
+/** An entry of the timeline that an undo leaves in effect. */
+export interface LeftEntry {
+  readonly id: number;
+  readonly summary: string;
+  /** False if nobody can undo it. */
+  readonly undoable: boolean;
+  /** The command that undoes it, or why there is none. */
+  readonly remedy: string;
 }
 
 /** The steps of an undo, whether applied or only previewed. */
@@ -37,10 +52,26 @@ export interface UndoPlan {
   readonly token: string;
   /** The time that `to` stands for, in Unix milliseconds. */
   readonly toMs?: number | undefined;
+  /** The entries that stay in effect, newest first: the rest of the entry's group, or those since `to`. */
+  readonly left?: readonly LeftEntry[] | undefined;
+  /** The number of such entries that `left` has no room for. */
+  readonly moreLeft?: number | undefined;
 }
 
-export function plainUndo({ header, applied, steps, warnings, revisions, token, toMs }: UndoResponse): UndoPlan {
-  return { revision: header?.revision ?? 0, applied, steps: steps.map(plainStep), warnings, revisions, token, toMs };
+export function plainUndo(response: UndoResponse): UndoPlan {
+  const { header, applied, steps, warnings, revisions, token, toMs, moreLeft } = response;
+  const left = response.left.map(({ id, summary, undoable, remedy }) => ({ id, summary, undoable, remedy }));
+  return {
+    revision: header?.revision ?? 0,
+    applied,
+    steps: steps.map(plainStep),
+    warnings,
+    revisions,
+    token,
+    toMs,
+    left,
+    moreLeft,
+  };
 }
 
 function plainStep(step: UndoResponse['steps'][number]): UndoStep {
@@ -58,5 +89,8 @@ function plainStep(step: UndoResponse['steps'][number]): UndoStep {
     changedSince: step.changedSince || undefined,
     directory: step.directory || undefined,
     warnings: step.warnings,
+    recentRollback: step.recentRollback || undefined,
+    fromText: step.fromText || undefined,
+    toText: step.toText || undefined,
   };
 }

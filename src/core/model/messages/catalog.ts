@@ -153,7 +153,7 @@ export const catalog = {
     );
   },
   namespaceFrozen: (namespace: string, untilMs: number, reason: string) =>
-    `${namespace} is frozen until ${clockText(untilMs)} UTC: ${reason}; rollbacks still work, and an administrator can run "quorate config unfreeze ${namespace}"`,
+    `${namespace} is frozen until ${clockText(untilMs)} UTC: ${reason}; rollbacks still work, --override bypasses the freeze for documents and service settings, and an administrator can run "quorate config unfreeze ${namespace}"`,
   dependentFrozen: (namespace: string, untilMs: number) =>
     `a document in ${namespace} uses this layer, and ${namespace} is frozen until ${clockText(untilMs)} UTC`,
   notFrozen: (namespace: string) => `${namespace} is not frozen`,

@@ -84,6 +84,7 @@ export function serviceRoutes(index: ServiceIndex, runner: CheckRunner) {
           minUsable,
           ifVersion,
           force,
+          override,
           requestId,
           ...label
         },
@@ -92,6 +93,7 @@ export function serviceRoutes(index: ServiceIndex, runner: CheckRunner) {
         settings: { namespace, name, policy, guard, checks: checks?.map(checkMessage), routing, minDrainMs, minUsable },
         ifVersion,
         tryChecks: !force,
+        override,
         requestId,
         author: authorOf(label, call),
         comment: label.comment,

@@ -18,13 +18,18 @@ export function undoRoutes(checks: CheckRunner) {
     'POST /change-log/{id}/undo': native(
       undoService.change,
       (request, call) => onUndoChange(request, call, checks),
-      (input, call) => ({ id: idFrom(input), requestId: input.requestId, options: optionsOf(input, call) }),
+      (input, call) => ({
+        id: idFrom(input),
+        whole: input.whole,
+        requestId: input.requestId,
+        options: optionsOf(input, call),
+      }),
       plainUndo,
     ),
   } satisfies Partial<RouteHandlers>;
 }
 
 function optionsOf(input: Omit<Input<'POST /undo/{namespace}'>, 'namespace'>, call: Access) {
-  const { dryRun, ifPlan, partial, force, comment, commit } = input;
-  return { dryRun, ifPlan, partial, force, comment, commit, author: authorOf(input, call) };
+  const { dryRun, ifPlan, partial, force, override, comment, commit } = input;
+  return { dryRun, ifPlan, partial, force, override, comment, commit, author: authorOf(input, call) };
 }

@@ -12,7 +12,14 @@ import { isUnpublished, type Proposal, permissionsFor, type Terms } from '../../
 import type { Publication } from '../../../../core/model/publication.js';
 import { NO_RANK } from '../../../../core/model/releases/release.js';
 import { isSecret } from '../../../../core/model/secret.js';
-import { checkLabel, checkRange, checkRequestId, invalidField, shown } from '../../../../core/model/validate.js';
+import {
+  checkLabel,
+  checkOverride,
+  checkRange,
+  checkRequestId,
+  invalidField,
+  shown,
+} from '../../../../core/model/validate.js';
 import type { Access } from '../../../../server/call/access.js';
 import { readBarrier, runAsync, waitForLevel } from '../../../../server/call/async-call.js';
 import { checkProposedDeletions } from '../../../../server/config/in-use.js';
@@ -92,8 +99,7 @@ export async function proposalCommand(
 function termsOf(request: Omit<ProposeRequest, 'changes'>, nowMs: number, former = noTerms): Terms {
   const { at, until, approvals, override, rollout } = request;
   checkRange(approvals, 'approvals', 1, limits.approvals);
-  checkLabel(override, 'override');
-  if (override !== '' && override.trim() === '') throw invalidField('override', 'must state a reason');
+  checkOverride(override);
   const atMs = at ? parseFutureTime(at, 'at', nowMs) : former.atMs;
   const untilMs = until ? parseFutureTime(until, 'until', nowMs) : former.untilMs;
   if (untilMs > 0 && untilMs <= Math.max(atMs, nowMs))

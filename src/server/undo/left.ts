@@ -1,0 +1,68 @@
+/** Lists the entries that an undo leaves in effect, so that "nothing to undo" never hides the change at fault. */
+import { whyNotUndoable } from '../../core/machine/changes/declarations.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
+import { type ChangeEntry, keysOfEntry } from '../../core/model/change-entry.js';
+import { isOpen } from '../../core/model/releases/release.js';
+import type { LeftEntry } from '../../wire/proto/plain-undo.js';
+import type { Access } from '../call/access.js';
+import { describeEntry } from '../changes/describe.js';
+import { scan } from '../changes/scan.js';
+import { visiblePart } from '../changes/visibility.js';
+import { type Selection, selects } from './targets.js';
+
+export interface Left {
+  readonly left: LeftEntry[];
+  readonly moreLeft: number;
+}
+
+const maxListed = 100;
+
+/** Returns the reason why nobody can undo the entry, with what to do instead. */
+export function obstacleTo({ releases }: StateMachine, entry: ChangeEntry): string | undefined {
+  const isGone = entry.kind === 'release' && !releases.get(entry.namespace, entry.release);
+  return whyNotUndoable(entry) ?? (isGone ? 'the release is no longer retained' : undefined);
+}
+
+/** Returns true if the entry records a consequence, not something that anybody changed. */
+export function isEffect(entry: ChangeEntry): boolean {
+  return entry.kind === 'outage' || entry.kind === 'failover' || entry.action === 'self_drained';
+}
+
+/** If there are too many, documents and the entries that cannot be undone give way, because they come in thousands. */
+export function leftOf(call: Access, entries: readonly ChangeEntry[]): Left {
+  const isMinor = (entry: ChangeEntry) => entry.kind === 'document' || whyNotUndoable(entry) !== undefined;
+  const listed = [...entries.filter((each) => !isMinor(each)), ...entries.filter(isMinor)].slice(0, maxListed);
+  const left = listed
+    .sort((a, b) => b.id - a.id)
+    .map((entry) => {
+      const obstacle = obstacleTo(call.machine, entry);
+      const { id, summary } = describeEntry(entry, call.permissions);
+      return { id, summary, undoable: !obstacle, remedy: obstacle ?? `quorate undo ${id}` };
+    });
+  return { left, moreLeft: entries.length - left.length };
+}
+
+/** Lists what a rollback to a time leaves of the later entries of its namespace, and of those of the whole cluster. */
+export async function leftSince(call: Access, selection: Selection, atMs: number): Promise<Left> {
+  const { changeLog, releases } = call.machine;
+  const found = new Map<number, ChangeEntry>();
+  const seenReleases = new Set<number>();
+  await scan(changeLog.before(), (stored) => {
+    const { namespace } = stored;
+    if (stored.atMs <= atMs || (namespace !== '' && namespace !== selection.namespace) || isEffect(stored)) return;
+    const entry = visiblePart(stored, call.permissions);
+    if (!entry || keysOfEntry(entry).some((key) => selects(selection, { namespace, key }))) return;
+    if (entry.kind === 'release') {
+      // A promoted release has an entry for each document, and an aborted one has left nothing.
+      const release = !seenReleases.has(entry.release) && releases.get(namespace, entry.release);
+      seenReleases.add(entry.release);
+      if (!release || !isOpen(release)) return;
+    }
+    if (entry.kind === 'document' && entry.layers?.every((layer) => selects(selection, layer))) return;
+    const undo = changeLog.undoneBy(stored);
+    // An entry and its undo cancel out. Advice to undo the undo would bring the change back.
+    if (undo) found.delete(undo.id);
+    else found.set(entry.id, entry);
+  });
+  return leftOf(call, [...found.values()]);
+}
