@@ -1,20 +1,60 @@
 /** Formats entries of the timeline. */
-import { byline } from '../base/documents/provenance.js';
+import { groupTitle, inGroups } from '../base/change-groups.js';
+import { byline, shortCommit } from '../base/documents/provenance.js';
 import type { Change, Degradation } from '../client/index.js';
 import { type Cell, table, time } from '../terminal/output/table.js';
 
 const header = ['ID', 'TIME (UTC)', 'KIND', 'WHO', 'WHAT', 'WHY'];
 
 export function changeTable(changes: readonly Change[]): string {
-  return table(header, changes.map(rowOf));
+  return table(header, inGroups(changes).flatMap(rowsOf));
 }
 
 export function whoOf(change: Change): string {
   return byline(change) || (change.automatic ? '(automatic)' : '(anonymous)');
 }
 
-function rowOf(change: Change): Cell[] {
-  return [change.id, time(change.atMs), change.kind, whoOf(change), change.summary, change.reason];
+/** Returns "1a2b3c4d5e6f by Ann: Raise the limits", or as much of that as is known. */
+export function commitText({ commit, commitAuthor, subject }: Change): string {
+  return commit && `${shortCommit(commit)}${commitAuthor ? ` by ${commitAuthor}` : ''}${subject ? `: ${subject}` : ''}`;
+}
+
+/** The summary, with a mark if the entry has been undone. */
+export function whatOf({ summary, undoneBy }: Change): string {
+  return undoneBy ? `${summary} (undone by ${undoneBy})` : summary;
+}
+
+function whyOf(change: Change): string {
+  const { reason, override, commit } = change;
+  const parts = [
+    reason !== change.subject && reason,
+    override && `override: ${override}`,
+    commit && `commit ${commitText(change)}`,
+  ];
+  return parts.filter(Boolean).join('; ');
+}
+
+/** A change with several entries gets a heading, with the ID of its first row. */
+function rowsOf(entries: readonly [Change, ...Change[]]): Cell[][] {
+  const [first] = entries;
+  const { groupSize } = first;
+  const row = (each: Change, kind: string, what: string, why: string) => [
+    each.id,
+    time(each.atMs),
+    kind,
+    whoOf(each),
+    what,
+    why,
+  ];
+  if (entries.length === 1) {
+    const part = groupSize > 1 ? ` (${groupTitle(1, groupSize)})` : '';
+    return [row(first, first.kind, whatOf(first) + part, whyOf(first))];
+  }
+  const why = entries.map(whyOf).find(Boolean) ?? '';
+  return [
+    row(first, 'change', `${groupTitle(entries.length, groupSize)}:`, why),
+    ...entries.map((each) => row(each, `  ${each.kind}`, `  ${whatOf(each)}`, whyOf(each) === why ? '' : whyOf(each))),
+  ];
 }
 
 export function degradationText(degradation: Degradation): string {

@@ -21,6 +21,11 @@ export function yesOption(): Option {
   return new Option('--yes', 'do not ask for confirmation after a warning');
 }
 
+/** Returns true if a person reads the output and can be asked. Anything else counts as a script. */
+export function isAttended({ format }: Session, { interactive, errorsRedirected }: Terminal): boolean {
+  return interactive && !errorsRedirected && !format;
+}
+
 const namedConsumers = 3;
 /** A warning must not make a command wait for the leader. */
 const localRead = { consistency: 'serializable' } as const;
@@ -36,6 +41,11 @@ export class Risks {
   /** Records a risk whose warning has been printed already. */
   note(): void {
     this.isFound = true;
+  }
+
+  warn(text: string): void {
+    this.terminal.writeError(`warning: ${escapeControls(text)}`);
+    this.note();
   }
 
   /** Warns if a change would create a namespace that looks like a typo of another. */
@@ -81,7 +91,7 @@ export class Risks {
    */
   async confirm(question: string, { yes, dryRun }: ConfirmOptions): Promise<void> {
     const { session, terminal } = this;
-    if (this.isFound && !yes && !dryRun && terminal.interactive && !session.format) await confirmed(question, session);
+    if (this.isFound && !yes && !dryRun && isAttended(session, terminal)) await confirmed(question, session);
   }
 
   private async hasDocuments(namespace: string): Promise<boolean> {
@@ -89,10 +99,5 @@ export class Risks {
     const first = await optionalRead(this.session.client.config.list(namespace, options).next());
     // Without access to its documents, it is unknown whether the namespace exists.
     return first === undefined || !first.done;
-  }
-
-  private warn(text: string): void {
-    this.terminal.writeError(`warning: ${escapeControls(text)}`);
-    this.note();
   }
 }

@@ -1,25 +1,27 @@
 /** The common part of `config rollback` and `undo`: preview, confirm, and carry out exactly what was shown. */
 
 import type { Command } from 'commander';
-import type { Undone, UndoOptions, UndoPlan } from '../client/index.js';
+import type { Undone, UndoOptions, UndoPlan, UndoStep } from '../client/index.js';
 import { confirmed } from '../terminal/auth/prompts.js';
 import { CommandError, CommandExit } from '../terminal/exit-codes.js';
 import { writeContent } from '../terminal/output/printable.js';
-import { escapeControls } from '../terminal/output/table.js';
+import { counted, escapeControls } from '../terminal/output/table.js';
 import type { Session } from '../terminal/session.js';
 import type { Terminal } from '../terminal/terminal.js';
 import { reportAdoption } from './commands/config/adoption-text.js';
+import { overrideOption } from './override-option.js';
 import { Risks } from './risks.js';
-import { extentText, stepDiff, stepText } from './undo-text.js';
+import { extentText, leftLines, nothingText, stepDiff, stepText } from './undo-text.js';
 
 export interface UndoFlags {
   readonly dryRun?: boolean | undefined;
   readonly diff?: boolean | undefined;
   readonly partial?: boolean | undefined;
   readonly force?: boolean | undefined;
+  readonly override?: string | undefined;
   /** Skips the confirmation. */
   readonly yes?: boolean | undefined;
-  /** True for a prefix or a namespace, which needs a confirmation even if nothing looks risky. */
+  /** True for an undo that needs a confirmation even if nothing looks risky, such as that of a namespace. */
   readonly isWide?: boolean;
   readonly author?: string | undefined;
   readonly comment?: string | undefined;
@@ -33,31 +35,36 @@ type Send = (options: UndoOptions, preview?: UndoPlan) => Promise<Undone>;
 export function addPreviewOptions(command: Command): Command {
   return command
     .option('--dry-run', 'show what would change, without changing it')
-    .option('--diff', 'also show the diff of each document')
-    .option('--partial', 'skip what cannot be undone, instead of changing nothing');
+    .option('--diff', 'also show the diff of each document and schema')
+    .option('--partial', 'skip what cannot be undone, instead of changing nothing')
+    .addOption(overrideOption("bypass the freeze, release policy or review that blocks a document's step"));
 }
 
 export async function runUndo(send: Send, flags: UndoFlags, session: Session, terminal: Terminal): Promise<void> {
   const { format, printResult } = session;
-  const { dryRun, partial, force, comment, commit } = flags;
-  const preview = await send({ dryRun: true });
+  const { dryRun, partial, force, override, comment, commit } = flags;
+  const preview = await send({ dryRun: true, override });
   if (!format) await show(preview, flags, session, terminal);
-  if (preview.steps.length === 0) return printResult(preview, () => 'nothing to undo: it is already in that state');
+  for (const warning of preview.warnings) terminal.writeError(`warning: ${escapeControls(warning)}`);
+  if (preview.steps.length === 0) return printResult(preview, () => nothingText(preview));
   const isRefused =
     preview.revisions === 0 || preview.steps.some((step) => (step.blocked ? !partial : step.changedSince && !force));
   const risks = new Risks(session, terminal);
-  const deletions = preview.steps.filter(({ action, blocked }) => action === 'delete' && !blocked);
+  const taken = preview.steps.filter(({ blocked }) => !blocked);
+  if (taken.some(isRisky)) risks.note();
+  const deletions = taken.filter(({ kind, action }) => kind === 'document' && action === 'delete');
   await risks.checkDeletions(deletions.map(({ namespace, name }) => ({ namespace, key: name })));
   if (dryRun) {
     const outcome = isRefused ? `would be refused${remedyOf(preview, flags)}` : `would make ${extentText(preview)}`;
     return printResult(preview, () => `dry run: the undo ${outcome}`);
   }
+  const question = questionOf(preview, taken);
   // The member explains a refusal, so there is nothing to confirm.
-  if (!isRefused && !flags.isWide) await risks.confirm('Delete it anyway?', flags);
-  else if (!isRefused && !flags.yes && !(await confirmed(`Make ${extentText(preview)}?`, session)))
+  if (!isRefused && !flags.isWide) await risks.confirm(question, flags);
+  else if (!isRefused && !flags.yes && !(await confirmed(question, session)))
     throw new CommandError(`this would make ${extentText(preview)}: confirm with --yes`, CommandExit.USAGE);
   const author = flags.author ?? (await session.currentUser());
-  const options = { ifPlan: preview.token, partial, force, author, comment, commit, waitMs: flags.wait };
+  const options = { ifPlan: preview.token, partial, force, override, author, comment, commit, waitMs: flags.wait };
   const { revision, applied, uptake } = await send(options, preview);
   // The response to a retry has no steps.
   printResult(
@@ -67,15 +74,26 @@ export async function runUndo(send: Send, flags: UndoFlags, session: Session, te
   reportAdoption(uptake, format, terminal);
 }
 
+function isRisky({ kind, action, recentRollback, warnings }: UndoStep): boolean {
+  return action === 'delete' || recentRollback !== undefined || (kind === 'schema' && warnings.length > 0);
+}
+
+function questionOf(plan: UndoPlan, taken: readonly UndoStep[]): string {
+  const deletions = taken.filter(({ action }) => action === 'delete').length;
+  if (plan.steps.length === 1 && deletions === 1) return 'Delete it?';
+  if (plan.steps.length === 1 && taken[0]?.recentRollback) return 'Roll it back again?';
+  return `Make ${extentText(plan)}${deletions > 0 ? `, including ${counted(deletions, 'deletion')}` : ''}?`;
+}
+
 async function show(plan: UndoPlan, { diff }: UndoFlags, { client }: Session, terminal: Terminal): Promise<void> {
   for (const step of plan.steps) {
     terminal.write(`${stepText(step)}\n`);
     const text = diff && (await stepDiff(client.config, step, terminal));
     if (text) writeContent(terminal, `${text}\n`);
   }
-  for (const warning of plan.warnings) terminal.writeError(`warning: ${escapeControls(warning)}`);
+  for (const line of leftLines(plan)) terminal.write(`${line}\n`);
   if (plan.revisions > 1)
-    terminal.writeError('warning: this exceeds the limits of one revision, so readers will see it in parts');
+    terminal.writeError('warning: this does not fit into one revision, so readers will see it in parts');
 }
 
 function remedyOf({ steps, revisions }: UndoPlan, { partial }: UndoFlags): string {

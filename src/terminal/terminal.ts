@@ -15,6 +15,8 @@ export interface Terminal {
   writeError(line: string): void;
   /** True if standard output is a terminal. */
   readonly interactive: boolean;
+  /** True if standard error is not a terminal, so that `ask` cannot prompt. */
+  readonly errorsRedirected?: boolean;
   readonly colours: boolean;
   /** True if the terminal supports cursor movement. */
   readonly drawable: boolean;
@@ -72,6 +74,7 @@ export function processTerminal(): Terminal {
     write: (text) => void process.stdout.write(text),
     writeError: (line) => void process.stderr.write(`${line}\n`),
     interactive,
+    errorsRedirected: !process.stderr.isTTY,
     colours: interactive && !process.env.NO_COLOR && process.env.TERM !== 'dumb',
     drawable: interactive && process.env.TERM !== 'dumb',
     size: () => ({ columns: process.stdout.columns || 80, rows: process.stdout.rows || 24 }),

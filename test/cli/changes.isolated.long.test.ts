@@ -1,10 +1,12 @@
 /** The timeline through the CLI, the client and the HTTP API. */
+
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { connect } from '../../src/client/index.js';
 import { WALL } from '../core/machine/driver.js';
 import { HttpApi } from '../support/http-api.js';
 import { until } from '../support/until.js';
 import { Users } from '../support/users.js';
+import { Repository } from './repository.js';
 import { workplace } from './workplace.js';
 
 const { quorate, address, api } = workplace();
@@ -141,4 +143,62 @@ it('names the documents that a failed service read as candidates, also after its
     code: 4,
     output: expect.stringMatching(/Candidates.*\n.*\n.*db.txt version 2 +new pool/),
   });
+});
+
+it('shows a push as one change with its commit, and filters by author', async () => {
+  const { publish } = setUp();
+  new Repository('.').commit({ 'files/a': '1', 'files/b': '1' });
+  await quorate('config push origin/files prod');
+  await publish('prod/c', '1');
+  expect((await quorate('changes --author tester')).output.trim().split('\n').slice(1)).toEqual([
+    expect.stringMatching(/One change with 2 entries: +commit \w{12} by Ann: change$/),
+    expect.stringContaining('Published prod/b'),
+    expect.stringContaining('Published prod/a'),
+  ]);
+  expect((await quorate('changes --document prod/a')).output).toContain('1 of the 2 entries of one change');
+  expect((await quorate('changes 1')).output).toContain('same change: 2  Published prod/b');
+});
+
+it('says why an empty list proves nothing', async () => {
+  await setUp().register('i1', 'UP');
+  await quorate('kv put a 1');
+  expect(await quorate('changes --service prod/web')).toEqual({
+    code: 0,
+    output: 'no changes\n',
+    errors: expect.stringMatching(/^note: .*raw keys.*quorate audit.*$/),
+  });
+  for (const flags of ['--service prod/wbe', '--service prod/wbe --json', '--document prod/a'])
+    expect(await quorate(`changes ${flags}`)).toMatchObject({ code: 0, errors: expect.stringContaining('no such') });
+});
+
+it('follows new entries in order, without gaps or repeats', async () => {
+  const { publish } = setUp();
+  for (const name of ['prod/a', 'prod/b']) await publish(name, '1');
+  const [lines, stop] = [[] as string[], new AbortController()];
+  onTestFinished(() => stop.abort());
+  const following = quorate('changes --follow --namespace prod --limit 1 --json', {
+    write: (line) => void lines.push(String(line)),
+    interrupted: () => stop.signal,
+  });
+  await until('the newest entry is printed', () => lines.length > 0);
+  for (const name of ['prod/c', 'test/x', 'prod/d']) await publish(name, '1');
+  await until('the new entries are printed', () => lines.length > 2);
+  await publish('prod/e', '1');
+  await until('the last entry is printed', () => lines.length > 3);
+  stop.abort();
+  expect((await following).code).toBe(0);
+  expect(lines.map((line) => JSON.parse(line).documents[0].key)).toEqual(['b', 'c', 'd', 'e']);
+});
+
+it('notes a freeze in status and doctor', async () => {
+  setUp();
+  await quorate('config freeze prod --until 1h --reason incident');
+  expect(await quorate('status')).toMatchObject({
+    code: 0,
+    output: expect.stringMatching(/note: prod is frozen .*incident/),
+  });
+  expect((await json('status')).freezes).toMatchObject([{ namespace: 'prod' }]);
+  expect((await json('doctor')).findings).toContainEqual(
+    expect.objectContaining({ check: 'freezes', state: 'ok', note: expect.any(String) }),
+  );
 });

@@ -9,9 +9,11 @@ import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { paintRows } from '../../terminal/output/colors.js';
 import { counted, escapeControls, table } from '../../terminal/output/table.js';
 import type { Terminal } from '../../terminal/terminal.js';
+import { currentFreezes } from '../current-freezes.js';
 import { examineCluster, isOutOfConnections } from '../doctor/cluster.js';
 import { noteEndOfLife } from '../doctor/end-of-life.js';
 import { checkCertificate, type Finding, finding } from '../doctor/findings.js';
+import { noteFreezes } from '../doctor/freezes.js';
 import { examineHost, membersHere, thisHost } from '../doctor/host.js';
 import { examineProduction } from '../doctor/production.js';
 import { examineRecords } from '../doctor/records.js';
@@ -62,6 +64,7 @@ async function examine(call: CallSettings, statusTimeoutMs: number, isStrict: bo
     ...(await examineRecords(servers, members, call.timeoutMs)),
     ...(await examineTokens(servers, members, call.timeoutMs)),
     ...(await examineProduction(servers, members, { timeoutMs: call.timeoutMs, isStrict })),
+    ...noteFreezes(await currentFreezes(servers, members, statusTimeoutMs)),
     ...notes,
   ];
   const localMembers = settings ? await membersHere(settings) : [];

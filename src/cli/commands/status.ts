@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
+import type { Freeze } from '../../client/index.js';
 import { localAlarmKinds } from '../../replica/monitor/alarms.js';
 import {
   callCommand,
@@ -14,16 +15,23 @@ import { inOrder, leaderOf, type MemberView, memberViews } from '../../terminal/
 import { loggedIn } from '../../terminal/connect/one-login.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { type Color, paint, paintRows } from '../../terminal/output/colors.js';
+import { freezeText } from '../../terminal/output/release-text.js';
 import { type Cell, escapeControls, size, table, time } from '../../terminal/output/table.js';
 import { causeIn } from '../../terminal/session.js';
 import type { Terminal } from '../../terminal/terminal.js';
+import { currentFreezes } from '../current-freezes.js';
 import { Screen } from '../live/screen.js';
 import { fitted } from '../live/text-width.js';
 
 const watchEveryMs = 1_000;
 
+interface ClusterView {
+  readonly members: readonly MemberView[];
+  readonly freezes: readonly Freeze[] | undefined;
+}
+
 export function statusCommand(terminal: Terminal): Command {
-  return callCommand('status', 'show the status of every member, and any alarms')
+  return callCommand('status', 'show the status of every member, and any alarms and freezes')
     .option('--hash', "also compute a hash of each member's state (reads all data)")
     .addOption(new Option('-w, --watch', 'refresh every second until Ctrl-C').conflicts('hash'))
     .addHelpText(
@@ -45,7 +53,8 @@ Examples:
       const hash = options.hash === true;
       const members = await memberViews(servers, hash ? timeoutMs : statusTimeoutOf(command), hash);
       const leader = leaderOf(members);
-      printResult(terminal, format, statusJson(members), () => statusLines(members, hash, terminal).join('\n'));
+      const view = await viewOf(servers, members, statusTimeoutOf(command));
+      printResult(terminal, format, statusJson(view), () => statusLines(view, hash, terminal).join('\n'));
       if (leader === undefined) {
         const cause = members.some(({ status }) => status)
           ? undefined
@@ -59,22 +68,26 @@ Examples:
     });
 }
 
+async function viewOf(servers: Servers, members: readonly MemberView[], timeoutMs: number): Promise<ClusterView> {
+  return { members, freezes: await currentFreezes(servers, members, timeoutMs) };
+}
+
 /** Shows a live table in a terminal. Otherwise prints one table after another. */
 async function watch(servers: Servers, timeoutMs: number, format: Format, terminal: Terminal): Promise<void> {
   const signal = terminal.interrupted();
-  let members = await memberViews(servers, timeoutMs, false);
+  let view = await viewOf(servers, await memberViews(servers, timeoutMs, false), timeoutMs);
   const lines = (columns?: number) => [
-    `${time(Date.now())}, leader: ${leaderOf(members) ?? 'none'}`,
-    ...statusLines(members, false, terminal, columns),
+    `${time(Date.now())}, leader: ${leaderOf(view.members) ?? 'none'}`,
+    ...statusLines(view, false, terminal, columns),
   ];
   const screen = terminal.drawable && !format ? new Screen(terminal, ({ columns }) => lines(columns)) : undefined;
   try {
     for (;;) {
       if (screen) screen.change();
-      else terminal.write(`${format ? eventText(format, statusJson(members)) : `${lines().join('\n')}\n`}\n`);
+      else terminal.write(`${format ? eventText(format, statusJson(view)) : `${lines().join('\n')}\n`}\n`);
       await pause(watchEveryMs, undefined, { signal }).catch(() => {});
       if (signal.aborted) return;
-      members = await refresh(servers, members, timeoutMs);
+      view = await viewOf(servers, await refresh(servers, view.members, timeoutMs), timeoutMs);
     }
   } finally {
     screen?.close();
@@ -93,11 +106,16 @@ async function refresh(servers: Servers, before: readonly MemberView[], timeoutM
   return members.some(({ status }) => status) ? members : before.map((member) => ({ ...member, status: undefined }));
 }
 
-function statusJson(members: readonly MemberView[]): object {
-  return { leader: leaderOf(members) ?? null, members: members.map(memberJson), alarms: alarmsOf(members) };
+function statusJson({ members, freezes }: ClusterView): object {
+  return { leader: leaderOf(members) ?? null, members: members.map(memberJson), alarms: alarmsOf(members), freezes };
 }
 
-function statusLines(all: readonly MemberView[], hash: boolean, { colours }: Terminal, columns?: number): string[] {
+function statusLines(
+  { members: all, freezes = [] }: ClusterView,
+  hash: boolean,
+  { colours }: Terminal,
+  columns?: number,
+): string[] {
   const members = inOrder(all);
   const cut = (line: string) => (columns === undefined ? line : fitted(line, columns).trimEnd());
   return [
@@ -106,6 +124,7 @@ function statusLines(all: readonly MemberView[], hash: boolean, { colours }: Ter
     ...[...quotaNote(members), ...levelNote(members), ...drillNote(members)].map((line) =>
       paint(cut(line), 'yellow', colours),
     ),
+    ...freezes.map((freeze) => cut(`note: ${freezeText(freeze)}`)),
   ];
 }
 

@@ -1,36 +1,55 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { callCommand } from '../../terminal/call.js';
 import { positive } from '../../terminal/parse.js';
-import { withClient } from '../../terminal/session.js';
+import { type Session, withClient } from '../../terminal/session.js';
 import type { Terminal } from '../../terminal/terminal.js';
-import { yesOption } from '../risks.js';
+import { isAttended, yesOption } from '../risks.js';
 import { addPreviewOptions, runUndo, type UndoFlags } from '../undo-flow.js';
 import { waitOption } from './config/adoption-text.js';
 import { addAuthorOptions } from './config/change-options.js';
 
+type Options = UndoFlags & { readonly whole?: boolean; readonly only?: boolean };
+
 export function undoCommand(terminal: Terminal): Command {
-  const command = callCommand('undo', 'undo an entry of the timeline').argument(
+  const command = callCommand('undo', 'undo a change of the timeline').argument(
     '<id>',
     'an ID from "quorate changes"',
     positive,
   );
   return addAuthorOptions(addPreviewOptions(command))
-    .option('--force', "undo it even if it has changed again since, or if a service's safeguards object")
+    .option('--whole', 'undo all entries of the same publication, push or apply (the default in a terminal)')
+    .addOption(new Option('--only', 'undo only this entry (the default in scripts)').conflicts('whole'))
+    .option(
+      '--force',
+      "discard a later change too, and skip the trial of changed health checks and the service's minimum of usable instances",
+    )
     .addOption(yesOption())
     .addOption(waitOption())
     .addHelpText(
       'after',
       `
-Restores a changed or deleted document, aborts or rolls back a release, restores a service's settings, or reverts a
-drain or an override. It works during a freeze. "quorate config rollback" returns many documents to a time.
+Restores a changed or deleted document, aborts or rolls back a release, restores a schema, a policy or a service's
+settings, or reverts a drain or an override. It works during a freeze. "quorate config rollback" returns many
+documents to a time.
 
 Examples:
   quorate undo 4711 --dry-run --diff
   quorate undo 4711 --comment "checkout fails with this limit"`,
     )
-    .action((id: number, options: UndoFlags, self: Command) =>
-      withClient(self, terminal, (session) =>
-        runUndo((undo) => session.client.changes.undo(id, undo), options, session, terminal),
-      ),
+    .action((id: number, options: Options, self: Command) =>
+      withClient(self, terminal, async (session) => {
+        const isWidened =
+          !options.whole && !options.only && isAttended(session, terminal) && (await isPart(id, session));
+        if (isWidened) terminal.write(`entry ${id} is part of a larger change; --only undoes just this entry\n`);
+        const whole = options.whole || isWidened;
+        const flags = { ...options, isWide: isWidened };
+        await runUndo((undo) => session.client.changes.undo(id, { ...undo, whole }), flags, session, terminal);
+      }),
     );
+}
+
+/** Returns true if undoing only the entry would leave others of the same change that could be undone. */
+async function isPart(id: number, { client }: Session): Promise<boolean> {
+  const { left = [] } = await client.changes.undo(id, { dryRun: true });
+  return left.some(({ undoable }) => undoable);
 }

@@ -17,6 +17,7 @@ export interface Finding {
     | 'tokens'
     | 'records'
     | 'acls'
+    | 'freezes'
     | 'quorum'
     | 'auth'
     | 'backups'

@@ -34,10 +34,11 @@ export async function startMember({ inUse = true } = {}) {
   function callerOf(token: string, endpoints: string) {
     const client = connect({ endpoints, token });
     onTestFinished(() => client.close());
-    const command = async (line: string, input = '') => {
+    const command = async (line: string, input = '', interactive = false) => {
       const terminal = new FakeTerminal();
       Object.assign(terminal.environment, { QUORATE_ENDPOINTS: endpoints, QUORATE_TOKEN: token });
       terminal.input = input;
+      terminal.interactive = interactive;
       terminal.typed.push(input, input);
       const code = await run(line.split(' '), terminal);
       return { code, output: terminal.output, errors: terminal.errors.join('\n') };

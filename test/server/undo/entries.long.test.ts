@@ -29,6 +29,9 @@ async function start() {
         routing,
         minDrainMs,
         open,
+        rules: await config.policies.list('prod'),
+        checkForm: member.replica.machine.rules.settingsOf('prod').checkForm,
+        schema: (await config.schemas.get('prod/a.json'))?.text,
         instances: instances.map(({ status, weight }) => [status, weight]),
       };
     },
@@ -57,6 +60,18 @@ const weight =
   (to: number): Action =>
   ({ http }) =>
     http.call('PUT /services/{namespace}/{service}/instances/{id}/weight', { ...instance, weight: to });
+const directly =
+  (to: 'UP' | 'DOWN' | 'DRAINING'): Action =>
+  ({ client }) =>
+    client.registry.setStatus(instance, to);
+const schema =
+  (type: string): Action =>
+  ({ config }) =>
+    config.schemas.put('prod/a.json', JSON.stringify({ type }));
+const policy =
+  (bakeMs: number): Action =>
+  ({ config }) =>
+    config.policies.put('prod/*', { bakeMs });
 
 it.each<[string, Action[]]>([
   ['a changed document', [put('2')]],
@@ -71,6 +86,15 @@ it.each<[string, Action[]]>([
   ['the end of an override', [status('DOWN'), status('UP')]],
   ['a weight', [weight(5)]],
   ['another weight', [weight(5), weight(7)]],
+  ['a drain without an operator', [({ client }) => client.registry.drain(instance)]],
+  ['another status without an operator', [directly('DRAINING'), directly('DOWN')]],
+  ['a new schema', [schema('object')]],
+  ['a replaced schema', [schema('object'), schema('array')]],
+  ['a deleted schema', [schema('object'), ({ config }) => config.schemas.delete('prod/a.json')]],
+  ['a new policy', [policy(60_000)]],
+  ['a replaced policy', [policy(60_000), policy(120_000)]],
+  ['a deleted policy', [policy(60_000), ({ config }) => config.policies.delete('prod/*')]],
+  ["a namespace's settings", [({ config }) => config.putNamespace('prod', { checkForm: true })]],
 ])('undoes %s once, during a freeze', async (_what, actions) => {
   const member = await start();
   let before = await member.state();
@@ -87,6 +111,8 @@ it.each<[string, Action[]]>([
   expect(await member.state()).toEqual(after);
   expect(await member.command(`undo ${id}`)).toMatchObject({ code: 0, output: expect.stringContaining('undone') });
   expect(await member.state()).toEqual(before);
+  expect((await member.command(`changes ${id}`)).output).toMatch(/\(undone by \d+\)/);
+  expect(await member.config.policies.freezes()).toHaveLength(1);
   expect(await member.http.call('POST /change-log/{id}/undo', { id: String(id) })).toMatchObject({
     applied: false,
     steps: [],
@@ -102,6 +128,10 @@ it.each<[string, Action, Action]>([
   ['a status', status('DRAINING'), status('DOWN')],
   ['a status with another reason', status('DOWN', 'test'), status('DOWN', 'bad disk')],
   ['a weight', weight(5), weight(7)],
+  ['a status without an operator', directly('DRAINING'), directly('DOWN')],
+  ['a drain that an operator repeated', directly('DRAINING'), status('DRAINING')],
+  ['a schema', schema('object'), schema('array')],
+  ['a policy', policy(60_000), policy(120_000)],
 ])('discards a later change to %s only by force', async (_what, change, later) => {
   const member = await start();
   const before = await member.state();
@@ -121,8 +151,65 @@ it.each<[string, Action, Action]>([
 it('says why an entry cannot be undone', async () => {
   const { config, client } = await start();
   await config.releases.abort(await config.release('prod/a', 'canary', manual));
-  await config.policies.put('prod/*', { requireRelease: true });
+  await config.policies.freeze('prod', { reason: 'incident', until: '+1h' });
   const others = (await client.changes.list()).changes.filter(({ undoable }) => !undoable);
-  expect(others.map(({ kind }) => kind)).toEqual(expect.arrayContaining(['policy', 'release']));
+  expect(others.map(({ kind }) => kind)).toEqual(expect.arrayContaining(['freeze', 'release']));
   for (const { id } of others) expect(await outcomeText(client.changes.undo(id))).toMatch(/^NOT_UNDOABLE/);
+});
+
+it('restores only the settings that the entry changed', async () => {
+  const { client, command, lastId } = await start();
+  await command('service set prod/web --split v2=50%');
+  const id = await lastId();
+  await command('service set prod/web --hash-header user --self-preservation-percent 70');
+  const unrelated = { routing: { hashHeader: 'user', split: [] }, guard: { percent: 70 } };
+  expect((await command(`undo ${id}`)).code).toBe(0);
+  expect(await client.registry.getService('prod', 'web')).toMatchObject(unrelated);
+
+  await command('service set prod/web --split v2=60%');
+  expect((await command(`undo ${id}`)).errors).toMatch(/routing.split; --force .* trial of changed health checks/);
+  await command(`undo ${id} --force`);
+  expect(await client.registry.getService('prod', 'web')).toMatchObject(unrelated);
+});
+
+it('restores only the rules that the entry changed, and only for an administrator', async () => {
+  const { config, client, lastId, userWith } = await start();
+  await config.policies.put('prod/*', { requireRelease: true });
+  await config.policies.put('prod/*', {});
+  const id = await lastId();
+  await config.policies.put('prod/*', { protectInUse: true });
+  await config.policies.put('prod/b', {});
+  expect(await outcomeText(userWith('config override prod').client.changes.undo(id))).toMatch(/^PERMISSION_DENIED/);
+  await client.changes.undo(id);
+  expect(await config.policies.list('prod')).toMatchObject([
+    { requireRelease: true, protectInUse: true },
+    { pattern: 'b' },
+  ]);
+});
+
+it('undoes a schema that blocks the undo of a document', async () => {
+  const { config, command, lastId } = await start();
+  await config.schemas.put('prod/a.json', '{"const": 1}');
+  await config.put('prod/a.json', '1');
+  await config.schemas.put('prod/a.json', '{"const": 2}', { fromNowOn: true });
+  const id = await lastId();
+  await config.put('prod/a.json', '2');
+  expect((await command(`changes ${id}`)).output).toContain('-{"const": 1}\n+{"const": 2}');
+  expect((await command(`undo ${id + 1}`)).errors).toContain('if the schema has changed, undo that first');
+  expect((await command(`undo ${id} --diff`)).output).toMatch(/do not match it.*a.json.*\+\{"const": 1\}.*undone/s);
+  expect((await command(`undo ${id + 1}`)).code).toBe(0);
+});
+
+it('does not end a drain that the instance has since reported itself', async () => {
+  const { client, command, lastId } = await start();
+  const own = { ...web, id: 'w2' };
+  const registration = await client.registry.register({ ...own, address: '127.0.0.1', port: 2 });
+  await client.registry.drain(own);
+  const id = await lastId();
+  await registration.setStatus('DRAINING');
+  expect(await command(`undo ${id}`)).toEqual({
+    code: 0,
+    output: 'nothing to undo for this entry\n',
+    errors: expect.stringContaining('stays DRAINING, because it reports that status itself'),
+  });
 });

@@ -1,11 +1,10 @@
 /** Shows one entry of the timeline in full. The diffs come from the documents' history, so the timeline stores no values. */
-import { shortCommit } from '../../../base/documents/provenance.js';
 import type { Change, ChangedDocument, QuorateClient } from '../../../client/index.js';
 import { type Difference, difference, diffText } from '../../../terminal/output/diff-text.js';
 import { placeholderFor } from '../../../terminal/output/document-format.js';
 import { escapeControls, time } from '../../../terminal/output/table.js';
 import type { Terminal } from '../../../terminal/terminal.js';
-import { whoOf } from '../../change-text.js';
+import { commitText, whatOf, whoOf } from '../../change-text.js';
 
 /** `withheld` says why there is no diff. */
 type Compared = ChangedDocument & { readonly diff?: Difference; readonly withheld?: string };
@@ -34,13 +33,16 @@ async function compare(client: QuorateClient, namespace: string, document: Chang
   return { diff: { ...found, lines: lines.map(({ kind, line }) => ({ kind, line })) } };
 }
 
-export function detailsText(change: DetailedChange, terminal: Terminal): string {
-  const { id, atMs, summary, reason, commit, fields, namespace, documents } = change;
+/** @param others the other entries of its group */
+export function detailsText(change: DetailedChange, terminal: Terminal, others: readonly Change[] = []): string {
+  const { id, atMs, reason, override, commit, fields, namespace, name, schema, documents } = change;
   const head = [
-    `${id}  ${time(atMs)}  ${summary}`,
+    `${id}  ${time(atMs)}  ${whatOf(change)}`,
     `  who: ${whoOf(change)}`,
     ...(reason ? [`  why: ${reason}`] : []),
-    ...(commit ? [`  commit: ${shortCommit(commit)}`] : []),
+    ...(override ? [`  override: ${override}`] : []),
+    ...(commit ? [`  commit: ${commitText(change)}`] : []),
+    ...others.map((each) => `  same change: ${each.id}  ${whatOf(each)}`),
     ...fields.map(({ name, before, after }) => `  ${name}: ${before || '(not set)'} -> ${after || '(not set)'}`),
   ];
   const diffs = documents.flatMap(({ key, previousVersion, version, deleted, diff, withheld = '' }) => [
@@ -48,5 +50,11 @@ export function detailsText(change: DetailedChange, terminal: Terminal): string 
     `+++ ${namespace}/${key} version ${version}${deleted ? ' (deleted)' : ''}`,
     diff ? diffText(diff, terminal) : withheld,
   ]);
+  if (schema)
+    diffs.push(
+      `--- schema ${namespace}/${name}${schema.before ? '' : ' (nothing)'}`,
+      `+++ schema ${namespace}/${name}${schema.after ? '' : ' (deleted)'}`,
+      diffText(difference(Buffer.from(schema.before), Buffer.from(schema.after)), terminal),
+    );
   return `${[...head.map(escapeControls), ...diffs].join('\n')}\n`;
 }

@@ -1,7 +1,8 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { type ChangeKind, changeKinds } from '../../../base/change-kinds.js';
-import type { Change, ChangeQuery, QuorateClient } from '../../../client/index.js';
-import { callCommand } from '../../../terminal/call.js';
+import { type ChangeKind, changeKinds, omissions } from '../../../base/change-kinds.js';
+import { reasonOf } from '../../../client/errors.js';
+import type { Change, ChangeQuery } from '../../../client/index.js';
+import { callCommand, eventText } from '../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { writeContent } from '../../../terminal/output/printable.js';
 import { counted } from '../../../terminal/output/table.js';
@@ -17,8 +18,8 @@ import { type Session, withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { changeTable } from '../../change-text.js';
 import { optionalRead } from '../../optional-read.js';
-import { hintNoInstances } from '../service/no-instances.js';
 import { detailsText, withDiffs } from './details.js';
+import { added, type Listing, newest } from './read.js';
 
 interface Options {
   readonly since?: Date;
@@ -27,14 +28,14 @@ interface Options {
   readonly service?: ServiceName;
   readonly document?: DocumentName;
   readonly kind?: readonly ChangeKind[];
+  readonly author?: string;
+  readonly follow?: boolean;
   readonly limit: number;
   readonly diff?: boolean;
 }
 
-const pageSize = 1_000;
-
 export function changesCommand(terminal: Terminal): Command {
-  return callCommand('changes', 'show what changed: documents, releases, services, deployments and outages')
+  return callCommand('changes', 'show what changed: documents, releases, services, access, deployments and outages')
     .argument('[id]', 'show this entry with its diff', positive)
     .option(
       '--since <time>',
@@ -54,83 +55,138 @@ export function changesCommand(terminal: Terminal): Command {
         .conflicts('service'),
     )
     .option('--kind <kinds>', `show only these kinds, separated by commas: ${changeKinds.join(', ')}`, kinds)
+    .option('--author <name>', 'show only the changes of this user or stated author')
+    .addOption(new Option('-f, --follow', 'list oldest first, and print new entries until Ctrl-C').conflicts('until'))
     .option('--diff', 'show the diff of each entry')
     .option('--limit <count>', 'maximum number of entries; the newest are shown', positive, 100)
     .addHelpText(
       'after',
       `
-Entries are listed newest first. You see those of the documents and services that you may read, and never a secret.
+Entries are listed newest first. Those of one publication, push or apply appear as one change. You see the entries
+of what you may read, and never a secret. Raw keys (etcd, Consul KV, ZooKeeper) have no entries: see "quorate audit".
 
 Examples:
   quorate changes --since 1h
   quorate changes --service prod/checkout --diff
   quorate changes --namespace prod --kind deployment,outage
+  quorate changes --author ann --since 1d
   quorate changes 4711`,
     )
     .action((id: number | undefined, options: Options, self: Command) => {
       const query = queryOf(options);
-      if (id !== undefined && Object.values(query).some(Boolean))
+      if (id !== undefined && (options.follow || Object.values(query).some(Boolean)))
         throw new CommandError('specify either an ID or filters', CommandExit.USAGE);
       return withClient(self, terminal, async (session) => {
-        const { client, format, printResult } = session;
-        if (id !== undefined) {
-          const change = await withDiffs(client, await client.changes.get(id));
-          return format ? printResult(change, String) : writeContent(terminal, detailsText(change, terminal));
-        }
-        const { changes, more, silent } = await newest(client, query, options.limit);
-        if (options.diff && changes.length > 0) {
-          const detailed = [];
-          for (const change of changes) detailed.push(await withDiffs(client, change));
-          if (format) printResult({ changes: detailed, more, silent }, String);
-          else writeContent(terminal, detailed.map((change) => detailsText(change, terminal)).join('\n'));
-        } else printResult({ changes, more, silent }, () => (changes.length > 0 ? changeTable(changes) : 'no changes'));
-        if (changes.length === 0 && !format) await hintUnknownName(options, session, terminal);
-        if (more && !format)
-          terminal.writeError(
-            `showing the newest ${counted(changes.length, 'entry', 'entries')}; use --limit to see more`,
-          );
-        if (silent.length > 0)
-          terminal.writeError(
-            `${silent.join(', ')} did not respond, so documents that the service reads may be missing`,
-          );
+        if (id !== undefined) return showEntry(id, options, session, terminal);
+        const listing = await newest(session.client, query, options.limit);
+        if (options.follow) return follow(listing, options, session, terminal);
+        await showListing(listing, options, session, terminal);
+        await explainGaps(listing, options, session);
       });
     });
 }
 
-/** A mistyped name must not look as if nothing had changed. */
-async function hintUnknownName({ namespace, service }: Options, session: Session, terminal: Terminal): Promise<void> {
-  const { registry, config } = session.client;
-  if (service) {
-    const instances = await optionalRead(registry.listInstances(service.namespace, service.service));
-    if (instances?.length === 0) await hintNoInstances(session, terminal, service);
-  } else if (namespace) {
-    const known = await optionalRead(config.namespaces());
+async function showEntry(id: number, { limit }: Options, session: Session, terminal: Terminal): Promise<void> {
+  const { client, format, printResult } = session;
+  const change = await withDiffs(client, await client.changes.get(id));
+  if (format) return printResult(change, String);
+  const { group, groupSize } = change;
+  const { changes = [], more = false } = groupSize > 1 ? await newest(client, { group }, limit) : {};
+  writeContent(
+    terminal,
+    detailsText(
+      change,
+      terminal,
+      changes.filter((each) => each.id !== id),
+    ),
+  );
+  if (more) terminal.writeError(`the change has ${groupSize} entries; use --limit to see more`);
+}
+
+async function showListing(listing: Listing, { diff }: Options, session: Session, terminal: Terminal): Promise<void> {
+  const { client, format, printResult } = session;
+  const { changes } = listing;
+  if (changes.length === 0) return printResult(listing, () => 'no changes');
+  if (!diff) return printResult(listing, () => changeTable(changes));
+  const detailed = [];
+  for (const change of changes) detailed.push(await withDiffs(client, change));
+  if (format) printResult({ ...listing, changes: detailed }, String);
+  else writeContent(terminal, detailed.map((change) => detailsText(change, terminal)).join('\n'));
+}
+
+async function follow(listing: Listing, options: Options, session: Session, terminal: Terminal): Promise<void> {
+  const { client, format } = session;
+  let hasHeader = false;
+  const print = async (changes: readonly Change[]) => {
+    if (format || options.diff)
+      for (const change of changes) {
+        const shown = options.diff ? await withDiffs(client, change) : change;
+        if (format) terminal.write(`${eventText(format, shown)}\n`);
+        else writeContent(terminal, `${detailsText(shown, terminal)}\n`);
+      }
+    else if (changes.length > 0) {
+      const text = changeTable(changes);
+      terminal.write(`${hasHeader ? text.slice(text.indexOf('\n') + 1) : text}\n`);
+      hasHeader = true;
+    }
+  };
+  await explainGaps(listing, options, session);
+  await print(listing.changes.toReversed());
+  const query = { ...queryOf(options), afterId: listing.changes[0]?.id };
+  for await (const changes of added(client, query, terminal)) await print(changes);
+}
+
+/** Says what the list may lack. Neither that nor a mistyped name must look as if nothing had changed. */
+async function explainGaps(
+  listing: Listing,
+  { namespace, service, document }: Options,
+  session: Session,
+): Promise<void> {
+  const { changes, more, silent, unknownService } = listing;
+  const { client, format, writeError, suggestName } = session;
+  if (service && unknownService) {
+    const advice = `names are case-sensitive, and "quorate service list ${service.namespace}" lists them`;
+    writeError(`warning: there is no such service as ${service.namespace}/${service.service}; ${advice}`);
+  }
+  if (silent.length > 0)
+    writeError(`${silent.join(', ')} did not respond, so documents that the service reads may be missing`);
+  if (format) return;
+  if (changes.length === 0 && document && (await isUnknownDocument(session, document)))
+    writeError(`warning: there is no such document as ${document.namespace}/${document.key}`);
+  if (changes.length === 0 && namespace) {
+    const known = await optionalRead(client.config.namespaces());
     if (known?.every(({ name }) => name !== namespace))
-      terminal.writeError(
-        `warning: ${namespace} has no documents or services; "quorate config namespaces" lists those that do`,
-      );
+      writeError(`warning: ${namespace} has no documents or services; "quorate config namespaces" lists those that do`);
+  }
+  if (unknownService || (changes.length === 0 && (service || document))) await suggestName();
+  if (more) writeError(`showing the newest ${counted(changes.length, 'entry', 'entries')}; use --limit to see more`);
+  if (!document) writeError(`note: the timeline does not cover ${omissions.rawKeys}`);
+}
+
+/** A deleted document is known, because it has a history. */
+async function isUnknownDocument({ client }: Session, name: DocumentName): Promise<boolean> {
+  try {
+    return (await client.config.history(name, { limit: 1, withoutValues: true })).length === 0;
+  } catch (error) {
+    if (reasonOf(error) === 'CONFIG_NOT_FOUND') return true;
+    throw error;
   }
 }
 
-function queryOf({ since, until, namespace, service, document, kind }: Options): ChangeQuery {
+function queryOf({ since, until, namespace, service, document, kind, author }: Options): ChangeQuery {
   const own = (service ?? document)?.namespace;
   if (own && namespace && own !== namespace)
     throw new CommandError(`--namespace ${namespace} contradicts the namespace ${own}`, CommandExit.USAGE);
   if (since && until && since > until) throw new CommandError('--since must be before --until', CommandExit.USAGE);
-  return { since, until, namespace: own ?? namespace, service: service?.service, key: document?.key, kinds: kind };
-}
-
-async function newest(client: QuorateClient, query: ChangeQuery, limit: number) {
-  const changes: Change[] = [];
-  const silent = new Set<string>();
-  let pageToken: string | undefined;
-  do {
-    const page = await client.changes.list({ ...query, pageToken, limit: Math.min(limit - changes.length, pageSize) });
-    changes.push(...page.changes);
-    for (const member of page.silent) silent.add(member);
-    pageToken = page.nextPageToken;
-  } while (pageToken && changes.length < limit);
-  return { changes, more: pageToken !== undefined, silent: [...silent] };
+  return {
+    since,
+    until,
+    namespace: own ?? namespace,
+    service: service?.service,
+    key: document?.key,
+    kinds: kind,
+    author,
+  };
 }
 
 function kinds(text: string, previous: readonly ChangeKind[] = []): ChangeKind[] {

@@ -1,6 +1,8 @@
 import { Argument, type Command } from 'commander';
 import { ownerWarning } from '../../../base/documents/provenance.js';
+import { recentRollbackText } from '../../../base/documents/recent-rollback.js';
 import { formatInstant, relateInstant } from '../../../base/text/instant.js';
+import { wallNow } from '../../../base/wall-clock.js';
 import type { UndoOptions, UndoPlan } from '../../../client/index.js';
 import { callCommand } from '../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
@@ -8,9 +10,11 @@ import { escapeControls } from '../../../terminal/output/table.js';
 import { type DocumentName, documentPrefix, positive } from '../../../terminal/parse.js';
 import { type Session, withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
+import { Risks } from '../../risks.js';
 import { addPreviewOptions, runUndo, type UndoFlags } from '../../undo-flow.js';
 import { reportAdoption, waitOption } from './adoption-text.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
+import { stableVersion } from './former-version.js';
 import { mergedText, printMergeWarnings } from './layering.js';
 
 type Options = ChangeOptions & UndoFlags & { readonly to?: number | string };
@@ -33,7 +37,8 @@ export function rollbackCommand(terminal: Terminal): Command {
       `
 A rollback publishes the earlier content as new versions, and works during a freeze. With a time, it also deletes
 the documents that were created since, recreates those that were deleted, and aborts the releases that were started.
-Without --to, it aborts the document's open release if there is one.
+Without --to, it aborts the document's open release if there is one. A time from "quorate config history" selects
+that version. In a terminal, it asks before it deletes a document or replaces a rollback from the last hour.
 
 Examples:
   quorate config rollback prod/db/url
@@ -49,7 +54,7 @@ Examples:
       if (typeof to === 'number' && diff && !dryRun)
         throw new CommandError('with a version, --diff needs --dry-run', CommandExit.USAGE);
       return withClient(self, terminal, (session) =>
-        typeof to === 'number' && !dryRun
+        typeof to === 'number' && !dryRun && !options.override
           ? toVersion(name, to, options, session, terminal)
           : withPreview(name, isFolder, options, session, terminal),
       );
@@ -87,10 +92,16 @@ function withPreview(
 async function toVersion(
   name: DocumentName,
   version: number,
-  options: ChangeOptions,
-  { client, format, currentUser, printResult }: Session,
+  options: Options,
+  session: Session,
   terminal: Terminal,
 ): Promise<void> {
+  const { client, format, currentUser, printResult } = session;
+  const risks = new Risks(session, terminal);
+  const stable = await stableVersion(client.config, name);
+  const recent = stable && recentRollbackText(stable, wallNow());
+  if (recent) risks.warn(`${name.namespace}/${name.key}: ${recent}`);
+  await risks.confirm('Roll it back again?', options);
   const published = await client.config.rollback(name, version, await changeOptions(options, currentUser));
   printResult(
     { ...name, ...published, toVersion: version },

@@ -15,6 +15,7 @@ import { duration, positive, type ServiceName, serviceName } from '../../../term
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { addCheckOptions, type CheckOptions, checksOf, withOptions } from '../../check-options.js';
+import { overrideOption } from '../../override-option.js';
 import { RenamedOption } from '../../renamed-option.js';
 import { addRoutingOptions, changedRouting, type RoutingOptions, warnAboutRouting } from './routing.js';
 import { serviceText } from './status.js';
@@ -31,6 +32,7 @@ interface Options extends CheckOptions, RoutingOptions {
   readonly removeChecks?: boolean;
   readonly force?: boolean;
   readonly comment?: string;
+  readonly override?: string;
 }
 
 export function setCommand(terminal: Terminal): Command {
@@ -43,6 +45,7 @@ export function setCommand(terminal: Terminal): Command {
     .addArgument(new Argument('<service>', 'service name (namespace/service)').argParser(serviceName))
     .option('--policy <policy>', `default load-balancing policy for consumers: ${policyNames.join(', ')}`, policy)
     .option('--comment <text>', 'reason for the change, shown by "quorate changes"')
+    .addOption(overrideOption('change the settings during a freeze'))
     .option(
       '--min-drain-time <duration>',
       'make drains last at least this long, for consumers that cache instances; 0s removes it',
@@ -118,7 +121,7 @@ Examples:
   quorate service set prod/compute --policy consistent_hash --hash-header x-user-id --retry-attempts 3
   quorate service set prod/compute --remove-split --self-preservation off`,
     )
-    .action((name: ServiceName, { force, comment, ...options }: Options, self: Command) =>
+    .action((name: ServiceName, { force, comment, override, ...options }: Options, self: Command) =>
       withClient(self, terminal, async ({ client, currentUser, printResult }) => {
         if (!hasOwnOptions(options))
           throw new CommandError('specify at least one setting to change: see --help', CommandExit.USAGE);
@@ -129,6 +132,7 @@ Examples:
           author: await currentUser(),
           comment,
           force,
+          override,
         });
         const after = await client.registry.getService(name.namespace, name.service);
         if (options.minUsable && !after.minUsable)

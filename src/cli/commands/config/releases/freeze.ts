@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { omissions } from '../../../../base/change-kinds.js';
 import { parseDuration } from '../../../../base/text/duration.js';
 import { callCommand } from '../../../../terminal/call.js';
 import { freezeText } from '../../../../terminal/output/release-text.js';
@@ -20,13 +21,14 @@ export function freezeCommand(terminal: Terminal): Command {
       'after',
       `
 Only administrators can freeze a namespace. Freezing it again replaces the end and the reason. Rollbacks, "quorate
-undo", registrations, drains and --override still work. "quorate config policy list" shows the freeze.
+undo", registrations, drains and --override still work. "quorate status" shows the freeze. Raw keys belong to no
+namespace, so etcd, Consul KV and ZooKeeper clients can still write them.
 
 Example:
   quorate config freeze prod --until +2h --reason "incident 4711"`,
     )
     .action((namespace: string, { until, reason }: Options, self: Command) =>
-      withClient(self, terminal, async ({ client, currentUser, printResult }) => {
+      withClient(self, terminal, async ({ client, format, currentUser, printResult }) => {
         const end = parseDuration(until) === undefined ? until : `+${until}`;
         const freeze = await client.config.policies.freeze(namespace, {
           reason,
@@ -34,6 +36,7 @@ Example:
           author: await currentUser(),
         });
         printResult({ namespace, freeze }, () => (freeze ? freezeText(freeze) : 'the freeze has already ended'));
+        if (!format) terminal.writeError(`note: a freeze does not cover ${omissions.rawKeys}`);
         if (!(await client.config.namespaces()).some(({ name }) => name === namespace))
           terminal.writeError(`warning: ${namespace} has no documents or instances; check its name`);
       }),
