@@ -79,6 +79,45 @@ describeInBrowser('the timeline in the console', (visit) => {
     expect(await textOf('git/banner')).toBe('from git');
   });
 
+  it('undoes a whole change by default, marks it, and asks before a second rollback', async () => {
+    for (const value of ['old', 'new'])
+      await client.config.publish(
+        ['host', 'user'].map((key) => ({ name: `pair/${key}`, put: value })),
+        { author: value },
+      );
+    const page = await open('/changes?namespace=pair');
+    const dialog = page.getByRole('dialog');
+    await page.getByLabel('Author').fill('new');
+    await expect.poll(() => page.getByRole('list', { name: 'One change with 2 entries' }).count()).toBe(1);
+    await expectAccessible(page);
+    await press(entries(page).last(), /^Undo change/);
+    await press(dialog, 'Undo change');
+    await dialog.waitFor({ state: 'detached' });
+    expect([await textOf('pair/host'), await textOf('pair/user')]).toEqual(['old', 'old']);
+    await page.reload();
+    await expect.poll(() => page.getByText(/^Undone by/).count()).toBe(2);
+
+    await follow(page, 'Published pair/host version 2');
+    await press(page, 'Roll back to version 2');
+    await sees(dialog, 'Version 3 is already a rollback to version 1, by console');
+    expect(await dialog.getByRole('button', { name: 'Publish version 4' }).isDisabled()).toBe(true);
+    await dialog.getByLabel('Roll back again').check();
+    await press(dialog, 'Publish version 4');
+    await expect.poll(() => textOf('pair/host')).toBe('new');
+  });
+
+  it('shows the diff of a schema, and undoes it', async () => {
+    for (const type of ['object', 'array']) await client.config.schemas.put('typed/*', JSON.stringify({ type }));
+    const page = await open('/changes?namespace=typed');
+    const dialog = page.getByRole('dialog');
+    await entries(page).first().getByText('Diff').click();
+    await sees(page.locator('.diff .now'), 'array');
+    await press(entries(page).first(), /^Undo change/);
+    await sees(dialog.locator('.diff .now'), 'object');
+    await press(dialog, 'Undo change');
+    await expect.poll(async () => (await client.config.schemas.get('typed/*'))?.text).toContain('object');
+  });
+
   it('rolls back a prefix to before a change, during a freeze', async () => {
     const { config } = client;
     for (const key of ['web/a', 'web/b', 'other']) await config.put(`live/${key}`, 'good');
@@ -105,7 +144,8 @@ describeInBrowser('the timeline in the console', (visit) => {
     await press(page, 'Roll back to before this change');
     await sees(dialog, 'live/other');
     await dialog.getByLabel('Documents').fill('live/web/*');
-    await expect.poll(() => dialog.getByRole('listitem').count()).toBe(3);
+    await expect.poll(() => dialog.getByRole('list', { name: 'Preview' }).getByRole('listitem').count()).toBe(3);
+    await sees(dialog.getByRole('list', { name: 'Changes that stay in effect' }), 'live/other');
     await sees(dialog, 'in one revision');
     await expectAccessible(page);
     await press(dialog, 'Roll back');

@@ -10,6 +10,7 @@ export function Brief({ of, note }: { of: ChangeEntry; note?: string | false }) 
     <div>
       <a href={changeHref(of)}>{of.summary}</a>
       {note && <span class="faint"> ({note})</span>}
+      {Boolean(of.undoneBy) && <span class="faint"> (undone)</span>}
       <Attribution of={of} />
     </div>
   );
@@ -22,7 +23,9 @@ export function Attribution({ of }: { of: ChangeEntry }) {
     <p class="quiet">
       {author ? `By ${author}` : of.automatic ? 'Automatic' : 'Anonymous'}
       <Commit of={of} />
-      {quoted(of.reason)}
+      {of.subject && ` (“${of.subject}”${of.commitAuthor ? ` by ${of.commitAuthor}` : ''})`}
+      {of.reason !== of.subject && quoted(of.reason)}
+      {of.override && `, as an override${quoted(of.override)}`}
     </p>
   );
 }

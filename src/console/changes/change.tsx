@@ -28,7 +28,7 @@ export function ChangeView({ id }: { id: string }) {
   const [rollsBack, setRollsBack] = useState(false);
   const mayWrite = useSession().may.writeDocuments.length > 0;
   const entry = live.data;
-  const actions = entry && (
+  const actions = entry?.namespace && (
     <>
       <a class="button bare" href={href(['changes'], { namespace: entry.namespace })}>
         All changes in {entry.namespace}

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { omissions } from '../../base/change-kinds.js';
 import { limits } from '../../base/limits.js';
 import { parseDuration } from '../../base/text/duration.js';
 import { api } from '../data/api.js';
@@ -45,7 +46,7 @@ function FreezeDialog({ suggested, onClose }: { suggested: string; onClose: () =
     >
       <p>
         A freeze stops changes to documents and service settings, releases and scheduled changes. Rollbacks,
-        registrations, drains and overrides still work.
+        registrations, drains and overrides still work. It does not cover {omissions.rawKeys}.
       </p>
       <TextField label="Namespace" value={namespace} onChange={setNamespace} />
       <TextField

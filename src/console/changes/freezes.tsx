@@ -26,7 +26,7 @@ export function FreezeNotices({ namespace }: { namespace?: string | undefined })
             {freeze.namespace} is frozen until <Time at={freeze.untilMs} as="clock" />
           </strong>
           {freeze.author && `, by ${freeze.author}`}
-          {quoted(freeze.reason)}. Only rollbacks and changes to instances are accepted.
+          {quoted(freeze.reason)}. Only rollbacks, overrides and changes to instances are accepted.
         </Notice>
       ))}
     </>

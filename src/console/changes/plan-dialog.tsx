@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import { forcedSafeguards } from '../../base/forced-undo.js';
 import type { UndoPlan, UndoStep } from '../../wire/http/undo.js';
 import type { Live } from '../data/use-live.js';
 import { Comment } from '../documents/comment.js';
@@ -13,7 +14,9 @@ import { Notice, ReadFailure } from '../ui/notice.js';
 import { State } from '../ui/state.js';
 import { WriteDialog } from '../ui/write-dialog.js';
 import { maxOpenDiffs } from './entry.js';
-import { VersionDiff } from './version-diff.js';
+import { changeHref } from './links.js';
+import { useOverride } from './use-override.js';
+import { SchemaDiff, VersionDiff } from './version-diff.js';
 
 const stepsAtOnce = 20;
 
@@ -22,6 +25,7 @@ interface Confirmation {
   readonly ifPlan: string;
   readonly comment: string | undefined;
   readonly author: string | undefined;
+  readonly override: string | undefined;
   readonly requestId: string;
 }
 
@@ -36,32 +40,46 @@ interface Props {
     confirmation: Confirmation,
     accepted: { plan: UndoPlan; force: boolean; partial: boolean },
   ) => Promise<unknown>;
+  readonly override: ReturnType<typeof useUndoOverride>;
   /** Further checkboxes, shown after the preview. */
   readonly options?: ComponentChildren;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }
 
+export function useUndoOverride() {
+  return useOverride('Bypasses the freeze, release policy or review that blocks a step. It is audited.');
+}
+
 /** Previews an undo or a rollback, and applies exactly the previewed steps. */
-export function PlanDialog({ preview, problem, apply, options, children, ...dialog }: Props) {
+export function PlanDialog({ preview, problem, apply, override, options, children, ...dialog }: Props) {
   const [comment, setComment] = useState('');
   const author = useAuthor();
   const plan = problem ? undefined : preview.data;
   const force = useConsent(plan);
   const partial = useConsent(plan);
+  const again = useConsent(plan);
   const steps = plan?.steps ?? [];
   const blocked = steps.filter((step) => step.blocked).length;
   const possible = steps.filter((step) => !step.blocked && step.action !== 'none');
   const discards = possible.some((step) => step.changedSince);
+  const repeats = possible.some((step) => step.recentRollback);
   const disabled =
     problem ||
     (!plan && 'There is no preview yet') ||
     (possible.length === 0 && 'Nothing can be changed') ||
     (discards && !force.checked && 'Confirm that the later changes are discarded') ||
+    (repeats && !again.checked && 'Confirm that you want to roll back again') ||
     (blocked > 0 && !partial.checked && 'Some steps are blocked');
   const send = async (requestId: string) => {
     if (!plan) return;
-    const confirmation = { ifPlan: plan.token, comment: comment || undefined, author, requestId };
+    const confirmation = {
+      ifPlan: plan.token,
+      comment: comment || undefined,
+      author,
+      override: override.reason,
+      requestId,
+    };
     await apply(confirmation, { plan, force: force.checked, partial: partial.checked });
   };
   return (
@@ -70,9 +88,12 @@ export function PlanDialog({ preview, problem, apply, options, children, ...dial
       {!problem && <ReadFailure what="the preview" of={preview} />}
       {!problem && !plan && !preview.error && <Loading what="the preview" />}
       {plan && <Preview of={plan} />}
-      {discards && <Checkbox {...force}>Discard the later changes</Checkbox>}
+      {plan && <Left of={plan} />}
+      {discards && <Checkbox {...force}>Discard the later changes{forcedSafeguards(possible)}</Checkbox>}
+      {repeats && <Checkbox {...again}>Roll back again</Checkbox>}
       {blocked > 0 && possible.length > 0 && <Checkbox {...partial}>Skip {count(blocked, 'blocked step')}</Checkbox>}
       {options}
+      {override.field(steps.some((step) => step.kind === 'document' && step.action !== 'none' && step.blocked))}
       <Comment value={comment} onChange={setComment} />
     </WriteDialog>
   );
@@ -87,9 +108,10 @@ function useConsent(plan: UndoPlan | null | undefined) {
   };
 }
 
-function Preview({ of: { steps, warnings, revisions } }: { of: UndoPlan }) {
+function Preview({ of: { steps, warnings, revisions, left = [] } }: { of: UndoPlan }) {
   const [maxSteps, setMaxSteps] = useState(stepsAtOnce);
-  if (steps.length === 0) return <Notice>There is nothing to change: it is already in that state.</Notice>;
+  if (steps.length + warnings.length + left.length === 0)
+    return <Notice>There is nothing to change: it is already in that state.</Notice>;
   const blockedFirst = steps.toSorted((a, b) => Number(!a.blocked) - Number(!b.blocked));
   return (
     <>
@@ -98,9 +120,14 @@ function Preview({ of: { steps, warnings, revisions } }: { of: UndoPlan }) {
           {sentence(warning)}
         </Notice>
       ))}
+      {steps.length === 0 && <Notice>This would change nothing.</Notice>}
       <ul class="preview" aria-label="Preview">
         {blockedFirst.slice(0, maxSteps).map((step) => (
-          <Step key={`${step.kind} ${step.name} ${step.instance}`} of={step} showsDiff={steps.length <= maxOpenDiffs} />
+          <Step
+            key={`${step.kind} ${step.namespace} ${step.name} ${step.instance}`}
+            of={step}
+            showsDiff={steps.length <= maxOpenDiffs}
+          />
         ))}
       </ul>
       {steps.length > maxSteps && (
@@ -119,6 +146,27 @@ function Preview({ of: { steps, warnings, revisions } }: { of: UndoPlan }) {
   );
 }
 
+/** The entries that stay in effect. Each links to its own page, which has its undo button. */
+function Left({ of: { left = [], moreLeft = 0 } }: { of: UndoPlan }) {
+  if (left.length === 0) return null;
+  return (
+    <div class="field">
+      <strong>These changes stay in effect</strong>
+      <ul class="left" aria-label="Changes that stay in effect">
+        {left.map(({ id, summary, undoable, remedy }) => (
+          <li key={id}>
+            <a href={changeHref({ id })}>
+              #{id} {summary}
+            </a>
+            {!undoable && <p class="hint">No undo: {remedy}</p>}
+          </li>
+        ))}
+        {moreLeft > 0 && <li>and {moreLeft} more</li>}
+      </ul>
+    </div>
+  );
+}
+
 function Step({ of, showsDiff }: { of: UndoStep; showsDiff: boolean }) {
   const { namespace, name, fromVersion = 0, toVersion = 0 } = of;
   const hasDiff = of.kind === 'document' && !of.blocked && ['restore', 'recreate', 'delete'].includes(of.action);
@@ -127,7 +175,7 @@ function Step({ of, showsDiff }: { of: UndoStep; showsDiff: boolean }) {
     <li>
       <p>
         <strong>
-          <Name namespace={namespace} name={of.instance ? `${name}/${of.instance}` : name} />
+          {name ? <Name namespace={namespace} name={of.instance ? `${name}/${of.instance}` : name} /> : namespace}
         </strong>
         : {of.summary}
       </p>
@@ -137,6 +185,7 @@ function Step({ of, showsDiff }: { of: UndoStep; showsDiff: boolean }) {
           {sentence(caution)}
         </State>
       ))}
+      {of.kind === 'schema' && <SchemaDiff before={of.fromText} after={of.toText} startsOpen={showsDiff} />}
       {hasDiff && (
         <VersionDiff
           label="Diff"

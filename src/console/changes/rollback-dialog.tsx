@@ -7,7 +7,7 @@ import { parseName } from '../documents/names.js';
 import { timeZone } from '../documents/plan.js';
 import { localTime } from '../text/times.js';
 import { TextField } from '../ui/text-field.js';
-import { PlanDialog } from './plan-dialog.js';
+import { PlanDialog, useUndoOverride } from './plan-dialog.js';
 
 const pauseMs = 400;
 const defaultAgeMs = 15 * 60_000;
@@ -26,16 +26,18 @@ export function RollbackDialog({ initial, onClose }: { initial: RollbackTarget; 
   const target = targetOf(name);
   const problem =
     (typed.trim() === '' && 'Enter the documents to roll back') || (Number.isNaN(toMs) && 'Enter a date and time');
-  const request = () => ({ ...target, to: new Date(toMs).toISOString() });
+  const override = useUndoOverride();
+  const request = () => ({ ...target, override: override.reason, to: new Date(toMs).toISOString() });
   const preview = useLive(
     async () => (name && !problem ? api('POST /undo/{namespace}', { ...request(), dryRun: true }) : null),
-    [name, toMs, problem],
+    [name, toMs, problem, !override.reason],
   );
   return (
     <PlanDialog
       title="Roll back to a time"
       button="Roll back"
       preview={preview}
+      override={override}
       problem={problem || (name !== typed.trim() && 'There is no preview yet')}
       apply={(confirmation, { partial }) => api('POST /undo/{namespace}', { ...request(), partial, ...confirmation })}
       onClose={onClose}

@@ -1,5 +1,6 @@
 import { useMemo, useState } from 'preact/hooks';
-import { changeKinds } from '../../base/change-kinds.js';
+import { inGroups } from '../../base/change-groups.js';
+import { changeKinds, omissions } from '../../base/change-kinds.js';
 import { api } from '../data/api.js';
 import { writes } from '../data/live.js';
 import { usePages } from '../data/pages.js';
@@ -12,12 +13,12 @@ import { navigate, useLocation } from '../frame/router.js';
 import { list } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Empty, NoMatch } from '../ui/empty.js';
-import { SelectFilter, useParameter } from '../ui/filters.js';
+import { SelectFilter, TextFilter, useParameter } from '../ui/filters.js';
 import { Head } from '../ui/layout.js';
 import { Loading } from '../ui/loading.js';
 import { Notice, ReadFailure } from '../ui/notice.js';
 import { Steady } from '../ui/steady.js';
-import { Entry } from './entry.js';
+import { Group } from './entry.js';
 import { FreezeButton } from './freeze-button.js';
 import { FreezeNotices } from './freezes.js';
 import { PeriodFilter, timeOf } from './period.js';
@@ -49,6 +50,7 @@ export function Timeline() {
       <FreezeNotices namespace={namespace} />
       <Filters />
       <Entries />
+      <p class="hint">The timeline does not cover {omissions.rawKeys}.</p>
       {rollsBack && <RollbackDialog initial={{ name: namespace }} onClose={() => setRollsBack(false)} />}
     </>
   );
@@ -77,6 +79,7 @@ function Filters() {
       <SelectFilter name="service" label="Service" all="All services" values={names} />
       <SelectFilter name="kind" label="Kind" all="All kinds" values={changeKinds} />
       <PeriodFilter />
+      <TextFilter name="author" label="Author" />
     </div>
   );
 }
@@ -104,6 +107,10 @@ function Entries() {
           No response from {list(unreachable)}: some of the service's documents may be missing.
         </Notice>
       )}
+      {data?.[0]?.unknownService && <Notice tone="warn">There is no such service as {query.get('service')}.</Notice>}
+      {query.has('group') && (
+        <Notice actions={<a href="/changes">Show all changes</a>}>These are the entries of one change.</Notice>
+      )}
       {!entries && !pages.error && <Loading what="the changes" />}
       {entries?.length === 0 &&
         !more &&
@@ -112,10 +119,8 @@ function Entries() {
         <Steady rows={entries} keyOf={({ id }) => String(id)} asked={`${asked} ${data?.length} ${ownWrites}`}>
           {(shown, classOf) => (
             <ol class="timeline" aria-label="Changes">
-              {shown.map((entry) => (
-                <Entry key={entry.id} of={entry} class={classOf(entry)}>
-                  {undo.buttonOf(entry)}
-                </Entry>
+              {inGroups(shown).map((group) => (
+                <Group key={group[0].id} of={group} classOf={classOf} actionsOf={undo.buttonOf} />
               ))}
             </ol>
           )}
@@ -138,6 +143,8 @@ function filterOf(query: URLSearchParams) {
     namespace: service.namespace || get('namespace') || undefined,
     service: service.key || undefined,
     kind: get('kind') || undefined,
+    author: get('author').trim() || undefined,
+    group: get('group') || undefined,
     sinceMs: timeOf(get('since')),
     untilMs: timeOf(get('until')),
   };

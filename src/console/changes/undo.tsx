@@ -4,20 +4,27 @@ import { api } from '../data/api.js';
 import { useLive } from '../data/use-live.js';
 import { useForce } from '../services/use-force.js';
 import { Button } from '../ui/button.js';
+import { Checkbox } from '../ui/checkbox.js';
 import { Icon } from '../ui/icon.js';
 import { State } from '../ui/state.js';
 import { Attribution } from './brief.js';
-import { PlanDialog } from './plan-dialog.js';
+import { changeHref } from './links.js';
+import { PlanDialog, useUndoOverride } from './plan-dialog.js';
 
 /** Provides undo buttons. Render `dialog` outside the list, so that it stays open if its entry leaves the list. */
 export function useUndo() {
   const [open, setOpen] = useState<ChangeEntry>();
-  const [undone, setUndone] = useState<readonly number[]>([]);
   return {
     buttonOf: (entry: ChangeEntry) => (
       <>
-        <span role="status">{undone.includes(entry.id) && <State tone="ok">Undone</State>}</span>
-        {entry.undoable && !undone.includes(entry.id) && (
+        <span role="status">
+          {entry.undoneBy ? (
+            <State tone="ok">
+              <a href={changeHref({ id: entry.undoneBy })}>Undone by #{entry.undoneBy}</a>
+            </State>
+          ) : null}
+        </span>
+        {entry.undoable && !entry.undoneBy && (
           <Button writes onClick={() => setOpen(entry)}>
             <Icon name="back" />
             Undo<span class="hidden"> change {entry.id}</span>
@@ -25,37 +32,50 @@ export function useUndo() {
         )}
       </>
     ),
-    dialog: open && (
-      <UndoDialog of={open} onUndone={() => setUndone([...undone, open.id])} onClose={() => setOpen(undefined)} />
-    ),
+    dialog: open && <UndoDialog of={open} onClose={() => setOpen(undefined)} />,
   };
 }
 
-function UndoDialog({ of, onUndone, onClose }: { of: ChangeEntry; onUndone: () => void; onClose: () => void }) {
+function UndoDialog({ of, onClose }: { of: ChangeEntry; onClose: () => void }) {
   const id = String(of.id);
-  const safeguard = useForce(
-    of.kind === 'settings' ? 'CHECK_TRIAL_FAILED' : 'BELOW_MIN_USABLE',
-    of.kind === 'settings' ? 'Force: restore the checks although they fail' : "Force: go below the service's minimum",
+  const { groupSize = 1 } = of;
+  const [whole, setWhole] = useState(groupSize > 1);
+  const trial = useForce('CHECK_TRIAL_FAILED', 'Force: restore the checks although they fail');
+  const minimum = useForce('BELOW_MIN_USABLE', "Force: go below the service's minimum");
+  const override = useUndoOverride();
+  const request = { id, whole: whole || undefined, override: override.reason };
+  const preview = useLive(
+    () => api('POST /change-log/{id}/undo', { ...request, dryRun: true }),
+    [id, whole, !override.reason],
   );
-  const preview = useLive(() => api('POST /change-log/{id}/undo', { id, dryRun: true }), [id]);
   return (
     <PlanDialog
       title={`Undo change ${id}?`}
       button="Undo change"
       preview={preview}
+      override={override}
       apply={(confirmation, { force, partial }) =>
-        api('POST /change-log/{id}/undo', { id, force: force || safeguard.force, partial, ...confirmation }).then(
-          onUndone,
-          safeguard.onRejected,
-        )
+        api('POST /change-log/{id}/undo', {
+          ...request,
+          force: force || trial.force || minimum.force,
+          partial,
+          ...confirmation,
+        })
+          .catch(trial.onRejected)
+          .catch(minimum.onRejected)
       }
-      options={safeguard.box}
+      options={trial.box || minimum.box}
       onClose={onClose}
     >
       <div class="breaks field">
         <p>{of.summary}</p>
         <Attribution of={of} />
       </div>
+      {groupSize > 1 && (
+        <Checkbox checked={whole} onChange={setWhole}>
+          Undo the whole change, which has {groupSize} entries
+        </Checkbox>
+      )}
     </PlanDialog>
   );
 }

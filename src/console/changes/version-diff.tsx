@@ -1,7 +1,8 @@
-import { useState } from 'preact/hooks';
+import type { ComponentChildren } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
 import { api } from '../data/api.js';
 import { useLive } from '../data/use-live.js';
-import { noContent } from '../documents/content.js';
+import { contentOf, noContent } from '../documents/content.js';
 import { Diff, useChange } from '../documents/diff.js';
 import { type DocumentName, fullName } from '../documents/names.js';
 import { contentOfDocument } from '../documents/versions.js';
@@ -15,15 +16,49 @@ interface Props {
   readonly to: number;
 }
 
+interface Disclosure {
+  readonly label: string;
+  readonly startsOpen: boolean;
+}
+
+interface Texts {
+  readonly before?: string | undefined;
+  readonly after?: string | undefined;
+}
+
 /** A collapsible diff of two versions. They are read when it is opened. */
-export function VersionDiff({ label, startsOpen, ...versions }: Props & { label: string; startsOpen: boolean }) {
+export function VersionDiff({ label, startsOpen, ...versions }: Props & Disclosure) {
+  return (
+    <Collapsible label={label} startsOpen={startsOpen}>
+      <LoadedDiff {...versions} />
+    </Collapsible>
+  );
+}
+
+export function SchemaDiff({ startsOpen, ...texts }: Texts & Pick<Disclosure, 'startsOpen'>) {
+  return (
+    <Collapsible label="Diff" startsOpen={startsOpen}>
+      <TextDiff {...texts} />
+    </Collapsible>
+  );
+}
+
+function Collapsible({ label, startsOpen, children }: Disclosure & { children: ComponentChildren }) {
   const [isOpen, setOpen] = useState(startsOpen);
   return (
     <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>{label}</summary>
-      {isOpen && <LoadedDiff {...versions} />}
+      {isOpen && children}
     </details>
   );
+}
+
+function TextDiff({ before, after }: Texts) {
+  return <Diff label="Changes to the schema" of={useChange(useContent(before), useContent(after))} />;
+}
+
+function useContent(text = '') {
+  return useMemo(() => contentOf(new TextEncoder().encode(text)), [text]);
 }
 
 function LoadedDiff({ name: { namespace, key }, from, to }: Props) {

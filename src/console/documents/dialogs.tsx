@@ -5,11 +5,15 @@
 
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import { recentRollbackText } from '../../base/documents/recent-rollback.js';
 import type { DocumentChange } from '../../wire/http/documents.js';
 import type { Subscribers } from '../../wire/http/subscribers.js';
 import { api } from '../data/api.js';
+import { now } from '../data/live.js';
 import { navigate } from '../frame/router.js';
-import { list } from '../text/words.js';
+import { list, sentence } from '../text/words.js';
+import { Checkbox } from '../ui/checkbox.js';
+import { Notice } from '../ui/notice.js';
 import { WriteDialog } from '../ui/write-dialog.js';
 import { Comment } from './comment.js';
 import { type Delivery, useDelivery } from './delivery.js';
@@ -31,6 +35,8 @@ interface Props {
 export function RollbackDialog({ newest, to, next, subscribers, onClose }: Props & { to: Version; next: number }) {
   const [comment, setComment] = useState(`roll back to version ${to.version}`);
   const { boxes, attempt } = useForceOptions();
+  const recent = recentRollbackText(newest, now.value);
+  const [again, setAgain] = useState(false);
   const { namespace, key } = newest;
   const fields = {
     namespace,
@@ -51,15 +57,22 @@ export function RollbackDialog({ newest, to, next, subscribers, onClose }: Props
       button={`Publish version ${next}`}
       busy="Publishing…"
       whether={`version ${next} was published`}
+      disabled={recent && !again && 'Confirm that you want to roll back again'}
       send={send}
       onClose={onClose}
     >
+      {recent && <Notice tone="warn">{sentence(recent)}</Notice>}
       <p>
         The {to.layers ? `overrides, merged with the current ${list(to.layers.map(fullName))},` : 'text'} will be
         published as version {next}, and version {newest.version} stays in the history. {audience(subscribers, 'it')}
       </p>
       <Diff label="Changes made by the rollback" of={change} />
       <Comment value={comment} onChange={setComment} />
+      {recent && (
+        <Checkbox checked={again} onChange={setAgain}>
+          Roll back again
+        </Checkbox>
+      )}
       {boxes}
     </WriteDialog>
   );

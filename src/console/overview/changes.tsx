@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { groupTitle, inGroups } from '../../base/change-groups.js';
 import { byline } from '../../base/documents/provenance.js';
 import type { Change } from '../../wire/http/overview.js';
 import { Brief } from '../changes/brief.js';
@@ -16,6 +17,8 @@ import { Steady } from '../ui/steady.js';
 import { Time } from '../ui/time.js';
 
 const maxChanges = 8;
+/** One change can have many entries. */
+const maxEntries = 50;
 
 interface Row {
   readonly key: string;
@@ -30,9 +33,15 @@ export function useChanges(read = readChanges): Live<Row[]> {
 /** The change log starts with its feature level. Until it has entries, the latest change of each name is shown. */
 async function readChanges(): Promise<Row[]> {
   try {
-    const { changes } = await api('GET /change-log', { limit: maxChanges, stale: true });
+    const { changes } = await api('GET /change-log', { limit: maxEntries, stale: true });
     if (changes.length > 0)
-      return changes.map((entry) => ({ key: String(entry.id), atMs: entry.atMs, content: <Brief of={entry} /> }));
+      return inGroups(changes)
+        .slice(0, maxChanges)
+        .map(([entry]) => ({
+          key: String(entry.id),
+          atMs: entry.atMs,
+          content: <Brief of={entry} note={entry.groupSize > 1 && groupTitle(1, entry.groupSize)} />,
+        }));
   } catch (thrown) {
     if (!ApiError.of(thrown).isUnsupported) throw thrown;
   }

@@ -1,8 +1,12 @@
 import { useState } from 'preact/hooks';
 import type { Instance, Routing, ServiceName, Settings } from '../../wire/http/services.js';
+import { useOverride } from '../changes/use-override.js';
 import { api } from '../data/api.js';
+import { inProgress } from '../data/in-progress.js';
+import { now } from '../data/live.js';
 import { changesService, nameOf } from '../data/services.js';
 import { covers, useSession } from '../data/session.js';
+import { useStore } from '../data/store.js';
 import { useLive } from '../data/use-live.js';
 import { useWrite } from '../data/use-write.js';
 import { list } from '../text/words.js';
@@ -54,6 +58,10 @@ function Form({ name, instances, published }: Props & { published: Parts }) {
   const [draft, setDraft] = useState<Partial<Parts>>();
   const write = useWrite();
   const { force, box, reset, onRejected } = useForce('CHECK_TRIAL_FAILED', 'Force: publish without trying the checks');
+  const override = useOverride('Publishes the settings despite the freeze. It is audited.');
+  const isFrozen = useStore(inProgress).freezes.some(
+    (each) => each.namespace === name.namespace && each.untilMs > now.value,
+  );
   const { version, ...shown } = { ...published, ...draft };
   const edit = (change: Partial<Parts>) => {
     setDraft({ ...draft, ...change, version });
@@ -69,6 +77,7 @@ function Form({ name, instances, published }: Props & { published: Parts }) {
   const undo = () => {
     setDraft(undefined);
     write.clear();
+    override.reset();
     reset();
   };
   const publish = (event: Event) => {
@@ -81,6 +90,7 @@ function Form({ name, instances, published }: Props & { published: Parts }) {
         ...settings,
         ifVersion: version,
         force,
+        override: override.reason,
         requestId,
       }).then(undo, onRejected),
     );
@@ -112,6 +122,7 @@ function Form({ name, instances, published }: Props & { published: Parts }) {
         <MinUsableField value={shown.minUsable ?? 0} onChange={(minUsable) => edit({ minUsable })} />
         <SelfPreservationField value={shown.guard} onChange={(selfPreservation) => edit({ guard: selfPreservation })} />
       </fieldset>
+      {override.field(manages && isFrozen)}
       <div class="actions field">
         {manages && (
           <Button
