@@ -212,6 +212,10 @@ export const since = {
    * name the state that they were decided from. A freeze stops more writes, and service settings can override it.
    */
   fullTimeline: 20,
+  /** After a restore or a lost quorum, self-preservation keeps no unrenewed instance while another has renewed. */
+  resumption: 20,
+  /** A failing instance that self-preservation keeps becomes suspect when its checks pass again. */
+  heldRecovery: 20,
 } as const;
 
 /** The highest feature level that this version supports. */

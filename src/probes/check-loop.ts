@@ -51,6 +51,15 @@ export class CheckLoop {
     this.wait();
   }
 
+  /** Probes immediately, and abandons a probe in flight, which may be waiting for packets that were lost. */
+  restart(): void {
+    if (this.stopped) return;
+    this.options.boundary.attempt(this.options.subject, this.cancel);
+    this.cancel = () => {};
+    this.leave?.();
+    this.wait();
+  }
+
   stop(): void {
     if (this.stopped) return;
     this.stopped = true;

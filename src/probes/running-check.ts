@@ -17,6 +17,8 @@ export interface CheckRuntime {
   readonly probesAtStart?: boolean;
   /** Probes a new instance more often than its interval, until it passes. */
   readonly hurriesAtStart?: boolean;
+  /** Returns true shortly after a partition may have healed. A failing check then does not wait for its interval. */
+  readonly isHealing?: () => boolean;
   readonly limiter: ProbeLimiter;
   readonly boundary: Boundary;
   readonly openProbe: (check: AnyCheck, owner: OwnerPath) => Probe;
@@ -83,27 +85,38 @@ export class RunningCheck<Kind extends AnyCheck = AnyCheck> {
     });
   }
 
-  /** Probes immediately if the health is unknown, and otherwise at a random time within the interval. */
+  /** Probes immediately if the health is unknown or in doubt, and otherwise at a random time within the interval. */
   start(): void {
-    const isDue = this.runtime.probesAtStart || this.tally.verdict === 'unknown';
+    const isDue = this.runtime.probesAtStart || this.tally.verdict === 'unknown' || this.mayHaveHealed;
     this.loop.start(isDue ? 0 : this.runtime.clock.random() * this.check.intervalMs);
   }
 
   /** Restarts the count of consecutive results from a health verdict that this member's probes did not produce. */
   reset(verdict: Verdict): void {
     this.tally = new ThresholdCounter(this.check, verdict);
+    if (this.mayHaveHealed) this.loop.probeNow();
     if (verdict !== 'unknown') return;
     this.startingSince = this.runtime.clock.now();
     this.loop.probeNow();
+  }
+
+  /** Call when a partition may have healed. */
+  recheck(): void {
+    if (this.tally.verdict === 'failing' || this.last?.passed === false) this.loop.restart();
   }
 
   stop(): void {
     this.loop.stop();
   }
 
+  private get mayHaveHealed(): boolean {
+    return this.tally.verdict === 'failing' && this.runtime.isHealing?.() === true;
+  }
+
   private intervalMs(): number {
     const { runtime, check, last } = this;
     if (this.tally.verdict === 'passing') this.startingSince = undefined;
+    if (last?.passed && this.mayHaveHealed) return confirmingMs;
     if (!runtime.hurriesAtStart || this.startingSince === undefined) return check.intervalMs;
     const waitMs = Math.max(startingMs, (runtime.clock.now() - this.startingSince) * startingShare);
     return waitMs >= check.intervalMs ? check.intervalMs : last?.passed ? confirmingMs : waitMs;

@@ -73,6 +73,10 @@ export class StoredCheck {
     this.running.start();
   }
 
+  recheck(): void {
+    this.running?.recheck();
+  }
+
   end(): void {
     this.isOwn = false;
     this.cancelDeregistration();

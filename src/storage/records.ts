@@ -143,6 +143,7 @@ export function writeLease(out: RecordBuffer, lease: LeaseState): void {
   if (lease.creator !== undefined) out.numberField(8, lease.creator);
   if (lease.via !== undefined) out.numberField(9, lease.via);
   if (lease.extendedMs !== undefined) out.numberField(10, lease.extendedMs);
+  if (lease.expiredAt !== undefined) out.numberField(11, lease.expiredAt);
 }
 export function writeOrigin(out: RecordBuffer, origin: OriginState): void {
   out.numberField(1, origin.incarnation);
@@ -174,6 +175,7 @@ export function decodeSnapshotRecord(key: Buffer, value: Buffer): SnapshotRecord
         ...(record.creator > 0 && { creator: record.creator as Principal }),
         ...(record.via > 0 && { via: record.via as MemberId }),
         ...(record.extendedMs > 0 && { extendedMs: record.extendedMs }),
+        ...(record.expiredAt > 0 && { expiredAt: record.expiredAt }),
       };
       return { kind: 'lease', id: key.toString('latin1', GENERATION_BYTES + 1) as LeaseId, lease };
     }

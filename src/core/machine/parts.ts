@@ -12,6 +12,7 @@ import type { SecretView } from './config/secret-view.js';
 import type { Compaction } from './kv/compaction.js';
 import type { KeySpace } from './kv/key-space.js';
 import type { LeaseTable } from './leases/leases.js';
+import type { ResumptionTable } from './leases/resumption.js';
 import type { QuotaTable } from './quotas/table.js';
 import type { InstanceStates } from './registry/instance-states.js';
 import type { ServiceTable } from './registry/services.js';
@@ -37,6 +38,7 @@ export interface Parts {
   readonly auth: AuthTable;
   readonly quotas: QuotaTable;
   readonly webhooks: WebhookTable;
+  readonly resumption: ResumptionTable;
   readonly timeline: TimelineTable;
   /** The cluster's feature level as of the current batch (base/levels.ts), and the limits for that level. */
   level: number;

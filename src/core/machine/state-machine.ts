@@ -61,6 +61,7 @@ import { KeySpace } from './kv/key-space.js';
 import { checkRevision, keysChangedIn, keysOf, lastChangeIn, rangeOf } from './kv/range.js';
 import { expire } from './leases/expiry.js';
 import { LeaseTable } from './leases/leases.js';
+import { type Resumption, ResumptionTable } from './leases/resumption.js';
 import { OriginTable } from './origins.js';
 import type { Parts } from './parts.js';
 import { limitHistory, nextFloor } from './quotas/ceilings.js';
@@ -70,6 +71,7 @@ import type { UsageTable } from './quotas/usage-table.js';
 import { InstanceStates } from './registry/instance-states.js';
 import { continueHealthResets } from './registry/passing.js';
 import { type ServiceState, ServiceTable } from './registry/services.js';
+import { releaseUnrenewed } from './registry/unrenewed.js';
 import { checkRelease } from './releases/releasing.js';
 import { pauseRevivedReleases } from './releases/revived.js';
 import { ReleaseTable } from './releases/table.js';
@@ -156,6 +158,7 @@ export class StateMachine {
       auth: this.auth,
       quotas: new QuotaTable(this.journal, this.auth, this.keys.usage, leases, proposals),
       webhooks: new WebhookTable(this.journal, bounds, () => this.parts),
+      resumption: new ResumptionTable(this.journal),
       timeline,
       rules: new ConfigRules(this.keys),
       principal: ANONYMOUS,
@@ -193,6 +196,10 @@ export class StateMachine {
   }
   get timeline(): Timeline {
     return this.parts.timeline.current;
+  }
+  /** The end of the last restore or time without a quorum that instances have been through. */
+  get resumption(): Resumption | undefined {
+    return this.parts.resumption.last;
   }
   /** The accounted memory of the state in bytes. It is the same on all members (footprint.ts). */
   get memoryBytes(): number {
@@ -295,6 +302,7 @@ export class StateMachine {
         this.compaction.graveyard.load(record.name, record.json);
         this.parts.webhooks.load(record.name, record.json);
         this.log.load(record.name, record.json);
+        this.parts.resumption.load(record.name, record.json);
         this.parts.timeline.load(record.name, record.json);
         return;
       case 'bulk':
@@ -344,16 +352,21 @@ export class StateMachine {
     if (batch.timeline && parts.level >= since.timelines && parts.timeline.start(parts, batch.timeline, batch.term)) {
       this.log.onFork(batch.timeline);
       pauseRevivedReleases(parts, batch.timeline.atMs);
+      parts.resumption.observe(parts, batch.timeline.atMs, true);
     }
     if (batch.membership) this.log.onMembership(batch.membership);
+    const previousClock = parts.clock;
     if (batch.clock > parts.clock) parts.clock = batch.clock;
     parts.wallMs = batch.wallMs;
+    parts.resumption.observe(parts, batch.wallMs, false);
     this.deduplication.expire(parts.clock);
     this.bulk.begin(batch.index, parts.clock);
     const outcomes: { sequence: number; outcome: Outcome }[] = [];
     for (const run of batch.runs) this.applyRun(run, own(run.member, run.incarnation) ? outcomes : undefined);
     parts.command = undefined;
+    releaseUnrenewed(parts, batch, previousClock);
     expire(parts, batch);
+    parts.resumption.observe(parts, batch.wallMs, false);
     continueHealthResets(parts);
     this.discovery.continueSweep();
     const znodeEvents = parts.znodes.endBatch(parts.bounds.expiriesPerEntry);

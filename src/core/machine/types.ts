@@ -262,6 +262,8 @@ export interface LeaseState {
   readonly via?: MemberId;
   /** How far overloads have moved the deadline since then (leases/extension.ts). */
   readonly extendedMs?: number;
+  /** When an internal lease took over expired instances. Undefined if they had not renewed since an outage. */
+  readonly expiredAt?: number;
 }
 /** The extra state of a lease that backs a ZooKeeper session. */
 export interface SessionState {

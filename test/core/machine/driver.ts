@@ -27,6 +27,8 @@ export class Driver {
   /** The cluster's feature level, effective from the next batch. */
   level: number | undefined;
   partitioned: true | undefined;
+  /** How long cluster time has stood still, as it does without a quorum. */
+  outageMs = 0;
   /** The effects of the last batch. */
   last: Applied | undefined;
   private sequence = 0;
@@ -58,7 +60,7 @@ export class Driver {
       index: index(this.machine.appliedIndex + 1),
       term: term(1),
       clock: clusterTime(this.clock),
-      wallMs: WALL + this.clock,
+      wallMs: WALL + this.clock + this.outageMs,
       level: this.level,
       partitioned: this.partitioned,
       runs: requests.length > 0 ? [run] : [],

@@ -1,11 +1,13 @@
 /**
  * Checks self-preservation using only the applied changes. Leases that expire together must not empty a service,
  * instances are held only after a mass expiry, or as a service's last during a partition, and no longer than the hold
- * time. Every expired instance is either listed or remembered, unless it was withdrawn.
+ * time. Every expired instance is either listed or remembered, unless it was withdrawn. An instance that has not renewed
+ * since an outage need not be held while another has.
  */
 import type { Key, LeaseId, Revision } from '../../../src/base/ids.js';
 import { since } from '../../../src/base/levels.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
+import { RESUMPTION_RECORD } from '../../../src/core/machine/leases/resumption.js';
 import {
   NO_SETTINGS,
   parseSettings,
@@ -23,6 +25,8 @@ class Service {
   readonly ended = new Set<string>();
   /** The instances that were draining or overridden when they were last stored. */
   readonly withdrawn = new Set<string>();
+  /** Each instance's last lease of its own. */
+  readonly leases = new Map<string, LeaseId>();
   /** Whether enough instances recovered, or self-preservation was disabled, since the hold began. */
   mayRelease = false;
 
@@ -61,6 +65,8 @@ export class SelfPreservationChecker {
   private isPartitioned = false;
   private readonly services = new Map<string, Service>();
   private readonly internalLeases = new Set<LeaseId>();
+  private readonly renewedAt = new Map<LeaseId, number>();
+  private resumedAt = -1;
 
   constructor(
     private readonly world: World,
@@ -79,6 +85,12 @@ export class SelfPreservationChecker {
     this.level = meta.level;
     this.isPartitioned = batch.partitioned === true;
     for (const write of writes) if (write.kind === 'lease' && write.lease?.ofMachine) this.internalLeases.add(write.id);
+    for (const write of writes) {
+      if (write.kind === 'lease' && write.lease)
+        this.renewedAt.set(write.id, write.lease.deadline - write.lease.ttlMs - (write.lease.extendedMs ?? 0));
+      else if (write.kind === 'named' && write.name === RESUMPTION_RECORD)
+        this.resumedAt = JSON.parse(write.json ?? '{}').last?.clock ?? -1;
+    }
     for (const { changes: ofRevision } of changes) this.onRevision(ofRevision, meta.clock, batch.runs.length === 0);
     for (const [name, service] of this.services) {
       for (const [id, until] of service.listed)
@@ -101,6 +113,7 @@ export class SelfPreservationChecker {
       if (place.root === 'registry' && !current.deleted) {
         const { status, mark } = JSON.parse(Buffer.from(current.value).toString());
         service.withdrawn[status === 'DRAINING' || mark ? 'add' : 'delete'](place.id);
+        if (!this.internalLeases.has(current.lease)) service.leases.set(place.id, current.lease);
       }
       if (place.root === 'service') service.guard = parseSettings(current.value).guard;
       else if (place.root === 'guard') {
@@ -118,6 +131,9 @@ export class SelfPreservationChecker {
   private compare(name: string, was: Before, service: Service, clock: number, alone: boolean): void {
     const { listed, ended, guard } = service;
     const isExempt = (id: string) => this.level >= since.instanceConditions && service.withdrawn.has(id);
+    const isRenewed = (id: string) =>
+      (this.renewedAt.get(service.leases.get(id) as LeaseId) ?? Infinity) > this.resumedAt;
+    const isReplaced = (id: string) => !isRenewed(id) && [...service.leases.keys()].some(isRenewed);
     for (const id of ended)
       if (listed.has(id)) this.world.violated('guards', `${name}/${id} is both listed and remembered as expired`);
     if (alone && !guard.off)
@@ -126,10 +142,11 @@ export class SelfPreservationChecker {
           this.world.violated('guards', `${name}/${id} expired but was not remembered`);
     if (alone && !service.mayRelease)
       for (const [id, until] of was.listed)
-        if (until !== undefined && clock < until && !listed.has(id))
+        if (until !== undefined && clock < until && !listed.has(id) && !isReplaced(id))
           this.world.violated('guards', `${name}/${id} was released at ${clock}, but should be held until ${until}`);
     if (was.suspects > 0) return;
-    if (ended.size > was.ended.size && isEmptied(guard, ended.size, ended.size + listed.size))
+    const isCounted = [...ended].some((id) => !was.ended.has(id) && !isReplaced(id));
+    if (isCounted && ended.size > was.ended.size && isEmptied(guard, ended.size, ended.size + listed.size))
       this.world.violated(
         'guards',
         `self-preservation did not start although ${ended.size} instances of ${name} expired and ${listed.size} are left`,

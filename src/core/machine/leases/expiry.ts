@@ -22,11 +22,13 @@ import { wouldTrigger } from '../registry/service-settings.js';
 import type { ServiceState } from '../registry/services.js';
 import { handOverInstances } from '../registry/sharing.js';
 import { deleteLeased, renewIfListed } from '../registry/status-overrides.js';
+import { explainsSilence, hasRenewedInstance, isUnrenewed } from '../registry/unrenewed.js';
 import { extendedDeadline } from './extension.js';
 import { grant } from './grant.js';
 import type { Lease } from './leases.js';
 
-type Fate = 'forgotten' | 'remembered' | 'suspect';
+/** A `replaced` instance (registry/unrenewed.ts) is remembered only for a moment, so that history shows an expiry. */
+type Fate = 'forgotten' | 'replaced' | 'remembered' | 'suspect';
 
 /**
  * Expires overdue leases, earliest deadline first, each in its own revision. Also continues relisting suspect instances
@@ -39,7 +41,11 @@ export function expire(parts: Parts, batch: Batch): void {
   // An entry without a timestamp, such as a new leader's first, cannot carry an overload notice. Leases that earlier
   // entries left overdue wait for the next batch.
   const mayExpire = !extendsLeases || batch.clock > 0;
-  const run = new Expiry(parts, batch.partitioned === true && parts.level >= since.partitionHolds);
+  const run = new Expiry(
+    parts,
+    batch.partitioned === true && parts.level >= since.partitionHolds,
+    explainsSilence(batch),
+  );
   services.endCoveredHolds(clock);
   let left = bounds.expiriesPerEntry;
   while (left > 0) {
@@ -70,12 +76,15 @@ function releaseLease({ leases }: Parts, id: LeaseId): void {
 class Expiry {
   private readonly windowLeases = new Map<string, Lease>();
   private readonly holdLeases = new Map<string, Lease>();
+  /** Caches hasRenewedInstance. */
+  private readonly renewed = new Map<string, boolean>();
   /** How many more instances may be listed as suspect in the open revision. */
   private suspectsLeft = 0;
 
   constructor(
     private readonly parts: Parts,
     private readonly isPartitioned: boolean,
+    private readonly isExplained: boolean,
   ) {}
 
   /**
@@ -88,7 +97,7 @@ class Expiry {
     for (const key of [...lease.keys].filter((each) => this.isExempt(each)).sort())
       deleteLeased(this.parts, key, present(keys.index.get(key), 'a leased key must be in the index'));
     const names = [...lease.keys].sort();
-    const fates = this.fatesOf(names);
+    const fates = this.fatesOf(names, lease);
     // From feature level `deferredSelfPreservation` on, expired instances that do not fit in this revision stay listed
     // until a later revision marks them as suspect.
     const defersOverflow = level >= since.deferredSelfPreservation;
@@ -121,7 +130,26 @@ class Expiry {
         this.suspectsLeft -= this.relist(state, this.suspectsLeft);
     }
     keys.commit();
+    this.forget(
+      names.filter(
+        (key) => key.startsWith(REGISTRY_ROOT) && fates.get(serviceOf(key, REGISTRY_ROOT.length)) === 'replaced',
+      ),
+    );
     return 1 + waiting.length;
+  }
+
+  /** Deletes the self-preservation records of instances, in a revision of their own. */
+  private forget(instances: readonly Key[]): void {
+    if (instances.length === 0) return;
+    const { keys } = this.parts;
+    for (const key of instances.map(selfPreservationKey)) {
+      const entry = keys.index.get(key);
+      if (!entry?.live) continue;
+      const { lease } = entry;
+      keys.delete(key, entry);
+      releaseLease(this.parts, lease);
+    }
+    keys.commit();
   }
 
   /** Whether the key is an instance that self-preservation neither counts nor keeps. */
@@ -141,7 +169,7 @@ class Expiry {
   }
 
   /** Decides, per service, how self-preservation treats the expiring instances among these keys. */
-  private fatesOf(names: readonly Key[]): ReadonlyMap<string, Fate> {
+  private fatesOf(names: readonly Key[], lease: Lease): ReadonlyMap<string, Fate> {
     const { services } = this.parts;
     const counts = new Map<string, number>();
     for (const key of names) {
@@ -150,8 +178,24 @@ class Expiry {
       counts.set(service, (counts.get(service) ?? 0) + 1);
     }
     const fates = new Map<string, Fate>();
-    for (const [service, count] of counts) fates.set(service, fateOf(services.of(service), count, this.isPartitioned));
+    for (const [service, count] of counts) {
+      const fate = fateOf(services.of(service), count, this.isPartitioned);
+      fates.set(
+        service,
+        fate !== 'forgotten' && this.isUnrenewed(lease) && this.hasRenewed(service) ? 'replaced' : fate,
+      );
+    }
     return fates;
+  }
+
+  private isUnrenewed(lease: Lease): boolean {
+    return !this.isExplained && isUnrenewed(this.parts, lease);
+  }
+
+  private hasRenewed(service: string): boolean {
+    const found = this.renewed.get(service) ?? hasRenewedInstance(this.parts, service);
+    this.renewed.set(service, found);
+    return found;
   }
 
   private expireInstance(key: Key, entry: KeyEntry, lease: Lease, fates: ReadonlyMap<string, Fate>): void {
@@ -167,17 +211,18 @@ class Expiry {
     // The reason is stored in replicated state and must stay byte for byte.
     const reason = `its lease of ${lease.ttlMs} ms was not renewed, as those of most of its service`;
     const json = suspected(keys.newest(entry).value, lease.id, reason, wallMs, this.parts.level);
+    const unrenewed = this.isUnrenewed(lease);
     // If the revision is full, store only a self-preservation record. Still list one instance per service as suspect,
     // because that makes later revisions relist the rest.
     if (fate === 'suspect' && (this.suspectsLeft > 0 || state.suspects === 0)) {
       this.suspectsLeft--;
-      keys.put(key, json, this.internalLeaseFor(this.holdLeases, service, selfPreservation.holdMs).id);
+      keys.put(key, json, this.internalLeaseFor(this.holdLeases, service, selfPreservation.holdMs, unrenewed).id);
       return;
     }
     keys.put(
       selfPreservationKey(key),
       json,
-      this.internalLeaseFor(this.windowLeases, service, selfPreservation.windowMs).id,
+      this.internalLeaseFor(this.windowLeases, service, selfPreservation.windowMs, unrenewed).id,
     );
     deleteLeased(this.parts, key, entry);
   }
@@ -187,7 +232,7 @@ class Expiry {
    * 1.
    */
   relist(state: ServiceState, max: number): number {
-    const { keys } = this.parts;
+    const { keys, leases, level } = this.parts;
     const prefix = `${SELF_PRESERVATION_ROOT}${state.name}/` as Key;
     const found: { readonly key: Key; readonly entry: KeyEntry }[] = [];
     eachKey(keys, prefix, prefixEnd(prefix), (key, entry) => {
@@ -198,7 +243,8 @@ class Expiry {
     for (const { key, entry } of found) {
       const recordLease = entry.lease;
       const { value } = keys.newest(entry);
-      const hold = this.internalLeaseFor(this.holdLeases, state.name, state.settings.guard.holdMs);
+      const unrenewed = level >= since.resumption && leases.get(recordLease)?.expiredAt === undefined;
+      const hold = this.internalLeaseFor(this.holdLeases, state.name, state.settings.guard.holdMs, unrenewed);
       keys.put(`${REGISTRY_ROOT}${key.slice(SELF_PRESERVATION_ROOT.length)}` as Key, value, hold.id);
       keys.delete(key, entry);
       releaseLease(this.parts, recordLease);
@@ -224,12 +270,15 @@ class Expiry {
     return Math.max(1, names.length);
   }
 
-  private internalLeaseFor(shared: Map<string, Lease>, service: string, ttlMs: number): Lease {
-    const known = shared.get(service);
-    if (known !== undefined && this.parts.leases.get(known.id) === known) return known;
-    const granted = grant(this.parts, NO_LEASE, ttlMs, 'machine');
+  private internalLeaseFor(shared: Map<string, Lease>, service: string, ttlMs: number, unrenewed = false): Lease {
+    const { leases, level, clock } = this.parts;
+    const name = `${service} ${unrenewed}`;
+    const known = shared.get(name);
+    if (known !== undefined && leases.get(known.id) === known) return known;
+    const expiredAt = level >= since.resumption && !unrenewed ? clock : undefined;
+    const granted = grant(this.parts, NO_LEASE, ttlMs, 'machine', expiredAt);
     assert(granted.kind === 'granted', 'self-preservation durations must be positive');
-    shared.set(service, granted.lease);
+    shared.set(name, granted.lease);
     return granted.lease;
   }
 }

@@ -14,6 +14,7 @@ export function grant(
   id: LeaseId,
   ttlMs: number,
   origin: LeaseOrigin,
+  expiredAt?: number,
 ): { readonly kind: 'granted'; readonly lease: Lease } | ErrorResult {
   if (!Number.isSafeInteger(ttlMs) || ttlMs <= 0) {
     return failure('INVALID_TTL', message('invalidTtl', ttlMs));
@@ -28,6 +29,7 @@ export function grant(
     parts.clock,
     origin,
     origin === 'client' ? creatorOf(parts) : undefined,
+    expiredAt,
   );
   const user = origin === 'registration' ? parts.auth.holderOf(parts.principal)?.user : undefined;
   if (user && parts.level >= since.leaseOwners) parts.leases.setOwner(lease, user.id);

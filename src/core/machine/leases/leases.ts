@@ -26,6 +26,7 @@ export interface Lease extends Timed, LeasedKeys {
   creator?: Principal;
   via: MemberId | undefined;
   extendedMs: number;
+  expiredAt?: number;
   /** The number of attached Consul session records. */
   consulSessions?: number;
   readonly ofRegistration: boolean;
@@ -103,7 +104,14 @@ export class LeaseTable {
     return this.deadlines.first;
   }
 
-  grant(id: LeaseId, ttlMs: number, now: ClusterTime, origin: LeaseOrigin, creator?: Principal): Lease {
+  grant(
+    id: LeaseId,
+    ttlMs: number,
+    now: ClusterTime,
+    origin: LeaseOrigin,
+    creator?: Principal,
+    expiredAt?: number,
+  ): Lease {
     const ofRegistration = origin === 'registration';
     const ofMachine = origin === 'machine';
     const deadline = clusterTime(now + ttlMs);
@@ -115,6 +123,7 @@ export class LeaseTable {
       ...(creator !== undefined && { creator }),
     });
     if (!ofMachine) lease.via = this.via;
+    if (expiredAt !== undefined) lease.expiredAt = expiredAt;
     this.record(lease);
     return lease;
   }
@@ -186,6 +195,7 @@ export class LeaseTable {
     if (state.session) lease.session = state.session;
     if (state.owner !== undefined) lease.owner = state.owner;
     if (state.creator !== undefined) lease.creator = state.creator;
+    if (state.expiredAt !== undefined) lease.expiredAt = state.expiredAt;
     this.leases.set(id, lease);
     this.count(lease, 1);
     this.deadlines.add(lease);
@@ -208,7 +218,7 @@ export class LeaseTable {
   }
 
   private record(lease: Lease): void {
-    const { ttlMs, deadline, ofRegistration, ofMachine, session, owner, creator, via, extendedMs } = lease;
+    const { ttlMs, deadline, ofRegistration, ofMachine, session, owner, creator, via, extendedMs, expiredAt } = lease;
     const state = {
       ttlMs,
       deadline,
@@ -218,6 +228,7 @@ export class LeaseTable {
       ...(creator !== undefined && { creator }),
       ...(via !== undefined && { via }),
       ...(extendedMs > 0 && { extendedMs }),
+      ...(expiredAt !== undefined && { expiredAt }),
     };
     this.journal.write({ kind: 'lease', id: lease.id, lease: session ? { ...state, session } : state });
   }

@@ -189,7 +189,7 @@ function isHeld({ lease }: JsonObject): boolean {
 
 /**
  * Returns the instance's JSON with a new health. Returns undefined if the health is unchanged, the instance has no
- * checks, or self-preservation is holding it.
+ * checks, or self-preservation is holding it. A held instance can only go from FAILING to SUSPECT.
  */
 export function withHealth(
   json: Uint8Array,
@@ -200,6 +200,10 @@ export function withHealth(
 ): Uint8Array | undefined {
   const instance = parseObject(json);
   if (instance === undefined || !isChecked(instance, serviceChecks)) return undefined;
+  const recovers = level >= since.heldRecovery && health === 'PASSING' && healthOf(instance) === 'FAILING';
+  // The reason is stored in replicated state and must stay byte for byte.
+  if (recovers && isHeld(instance))
+    return changedHealth(instance, 'SUSPECT', 'its lease has expired, but its checks pass again', atMs, level);
   if (isHeld(instance) || isHeldOnLostHost(instance) || healthOf(instance) === health) return undefined;
   return changedHealth(instance, health, reason, atMs, level);
 }

@@ -100,6 +100,7 @@ export class ServiceTable {
   private readonly touched = new Set<ServiceState>();
   /** The number of listed instances across all services. */
   listed = 0;
+  private ended = 0;
 
   constructor(
     private readonly leases: LeaseTable,
@@ -159,8 +160,9 @@ export class ServiceTable {
   }
 
   private endedChanged(state: ServiceState, before: KeyEntry | undefined, current: KeyVersion): void {
-    if (before !== undefined) state.ended--;
-    if (!current.deleted) state.ended++;
+    const added = (current.deleted ? 0 : 1) - (before === undefined ? 0 : 1);
+    state.ended += added;
+    this.ended += added;
     this.changed(state);
   }
 
@@ -185,6 +187,17 @@ export class ServiceTable {
   get nextPending(): ServiceState | undefined {
     const name = smallest(this.pending);
     return name === undefined ? undefined : this.states.get(name);
+  }
+
+  /** True if no instance is listed or remembered. */
+  get isEmpty(): boolean {
+    return this.listed + this.ended === 0;
+  }
+
+  /** The services with suspect or recently expired instances, in the same order on all members. */
+  get withExpired(): ServiceState[] {
+    const found = [...this.states.values()].filter(({ suspects, ended }) => suspects + ended > 0);
+    return found.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   /** True if there is background work left for the next log entry. */

@@ -1,8 +1,15 @@
 /** Applies each service's self-preservation settings to its instances on lost hosts. */
+
+import { groupBy } from '../../../base/collections/group-by.js';
 import type { Key } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import { prefixRange } from '../../../base/ranges.js';
 import { hasRecovered, wouldTrigger } from '../../../core/machine/registry/service-settings.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
-import { parseInstanceKey } from '../../../core/model/registry-keys.js';
+import type { KeyVersion } from '../../../core/model/key-version.js';
+import { parseInstanceKey, REGISTRY_ROOT, serviceOf } from '../../../core/model/registry-keys.js';
+import { conditionAt } from '../../../server/registry/condition-at.js';
+import { recordsIn } from '../catalog/index-records.js';
 
 export interface LostInstance {
   readonly key: Key;
@@ -18,12 +25,35 @@ export interface Holds {
   readonly isActive: boolean;
 }
 
-/** @param isPartitioned true to keep the last instances of a service, however few they are */
+/**
+ * Returns the instances whose hosts have not renewed since an outage, while their service has a healthy instance on a
+ * host that has. This is the rule of core/machine/registry/unrenewed.ts.
+ */
+export function replacedAmong(machine: StateMachine, lost: readonly LostInstance[], now: number): Set<Key> {
+  const { resumption } = machine;
+  if (!resumption) return new Set();
+  const lastExpiryMs = resumption.wallMs + limits.agentLeaseMs;
+  const lostKeys = new Set(lost.map(({ key }) => key));
+  const isRenewed = (version: KeyVersion): boolean =>
+    !lostKeys.has(version.key) &&
+    (now > lastExpiryMs || version.createRevision > resumption.revision) &&
+    conditionAt(machine, version.key) === 'serving';
+  const unrenewed = lost.filter(({ lostAtMs, heldUntilMs }) => heldUntilMs !== 0 && lostAtMs <= lastExpiryMs);
+  const byService = groupBy(unrenewed, ({ key }) => `${REGISTRY_ROOT}${serviceOf(key, REGISTRY_ROOT.length)}/`);
+  const replaced = [...byService].filter(([prefix]) => recordsIn(machine, prefixRange(prefix as Key)).some(isRenewed));
+  return new Set(replaced.flatMap(([, instances]) => instances.map(({ key }) => key)));
+}
+
+/**
+ * @param isPartitioned true to keep the last instances of a service, however few they are
+ * @param replaced the instances that are neither kept nor counted
+ */
 export function planHolds(
   machine: Pick<StateMachine, 'service'>,
   lost: readonly LostInstance[],
   now: number,
   isPartitioned = false,
+  replaced: ReadonlySet<Key> = new Set(),
 ): Holds {
   const byService = new Map<NonNullable<ReturnType<StateMachine['service']>>, LostInstance[]>();
   for (const instance of lost) {
@@ -31,13 +61,14 @@ export function planHolds(
     const state = name && machine.service(name.namespace, name.service);
     if (state && !byService.get(state)?.push(instance)) byService.set(state, [instance]);
   }
-  const changes = new Map<Key, number>();
+  const changes = new Map<Key, number>([...replaced].map((key) => [key, 0]));
   let isActive = false;
   for (const [{ local, isCoveredRemotely, suspects, ended, settings }, instances] of byService) {
     const { guard: selfPreservation } = settings;
     const isOff = selfPreservation.off || isCoveredRemotely;
-    const held = instances.filter(({ heldUntilMs }) => heldUntilMs);
-    const recent = instances.filter(
+    const counted = instances.filter(({ key }) => !replaced.has(key));
+    const held = counted.filter(({ heldUntilMs }) => heldUntilMs);
+    const recent = counted.filter(
       (each) => each.heldUntilMs === undefined && now - each.lostAtMs < selfPreservation.windowMs,
     );
     // An instance that was lost long ago is still listed, as critical, but no longer counts.

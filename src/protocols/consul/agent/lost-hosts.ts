@@ -22,7 +22,7 @@ import { deregisterNode } from '../catalog/service-writes.js';
 import { nodeMaintenance } from '../catalog/views.js';
 import { agentKey, allAgents, allNodes, servicesOf, stoppedKey } from '../names.js';
 import { agentLeaseIn } from './agent-leases.js';
-import { planHolds } from './host-holds.js';
+import { planHolds, replacedAmong } from './host-holds.js';
 import { markLost, removeLeftHost, setHold, withdrawHost } from './host-writes.js';
 
 const tickMs = 250;
@@ -122,12 +122,10 @@ export class LostHosts {
       }));
       return [{ name, lostAtMs, hasLeft, instances }];
     });
-    const { changes, isActive } = planHolds(
-      machine,
-      hosts.flatMap(({ instances }) => instances),
-      now,
-      this.replica.isPartitioned,
-    );
+    const lost = hosts.flatMap(({ instances }) => instances);
+    const { isPartitioned } = this.replica;
+    const replaced = isPartitioned ? undefined : replacedAmong(machine, lost, now);
+    const { changes, isActive } = planHolds(machine, lost, now, isPartitioned, replaced);
     const writes = hosts.flatMap(({ name, lostAtMs, hasLeft, instances }) => {
       if (lostAtMs !== undefined && now - lostAtMs >= limits.lostHostMs)
         return this.write(name, 'removed a host that has been lost for too long', (txn) => deregisterNode(txn, name));

@@ -46,6 +46,10 @@ export class CheckedInstance {
     for (const each of this.running) each.reset(verdict);
   }
 
+  recheck(): void {
+    for (const each of this.running) each.recheck();
+  }
+
   stop(): void {
     this.stopped = true;
     for (const each of this.running) each.stop();

@@ -6,6 +6,7 @@
 import type { OwnerPath } from '../../../base/collections/fair-share.js';
 import type { Key, LeaseId, MemberId } from '../../../base/ids.js';
 import { MEMBER } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import type { Log } from '../../../base/log.js';
 import { parseAddress } from '../../../base/settings/address.js';
@@ -100,6 +101,7 @@ export class HealthChecks implements CheckCatalogListener {
       limiter: new ProbeLimiter(options.probes ?? limits.concurrentHealthProbes, this.clock),
       boundary,
       openProbe: options.openProbe ?? ((check, owner) => openProbe(check, policy, owner)),
+      isHealing: () => this.assignments.isHealing,
       onUnable: (subject, reason) => this.warnUnable(subject, reason),
     };
     this.assignments = new WorkAssignments({ replica, isConnected, isCurrentReplica, clock: this.clock, boundary });
@@ -146,12 +148,17 @@ export class HealthChecks implements CheckCatalogListener {
     hasExpired: boolean,
   ): void {
     const instance = { namespace, service, id, port, lease, health, hasExpired };
-    const signature = JSON.stringify([checks, hasExpired && lease]);
+    const signature = JSON.stringify([checks, hasExpired && [lease, health]]);
     const known = this.subjects.get(key);
     if (!known) {
-      const subject = { key, instance, checks, signature, checked: undefined };
+      const subject: Subject = { key, instance, checks, signature, checked: undefined };
       this.subjects.set(key, subject);
-      this.assignments.add(key, { begin: () => this.begin(subject), end: () => this.end(subject) }, this.pool);
+      const work = {
+        begin: () => this.begin(subject),
+        end: () => this.end(subject),
+        recheck: () => subject.checked?.recheck(),
+      };
+      this.assignments.add(key, work, this.pool);
       return;
     }
     known.instance = instance;
@@ -205,7 +212,12 @@ export class HealthChecks implements CheckCatalogListener {
     const { key, checks, instance } = subject;
     const common = { ...this.runtime, owner: ownerOf(key), checks, key };
     subject.checked = instance.hasExpired
-      ? new ExpiredInstance({ ...common, port: instance.port, onDead: () => this.removeDead(instance) })
+      ? new ExpiredInstance({
+          ...common,
+          port: instance.port,
+          onDead: () => this.removeDead(instance),
+          onRecovered: this.recoveryOf(subject),
+        })
       : new CheckedInstance({
           ...common,
           known: verdictOf(instance),
@@ -241,6 +253,15 @@ export class HealthChecks implements CheckCatalogListener {
       },
       done,
     );
+  }
+
+  /** The report names the internal lease that holds the instance, so that a new registration is left alone. */
+  private recoveryOf({ key, instance }: Subject): ((done: () => void) => void) | undefined {
+    const { machine } = this.options.replica;
+    const lease = machine.leaseOf(key);
+    if (machine.level < since.heldRecovery || instance.health !== Health.FAILING) return undefined;
+    if (!lease || machine.isClientLease(lease)) return undefined;
+    return (done) => this.report({ ...instance, lease }, 'passing', '', done);
   }
 
   /** Names the expired lease, so that a new registration is left alone. */

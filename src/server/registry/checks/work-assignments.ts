@@ -22,6 +22,8 @@ const refreshIntervalMs = 250;
  * otherwise reset all threshold counters.
  */
 const leaderlessMs = 3_000;
+/** After a member is reachable again, the instances in its zone may take this long to be, and to register again. */
+const healingMs = 10_000;
 /** Work items reassigned per event loop turn. */
 const sweepPerTurn = 500;
 
@@ -29,6 +31,8 @@ const sweepPerTurn = 500;
 export interface Work {
   begin(): void;
   end(): void;
+  /** Called on running work when a member is reachable again, because its zone may be too. */
+  recheck?(): void;
 }
 
 /** A group of work items shared by the same set of members. */
@@ -71,11 +75,18 @@ export class WorkAssignments {
   /** The members that share each non-empty pool. */
   private readonly pools = new Map<Pool, { owners: readonly Owner[]; items: number }>();
   private leaderSeenAt = Number.NEGATIVE_INFINITY;
+  private rejoinedAt = Number.NEGATIVE_INFINITY;
+  private sweepRechecks = false;
   private sweep: Iterator<WorkItem> | undefined;
   private stopTimer: (() => void) | undefined;
   private stopped = false;
 
   constructor(private readonly options: WorkAssignmentsOptions) {}
+
+  /** True shortly after this member or another one has rejoined the live members. */
+  get isHealing(): boolean {
+    return this.options.clock.now() - this.rejoinedAt < healingMs;
+  }
 
   /** Returns the number of items in a pool, and how many of them this member owns. */
   count(pool: Pool): { readonly all: number; readonly own: number } {
@@ -94,7 +105,10 @@ export class WorkAssignments {
     shared.items++;
     this.pools.set(pool, shared);
     this.items.set(name, item);
-    if (!this.stopTimer) this.refreshOwners();
+    if (!this.stopTimer) {
+      this.live = this.alive();
+      this.refreshOwners();
+    }
     this.reconcile(item);
   }
 
@@ -125,8 +139,12 @@ export class WorkAssignments {
   };
 
   private updateOwners(): void {
+    const before = new Set(this.live.map(({ id }) => id));
     this.live = this.alive();
-    let hasChanged = false;
+    const hasRejoined = this.live.some(({ id }) => !before.has(id));
+    if (hasRejoined) this.rejoinedAt = this.options.clock.now();
+    this.sweepRechecks ||= hasRejoined;
+    let hasChanged = hasRejoined;
     for (const [pool, shared] of this.pools) {
       const owners = this.ownersOf(pool);
       hasChanged ||= JSON.stringify(owners) !== JSON.stringify(shared.owners);
@@ -172,9 +190,14 @@ export class WorkAssignments {
       const next = this.sweep?.next();
       if (!next || next.done) {
         this.sweep = undefined;
+        this.sweepRechecks = false;
         return;
       }
-      this.reconcile(next.value);
+      const item = next.value;
+      const wasOwn = item.isOwn;
+      this.reconcile(item);
+      if (this.sweepRechecks && wasOwn && item.isOwn)
+        item.pool.boundary.attempt(item.name, () => item.work.recheck?.());
     }
     this.options.clock.after(0, this.continueSweep);
   };

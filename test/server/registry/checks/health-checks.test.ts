@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, describe, expect, it } from 'vitest';
 import { type Key, type LeaseId, type MemberId, NO_LEASE, type Revision } from '../../../../src/base/ids.js';
+import { since } from '../../../../src/base/levels.js';
 import { silentLog } from '../../../../src/base/log.js';
 import { prefixEnd } from '../../../../src/base/ranges.js';
 import type { SetHealthCommand } from '../../../../src/core/machine/commands/set-health.js';
@@ -175,6 +176,29 @@ describe('health checks', () => {
     world.down.add(alive);
     await world.pass(1_100);
     expect(world.health()).not.toHaveProperty('alive');
+  });
+
+  it.each([
+    ['registered', PASSING],
+    ['expired', SUSPECT],
+  ])('probe failing %s instances at once when a partition heals', async (state, health) => {
+    world = await new World().start(3);
+    world.replica.level = since.heldRecovery;
+    const checks = [{ ...tcp, intervalMs: 10_000, timeoutMs: 9_000, fall: 1 }];
+    const ports = [...'abcdefgh'].map((id) => world.register(id, { checks }).port);
+    const healths = () => Object.values(world.health());
+    await world.pass(200);
+    const cutOff = world.members[2] as Member;
+    cutOff.leader = undefined;
+    for (const port of ports) world.silent.add(port);
+    await world.pass(22_000);
+    if (state === 'expired') world.replica.advance(60_001);
+    await world.pass(500);
+    expect(healths()).toEqual(ports.map(() => FAILING));
+    cutOff.leader = 1 as MemberId;
+    world.silent.clear();
+    await world.pass(600);
+    expect(healths()).toEqual(ports.map(() => health));
   });
 
   it('cover existing and newly registered instances', async () => {

@@ -1,0 +1,77 @@
+/**
+ * Records when the cluster last resumed after an outage: a restore, or a time without a quorum. It has missed the
+ * deregistrations of that time, so a lease that has not been renewed since may belong to a process that is long gone.
+ *
+ * Cluster time stands still during an outage, so one shows as a jump in its distance from the leader's wall clock.
+ */
+import { since } from '../../../base/levels.js';
+import { RecordMap } from '../auth/record-map.js';
+import type { Journal } from '../kv/journal.js';
+
+export const RESUMPTION_RECORD = 'resumption/';
+
+/** Stored as JSON, so the field names are part of the storage format. */
+export interface Resumption {
+  /** Renewals after this cluster time prove that a process has outlived the outage. */
+  readonly clock: number;
+  /** The same moment in Unix milliseconds. */
+  readonly wallMs: number;
+  readonly revision: number;
+}
+
+interface Stored {
+  /** Wall-clock time minus cluster time. */
+  readonly offsetMs: number;
+  readonly last?: Resumption | undefined;
+}
+
+interface Context {
+  readonly level: number;
+  readonly clock: number;
+  readonly keys: { readonly revision: number };
+  readonly leases: { readonly size: number };
+  readonly services: { readonly isEmpty: boolean };
+}
+
+/** Longer than an ordinary election, after which self-preservation must still protect clients that fail over slowly. */
+const minOutageMs = 2_000;
+/** A smaller change of the offset is not worth a write. */
+const driftMs = 250;
+/** Keep-alives that waited in a member during the outage are applied within this time, and prove nothing. */
+const backlogMs = 1_000;
+
+export class ResumptionTable {
+  private readonly records: RecordMap<Stored>;
+
+  constructor(journal: Journal) {
+    this.records = new RecordMap(journal, RESUMPTION_RECORD);
+  }
+
+  get last(): Resumption | undefined {
+    return this.records.get('')?.last;
+  }
+
+  /**
+   * Call at the start of each log entry, and at its end, because it may have added the first lease or removed the last.
+   * @param wallMs the entry's wall-clock time, or 0 if it has none
+   */
+  observe({ level, clock, keys, leases, services }: Context, wallMs: number, isFork: boolean): void {
+    if (level < since.resumption || wallMs === 0) return;
+    // Without leases, cluster time stands still in a healthy cluster too.
+    if (leases.size === 0 || services.isEmpty) {
+      this.records.delete('');
+      return;
+    }
+    const known = this.records.get('');
+    const offsetMs = wallMs - clock;
+    if (isFork || (known && offsetMs - known.offsetMs >= minOutageMs)) {
+      const last = { clock: clock + backlogMs, wallMs: wallMs + backlogMs, revision: keys.revision };
+      this.records.set('', { offsetMs, last });
+    } else if (!known || Math.abs(offsetMs - known.offsetMs) >= driftMs) this.records.set('', { ...known, offsetMs });
+  }
+
+  /** Restores a record from a snapshot. Ignores other records. */
+  load(name: string, json: string): void {
+    this.records.load(name, json);
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * Instances that have not renewed since an outage (leases/resumption.ts) expire together, as after a network failure.
+ * But if another instance of their service has renewed, a deployment that the cluster missed is the likelier cause, so
+ * self-preservation neither keeps nor counts them. Until then they are the best that consumers can get.
+ */
+import type { Key } from '../../../base/ids.js';
+import { parseObject } from '../../../base/json/json-object.js';
+import { prefixEnd } from '../../../base/ranges.js';
+import { REGISTRY_ROOT, SELF_PRESERVATION_ROOT } from '../../model/registry-keys.js';
+import type { Batch } from '../batch.js';
+import type { KeyEntry } from '../kv/key-index.js';
+import { eachKey } from '../kv/range.js';
+import type { Lease } from '../leases/leases.js';
+import type { Parts } from '../parts.js';
+import { conditionOfJson, regionOfJson } from './instance-json.js';
+import type { ServiceState } from './services.js';
+
+/** A renewal changes no key, so services are examined at this interval of cluster time. */
+const sweepMs = 1_000;
+/** Instances that had expired before the outage get this long to register again. */
+const graceMs = 10_000;
+
+/** Returns true if the leader knows of another reason why live instances may fail to renew. */
+export function explainsSilence({ partitioned, overload }: Batch): boolean {
+  return partitioned === true || overload !== undefined;
+}
+
+/** Returns true if a client's lease was last renewed before the cluster resumed. */
+export function isUnrenewed({ resumption: { last } }: Parts, { deadline, extendedMs, ttlMs }: Lease): boolean {
+  return last !== undefined && deadline - extendedMs - ttlMs <= last.clock;
+}
+
+/** Returns true if a healthy local instance of the service has registered or renewed since the cluster resumed. */
+export function hasRenewedInstance(parts: Parts, service: string): boolean {
+  const { keys, leases, resumption } = parts;
+  return someKey(parts, `${REGISTRY_ROOT}${service}/`, (entry) => {
+    const lease = leases.get(entry.lease);
+    if (lease && (lease.ofMachine || isUnrenewed(parts, lease))) return false;
+    const { value, createRevision } = keys.newest(entry);
+    if (!lease && createRevision <= (resumption.last?.revision ?? 0)) return false;
+    const instance = parseObject(value) ?? {};
+    return conditionOfJson(instance) === 'serving' && regionOfJson(instance) === undefined;
+  });
+}
+
+/**
+ * Makes the unrenewed instances that are held or remembered expire now, in each service that has a renewed one.
+ * @param before the cluster time of the previous log entry
+ */
+export function releaseUnrenewed(parts: Parts, batch: Batch, before: number): void {
+  const { services, leases, clock } = parts;
+  const { last } = parts.resumption;
+  if (!last || explainsSilence(batch) || Math.floor(clock / sweepMs) === Math.floor(before / sweepMs)) return;
+  const isDue = ({ expiredAt }: Lease) =>
+    expiredAt === undefined || (expiredAt <= last.clock && clock >= last.clock + graceMs);
+  for (const state of services.withExpired) {
+    const due = internalLeasesOf(parts, state).filter(isDue);
+    if (due.length > 0 && hasRenewedInstance(parts, state.name)) for (const lease of due) leases.shorten(lease, clock);
+  }
+}
+
+function internalLeasesOf(parts: Parts, { name, holds }: ServiceState): Lease[] {
+  const ids = new Set(holds.keys());
+  someKey(parts, `${SELF_PRESERVATION_ROOT}${name}/`, ({ lease }) => {
+    ids.add(lease);
+    return false;
+  });
+  return [...ids].sort().flatMap((id) => parts.leases.get(id) ?? []);
+}
+
+function someKey({ keys }: Parts, prefix: string, matches: (entry: KeyEntry) => boolean): boolean {
+  let isFound = false;
+  eachKey(keys, prefix as Key, prefixEnd(prefix as Key), (_key, entry) => {
+    isFound = entry.live && matches(entry);
+    return !isFound;
+  });
+  return isFound;
+}

@@ -1,0 +1,112 @@
+import { expect, test } from 'vitest';
+import { since } from '../../../../src/base/levels.js';
+import { limits } from '../../../../src/base/limits.js';
+import { instanceKey } from '../../../../src/core/model/registry-keys.js';
+import { planHolds, replacedAmong } from '../../../../src/protocols/consul/agent/host-holds.js';
+import { endOf } from '../../../../src/server/registry/instance-history.js';
+import { keepAlive, range, register, text } from '../builders.js';
+import { Driver } from '../driver.js';
+
+const old = ['a', 'b', 'c', 'd'];
+const allHeld = old.map((id) => `${id} SUSPECT`);
+const keyOf = (id: string) => instanceKey('prod', 'web', id);
+
+/** Registers four instances that never renew their leases of 5 s. */
+function start(level: number = since.resumption) {
+  const driver = new Driver();
+  driver.level = level;
+  const renewing: string[] = [];
+  const add = (id: string, fields = {}) => driver.ok(register(id, { id, ...fields }, ''), 'register').lease;
+  const leases = old.map((id) => add(id));
+  return {
+    driver,
+    leases,
+    deploy: (id: string, fields = {}) => renewing.push(add(id, fields)),
+    pass(ms: number) {
+      for (const end = driver.clock + ms; driver.clock < end; ) {
+        driver.clock += 500;
+        driver.run(keepAlive(...renewing));
+      }
+    },
+    listed: () =>
+      driver.machine
+        .range(range('/quorate/registry/', '/quorate/registry0'))
+        .items.map(({ value }) => JSON.parse(text(value)))
+        .map(({ id, health }) => `${id} ${health}`),
+  };
+}
+
+test('instances that were replaced during an outage are neither kept nor counted, and end as expired', () => {
+  const { driver, deploy, pass, listed, leases } = start();
+  driver.outageMs += 60_000;
+  // These keep-alives have waited in a member.
+  driver.run(keepAlive(...leases));
+  deploy('x');
+  pass(5_000);
+  expect(listed()).toEqual(['x PASSING']);
+  expect(driver.machine.service('prod', 'web')).toMatchObject({ suspects: 0, ended: 0 });
+  expect(endOf(driver.machine, keyOf('a'), 0)?.kind).toBe('lost');
+});
+
+test('they are kept until a healthy instance has registered', () => {
+  const { driver, deploy, pass, listed } = start();
+  driver.outageMs += 60_000;
+  deploy('x', { checks: [{}] });
+  pass(20_000);
+  expect(listed()).toEqual([...allHeld, 'x UNCHECKED']);
+  expect(driver.rebuilt().resumption).toEqual(driver.machine.resumption);
+  deploy('y');
+  pass(1_000);
+  expect(listed()).toEqual(['x UNCHECKED', 'y PASSING']);
+});
+
+test('instances that were kept before the outage get 10 s to register again', () => {
+  const { driver, deploy, pass, listed } = start();
+  deploy('x');
+  pass(6_000);
+  driver.outageMs += 60_000;
+  pass(10_000);
+  expect(listed()).toEqual([...allHeld, 'x PASSING']);
+  pass(2_000);
+  expect(listed()).toEqual(['x PASSING']);
+});
+
+test.each([
+  ['a partition explains their silence', { partitioned: true }],
+  ['the outage was only an election', { outageMs: 1_500 }],
+  ['they have renewed since the outage', { renews: true }],
+  ['the feature level is lower', { level: since.resumption - 1 }],
+])('they are kept if %s', (_title, options) => {
+  const { level, outageMs, partitioned, renews } = {
+    level: undefined,
+    outageMs: 60_000,
+    partitioned: false,
+    renews: false,
+    ...options,
+  };
+  const { driver, deploy, pass, listed, leases } = start(level);
+  Object.assign(driver, { outageMs, partitioned: partitioned || undefined });
+  deploy('x');
+  pass(2_000);
+  if (renews) driver.run(keepAlive(...leases));
+  pass(6_000);
+  driver.partitioned = undefined;
+  pass(20_000);
+  expect(listed()).toEqual([...allHeld, 'x PASSING']);
+});
+
+test("the same rule applies to the instances of agents' lost hosts", () => {
+  const { driver, deploy } = start();
+  const { machine } = driver;
+  driver.outageMs += 60_000;
+  driver.advance(0);
+  const held = (lostAfterMs: number) => {
+    const now = (machine.resumption?.wallMs ?? 0) + lostAfterMs;
+    const lost = old.map((id) => ({ key: keyOf(id), lostAtMs: now, heldUntilMs: undefined }));
+    const { changes } = planHolds(machine, lost, now, false, replacedAmong(machine, lost, now));
+    return [...changes.values()].filter((untilMs) => untilMs > now).length;
+  };
+  expect(held(limits.agentLeaseMs)).toBe(4);
+  deploy('x');
+  expect([held(limits.agentLeaseMs), held(limits.agentLeaseMs + 1)]).toEqual([0, 4]);
+});
