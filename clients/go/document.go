@@ -28,6 +28,7 @@ type Document[T any] struct {
 	value     atomic.Pointer[T]
 	body      []byte // The content of value.
 	hasFailed bool   // True if a listener failed with value, which is then tried again if it is sent again.
+	stable    update // The last valid stable version, from the cluster or, without a tag, from the cache file.
 	// These end after the first update, and once waiting longer cannot bring a first value.
 	settled, final   context.Context
 	settle, setFinal context.CancelFunc
@@ -200,7 +201,10 @@ func (d *Document[T]) apply(u update) error {
 	} else if err != nil {
 		return err
 	} else {
-		err = d.use(u)
+		d.keepIfLost(u)
+		if err = d.use(u); err == nil && u.Release == 0 {
+			d.stable = u
+		}
 	}
 	if err != nil {
 		d.log.Warn(fmt.Sprint("quorate: rejected version ", u.Version), "error", err)

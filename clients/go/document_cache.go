@@ -13,7 +13,9 @@ const labelSuffix = ".origin"
 
 type documentLabel struct {
 	label
-	SHA256 string `json:"sha256"`
+	SHA256   string `json:"sha256"`
+	Version  int64  `json:"version,omitempty"`
+	Revision int64  `json:"revision,omitempty"`
 }
 
 func digest(content []byte) string { return fmt.Sprintf("%x", sha256.Sum256(content)) }
@@ -27,33 +29,34 @@ func (d *Document[T]) loadCache() error {
 	if err != nil {
 		return err
 	}
-	c := &cache{label: l, name: d.state.Name, transport: d.process.transport, log: d.log.With("file", d.cacheFile)}
+	c := &cache{label: l.label, name: d.state.Name, transport: d.process.transport, log: d.log.With("file", d.cacheFile)}
 	// The parser would only complain about another document's content.
 	if l.Name != c.name && !c.check() {
 		return nil
 	}
 	if err = d.use(update{Value: content}); err == nil {
 		d.cache, d.cached = c, d.value.Swap(nil)
+		d.stable = update{Version: l.Version, Revision: l.Revision, Value: content}
 	}
 	return err
 }
 
 // readLabel returns only the time for a file that 0.5.0 or a person has written.
-func readLabel(file string, content []byte) (label, error) {
+func readLabel(file string, content []byte) (documentLabel, error) {
 	var stored documentLabel
 	text, err := os.ReadFile(file + labelSuffix)
 	if err != nil && !os.IsNotExist(err) {
-		return label{}, err
+		return documentLabel{}, err
 	} else if err == nil && (json.Unmarshal(text, &stored) != nil || stored.SHA256 == "" || stored.AsOfMs <= 0) {
-		return label{}, fmt.Errorf("%s is damaged", file+labelSuffix)
+		return documentLabel{}, fmt.Errorf("%s is damaged", file+labelSuffix)
 	} else if stored.SHA256 == digest(content) {
-		return stored.label, nil
+		return stored, nil
 	}
 	info, err := os.Stat(file)
 	if err != nil {
-		return label{}, err
+		return documentLabel{}, err
 	}
-	return label{AsOfMs: info.ModTime().UnixMilli()}, nil
+	return documentLabel{label: label{AsOfMs: info.ModTime().UnixMilli()}}, nil
 }
 
 func (d *Document[T]) saveCache(u update) error {
@@ -61,7 +64,8 @@ func (d *Document[T]) saveCache(u update) error {
 	if d.cacheFile == "" || u.Release != 0 {
 		return nil
 	}
-	text, err := json.Marshal(documentLabel{d.process.transport.label(u.Name, time.Now()), digest(u.Value)})
+	own := d.process.transport.label(u.Name, time.Now())
+	text, err := json.Marshal(documentLabel{own, digest(u.Value), u.Version, u.Revision})
 	if err != nil {
 		return err
 	}
@@ -70,4 +74,26 @@ func (d *Document[T]) saveCache(u update) error {
 		return err
 	}
 	return replaceFile(d.cacheFile+labelSuffix, text)
+}
+
+// keepIfLost warns if the cluster has gone back to before the stable version, which may now exist only in this process.
+// A document that was purged and created again has a lower version too, but a higher revision.
+func (d *Document[T]) keepIfLost(u update) {
+	held := d.stable
+	if u.Version >= held.Version || u.Revision == 0 || u.Revision >= held.Revision {
+		return
+	}
+	d.stable = update{}
+	if held.Tag == "" && d.cache != nil && !d.cache.check() {
+		return
+	}
+	message := fmt.Sprintf("quorate: the cluster has lost version %d, probably in a restore; ", held.Version)
+	file := fmt.Sprintf("%s.lost-%d", d.cacheFile, held.Revision)
+	if d.cacheFile == "" {
+		d.log.Warn(message + "there is no cache file, so no copy is kept")
+	} else if err := replaceFile(file, held.Value); err != nil {
+		d.log.Warn(message+"cannot keep a copy", "error", err)
+	} else {
+		d.log.Warn(message + "keeping a copy in " + file)
+	}
 }

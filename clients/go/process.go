@@ -54,6 +54,7 @@ type poll struct {
 type update struct {
 	Name, Tag string
 	Version   int64
+	Revision  int64 // 0 from older members.
 	Release   int64 // Not 0 if the version has not been promoted.
 	Value     []byte
 	Instances []*target

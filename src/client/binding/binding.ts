@@ -7,6 +7,7 @@ import { errorMessage } from '../../base/thrown.js';
 import { ageOf, type CacheLabel, mismatchOf, warnAboutCache } from '../cache-label.js';
 import { integer, invalidArgument, milliseconds, text } from '../checks.js';
 import type { ConfigSource } from '../config/config-watch.js';
+import type { ConfigDocument } from '../config/document.js';
 import type { Connection } from '../connection/connection.js';
 import type { Cancellable } from '../connection/transport.js';
 import { cancelled } from '../errors.js';
@@ -25,6 +26,7 @@ import {
   scopeName,
 } from './document-tree.js';
 import { LocalFile, lastGoodOf } from './local-file.js';
+import { LostVersions } from './lost-versions.js';
 import {
   changesTo,
   type Publication,
@@ -106,8 +108,9 @@ export class ConfigBinding<Value> {
   private arrived: Publication[] = [];
   /** The latest documents from the store, or from the cache file until the store responds. */
   private known: Documents = new Map();
-  /** The documents in the cache file. */
+  /** The last valid stable documents, which the cache file holds. */
   private stable: Documents | undefined;
+  private readonly lost = new LostVersions();
   private settling = false;
   private due = false;
   private latestRevision = 0;
@@ -259,6 +262,7 @@ export class ConfigBinding<Value> {
     const stored = await this.file?.load();
     const { ring, startup } = this.connection;
     this.label = stored?.label;
+    this.lost.timeline = this.label?.timeline;
     if (stored && !mismatchOf(this.label ?? {}, ring.origin)) this.source.inherit?.(stored.holds);
     this.stable = stored && lastGoodOf(stored);
     if (this.stable) await this.prepareFallback(this.stable);
@@ -341,6 +345,7 @@ export class ConfigBinding<Value> {
     this.failure = undefined;
     this.latestRevision = event.revision;
     if (event.kind === 'progress') return;
+    if (event.kind === 'snapshot') this.keepLost(event.items);
     const known = new Map(this.known);
     if (event.kind === 'snapshot') this.arrived.push(...changesTo(known, event.items));
     else this.arrived.push(...publicationsOf(event.items));
@@ -352,6 +357,16 @@ export class ConfigBinding<Value> {
     }
     this.known = known;
     this.scheduleValidation();
+  }
+
+  private keepLost(snapshot: readonly ConfigDocument[]): void {
+    const { stable, file, connection } = this;
+    const loss = this.lost.check(stable, snapshot, connection.ring.origin.timeline);
+    if (!loss || !stable) return;
+    const copy = file?.keepLost(stable, loss.revision);
+    if (file) connection.finishBeforeClose(file.settled());
+    const outcome = copy ? `keeping a copy in ${copy}` : 'there is no cache file, so no copy is kept';
+    warnAboutCache(this.log, { of: scopeName(this.scope) }, `${loss.message}; ${outcome}`);
   }
 
   private scheduleValidation(): void {
@@ -435,8 +450,9 @@ export class ConfigBinding<Value> {
 
   private save(): void {
     const { applied } = this.publications;
-    if (!this.file || !applied) return;
+    if (!applied) return;
     this.stable = stableOf(applied, this.known, this.stable);
+    if (!this.file) return;
     const holds = this.source.holds ?? [];
     const label = { ...this.connection.ring.origin, asOfMs: Date.now() };
     this.file.save({ documents: this.stable ?? new Map(), holds, stable: this.stable ?? null, label });

@@ -50,7 +50,8 @@ export function lastGoodOf({ documents, stable = documents }: Stored): Documents
 }
 
 export class LocalFile {
-  private next: Stored | undefined;
+  /** The contents to write, by path and in order. */
+  private readonly pending = new Map<string, Stored>();
   private writing: Promise<void> | undefined;
   private readonly file: string;
 
@@ -93,8 +94,17 @@ export class LocalFile {
 
   /** Replaces the file atomically in the background. If several saves are pending, only the latest is written. */
   save(stored: Stored): void {
-    this.next = stored;
+    this.pending.delete(this.file);
+    this.pending.set(this.file, stored);
     this.writing ??= this.writeAll();
+  }
+
+  /** Writes documents that the cluster has lost to a file of their own, before any further save. Returns its path. */
+  keepLost(documents: Documents, revision: number): string {
+    const copy = `${this.file}.lost-${revision}`;
+    this.pending.set(copy, { documents, holds: [] });
+    this.writing ??= this.writeAll();
+    return copy;
   }
 
   /** Resolves when all pending writes have finished. Never rejects. */
@@ -103,14 +113,14 @@ export class LocalFile {
   }
 
   private async writeAll(): Promise<void> {
-    while (this.next) {
-      const text = this.text(this.next);
-      this.next = undefined;
+    for (const [file, stored] of this.pending) {
+      const text = this.text(stored);
+      this.pending.delete(file);
       try {
-        await mkdir(path.dirname(this.file), { recursive: true });
-        await replaceFile(this.file, text);
+        await mkdir(path.dirname(file), { recursive: true });
+        await replaceFile(file, text);
       } catch (error) {
-        this.onFailure(`the local file ${this.file} cannot be written: ${errorMessage(error)}`);
+        this.onFailure(`the local file ${file} cannot be written: ${errorMessage(error)}`);
       }
     }
     this.writing = undefined;
@@ -148,12 +158,20 @@ export async function readLocalFile(name: string): Promise<Stored & { readonly s
   return { scope, documents: documentsOf(file.documents), holds, stable, label: await labelOf(file, name) };
 }
 
-async function labelOf({ cluster, endpoints, asOfMs }: Record<string, unknown>, name: string): Promise<CacheLabel> {
+async function labelOf(
+  { cluster, timeline, endpoints, asOfMs }: Record<string, unknown>,
+  name: string,
+): Promise<CacheLabel> {
   const isText = (value: unknown) => typeof value === 'string';
   if (cluster !== undefined && !isText(cluster)) throw new Error('its "cluster" is not a string');
   if (endpoints !== undefined && !(Array.isArray(endpoints) && endpoints.every(isText)))
     throw new Error('its "endpoints" are not a list of strings');
-  return { cluster, endpoints, asOfMs: typeof asOfMs === 'number' ? asOfMs : Math.floor((await stat(name)).mtimeMs) };
+  return {
+    cluster,
+    timeline: typeof timeline === 'number' ? timeline : undefined,
+    endpoints,
+    asOfMs: typeof asOfMs === 'number' ? asOfMs : Math.floor((await stat(name)).mtimeMs),
+  };
 }
 
 function fileDocument(document: ConfigDocument): FileDocument {

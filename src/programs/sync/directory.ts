@@ -205,6 +205,13 @@ export class SyncDirectory {
     if (current !== undefined && this.release) await this.saveManifest(current, stored);
   }
 
+  /** Saves documents that the cluster has lost, where no cleanup removes them. Returns the file's path. */
+  async keepLost(documents: Documents, revision: number): Promise<string> {
+    const name = `lost-${revision}`;
+    await this.saveManifest(name, { documents, holds: [] });
+    return this.manifestPath(name);
+  }
+
   private async lock(): Promise<void> {
     try {
       const created = await mkdir(this.at(stateName), { recursive: true, mode: 0o755 });

@@ -7,6 +7,7 @@
  *   ..gen-ID/                       the files
  *   ..quorate/..gen-ID.json         the documents that they were written from
  *   ..quorate/previous -> ..gen-ID  the generation to restore; exists only until a switch is committed
+ *   ..quorate/lost-REVISION.json    documents that the cluster has lost in a restore
  *   ..quorate/staged/               files that are being checked or written
  */
 import { rename, rm, symlink } from 'node:fs/promises';

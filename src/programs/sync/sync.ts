@@ -9,6 +9,7 @@ import { limits } from '../../base/limits.js';
 import { errorMessage } from '../../base/thrown.js';
 import { type BindingScope, type Documents, scopeName } from '../../client/binding/document-tree.js';
 import { lastGoodOf, type Stored } from '../../client/binding/local-file.js';
+import { LostVersions } from '../../client/binding/lost-versions.js';
 import { changesTo, Publications, publicationsOf, type ValidationResult } from '../../client/binding/publications.js';
 import { rejectedDocumentsOf } from '../../client/binding/rejected-documents.js';
 import { stableOf, withdrawnKeys, withVersionsOf } from '../../client/binding/stable-documents.js';
@@ -81,6 +82,7 @@ export class Sync {
   private readonly source: ConfigSource;
   private readonly secrets: SecretFiles;
   private publications = new Publications();
+  private readonly lost = new LostVersions();
   private readonly rounds = new Serial();
   private readonly stopping = new AbortController();
   /** The latest documents from the cluster, and the changes that no round has seen yet. */
@@ -151,6 +153,7 @@ export class Sync {
     const { directory, connectMs } = this.options;
     const { stored, changed } = (await directory?.recover()) ?? {};
     this.earlier = stored;
+    this.lost.timeline = stored?.label?.timeline;
     // Files from other endpoints are left alone until the cluster turns out to be theirs.
     if (stored && !this.mismatch) {
       this.source.inherit(stored.holds);
@@ -297,6 +300,7 @@ export class Sync {
     if (event.kind === 'progress') return;
     this.checkEarlier();
     this.revision = event.revision;
+    if (event.kind === 'snapshot') this.keepLost(event.items);
     const isFullState = event.kind === 'snapshot' || this.foundNothing !== undefined;
     this.foundNothing = undefined;
     if (isFullState && event.items.length === 0) {
@@ -321,6 +325,22 @@ export class Sync {
     if (publication.size > 0) this.arrived.push(publication);
     this.retryDelay.reset();
     this.schedule();
+  }
+
+  private keepLost(snapshot: readonly ConfigDocument[]): void {
+    const { stable } = this;
+    const { directory, report } = this.options;
+    const loss = this.lost.check(stable, snapshot, this.connection.ring.origin.timeline);
+    if (!loss || !stable) return;
+    if (!directory) report('trouble', `${loss.message}; there is no directory, so no copy is kept`);
+    else
+      void this.rounds.run(async () => {
+        const outcome = await directory.keepLost(stable, loss.revision).then(
+          (copy) => `keeping a copy in ${copy}`,
+          (cause: unknown) => `cannot keep a copy: ${errorMessage(cause)}`,
+        );
+        report('trouble', `${loss.message}; ${outcome}`);
+      });
   }
 
   private schedule(): void {

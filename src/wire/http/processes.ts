@@ -51,6 +51,7 @@ export const Updates = z.object({
       name,
       tag,
       version: count.optional(),
+      revision: count.optional().describe('The revision that wrote the version. Both go back only after a restore.'),
       release: count.optional().describe('The open release that the version belongs to. Do not cache such a version.'),
       value: z.string().optional().describe('Base64.'),
       error,

@@ -21,6 +21,8 @@ export interface Site {
 }
 
 export const longLease = { ttlMs: 3_600_000 };
+/** Is "newer" in the original of the `restored` fixture, and "older" in its copy. */
+export const revertedDocument = 'restored/app';
 const timeoutMs = 60_000;
 
 function lazily<T>(create: () => Promise<T>): () => Promise<T> {
@@ -45,11 +47,13 @@ export class Fixtures {
   /** A cluster, and a copy that was restored from its backup at another address. */
   readonly restored = lazily(async () => {
     const original = await this.other();
+    await original.admin.config.put(revertedDocument, 'older');
     const copy = await this.start({}, async ({ directory }) => {
       const backup = path.join(directory, 'backup');
       await saveBackup(original.cluster, backup);
       await runOrThrow([process.execPath, this.script, 'backup', 'restore', backup], { cwd: directory });
     });
+    await original.admin.config.put(revertedDocument, 'newer');
     return { original, copy };
   });
 

@@ -24,6 +24,7 @@ class Cache:
         if not is_valid or not 0 <= label["asOfMs"] < math.inf:
             raise ValueError("invalid label")
         self.as_of: float = min(label["asOfMs"] / 1000, time.time())
+        self.version, self.revision = int(label.get("version", 0)), int(label.get("revision", 0))
         self.loaded_at = time.monotonic()
         self._is_ignored = self._is_used = False
 
@@ -69,9 +70,10 @@ def read_document(members: Members, name: str, path: Path) -> tuple[bytes, Cache
     return body, Cache(members, name, path, {"name": name, "asOfMs": path.stat().st_mtime * 1000})
 
 
-def write_document(members: Members, name: str, path: Path, body: bytes) -> None:
+def write_document(members: Members, name: str, path: Path, body: bytes, version: int, revision: int) -> None:
     """The label has a file of its own, because older libraries expect the bare value."""
     label = label_of(members, name, time.time()) | {"sha256": hashlib.sha256(body).hexdigest()}
+    label |= {"version": version, "revision": revision}
     replace_file(path, body)
     replace_file(_origin_of(path), json.dumps(label).encode())
 

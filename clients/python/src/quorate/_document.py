@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Generic, NamedTuple, TypeVar
 
-from ._cache import Cache, read_document, write_document
+from ._cache import Cache, read_document, replace_file, write_document
 from ._errors import QuorateError, failure_of, log
 from ._instance import check_name
 from ._process import RECHECK_SECONDS, Process
@@ -26,6 +26,8 @@ class _Version(NamedTuple):
     number: int
     body: bytes
     is_canary: bool = False
+    # 0 from older members.
+    revision: int = 0
 
 
 class Document(Generic[T]):
@@ -48,6 +50,8 @@ class Document(Generic[T]):
         self._rejection = ""
         # True if a listener failed with the version in use, which is then tried again if it is sent again.
         self._has_failed = False
+        # The last valid stable version, and its origin if that is the cache file.
+        self._stable: tuple[_Version, Cache | None] | None = None
         # Set while the value is from the cache file.
         self._cache: Cache | None = None
         self._create_locks()
@@ -137,9 +141,10 @@ class Document(Generic[T]):
     def _read(self, update: Any) -> _Version:
         if not isinstance(update["version"], int) or not 0 < update["version"] < 1 << 53:
             raise ValueError("invalid version")
-        return _Version(
-            update["version"], base64.b64decode(update["value"], validate=True), bool(update.get("release"))
-        )
+        if not isinstance(revision := update.get("revision", 0), int):
+            raise ValueError("invalid revision")
+        body = base64.b64decode(update["value"], validate=True)
+        return _Version(update["version"], body, bool(update.get("release")), revision)
 
     def _receive(self, tag: str, content: _Version | QuorateError) -> None:
         with self._lock:
@@ -186,6 +191,7 @@ class Document(Generic[T]):
             else:
                 self._is_final.set()
             return
+        self._keep_if_lost(content)
         try:
             self._use(content)
         except BaseException as error:
@@ -197,7 +203,8 @@ class Document(Generic[T]):
             log.info("watch of %s applied version %s", self._name, content.number)
             # A release may be rolled back while this process is down.
             if not content.is_canary:
-                self._save_cache(content.body)
+                self._stable = content, None
+                self._save_cache(content)
             self._is_final.set()
 
     def _use(self, version: _Version) -> None:
@@ -220,15 +227,39 @@ class Document(Generic[T]):
                 if not self._applied or (self._applied.body != body and cache.is_usable()):
                     self._use(_Version(0, body))
                     self._tag, self._rejection, self._cache = "", "", cache
+                    self._stable = _Version(cache.version, body, revision=cache.revision), cache
         except Exception as error:
             log.warning("watch of %s cannot use the cache file %s: %s", self._name, self._cache_file, error)
 
-    def _save_cache(self, body: bytes) -> None:
+    def _keep_if_lost(self, arrived: _Version) -> None:
+        """Warns if the cluster has gone back to before the stable version, which may now exist only in this process."""
+        if not self._stable:
+            return
+        held, cache = self._stable
+        # A document that was purged and created again has a lower version too, but a higher revision.
+        if arrived.number >= held.number or not 0 < arrived.revision < held.revision:
+            return
+        self._stable = None
+        if cache and not cache.is_usable():
+            return
+        outcome = "there is no cache file, so no copy is kept"
+        if self._cache_file:
+            copy = Path(f"{self._cache_file}.lost-{held.revision}")
+            try:
+                replace_file(copy, held.body)
+                outcome = f"keeping a copy in {copy}"
+            except OSError as error:
+                outcome = f"cannot keep a copy: {error}"
+        message = "watch of %s: the cluster has lost version %s, probably in a restore; %s"
+        log.warning(message, self._name, held.number, outcome)
+
+    def _save_cache(self, version: _Version) -> None:
         if not self._cache_file:
             return
         try:
             with self._saving:
-                write_document(self._process.members, self._name, self._cache_file, body)
+                members = self._process.members
+                write_document(members, self._name, self._cache_file, version.body, version.number, version.revision)
         except OSError as error:
             log.warning("watch of %s cannot write the cache file: %s", self._name, error)
 

@@ -9,6 +9,7 @@ import { counted } from '../../../terminal/output/table.js';
 import { filePath, positive } from '../../../terminal/parse.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { outboundLines } from './outbound-text.js';
+import { redoLines } from './redo-text.js';
 import { revivedLines } from './revived-text.js';
 
 interface RestoreCommandOptions {
@@ -89,6 +90,7 @@ Examples:
             `cluster "${loaded.clusterName}" starts at revision ${revision} with ${counted(summary.keys, 'key')}, and then skips ahead to unused revisions`,
             ...revivedLines(revived),
             ...outboundLines(outbound, drill),
+            ...(drill ? [] : redoLines(summary.metadata?.savedAt)),
           ].join('\n'),
         );
       },

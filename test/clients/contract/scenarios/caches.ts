@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { readFileSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { cacheFile, fillCache, load, serviceFiles, startWithCache, unreachable, watchWithCache } from '../cached.js';
 import { eventually, ifPrompt, throughout } from '../expectations.js';
+import { revertedDocument } from '../fixtures.js';
 import type { Program } from '../program.js';
 import type { Scenario } from '../scenario.js';
 import type { Stage } from '../stage.js';
@@ -30,6 +31,10 @@ async function expectIgnored(watch: Promise<string>, { log }: Program, why: stri
   await provide();
   await ended;
   assert.match(result ?? '', /^(fresh|failed)$/);
+}
+
+function lostCopies(s: Stage): string[] {
+  return readdirSync(s.path('.')).flatMap((name) => (name.startsWith(`${cacheFile}.lost-`) ? s.path(name) : []));
 }
 
 async function down(s: Stage) {
@@ -146,6 +151,52 @@ export const caches: readonly Scenario[] = [
       // The backup is older than the document.
       const program = await startWithCache(s, { via: [copy] });
       assert.equal(await ifPrompt(() => watchWithCache(s, program)), 'one');
+    },
+  },
+  ...['running', 'stopped'].map(
+    (state): Scenario => ({
+      name: `a ${state} program warns of a version that a restore has lost, and keeps a copy`,
+      covers: ['If a restore takes a document back'],
+      after: { libraries: '0.5.0', members: '0.5.0' },
+      async run(s) {
+        const { original, copy } = await s.fixtures.restored();
+        const member = await s.proxy(original);
+        const program = await s.start({ via: [member] });
+        const watch = () => program.run('watch', { name: revertedDocument, file: cacheFile });
+        assert.equal(await watch(), 'newer');
+        if (state === 'stopped') await program.run('close', {});
+        member.refuse();
+        await member.recover(copy.endpoint);
+        if (state === 'stopped') await program.run('connect', {}).then(watch);
+        await program.untilValue(revertedDocument, 'older');
+        await eventually(() => assert.match(program.log(), /WARN.*has lost version 2.*app\.cache\.lost-\d+/));
+        await program.run('close', {});
+        const [file = '', ...more] = lostCopies(s);
+        assert.match(readFileSync(file, 'utf8'), /newer/);
+        assert.deepEqual([statSync(file).mode & 0o077, more], [0, []]);
+      },
+    }),
+  ),
+  {
+    name: 'no copy is kept of a canary version that is rolled back, or of a purged document',
+    covers: ['If a restore takes a document back'],
+    after: { members: '0.5.0' },
+    async run(s) {
+      const program = await s.watching({ file: cacheFile });
+      await s.put('two');
+      const release = await s.admin.config.release(s.document, 'candidate', { steps: [{ count: 1 }], manual: true });
+      await program.untilValue(s.document, 'candidate');
+      await s.admin.config.releases.abort(release);
+      await program.untilValue(s.document, 'two');
+      await program.run('close', {});
+      await s.admin.config.delete(s.document);
+      await s.admin.config.purge(s.namespace);
+      await s.put('three');
+      await program.run('connect', {});
+      await watchWithCache(s, program);
+      await program.untilValue(s.document, 'three');
+      await program.run('close', {});
+      assert.deepEqual(lostCopies(s), []);
     },
   },
   {

@@ -146,10 +146,10 @@ export class DocumentSubscription implements WatchPosition, WatchSink {
     if (denial || !document) updates.add('documents', failureEntry(name, denial ?? notFound(namespace, key), tag));
     else {
       const value = Buffer.from(call.keyring.open(document)).toString('base64');
-      const { version, release } = document;
+      const { version, revision, release } = document;
       updates.add(
         'documents',
-        Buffer.from(JSON.stringify({ name, tag, version, release: release || undefined, value })),
+        Buffer.from(JSON.stringify({ name, tag, version, revision, release: release || undefined, value })),
       );
     }
     return tag;

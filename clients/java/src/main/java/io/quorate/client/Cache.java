@@ -15,11 +15,19 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /** A file from which a document or service starts without the cluster, unless it comes from another cluster. */
 final class Cache {
-  /** Where and when the content was fetched. Files of 0.5.0 have no endpoints, and only documents have a hash. */
-  record Origin(String name, String cluster, List<String> endpoints, long asOfMs, String sha256) {
+  /**
+   * Where and when the content was fetched. Files of 0.5.0 have no endpoints, and only documents have a hash, a version
+   * and a revision.
+   */
+  record Origin(String name, String cluster, List<String> endpoints, long asOfMs, String sha256, long version,
+      long revision) {
     Origin {
       Channel.require(name != null && asOfMs >= 0);
       endpoints = endpoints == null ? null : List.copyOf(endpoints);
+    }
+
+    Origin(String name, String cluster, List<String> endpoints, long asOfMs) {
+      this(name, cluster, endpoints, asOfMs, null, 0, 0);
     }
   }
 
@@ -109,7 +117,22 @@ final class Cache {
     }
   }
 
-  private String mismatch(Origin origin) {
+  /** Saves content that the cluster has lost beside the file, and returns the outcome for a log message. */
+  String keepLost(String content, long revision) {
+    if (file == null) {
+      return "there is no cache file, so no copy is kept";
+    }
+    Path copy = file.resolveSibling(file.getFileName() + ".lost-" + revision);
+    try {
+      replace(copy, content);
+      return "keeping a copy in " + copy;
+    } catch (IOException e) {
+      return "cannot keep a copy: " + e;
+    }
+  }
+
+  /** Returns why content of this origin belongs elsewhere, or null. */
+  String mismatch(Origin origin) {
     String cluster = members.cluster;
     if (origin.endpoints() == null) {
       return null;

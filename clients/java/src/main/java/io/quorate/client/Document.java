@@ -33,6 +33,9 @@ public final class Document<T> extends Subscription {
     void onChange(T value) throws Exception;
   }
 
+  /** A valid stable version. Its origin is null unless it is from the cache file. */
+  private record Stable(String text, long version, long revision, Cache.Origin origin) {}
+
   private final Parser<T> parser;
   private final List<Listener<? super T>> listeners = new CopyOnWriteArrayList<>();
   private final Object lock = new Object();
@@ -49,6 +52,7 @@ public final class Document<T> extends Subscription {
   /** True if a listener failed with the version in use, which is then tried again if it is sent again. */
   private volatile boolean hasFailed;
   private volatile String tag;
+  private volatile Stable stable;
   private Update next;
   private Thread applier;
 
@@ -178,6 +182,7 @@ public final class Document<T> extends Subscription {
     if (failure != null) {
       return failure;
     }
+    keepIfLost(update);
     try {
       use(new String(Base64.getDecoder().decode(update.value()), UTF_8), update);
     } catch (Exception | Error e) {
@@ -193,7 +198,7 @@ public final class Document<T> extends Subscription {
     boolean isNew = hasFailed || !newText.equals(text);
     T parsed = isNew ? parser.parse(newText) : value;
     // A release may be rolled back while this process is down.
-    cache.stage(update.release() == 0 ? file -> saveCache(file, newText) : null);
+    cache.stage(update.release() == 0 ? file -> saveCache(file, newText, update) : null);
     value = parsed;
     isFromCluster = true;
     cache.onSuperseded();
@@ -204,11 +209,29 @@ public final class Document<T> extends Subscription {
       listener.onChange(value);
     }
     hasFailed = false;
+    if (update.release() == 0) {
+      stable = new Stable(newText, update.version(), update.revision(), null);
+    }
+  }
+
+  /** Warns if the cluster has gone back to before the stable version, which may now exist only in this process. */
+  private void keepIfLost(Update update) {
+    Stable held = stable;
+    // A document that was purged and created again has a lower version too, but a higher revision.
+    if (held == null || update.version() >= held.version() || update.revision() == 0
+        || update.revision() >= held.revision()) {
+      return;
+    }
+    stable = null;
+    if (held.origin() == null || cache.mismatch(held.origin()) == null) {
+      LOG.log(Level.WARNING, "watch of " + name + ": the cluster has lost version " + held.version()
+          + ", probably in a restore; " + cache.keepLost(held.text(), held.revision()));
+    }
   }
 
   private void loadCache(Path file) throws Exception {
     String content = Files.readString(file);
-    var origin = new Cache.Origin(name, null, null, Files.getLastModifiedTime(file).toMillis(), null);
+    var origin = new Cache.Origin(name, null, null, Files.getLastModifiedTime(file).toMillis());
     if (Files.exists(labelOf(file))) {
       var label = Channel.GSON.fromJson(Files.readString(labelOf(file)), Cache.Origin.class);
       // An older library or a person may have replaced the file.
@@ -218,14 +241,16 @@ public final class Document<T> extends Subscription {
     if (name.equals(origin.name()) || origin.endpoints() == null) {
       value = parser.parse(content);
       text = content;
+      stable = new Stable(content, origin.version(), origin.revision(), origin);
     }
     cache.onLoaded(origin);
   }
 
   /** The file holds the bare value, which 0.5.0 can read, so its origin goes into a second one. */
-  private void saveCache(Path file, String content) throws IOException, NoSuchAlgorithmException {
+  private void saveCache(Path file, String content, Update update) throws IOException, NoSuchAlgorithmException {
     Members members = poller.members;
-    var origin = new Cache.Origin(name, members.cluster, members.names(), System.currentTimeMillis(), sha256(content));
+    var origin = new Cache.Origin(name, members.cluster, members.names(), System.currentTimeMillis(), sha256(content),
+        update.version(), update.revision());
     Cache.replace(file, content);
     Cache.replace(labelOf(file), Channel.GSON.toJson(origin));
   }

@@ -276,7 +276,7 @@ public final class Service extends Subscription {
   private void loadCache(Path file) throws IOException {
     Cached content = Channel.GSON.fromJson(Files.readString(file), Cached.class);
     Channel.require(content.endpoints() != null || name.equals(content.name()));
-    cache.onLoaded(new Cache.Origin(content.name(), content.cluster(), content.endpoints(), content.asOfMs(), null));
+    cache.onLoaded(new Cache.Origin(content.name(), content.cluster(), content.endpoints(), content.asOfMs()));
     use(content.instances());
     tag = content.tag();
     asOfMs = Math.min(content.asOfMs(), System.currentTimeMillis());

@@ -18,8 +18,8 @@ abstract class Subscription {
   }
 
   /** It has an error, a document's content in Base64, or a service's instances. Stable versions have release 0. */
-  record Update(String name, String tag, long version, long release, String value, List<Endpoint> instances,
-      Channel.Failure error) {
+  record Update(String name, String tag, long version, long revision, long release, String value,
+      List<Endpoint> instances, Channel.Failure error) {
     Update {
       // Members would reject every later poll that carries any other tag.
       Channel.require(name != null && !tag.isEmpty() && tag.length() <= 64 && version >= 0 && version < 1L << 53);
