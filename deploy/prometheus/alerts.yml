@@ -197,7 +197,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: A service has no healthy local instance, so another region serves its consumers.
+          summary: A service has too few healthy local instances, so another region serves its consumers.
           runbook_url: docs/operations/runbook.md#service-in-failover
 
   - name: quorate-kubernetes-sync

@@ -216,6 +216,12 @@ export const since = {
   resumption: 20,
   /** A failing instance that self-preservation keeps becomes suspect when its checks pass again. */
   heldRecovery: 20,
+  /** Expired remote instances stay as SUSPECT while nothing better exists. */
+  heldCopies: 20,
+  /** A remote instance records how many local ones it replaces, and a sync's own replicas are no failover. */
+  partialFailover: 20,
+  /** A stored evacuation withdraws the local instances of services that have remote ones. */
+  evacuations: 20,
 } as const;
 
 /** The highest feature level that this version supports. */

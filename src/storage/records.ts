@@ -217,6 +217,7 @@ const commandNumbers: Readonly<Record<Command['kind'], number>> = {
   deregister: 11,
   setStatus: 12,
   setWeight: 55,
+  setEvacuation: 63,
   setHealth: 13,
   putService: 14,
   bulk: 16,

@@ -172,16 +172,11 @@ const lastCommands: Record<string, Runner> = {
     const api = new FakeApiServer();
     await runToCompletion([...words, '--api-server', await api.start()]).finally(() => api.stop());
   },
-  async 'region sync'(words) {
-    const source = await TestCluster.start({ members: 1 });
-    onTestFinished(() => source.stop());
-    await runToCompletion(['context', 'set', 'eu', '--endpoints', source.endpoints.join()]);
-    const { terminal, ended } = startCommand([...words, '--settings', cluster.settingsPath, '--log-level', 'error']);
-    const status = () => runToCompletion(['region', 'status', '--settings', cluster.settingsPath]);
-    await until('it is ready', async () => (await status()).includes('1/1')).finally(() => terminal.press());
-    expect(await ended).toBe(0);
-    await runToCompletion(wordsOf('context remove eu'));
-  },
+  'region sync': (words) => withSync(words, async () => {}),
+  'region evacuate': (words) =>
+    withSync(wordsOf('region sync --name eu --source-context eu --services moved/*'), () =>
+      runToCompletion([...words, '--settings', cluster.settingsPath]),
+    ),
   async 'data check'(words) {
     up?.terminal.press();
     expect(await up?.ended).toBe(0);
@@ -197,6 +192,19 @@ const lastCommands: Record<string, Runner> = {
     expect((await member.ended()).code).toBe(0);
   },
 };
+
+async function withSync(words: readonly string[], use: () => Promise<unknown>): Promise<void> {
+  const source = await TestCluster.start({ members: 1 });
+  onTestFinished(() => source.stop());
+  await runToCompletion(['context', 'set', 'eu', '--endpoints', source.endpoints.join()]);
+  const { terminal, ended } = startCommand([...words, '--settings', cluster.settingsPath, '--log-level', 'error']);
+  const status = () => runToCompletion(['region', 'status', '--settings', cluster.settingsPath]);
+  await until('it is ready', async () => (await status()).includes('1/1'))
+    .then(use)
+    .finally(() => terminal.press());
+  expect(await ended).toBe(0);
+  await runToCompletion(wordsOf('context remove eu'));
+}
 
 /** Commands without special setup need no entry above. */
 const others = [...examples.keys()].filter((name) => !(name in firstCommands || name in lastCommands));

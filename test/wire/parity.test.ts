@@ -113,6 +113,7 @@ describe('export', () => {
     IssuerService: 'issuers',
     ProposalService: 'proposals and their changes',
     QuotaService: 'quotas',
+    RegionService: 'evacuations',
     RegistryService: 'service instances',
     ReleaseService: 'releases',
     SchemaService: 'schemas',

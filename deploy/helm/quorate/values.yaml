@@ -155,7 +155,9 @@ regionSync:
   name: ""
   # Required. Services, prefixes or namespaces, such as [prod/cart, prod/pay*, shop/*].
   services: []
-  # List the remote instances even while local ones are healthy, for an evacuation or active-active use.
+  # Services or prefixes to leave out, such as one that scales to zero.
+  exclude: []
+  # List the remote instances even while local ones are healthy, for active-active use.
   always: false
   # The other region's cluster.
   source:

@@ -8,14 +8,19 @@
 /** The origin kind of a remote instance. The origin's name is the region's. */
 export const regionOriginKind = 'region';
 
+/** A sync's replicas register here, as the service that is named after the origin of its instances. */
+export const syncNamespace = 'quorate-sync';
+
 /** An instance in any representation. */
 export interface HasOrigin {
+  readonly namespace?: string;
   readonly origin?:
     | { readonly kind: string; readonly name: string; readonly replaces?: number | undefined }
     | null
     | undefined;
 }
 
-export function isRemote({ origin }: HasOrigin): boolean {
-  return origin?.kind === regionOriginKind;
+/** A sync's replicas have the origin of its copies, but run in this region. */
+export function isRemote({ namespace, origin }: HasOrigin): boolean {
+  return origin?.kind === regionOriginKind && namespace !== syncNamespace;
 }

@@ -75,6 +75,7 @@ export interface VersionGroup<T> {
  * service. Instances whose status is not UP are never selected.
  *
  * While a remote instance is healthy, there is a better choice than a doubtful instance, so only healthy ones are selected.
+ * A SUSPECT remote instance may be alive, so it still keeps the failing ones out.
  */
 export function preferred<Instance extends Vitals & HasOrigin>(
   instances: Iterable<Instance>,
@@ -89,6 +90,7 @@ export function preferred<Instance extends Vitals & HasOrigin>(
     return { chosen: up.filter(isHealthy), panic: false };
   const inService = up.filter((instance) => isInService(conditionOf(instance)));
   if (inService.length === 0) return { chosen: up, panic: up.length > 0 };
+  if (inService.some(isRemote)) return { chosen: inService, panic: false };
   const established = up.filter((instance) => conditionOf(instance) !== 'starting' && !instance.neverPassed);
   const panic = inService.length < established.length * panicThreshold;
   return { chosen: panic ? established : inService, panic };

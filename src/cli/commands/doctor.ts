@@ -17,6 +17,7 @@ import { noteFreezes } from '../doctor/freezes.js';
 import { examineHost, membersHere, thisHost } from '../doctor/host.js';
 import { examineProduction } from '../doctor/production.js';
 import { examineRecords } from '../doctor/records.js';
+import { examineRegions } from '../doctor/regions.js';
 import { examineTokens } from '../doctor/tokens.js';
 import { defaultSettings, settingsText } from '../initial-settings.js';
 
@@ -63,6 +64,7 @@ async function examine(call: CallSettings, statusTimeoutMs: number, isStrict: bo
     ...examineCluster(members, isStrict),
     ...(await examineRecords(servers, members, call.timeoutMs)),
     ...(await examineTokens(servers, members, call.timeoutMs)),
+    ...(await examineRegions(servers, members, call.timeoutMs)),
     ...(await examineProduction(servers, members, { timeoutMs: call.timeoutMs, isStrict })),
     ...noteFreezes(await currentFreezes(servers, members, statusTimeoutMs)),
     ...notes,

@@ -16,6 +16,7 @@ export interface Finding {
     | 'certificates'
     | 'tokens'
     | 'records'
+    | 'regions'
     | 'acls'
     | 'freezes'
     | 'quorum'

@@ -8,7 +8,13 @@ import { consulRoot, sessionRoot } from '../../core/model/consul-keys.js';
 import { LAYERS_ROOT } from '../../core/model/layers.js';
 import { NAMESPACE_ROOT } from '../../core/model/namespace-settings.js';
 import { PROPOSAL_ROOT } from '../../core/model/proposal.js';
-import { OVERRIDE_ROOT, REGISTRY_ROOT, SERVICE_ROOT, WEIGHT_ROOT } from '../../core/model/registry-keys.js';
+import {
+  EVACUATION_ROOT,
+  OVERRIDE_ROOT,
+  REGISTRY_ROOT,
+  SERVICE_ROOT,
+  WEIGHT_ROOT,
+} from '../../core/model/registry-keys.js';
 import { RELEASE_ROOT } from '../../core/model/releases/release.js';
 import { ROOT_ROLE } from '../../core/model/users.js';
 import { type EtcdServer, RejectionError } from '../../programs/import/etcd-server.js';
@@ -85,6 +91,7 @@ function* kindsOf(
   yield ['service settings', under(SERVICE_ROOT)];
   yield ['status overrides', under(OVERRIDE_ROOT)];
   yield ['weight overrides', under(WEIGHT_ROOT)];
+  yield ['evacuations', under(EVACUATION_ROOT)];
   yield ['Consul nodes', under(nodeRoot)];
   yield ['Consul sessions', under(sessionRoot)];
   yield ['quotas', async () => (await quotas.list()).length];

@@ -95,7 +95,7 @@ function drainCall(
   };
 }
 
-function drainedOf(response: DrainResponse): Drained {
+export function drainedOf(response: DrainResponse): Drained {
   const { header, subscribers, acknowledged, missing, silentMembers, remainingMs, unconfirmed } = response;
   return {
     revision: header?.revision ?? 0,

@@ -51,6 +51,8 @@ export interface InstanceOrigin {
   readonly name: string;
   /** Tells apart two systems that were given the same name. */
   readonly id?: string;
+  /** For a remote instance: the number of local instances that the service had before its failover. */
+  readonly replaces?: number;
 }
 
 /** The fields by which callers of another protocol select an instance. Those of the other protocols are empty. */
@@ -227,7 +229,7 @@ export function instanceOf(message: InstanceMessage): Instance {
     ...(message.neverPassed && { neverPassed: true }),
     ...(message.mark && { mark: overrideOf(message.mark) }),
     ...(message.mark && message.ownStatus !== 0 && { ownStatus: statusOf(message.ownStatus) }),
-    ...(message.origin && { origin: { ...message.origin } }),
+    ...(message.origin && { origin: originOf(message.origin) }),
     ...(message.protocolFields && { protocolFields: { ...message.protocolFields } }),
     ...(message.weightOverride && { weightOverride: weightOverrideOf(message.weightOverride) }),
   };
@@ -235,6 +237,10 @@ export function instanceOf(message: InstanceMessage): Instance {
 
 function weightOverrideOf(message: NonNullable<InstanceMessage['weightOverride']>): WeightOverride {
   return { ownWeight: message.ownWeight, operator: message.operatorName, setAtMs: message.setAtMs };
+}
+
+function originOf({ kind, name, id, replaces }: NonNullable<InstanceMessage['origin']>): InstanceOrigin {
+  return { kind, name, id, ...(replaces ? { replaces } : {}) };
 }
 
 function overrideOf({ status, reason, operatorName, setAtMs }: StatusOverrideMessage): StatusMark {

@@ -16,7 +16,7 @@ import type { ViewModel } from '../watch/view.js';
 import { Acknowledger } from './acknowledger.js';
 import { type Instance, type InstanceSelector, instanceOf, selectorMessage } from './instance.js';
 import { InstanceChecksum } from './instance-checksum.js';
-import { type BalancingSettings, balancingSettingsOf } from './service.js';
+import { type BalancingSettings, balancingSettingsOf, type ServiceInfo, selfPreservationOf } from './service.js';
 
 /** Selects the instances to watch. */
 export interface RegistrySelection {
@@ -42,7 +42,12 @@ export type RegistryFollower = ResumableWatch<
 export interface FollowerOptions {
   /** Asks for the settings of the services, except for those in `skip`. */
   readonly settings?:
-    | { readonly skip?: string[]; onSettings(settings: BalancingSettings, service: string): void }
+    | {
+        readonly skip?: string[];
+        onSettings(settings: BalancingSettings, service: string): void;
+        /** Called before `onSettings`. */
+        onGuard?(guard: ServiceInfo['guard']): void;
+      }
     | undefined;
   /** The checksum of the instances that the consumer already has. */
   readonly sum?: InstanceChecksum;
@@ -74,7 +79,9 @@ export function registryFollower(
       skipSettings: settings?.skip,
     }),
     onResponse: (response) => {
-      if (response.settings) settings?.onSettings(balancingSettingsOf(response.settings), response.settings.name);
+      if (!response.settings) return;
+      settings?.onGuard?.(selfPreservationOf(response.settings));
+      settings?.onSettings(balancingSettingsOf(response.settings), response.settings.name);
     },
     items: (snapshot: RegistrySnapshot) => snapshot.instances.map(instanceOf),
     changes: (revision, changes: RegistryChanges) => ({

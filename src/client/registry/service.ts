@@ -125,7 +125,7 @@ export function serviceInfoOf(response: GetServiceResponse): ServiceInfo {
   };
 }
 
-function selfPreservationOf(settings: ServiceSettingsMessage | null): Required<GuardSettings> {
+export function selfPreservationOf(settings: ServiceSettingsMessage | null): Required<GuardSettings> {
   const selfPreservation = settings?.guard;
   return {
     off: selfPreservation?.off ?? false,

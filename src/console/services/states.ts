@@ -110,6 +110,10 @@ export function rankOf(service: Counted): number {
   return worstFirst.indexOf(worstState(service)) + (service.states.usable ?? 0) / service.instances;
 }
 
+function lacksLocal({ called, remote = 0 }: Counted): boolean {
+  return called <= remote;
+}
+
 /** Names the regions of a service's remote instances, such as "region eu". */
 export function regionsText({ regions = [] }: ServiceSummary): string {
   return `${regions.length === 1 ? 'region' : 'regions'} ${list(regions, 3)}`;
@@ -120,7 +124,8 @@ export function troubleText(service: ServiceSummary): string {
   const state = worstState(service);
   const affected = service.states[state] ?? 0;
   if (service.instances === 0) return 'no instances are registered';
-  if (service.failover) return `no local instance is healthy, so it has failed over to ${regionsText(service)}`;
+  if (service.failover)
+    return `${lacksLocal(service) ? 'no local instance is' : 'too few local instances are'} healthy, so it has failed over to ${regionsText(service)}`;
   const who =
     service.instances === 1 ? 'its only instance' : `${number(affected)} of ${number(service.instances)} instances`;
   return `${who} ${predicate(state, affected)}`;
@@ -137,7 +142,8 @@ export function callersText(service: Counted): string {
     const used = called === up ? 'all' : `${number(called)} of the`;
     return `Fewer than half are healthy, so consumers use ${used} ${number(up)} that are up.`;
   }
-  if (service.failover && called > 0) return `Consumers use ${count(called, 'remote instance')}.`;
+  if (service.failover && lacksLocal(service) && called > 0)
+    return `Consumers use ${count(called, 'remote instance')}.`;
   if (called > 0 && called < usable + suspect) return `Consumers send their requests to ${count(called, 'instance')}.`;
   const those = (amount: number, word: string) =>
     `the ${amount === 1 ? 'one that is' : `${number(amount)} that are`} ${word}`;
@@ -157,7 +163,8 @@ export function serviceText(service: Counted, instances: readonly Instance[]): s
   const { remote, failover } = service;
   if (!remote) return statesText(service, instances);
   const from = `${count(remote, 'instance is', 'instances are')} from ${regionsText(service)}.`;
-  return [...(failover ? ['No local instance is healthy.'] : []), from, statesText(service, instances)].join(' ');
+  const cause = `${lacksLocal(service) ? 'No local instance is' : 'Too few local instances are'} healthy.`;
+  return [...(failover ? [cause] : []), from, statesText(service, instances)].join(' ');
 }
 
 function statesText(service: Counted, instances: readonly Instance[]): string {

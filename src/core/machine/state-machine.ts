@@ -21,6 +21,7 @@ import {
 } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { type ConfigVersion, configKey } from '../model/config-keys.js';
+import type { Evacuation } from '../model/evacuation.js';
 import type { RequiredPermission } from '../model/grant.js';
 import type { KeyVersion } from '../model/key-version.js';
 import { message } from '../model/messages/message.js';
@@ -68,6 +69,8 @@ import { limitHistory, nextFloor } from './quotas/ceilings.js';
 import type { HistoryFloors, TenantHistory } from './quotas/history-floors.js';
 import { QuotaTable } from './quotas/table.js';
 import type { UsageTable } from './quotas/usage-table.js';
+import { settleEvacuations } from './registry/evacuating.js';
+import { releaseCopies } from './registry/held-copies.js';
 import { InstanceStates } from './registry/instance-states.js';
 import { continueHealthResets } from './registry/passing.js';
 import { type ServiceState, ServiceTable } from './registry/services.js';
@@ -365,11 +368,14 @@ export class StateMachine {
     for (const run of batch.runs) this.applyRun(run, own(run.member, run.incarnation) ? outcomes : undefined);
     parts.command = undefined;
     releaseUnrenewed(parts, batch, previousClock);
+    releaseCopies(parts);
     expire(parts, batch);
     parts.resumption.observe(parts, batch.wallMs, false);
     continueHealthResets(parts);
     this.discovery.continueSweep();
+    settleEvacuations(parts);
     const znodeEvents = parts.znodes.endBatch(parts.bounds.expiriesPerEntry);
+    releaseCopies(parts);
     if (parts.level >= since.quotaCeilings) limitHistory(parts, this.journal.changes);
     this.compaction.scrub(batch.index, this.nextFloor);
     this.keys.pending.endBatch(batch.index);
@@ -641,6 +647,17 @@ export class StateMachine {
     name: string,
   ): Pick<ServiceState, 'listed' | 'local' | 'isCoveredRemotely' | 'suspects' | 'ended' | 'settings'> | undefined {
     return this.parts.services.get(`${namespace}/${name}`);
+  }
+
+  /** By pattern. */
+  get evacuations(): ReadonlyMap<string, Evacuation> {
+    return this.parts.services.regions.evacuations;
+  }
+
+  /** Returns the services that have remote instances or that an evacuation covers, as `{namespace}/{service}`. */
+  servicesAcrossRegions(): string[] {
+    const { services } = this.parts;
+    return services.namesWhere(({ name, listed, local }) => listed > local || !!services.regions.covering(name));
   }
 
   leaseIds(): readonly LeaseId[] {

@@ -123,10 +123,10 @@ export interface OutageChange {
   readonly downSinceMs?: number | undefined;
 }
 
-/** A service has got its first remote instance, or lost its last one. */
+/** A service has got its first remote instance or lost its last one, or its evacuation has started or ended. */
 export interface FailoverChange {
   readonly kind: 'failover';
-  readonly action: 'failover' | 'failback';
+  readonly action: 'failover' | 'failback' | 'evacuated' | 'returned';
   readonly service: string;
   readonly region: string;
   /** The number of usable local instances. */

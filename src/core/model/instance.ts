@@ -144,7 +144,9 @@ export function instanceJson(instance: Registered, registeredAtMs: number, ofPro
     registeredAtMs: String(registeredAtMs),
     checks: instance.checks.length > 0 ? instance.checks.map(healthCheckJson) : undefined,
     ports: sortedMap(instance.ports),
-    origin: origin ? { kind: origin.kind, name: origin.name, id: origin.id || undefined } : undefined,
+    origin: origin
+      ? { kind: origin.kind, name: origin.name, id: origin.id || undefined, replaces: origin.replaces || undefined }
+      : undefined,
   };
   return Buffer.from(JSON.stringify(Object.assign(json, ofProtocol)));
 }

@@ -4,6 +4,7 @@
  * - `/quorate/guard/…`: recently expired instances, for self-preservation
  * - `/quorate/mark/…`: status overrides
  * - `/quorate/weight/…`: weight overrides
+ * - `/quorate/evacuation/{namespace}/{service or prefix*}`: evacuations
  * - `/quorate/service/{namespace}/{service}`: service settings, as proto3 JSON
  * - `/quorate/nacos-service/{namespace}/{service}`: services that Nacos clients have created
  * - `/quorate/passing/{namespace}/{service}`: the cursor for resetting health after a service's checks are removed
@@ -18,11 +19,11 @@ export const NACOS_SERVICE_ROOT = '/quorate/nacos-service/';
 export const PASSING_ROOT = '/quorate/passing/';
 export const OVERRIDE_ROOT = '/quorate/mark/';
 export const WEIGHT_ROOT = '/quorate/weight/';
+export const EVACUATION_ROOT = '/quorate/evacuation/';
 /** The roots of the operators' overrides, which outlive their instances. */
 export const overrideRoots = [OVERRIDE_ROOT, WEIGHT_ROOT] as const;
 
-/** A sync's replicas register here, as the service that is named after the origin of its instances. */
-export const syncNamespace = 'quorate-sync';
+export { syncNamespace } from '../../base/registry/origin.js';
 
 /** The key range of all instances. */
 export const registrySpan = prefixRange(REGISTRY_ROOT as Key);

@@ -1,8 +1,8 @@
 /** The settings and state that the parts of the sync share. */
 import type { ConfigClient } from '../../client/config/config.js';
 import type { Connection } from '../../client/connection/connection.js';
-import type { InstanceOrigin } from '../../client/registry/instance.js';
 import type { RegistryClient } from '../../client/registry/registry.js';
+import type { SyncOrigin } from '../reconcile/instance-reconciler.js';
 import type { ReplicaScope } from '../reconcile/replica.js';
 import { replicaTiming } from '../reconcile/timing.js';
 import type { KubernetesApi } from './api.js';
@@ -28,7 +28,7 @@ export interface SyncContext extends ReplicaScope {
   readonly registry: RegistryClient;
   readonly config: ConfigClient;
   /** The sync's name, and the UID of the Kubernetes cluster. */
-  readonly origin: Required<InstanceOrigin>;
+  readonly origin: SyncOrigin;
   readonly timing: Timing;
   readonly metrics: SyncMetrics;
 }

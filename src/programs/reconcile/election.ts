@@ -7,12 +7,12 @@ import { hostname } from 'node:os';
 import { pause } from '../../base/async/timers.js';
 import { errorMessage } from '../../base/thrown.js';
 import type { Connection } from '../../client/connection/connection.js';
-import type { Instance, InstanceOrigin } from '../../client/registry/instance.js';
+import type { Instance } from '../../client/registry/instance.js';
 import type { Registration } from '../../client/registry/registration.js';
 import type { RegistryClient } from '../../client/registry/registry.js';
 import { syncNamespace } from '../../core/model/registry-keys.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
-import { hasOrigin } from './instance-reconciler.js';
+import { hasOrigin, type SyncOrigin } from './instance-reconciler.js';
 import { RegistryMirror } from './registry-mirror.js';
 import type { ReplicaScope } from './replica.js';
 import type { ReplicaTiming } from './timing.js';
@@ -20,7 +20,7 @@ import type { ReplicaTiming } from './timing.js';
 export interface ElectionContext extends ReplicaScope {
   readonly connection: Connection;
   readonly registry: RegistryClient;
-  readonly origin: Required<InstanceOrigin>;
+  readonly origin: SyncOrigin;
   readonly timing: ReplicaTiming;
 }
 

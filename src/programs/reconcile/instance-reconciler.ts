@@ -20,6 +20,8 @@ import type {
 import type { RegistryClient } from '../../client/registry/registry.js';
 import type { RegistryMirror } from './registry-mirror.js';
 
+export type SyncOrigin = Required<Pick<InstanceOrigin, 'kind' | 'name' | 'id'>>;
+
 export interface WantedInstance
   extends Required<Pick<InstanceData, 'id' | 'address' | 'port' | 'ports' | 'zone' | 'version' | 'metadata'>>,
     Pick<InstanceData, 'weight' | 'protocolFields'> {
@@ -27,13 +29,15 @@ export interface WantedInstance
   readonly origin?: InstanceOrigin;
   readonly status: InstanceStatus;
   readonly reason?: string;
+  /** Changes at most the status. Registering a SUSPECT instance again would vouch for it. */
+  readonly isUnconfirmed?: boolean;
 }
 
 export interface ReconcilerOptions {
   readonly registry: RegistryClient;
   readonly mirror: RegistryMirror;
   readonly namespace: string;
-  readonly origin: Required<InstanceOrigin>;
+  readonly origin: SyncOrigin;
   /** By default, the reconciler owns the instances with exactly its origin. */
   readonly owns?: (instance: Instance) => boolean;
   readonly leaseTtlMs: number;
@@ -73,7 +77,7 @@ export class InstanceReconciler {
     const changed: (Pick<WantedInstance, 'id' | 'status' | 'reason'> & { readonly instance: Instance })[] = [];
     for (const each of wanted) {
       const instance = owned.get(each.id);
-      if (!instance || !hasData(instance, each)) added.push(each);
+      if (!instance || !(each.isUnconfirmed || hasData(instance, each))) added.push(each);
       else if (ownStatusOf(instance) !== each.status)
         changed.push({ id: each.id, status: each.status, reason: each.reason, instance });
     }
@@ -187,7 +191,7 @@ export function unchanged(instance: Instance): WantedInstance {
   return { ...data, weight: ownWeightOf(instance), status: ownStatusOf(instance) };
 }
 
-export function hasOrigin({ origin }: Instance, { kind, name, id }: Required<InstanceOrigin>): boolean {
+export function hasOrigin({ origin }: Instance, { kind, name, id }: SyncOrigin): boolean {
   return origin?.kind === kind && origin.name === name && origin.id === id;
 }
 

@@ -3,6 +3,7 @@ import { pause } from '../../base/async/timers.js';
 import type { Connection } from '../../client/connection/connection.js';
 import type { Instance } from '../../client/registry/instance.js';
 import {
+  type FollowerOptions,
   type RegistryFollower,
   type RegistrySelection,
   registryFollower,
@@ -10,7 +11,7 @@ import {
 import type { RegistryEvent } from '../../client/watch/events.js';
 import { registryService } from '../../wire/proto/gen/quorate.js';
 
-export interface MirrorOptions extends RegistrySelection {
+export interface MirrorOptions extends RegistrySelection, Pick<FollowerOptions, 'settings'> {
   /** If set, drains wait until `acknowledge` is called. */
   readonly subscriber?: string;
   readonly onChange: (service: string) => void;
@@ -85,8 +86,8 @@ export class RegistryMirror {
   }
 
   private follow(): RegistryFollower {
-    const { subscriber, signal } = this.options;
-    const follower = registryFollower(this.connection, this.options, subscriber);
+    const { subscriber, settings, signal } = this.options;
+    const follower = registryFollower(this.connection, this.options, subscriber, { settings });
     const restart = async (error: Error | undefined): Promise<void> => {
       if (!error) return;
       this.setFailure(error);

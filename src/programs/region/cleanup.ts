@@ -1,35 +1,39 @@
-/** Drains and removes the remote instances of a sync that has stopped for good. */
+/** Drains and removes the remote instances of a sync that has stopped or has lost its source. */
 import { concurrently } from '../../base/async/concurrently.js';
 import { reasonOf } from '../../client/errors.js';
 import type { Instance } from '../../client/registry/instance.js';
 import type { RegistryClient } from '../../client/registry/registry.js';
+import { type Selection, selects } from '../../core/model/service-pattern.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { runningReplica } from '../reconcile/leftovers.js';
 import { defaultTiming, type Timing } from './context.js';
-import { findCopies, isCopy } from './copies.js';
+import { findCopies } from './copies.js';
 import { awaitDrain, drainReason } from './drain.js';
-import { type Pattern, selects } from './patterns.js';
+import { isReplica } from './replica-report.js';
 
-export interface CleanupOptions {
+export interface CleanupOptions extends Selection {
   readonly name: string;
-  readonly patterns: readonly Pattern[];
   readonly timing?: Partial<Timing>;
 }
 
 /**
  * Resolves to the number of instances that are gone.
- * @throws CommandError if a replica is still running, which would undo the cleanup
+ * @throws CommandError if a replica still reaches the source, and so would undo the cleanup
  */
 export async function cleanUp(options: CleanupOptions, registry: RegistryClient, signal: AbortSignal): Promise<number> {
   const { name, patterns } = options;
   const timing = { ...defaultTiming, ...options.timing };
-  const replica = await runningReplica({ registry, timing, signal }, name, (each) => isCopy(each, name));
+  const replica = await runningReplica(
+    { registry, timing, signal },
+    name,
+    (each) => isReplica(each) && each.status === 'UP',
+  );
   if (replica)
     throw new CommandError(
       `the sync ${name} is still running on ${replica.address}: stop all replicas first`,
       CommandExit.PRECONDITION,
     );
-  const skips = (namespace: string, service: string) => !selects(patterns, namespace, service);
+  const skips = (namespace: string, service: string) => !selects(options, namespace, service);
   const services = await findCopies(registry, name, patterns, { signal, skips });
   const copies = services.flatMap((each) => each.copies);
   await forEach(copies, (copy) =>

@@ -6,7 +6,7 @@ import type { RegionMetrics } from './metrics.js';
 
 export const defaultTiming = {
   ...replicaTiming,
-  /** How long a service must have had a healthy local instance before its remote ones are drained. */
+  /** How long a service must have had enough healthy local instances before its remote ones are drained. */
   failbackMs: 30_000,
   /** The TTL of the remote instances. It outlasts a takeover that coincides with a leader election. */
   leaseTtlMs: 60_000,
@@ -17,6 +17,8 @@ export const defaultTiming = {
   rebuildMs: 60_000,
   /** The timeout of a probe or a list of services. */
   requestMs: 5_000,
+  /** How often the stored evacuations are read. */
+  evacuationMs: 1_000,
   /** How often deadlines are checked. */
   tickMs: 250,
 };

@@ -1,34 +1,38 @@
 /** The relation between an instance of the source, the *original*, and its local *copy*. */
 import { concurrently } from '../../base/async/concurrently.js';
-import { conditionOf } from '../../base/registry/condition.js';
 import { isRemote } from '../../base/registry/origin.js';
+import type { CallOptions } from '../../client/options.js';
 import type { Instance, InstanceOrigin } from '../../client/registry/instance.js';
 import type { RegistryClient } from '../../client/registry/registry.js';
+import { namespacesOf, type Pattern } from '../../core/model/service-pattern.js';
 import { instanceIdOf, type WantedInstance } from '../reconcile/instance-reconciler.js';
-import { namespacesOf, type Pattern } from './patterns.js';
 
 /** The origin's ID is ignored, because it changes when the source is rebuilt. */
 export function isCopy(instance: Instance, syncName: string): boolean {
   return isRemote(instance) && instance.origin?.name === syncName;
 }
 
-/** An instance that only self-preservation keeps in service is not healthy. */
-export function isHealthyLocal(instance: Instance): boolean {
-  return !isRemote(instance) && conditionOf(instance) === 'serving';
-}
-
 /** A copy has no checks, because the source runs them, and members often cannot reach another region. */
-export function copyOf(original: Instance, origin: Required<InstanceOrigin>): WantedInstance {
-  const { address, port, ports, weight, zone, version, metadata, protocolFields } = original;
+export function copyOf(original: Instance, origin: InstanceOrigin, weight: number): WantedInstance {
+  const { address, port, ports, zone, version, metadata, protocolFields } = original;
   const id = instanceIdOf(origin.name, original.id);
   return { id, address, port, ports, weight, zone, version, metadata, protocolFields, origin, status: 'UP' };
+}
+
+/** @param path `namespace/service` */
+export function instancesOf(
+  registry: RegistryClient,
+  path: string,
+  options?: CallOptions,
+): Promise<readonly Instance[]> {
+  const [namespace = '', service = ''] = path.split('/');
+  return registry.listInstances(namespace, service, options);
 }
 
 export interface ServiceWithCopies {
   readonly namespace: string;
   readonly service: string;
   readonly copies: readonly Instance[];
-  readonly healthyLocal: number;
 }
 
 /** Finds a sync's copies in the namespaces of its patterns. They may stem from a run with other patterns. */
@@ -47,7 +51,7 @@ export async function findCopies(
     const services = await concurrently(names, async (service) => {
       const all = skips?.(namespace, service) ? [] : await registry.listInstances(namespace, service, { signal });
       const copies = all.filter((each) => isCopy(each, syncName));
-      return { namespace, service, copies, healthyLocal: all.filter(isHealthyLocal).length };
+      return { namespace, service, copies };
     });
     found.push(...services.filter(({ copies }) => copies.length > 0));
   }

@@ -5,8 +5,8 @@
 import { type Capacity, capacityOf } from '../../base/registry/capacity.js';
 import { conditionOf, type Vitals } from '../../base/registry/condition.js';
 import { type HasOrigin, isRemote } from '../../base/registry/origin.js';
+import { hasRecovered, type SelfPreservationSettings } from '../../base/registry/self-preservation.js';
 import { type Destination, preferred, splitByVersion, type VersionShare } from '../../base/registry/traffic.js';
-import { hasRecovered, type SelfPreservationSettings } from '../../core/machine/registry/service-settings.js';
 
 const never = Number.POSITIVE_INFINITY;
 const maxWeight = 10_000;

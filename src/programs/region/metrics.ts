@@ -8,7 +8,10 @@ const gauges = {
     'When a quorum of the source last confirmed a read, in Unix time, or 0.',
   ],
   unreachable: ['quorate_region_sync_unreachable_seconds', 'How long a cluster has been unreachable, or 0.'],
-  failovers: ['quorate_region_sync_services_in_failover', 'Services with remote instances and no healthy local one.'],
+  failovers: [
+    'quorate_region_sync_services_in_failover',
+    'Services with remote instances and too few healthy local ones.',
+  ],
   instances: ['quorate_region_sync_remote_instances', 'Registered remote instances.'],
   problems: [
     'quorate_region_sync_problems',

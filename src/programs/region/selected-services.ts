@@ -2,23 +2,27 @@
  * Finds the selected services, and keeps a ServiceFailover running for each, on the standby too. Each has its own
  * watches, so the sync needs no permission for other services, and their drains do not wait for it.
  */
+
+import { concurrently } from '../../base/async/concurrently.js';
 import { pause } from '../../base/async/timers.js';
-import { ThrottledLog } from '../../base/throttled-log.js';
 import { errorMessage } from '../../base/thrown.js';
 import type { RegistryClient } from '../../client/registry/registry.js';
+import { matchesText, namespacesOf, patternText, type Selection, selects } from '../../core/model/service-pattern.js';
 import { LeaseRenewer } from '../reconcile/lease-renewer.js';
 import { WorkQueue } from '../reconcile/work-queue.js';
 import type { RegionContext } from './context.js';
 import { findCopies } from './copies.js';
-import { namespacesOf, type Pattern, patternText, selects } from './patterns.js';
+import { Evacuations } from './evacuations.js';
 import { ServiceFailover } from './service-failover.js';
 
 export class SelectedServices {
+  readonly evacuations: Evacuations;
+  /** The positions of the patterns that match no service at the source. */
+  unmatched: readonly number[] = [];
   /** By `namespace/service`. */
   private readonly services = new Map<string, ServiceFailover>();
   private readonly queue: WorkQueue;
   private readonly renewer: LeaseRenewer;
-  private readonly warnings: ThrottledLog;
   private renewedAt = Number.NEGATIVE_INFINITY;
   /** The term of office in which the local cluster was last searched for copies. */
   private searchedTerm: number | undefined;
@@ -26,7 +30,8 @@ export class SelectedServices {
   constructor(
     private readonly context: RegionContext,
     private readonly sourceRegistry: RegistryClient,
-    private readonly patterns: readonly Pattern[],
+    private readonly selection: Selection,
+    onVerdict: () => void,
   ) {
     const { connection, timing, metrics, signal, log } = context;
     const onError = (service: string, error: unknown) => {
@@ -35,14 +40,18 @@ export class SelectedServices {
     };
     this.queue = new WorkQueue(async (path) => this.services.get(path)?.reconcile(), onError, signal);
     this.renewer = new LeaseRenewer(connection, timing.leaseTtlMs);
-    this.warnings = new ThrottledLog(log);
+    this.evacuations = new Evacuations(context, sourceRegistry, {
+      hasAllCopies: (path) => this.services.get(path)?.hasAllCopies ?? false,
+      onChange: () => this.queue.addAll(this.services.keys()),
+      onVerdict,
+    });
     const total = (count: (service: ServiceFailover) => number) => () =>
       [...this.services.values()].reduce((sum, each) => sum + count(each), 0);
     const failovers = total(({ isInFailover }) => Number(isInFailover));
     const instances = total(({ copies }) => copies.size);
     metrics.track('failovers', {}, failovers, signal);
     metrics.track('instances', {}, instances, signal);
-    for (const { namespace, name, isPrefix } of patterns) if (!isPrefix) this.follow(namespace, name);
+    for (const { namespace, name, isPrefix } of selection.patterns) if (!isPrefix) this.follow(namespace, name);
   }
 
   get problems(): string[] {
@@ -51,7 +60,7 @@ export class SelectedServices {
 
   /** Runs until the signal is aborted. */
   async run(): Promise<void> {
-    await Promise.all([this.tick(), this.discover()]);
+    await Promise.all([this.tick(), this.discover(), this.evacuations.run()]);
   }
 
   /** Call this when the replica becomes active, or stops being active. */
@@ -64,9 +73,13 @@ export class SelectedServices {
   private follow(namespace: string, service: string): void {
     const path = `${namespace}/${service}`;
     if (this.services.has(path)) return;
-    const isSelected = selects(this.patterns, namespace, service);
+    const isSelected = selects(this.selection, namespace, service);
     const schedule = () => this.queue.add(path);
-    this.services.set(path, new ServiceFailover(this.context, { namespace, service, isSelected, schedule }));
+    const evacuation = () => this.evacuations.stageOf(path);
+    this.services.set(
+      path,
+      new ServiceFailover(this.context, { namespace, service, isSelected, schedule, evacuation }),
+    );
   }
 
   private async tick(): Promise<void> {
@@ -84,9 +97,8 @@ export class SelectedServices {
   private async discover(): Promise<void> {
     const { timing, signal, metrics, log } = this.context;
     while (!signal.aborted) {
-      for (const { reason } of (await Promise.allSettled([this.searchSource(), this.searchLocal()])).filter(
-        isRejected,
-      )) {
+      const results = await Promise.allSettled([this.searchSource(), this.searchLocal(), this.pollSettings()]);
+      for (const { reason } of results.filter(isRejected)) {
         metrics.errors++;
         if (!signal.aborted) log.debug({ error: errorMessage(reason) }, 'failed to list services; retrying');
       }
@@ -96,12 +108,13 @@ export class SelectedServices {
 
   /** A list omits the services that the caller may not read, so it only ends watches that have nothing to lose. */
   private async searchSource(): Promise<void> {
-    const { patterns, context } = this;
+    const { selection, context } = this;
+    const { patterns } = selection;
     const { signal, timing } = context;
     const found = new Set(patterns.filter(({ isPrefix }) => !isPrefix).map(patternText));
     for (const namespace of namespacesOf(patterns.filter(({ isPrefix }) => isPrefix))) {
       const listed = await this.sourceRegistry.listServices(namespace, { signal, timeoutMs: timing.requestMs });
-      for (const { name } of listed.filter(({ name }) => selects(patterns, namespace, name))) {
+      for (const { name } of listed.filter(({ name }) => selects(selection, namespace, name))) {
         found.add(`${namespace}/${name}`);
         this.follow(namespace, name);
       }
@@ -111,10 +124,23 @@ export class SelectedServices {
       service.close();
       this.services.delete(path);
     }
-    if ([...this.services.values()].every(({ isIdle }) => isIdle)) {
-      const fields = { services: patterns.map(patternText) };
-      this.warnings.warn('empty', fields, 'the source has no instances of the selected services; check its context');
-    }
+    this.warnOfUnmatched([...found].filter((path) => !this.services.get(path)?.isAbsentAtSource));
+  }
+
+  /** A misspelled pattern would otherwise show only when its service fails. */
+  private warnOfUnmatched(paths: readonly string[]): void {
+    const before = this.unmatched;
+    const texts = this.selection.patterns.map(patternText);
+    this.unmatched = texts.flatMap((text, at) => (paths.some((path) => matchesText(text, path)) ? [] : at));
+    for (const at of this.unmatched.filter((each) => !before.includes(each)))
+      this.context.log.warn(
+        { pattern: texts[at] },
+        'a pattern matches no service at the source; check --services and --source-context',
+      );
+  }
+
+  private async pollSettings(): Promise<void> {
+    await concurrently([...this.services.values()], (each) => each.pollSettings(this.sourceRegistry));
   }
 
   /** Adopts the copies of services that the source no longer has, or that only an earlier run selected. */
@@ -123,7 +149,10 @@ export class SelectedServices {
     const term = activeSince();
     if (term === undefined || term === this.searchedTerm) return;
     const skips = (namespace: string, service: string) => this.services.has(`${namespace}/${service}`);
-    for (const { namespace, service } of await findCopies(registry, origin.name, this.patterns, { signal, skips }))
+    for (const { namespace, service } of await findCopies(registry, origin.name, this.selection.patterns, {
+      signal,
+      skips,
+    }))
       this.follow(namespace, service);
     this.searchedTerm = term;
   }

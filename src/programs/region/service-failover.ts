@@ -4,17 +4,26 @@
  * Every decision follows from the two registries, so a replica can take over at any point. A copy is removed only after
  * its drain. Its absence therefore tells both replicas that they may acknowledge the drain of its original.
  */
-import { conditionOf } from '../../base/registry/condition.js';
+import { capacityOf, needsRemote } from '../../base/registry/capacity.js';
 import { isRemote } from '../../base/registry/origin.js';
-import { preferred } from '../../base/registry/traffic.js';
 import { errorMessage } from '../../base/thrown.js';
 import { type Instance, isUsable } from '../../client/registry/instance.js';
-import { InstanceReconciler, ownStatusOf, unchanged, type WantedInstance } from '../reconcile/instance-reconciler.js';
+import type { RegistryClient } from '../../client/registry/registry.js';
+import {
+  InstanceReconciler,
+  instanceIdOf,
+  ownStatusOf,
+  unchanged,
+  type WantedInstance,
+} from '../reconcile/instance-reconciler.js';
 import { RegistryMirror } from '../reconcile/registry-mirror.js';
 import { childOf } from '../reconcile/replica.js';
 import type { RegionContext } from './context.js';
-import { copyOf, isCopy, isHealthyLocal } from './copies.js';
+import { copyOf, isCopy } from './copies.js';
 import { awaitDrain, drainReason, newestOf, subscriberName } from './drain.js';
+import type { EvacuationStage } from './evacuations.js';
+import { initialState, type Offer, observe, offerOf, shouldList } from './failover-rule.js';
+import { WatchedSettings } from './watched-settings.js';
 
 export interface ServiceOptions {
   readonly namespace: string;
@@ -23,6 +32,7 @@ export interface ServiceOptions {
   readonly isSelected: boolean;
   /** Asks for a call of `reconcile`. */
   readonly schedule: () => void;
+  readonly evacuation: () => EvacuationStage | undefined;
 }
 
 /** One drain request, which stands for all copies that were DRAINING when it was sent. */
@@ -42,21 +52,22 @@ export class ServiceFailover {
   private readonly stop: AbortController;
   private readonly local: RegistryMirror;
   private readonly source: RegistryMirror | undefined;
+  private readonly localSettings = new WatchedSettings(() => this.onLocalChange());
+  private readonly sourceSettings = new WatchedSettings(() => this.onSourceChange());
   private readonly reconciler: InstanceReconciler;
   /** By the ID of each copy that they cover. */
   private readonly drains = new Map<string, Drain>();
   /** For each copy whose original has left service, the last revision that did not show that, and the time. */
   private readonly outdated = new Map<string, { revision: number; readonly since: number }>();
   /** Derived from the mirrors, until they change. Deriving them for every run would double the peak memory. */
-  private readonly derived: { copies?: Instances; originals?: Instances } = {};
+  private readonly derived: { copies?: Instances; originals?: Instances; offer?: Offer<Instance> } = {};
   private readonly copyByOriginal = new WeakMap<Instance, WantedInstance>();
   private examinedRevision = 0;
   /** The revision of this replica's last write, which the local mirror may not show yet. */
   private writtenRevision = 0;
-  /** A healthy local instance, which saves searching for one at every change, and since when there has been one. */
-  private health: { id: string; readonly since: number } | undefined;
+  private state = initialState;
   /** These times are by performance.now(). */
-  private panicEndedAt = 0;
+  private sourceFitSince = Number.NEGATIVE_INFINITY;
   private rebuildNoticedAt: number | undefined;
   private dueAt = Number.POSITIVE_INFINITY;
   private readonly startedAt = performance.now();
@@ -70,13 +81,13 @@ export class ServiceFailover {
   ) {
     const { namespace, service, isSelected } = options;
     this.stop = childOf(context.signal);
-    const follow = (onChange: () => void, onReset = onChange) => {
+    const follow = (settings: WatchedSettings, onChange: () => void, onReset = onChange) => {
       const { signal } = this.stop;
-      return { namespace, services: [service], subscriber: subscriberName(), onChange, onReset, signal };
+      return { namespace, services: [service], subscriber: subscriberName(), settings, onChange, onReset, signal };
     };
-    this.local = new RegistryMirror(context.connection, follow(this.onLocalChange));
+    this.local = new RegistryMirror(context.connection, follow(this.localSettings, this.onLocalChange));
     this.source = isSelected
-      ? new RegistryMirror(context.source, follow(this.onSourceChange, this.onSourceReset))
+      ? new RegistryMirror(context.source, follow(this.sourceSettings, this.onSourceChange, this.onSourceReset))
       : undefined;
     this.reconciler = new InstanceReconciler({
       ...context,
@@ -94,7 +105,20 @@ export class ServiceFailover {
   }
 
   get isInFailover(): boolean {
-    return !this.health && hasUp(this.copies);
+    return hasUp(this.copies) && needsRemote(capacityOf(this.local.instances(this.options.service).values()));
+  }
+
+  get isAbsentAtSource(): boolean {
+    return !this.source || (this.source.isLoaded && this.source.instances(this.options.service).size === 0);
+  }
+
+  /** True if the source can serve, and all that it offers is listed. An operator may have overridden some copies. */
+  get hasAllCopies(): boolean {
+    if (!this.isSourceCurrent || this.offer.obstacle || !this.state.hasCopies) return false;
+    return [...this.offer.weights.keys()].every((original) => {
+      const copy = this.copies.get(this.idOf(original));
+      return copy !== undefined && isUp(copy) && copy.health === 'PASSING';
+    });
   }
 
   /** True if neither cluster has anything for the sync to follow. */
@@ -126,6 +150,15 @@ export class ServiceFailover {
     this.stop.abort();
   }
 
+  async pollSettings(sourceRegistry: RegistryClient): Promise<void> {
+    if (!this.source || (this.copies.size === 0 && this.state.phase === 'normal' && this.sourceSettings.isLoaded))
+      return;
+    const { namespace, service } = this.options;
+    const call = { signal: this.stop.signal, timeoutMs: this.context.timing.requestMs };
+    await this.localSettings.poll(this.context.registry, namespace, service, call);
+    await this.sourceSettings.poll(sourceRegistry, namespace, service, call);
+  }
+
   /** @throws Error to be retried */
   async reconcile(): Promise<void> {
     this.dueAt = Number.POSITIVE_INFINITY;
@@ -134,7 +167,8 @@ export class ServiceFailover {
     const activeSince = this.context.activeSince();
     try {
       this.acknowledgeSource();
-      this.checkHealth();
+      if (performance.now() >= this.state.dueAtMs) this.observe();
+      this.dueAt = Math.min(this.dueAt, this.state.dueAtMs);
       if (activeSince !== undefined && this.local.isLoaded) await this.write(activeSince);
       else this.standBy();
     } finally {
@@ -146,6 +180,7 @@ export class ServiceFailover {
   private get isSourceCurrent(): boolean {
     const { source, local, context } = this;
     if (!source?.isLoaded || performance.now() - source.confirmedAt >= context.timing.confirmationMs) return false;
+    if (!this.sourceSettings.isLoaded) return false;
     // Another cluster may have taken over the source's addresses.
     return source.clusterId === context.origin.id && source.timeline !== local.timeline;
   }
@@ -155,46 +190,50 @@ export class ServiceFailover {
     if (this.derived.originals) return this.derived.originals;
     const originals = new Map<string, Instance>();
     for (const each of this.source?.instances(this.options.service).values() ?? [])
-      if (!isRemote(each)) originals.set(this.wantedFor(each).id, each);
+      if (!isRemote(each)) originals.set(this.idOf(each), each);
     this.derived.originals = originals;
     return originals;
   }
 
-  private wantedFor(original: Instance): WantedInstance {
+  private get offer(): Offer<Instance> {
+    this.derived.offer ??= offerOf(this.source?.instances(this.options.service).values() ?? [], this.sourceSettings);
+    return this.derived.offer;
+  }
+
+  private idOf(original: Instance): string {
+    return this.copyByOriginal.get(original)?.id ?? instanceIdOf(this.context.origin.name, original.id);
+  }
+
+  /** The copy records the size of the service, for a replica that starts during the failover. */
+  private wantedFor(original: Instance, weight: number): WantedInstance {
+    const { origin, always } = this.context;
+    const replaces = always ? 0 : this.state.size;
     let wanted = this.copyByOriginal.get(original);
-    if (!wanted) {
-      wanted = copyOf(original, { ...this.context.origin, id: this.source?.timeline ?? '' });
+    if (wanted?.weight !== weight || wanted.origin?.replaces !== replaces) {
+      wanted = copyOf(original, { ...origin, id: this.source?.timeline ?? '', replaces }, weight);
       this.copyByOriginal.set(original, wanted);
     }
     return wanted;
   }
 
-  /** Runs for every event, so that even a short failure restarts the wait for failback. */
   private readonly onLocalChange = (): void => {
     this.derived.copies = undefined;
-    const instances = this.local.instances(this.options.service);
-    const known = this.health && instances.get(this.health.id);
-    if (this.health && !(known && isHealthyLocal(known))) this.findHealthy();
+    if (this.local.revision > 0) this.observe();
     this.options.schedule();
   };
 
-  private findHealthy(): void {
-    const healthy = [...this.local.instances(this.options.service).values()].find(isHealthyLocal);
-    this.health = healthy && { id: healthy.id, since: this.health?.since ?? performance.now() };
-  }
-
-  /** Without the copies, panic mode would send callers back to the failing instances, so a failback waits for its end. */
-  private checkHealth(): void {
-    if (!this.health) this.findHealthy();
-    if (this.copies.size === 0) return;
-    const own = [...this.local.instances(this.options.service).values()].filter((each) => !isRemote(each));
-    this.panicEndedAt = preferred(own).panic
-      ? Number.POSITIVE_INFINITY
-      : Math.min(this.panicEndedAt, performance.now());
+  private observe(): void {
+    this.state = observe(this.state, {
+      instances: this.local.instances(this.options.service).values(),
+      guard: this.localSettings.guard,
+      nowMs: performance.now(),
+      failbackMs: this.context.timing.failbackMs,
+    });
   }
 
   private readonly onSourceChange = (): void => {
     this.derived.originals = undefined;
+    this.derived.offer = undefined;
     this.options.schedule();
   };
 
@@ -259,7 +298,7 @@ export class ServiceFailover {
     this.advanceDrains(copies, wanted);
     const draining = [...copies.values()]
       .filter(({ id }) => !wanted.has(id) && !this.drains.get(id)?.isDone)
-      .map((copy): WantedInstance => ({ ...unchanged(copy), status: 'DRAINING', reason: drainReason }));
+      .map((copy): WantedInstance => ({ ...asListed(copy), status: 'DRAINING', reason: drainReason }));
     const result = await this.reconciler.reconcile(this.options.service, [...wanted.values(), ...draining]);
     this.writtenRevision = result.revision || this.writtenRevision;
     [this.writeProblem] = result.problems.values();
@@ -268,33 +307,47 @@ export class ServiceFailover {
 
   /** Returns true if callers should get the source's instances. */
   private isListed(copies: Instances): boolean {
-    const { always, timing, log } = this.context;
+    const { always, log } = this.context;
     const { namespace, service, isSelected } = this.options;
     const isUsed = hasUp(copies);
-    const healthySince = Math.max(this.health?.since ?? Number.POSITIVE_INFINITY, this.panicEndedAt);
-    const waitMs = healthySince + timing.failbackMs - performance.now();
-    const isListed = isSelected && (always || !this.health || (isUsed && waitMs > 0));
-    if (isListed && !always) this.dueIn(waitMs);
+    // A healthy service does not pay for deriving the offer.
+    const isFailing = this.state.phase !== 'normal' && shouldList(this.state, this.offer);
+    const isListed = isSelected && (always || this.isEvacuating(isUsed) || isFailing);
     if (!always && isUsed && isListed !== this.wasListed)
       log.info({ service: `${namespace}/${service}` }, isListed ? 'failing over' : 'failing back');
     this.wasListed = isListed && isUsed;
     return isListed;
   }
 
+  /** If the local instances have had to serve again, they keep doing so until the source has recovered for good. */
+  private isEvacuating(isUsed: boolean): boolean {
+    const stage = this.options.evacuation();
+    if (stage !== 'started' || isUsed) {
+      this.sourceFitSince = Number.NEGATIVE_INFINITY;
+      return stage !== undefined;
+    }
+    if (!this.isSourceCurrent) return false;
+    const now = performance.now();
+    this.sourceFitSince = this.offer.obstacle ? Number.POSITIVE_INFINITY : Math.min(this.sourceFitSince, now);
+    const waitMs = this.sourceFitSince + this.context.timing.failbackMs - now;
+    if (waitMs > 0) this.dueIn(waitMs);
+    return waitMs <= 0;
+  }
+
   /** Returns the copies that should get traffic. Unknown is not empty: those that the source cannot rule out stay. */
   private inService(copies: Instances, activeSince: number): Map<string, WantedInstance> {
     const { source, context } = this;
     const used = [...copies.values()].filter(isUp);
-    if (!source || !this.isSourceCurrent) return new Map(used.map((copy) => [copy.id, unchanged(copy)]));
+    if (!source || !this.isSourceCurrent) return new Map(used.map((copy) => [copy.id, asListed(copy)]));
 
     const { originals } = this;
     const wanted = new Map<string, WantedInstance>();
-    for (const [id, original] of originals) {
-      const condition = conditionOf(original);
-      const copy = copies.get(id);
-      // An original whose lease has expired is no reason to fail over, nor to take away what callers have.
-      if (condition === 'serving' || (condition === 'preserved' && copy && isUp(copy)))
-        wanted.set(id, this.wantedFor(original));
+    for (const [original, weight] of this.offer.weights)
+      wanted.set(this.idOf(original), this.wantedFor(original, weight));
+    // An original whose lease has expired is no reason to fail over, nor to take away what callers have.
+    for (const original of this.offer.preserved) {
+      const copy = copies.get(this.idOf(original));
+      if (copy && isUp(copy)) wanted.set(copy.id, asListed(copy));
     }
     const missing = used.filter(({ id }) => !originals.has(id));
     const fromBefore = missing.filter((copy) => copy.origin?.id !== source.timeline);
@@ -302,7 +355,7 @@ export class ServiceFailover {
     const isRebuilding = performance.now() - (this.rebuildNoticedAt ?? -Infinity) < context.timing.rebuildMs;
     // The previous replica may have copied an instance that this one's watch has yet to show.
     const kept = source.confirmedAt <= activeSince ? missing : isRebuilding ? fromBefore : [];
-    for (const copy of kept) wanted.set(copy.id, unchanged(copy));
+    for (const copy of kept) wanted.set(copy.id, asListed(copy));
     if (kept.length > 0) this.dueIn(context.timing.tickMs);
     return wanted;
   }
@@ -344,6 +397,10 @@ export class ServiceFailover {
       drain.stop.abort();
     }
   }
+}
+
+function asListed(copy: Instance): WantedInstance {
+  return { ...unchanged(copy), isUnconfirmed: true };
 }
 
 /** Ignores an operator's override, which is not the sync's to change. */

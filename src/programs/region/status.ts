@@ -1,16 +1,22 @@
 /** Collects the state of all region syncs. Services are read from the registry, so they show what callers get. */
 
+import { concurrently } from '../../base/async/concurrently.js';
+import { capacityOf, needsRemote } from '../../base/registry/capacity.js';
 import { isRemote } from '../../base/registry/origin.js';
+import { formatDuration } from '../../base/text/duration.js';
 import type { QuorateClient } from '../../client/quorate-client.js';
 import { type Instance, isUsable } from '../../client/registry/instance.js';
+import { covers, type Evacuation } from '../../core/model/evacuation.js';
 import { grantText } from '../../core/model/grant-text.js';
 import { syncNamespace } from '../../core/model/registry-keys.js';
+import { grantFor, patternText, type Selection, selects } from '../../core/model/service-pattern.js';
 import { permissionsOf } from '../../terminal/auth/permissions.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
-import { activeOf, liveReplicas } from '../reconcile/election.js';
-import { findCopies, type ServiceWithCopies } from './copies.js';
-import { grantFor, patternText, selects } from './patterns.js';
-import { reportOf } from './replica-report.js';
+import { activeOf } from '../reconcile/election.js';
+import { defaultTiming } from './context.js';
+import { findCopies, instancesOf, isCopy } from './copies.js';
+import type { RegionState } from './region-client.js';
+import { replicasOf, reportOf } from './replica-report.js';
 
 export interface SyncStatus {
   readonly name: string;
@@ -26,54 +32,128 @@ export interface SyncStatus {
     readonly lastContactAtMs: number | null;
     readonly problem: string;
   }[];
-  /** The services that have remote instances. */
-  readonly services: readonly {
-    readonly service: string;
-    readonly state: 'failover' | 'failback' | 'always';
-    readonly healthyLocal: number;
-    readonly remote: number;
-  }[];
+  readonly excluded: readonly string[];
+  /** The patterns that match no service at the source. */
+  readonly unmatched: readonly string[];
+  readonly evacuations: readonly Evacuation[];
+  /** The services that have remote instances, or are evacuated. */
+  readonly services: readonly ServiceStatus[];
 }
 
-/** @throws CommandError if the caller may not read all selected services, because a failover could go unnoticed */
-export async function statusOfSyncs(client: QuorateClient): Promise<SyncStatus[]> {
+export interface ServiceStatus {
+  readonly service: string;
+  readonly state: 'failover' | 'failback' | 'always' | 'evacuated';
+  readonly healthyLocal: number;
+  /** The usable remote instances, including the SUSPECT ones. */
+  readonly remote: number;
+  readonly suspect: number;
+  /** When the sync last vouched for them, in Unix milliseconds. Null if it has stopped, and their lease still lasts. */
+  readonly confirmedAtMs: number | null;
+}
+
+/** The instances of the services that involve another region, by `namespace/service`. */
+type Services = ReadonlyMap<string, readonly Instance[]>;
+
+/**
+ * Includes the syncs that have stopped but have left copies or an evacuation, if `region` lists its services.
+ * @throws CommandError if the caller may not read all selected services, because a failover could go unnoticed
+ */
+export async function statusOfSyncs(
+  client: QuorateClient,
+  region: RegionState = { evacuations: [] },
+): Promise<SyncStatus[]> {
+  const { registry } = client;
+  const services = region.services && (await readServices(client, region.services));
+  const origins = [...(services?.values() ?? [])].flat().filter(isRemote);
+  const names = new Set([
+    ...(await registry.listServices(syncNamespace)).map(({ name }) => name),
+    ...origins.flatMap(({ origin }) => origin?.name ?? []),
+    ...region.evacuations.map((each) => each.region),
+  ]);
   const syncs: SyncStatus[] = [];
-  for (const { name } of await client.registry.listServices(syncNamespace)) {
-    const replicas = liveReplicas(await client.registry.listInstances(syncNamespace, name)).filter(isRemote);
-    const [oldest] = replicas;
-    if (oldest) syncs.push(await statusOf(client, replicas, oldest));
+  for (const name of [...names].sort()) {
+    const evacuations = region.evacuations.filter((each) => each.region === name);
+    const status = await statusOf(client, name, evacuations, services);
+    if (status.replicas.length + status.services.length + evacuations.length > 0) syncs.push(status);
   }
-  return syncs.sort((a, b) => (a.name < b.name ? -1 : 1));
+  return syncs;
 }
 
-async function statusOf(client: QuorateClient, replicas: readonly Instance[], oldest: Instance): Promise<SyncStatus> {
-  const name = oldest.service;
+/** Returns how long ago a service's remote instances were last confirmed. */
+export function ageText({ confirmedAtMs }: ServiceStatus): string {
+  if (confirmedAtMs === null) return `under ${formatDuration(defaultTiming.leaseTtlMs)}`;
+  return formatDuration(Math.max(1, Math.round((Date.now() - confirmedAtMs) / 1_000)) * 1_000);
+}
+
+async function readServices({ registry }: QuorateClient, paths: readonly string[]): Promise<Services> {
+  return new Map(await concurrently(paths, async (path) => [path, await instancesOf(registry, path)] as const));
+}
+
+/** For members that are too old to list the services. */
+async function searchServices(client: QuorateClient, name: string, selection: Selection): Promise<Services> {
+  const skips = (namespace: string, service: string) => !selects(selection, namespace, service);
+  const found = await findCopies(client.registry, name, selection.patterns, { skips });
+  return readServices(
+    client,
+    found.map(({ namespace, service }) => `${namespace}/${service}`),
+  );
+}
+
+async function statusOf(
+  client: QuorateClient,
+  name: string,
+  evacuations: readonly Evacuation[],
+  listed: Services | undefined,
+): Promise<SyncStatus> {
+  const replicas = await replicasOf(client.registry, name);
   const active = activeOf(replicas);
-  const { patterns, always } = reportOf(active ?? oldest);
+  const report = reportOf(active ?? replicas[0] ?? { metadata: {} });
+  const { patterns, excluded, unmatched, always } = report;
   const permissions = permissionsOf(await client.auth.whoAmI());
   const missing = patterns.map((each) => grantFor('read', each)).find((grant) => !permissions.allows(grant));
   if (missing)
     throw new CommandError(`the status of ${name} needs the permission "${grantText(missing)}"`, CommandExit.DENIED);
-  const skips = (namespace: string, service: string) => !selects(patterns, namespace, service);
-  const services = await findCopies(client.registry, name, patterns, { skips });
   const rows = replicas.map((replica) => {
     const { id, address, status } = replica;
     const { lastContactAtMs, problem } = reportOf(replica);
     const state = replica === active ? 'active' : status === 'UP' ? 'standby' : 'down';
     return { id, address, state, lastContactAtMs, problem } as const;
   });
-  return {
+  const sync = {
     name,
     active: active?.id ?? null,
     always,
     patterns: patterns.map(patternText),
-    lastContactAtMs: Math.max(...rows.map(({ lastContactAtMs }) => lastContactAtMs ?? 0)) || null,
+    excluded: excluded.map(patternText),
+    unmatched: patterns.filter((_, at) => unmatched.includes(at)).map(patternText),
+    lastContactAtMs: Math.max(0, ...rows.map(({ lastContactAtMs }) => lastContactAtMs ?? 0)) || null,
     replicas: rows,
-    services: services.map((each) => serviceRow(each, always)),
+    evacuations,
   };
+  const services = listed ?? (await searchServices(client, name, report));
+  return { ...sync, services: [...services].flatMap(([path, all]) => serviceRow(sync, path, all) ?? []) };
 }
 
-function serviceRow({ namespace, service, copies, healthyLocal }: ServiceWithCopies, always: boolean) {
-  const state = healthyLocal === 0 ? 'failover' : always ? 'always' : 'failback';
-  return { service: `${namespace}/${service}`, state, healthyLocal, remote: copies.filter(isUsable).length } as const;
+function serviceRow(
+  sync: Omit<SyncStatus, 'services'>,
+  service: string,
+  all: readonly Instance[],
+): ServiceStatus | undefined {
+  const copies = all.filter((each) => isCopy(each, sync.name));
+  const isEvacuated = sync.evacuations.some((each) => each.started && covers(each, service));
+  if (copies.length === 0 && !isEvacuated) return undefined;
+  const capacity = capacityOf(all);
+  const usable = copies.filter(isUsable);
+  const suspects = usable.filter(({ health }) => health === 'SUSPECT');
+  const renewedAtMs = suspects[0] && suspects[0].healthChangedAtMs - defaultTiming.leaseTtlMs;
+  const times = [renewedAtMs, sync.lastContactAtMs].flatMap((atMs) => atMs ?? []);
+  const unplanned = needsRemote(capacity) ? 'failover' : sync.always ? 'always' : 'failback';
+  return {
+    service,
+    state: isEvacuated ? 'evacuated' : unplanned,
+    healthyLocal: capacity.healthy,
+    remote: usable.length,
+    suspect: suspects.length,
+    confirmedAtMs: times.length > 0 ? Math.min(...times) : null,
+  };
 }

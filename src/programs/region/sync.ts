@@ -10,6 +10,7 @@ import { QuorateClient } from '../../client/quorate-client.js';
 import type { Registration } from '../../client/registry/registration.js';
 import { need } from '../../core/model/grant.js';
 import { syncNamespace } from '../../core/model/registry-keys.js';
+import { grantFor, type Selection } from '../../core/model/service-pattern.js';
 import { openConnection } from '../../terminal/connect/connect.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { Election } from '../reconcile/election.js';
@@ -17,13 +18,11 @@ import { type ReplicaScope, runReplica, untilAvailable } from '../reconcile/repl
 import { type Cluster, checkCluster, inspect } from './cluster-checks.js';
 import { defaultTiming, type Timing } from './context.js';
 import { RegionMetrics } from './metrics.js';
-import { grantFor, type Pattern } from './patterns.js';
 import { reportMetadata } from './replica-report.js';
 import { SelectedServices } from './selected-services.js';
 
-export interface SyncOptions {
+export interface SyncOptions extends Selection {
   readonly name: string;
-  readonly patterns: readonly Pattern[];
   readonly cluster: ConnectOptions;
   readonly source: ConnectOptions & { readonly context?: string | undefined };
   /** Lists the source's instances whatever the health of the local ones. */
@@ -41,7 +40,7 @@ export async function runSync(options: SyncOptions, log: Log, interrupted: Abort
   const { local, source, metrics } = replica;
   const sides = {
     local: { name: local.name, target: 'local' },
-    source: { name: source.name, target: 'source', effect: 'its instances will expire here' },
+    source: { name: source.name, target: 'source', effect: 'its instances will become SUSPECT here, or expire' },
   };
   try {
     await runReplica({ listen: options.listen, metrics, sides, log }, interrupted, (scope) => replica.start(scope));
@@ -85,7 +84,7 @@ class RegionReplica {
 
   async start(scope: ReplicaScope): Promise<Election> {
     const { local, source, metrics, timing, options } = this;
-    const { name, patterns, always = false, listen } = options;
+    const { name, always = false, listen } = options;
     const { signal, log } = scope;
     metrics.track('lastContact', {}, () => (this.lastContactAtMs ?? 0) / 1_000, signal);
     metrics.track('problems', {}, () => this.problems.length, signal);
@@ -107,7 +106,9 @@ class RegionReplica {
     };
     const register = () => Election.register(context, listen?.port ?? 0, this.report(scope));
     const registration = await untilAvailable('local', register, scope);
-    const services = new SelectedServices(context, source.client.registry, patterns);
+    // The periodic report repeats a verdict that fails here.
+    const publish = () => void registration.update({ metadata: this.report(scope) }, { signal }).catch(() => {});
+    const services = new SelectedServices(context, source.client.registry, options, publish);
     this.services = services;
     const probed = { identify: () => this.probeSource(signal), replaced: `${source.name} is now another cluster` };
     election = new Election(context, probed, registration, (isActive) => {
@@ -155,9 +156,11 @@ class RegionReplica {
   }
 
   private report({ outages }: ReplicaScope) {
-    const { patterns, always = false } = this.options;
+    const { patterns, excluded = [], always = false } = this.options;
+    const { services, lastContactAtMs } = this;
+    const found = { unmatched: services?.unmatched ?? [], verdicts: services?.evacuations.verdicts ?? new Map() };
     const [problem = ''] = [...outages.descriptions, ...this.problems];
-    return reportMetadata({ patterns, always, lastContactAtMs: this.lastContactAtMs, problem });
+    return reportMetadata({ patterns, excluded, always, lastContactAtMs, problem, ...found });
   }
 
   /** Also checks the local permissions again, whose loss nothing else shows before the next failover. */

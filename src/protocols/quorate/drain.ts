@@ -38,7 +38,12 @@ export interface DrainProgress {
 }
 
 export function onDrain(request: DrainRequest, call: UnaryCall<DrainResponseIn>): void {
-  drain(request, call, ({ revision, subscribers, acknowledged, missing, silent, remainingMs, unconfirmed }) => ({
+  drain(request, call, (progress) => drainResponse(call, progress));
+}
+
+export function drainResponse(call: Call<DrainResponseIn>, progress: DrainProgress): DrainResponseIn {
+  const { revision, subscribers, acknowledged, missing, silent, remainingMs, unconfirmed } = progress;
+  return {
     header: headerOf(call.replica, revision),
     subscribers,
     acknowledged,
@@ -46,7 +51,7 @@ export function onDrain(request: DrainRequest, call: UnaryCall<DrainResponseIn>)
     silentMembers: silent,
     remainingMs,
     unconfirmed,
-  }));
+  };
 }
 
 /** Sets the instance's status override to DRAINING, then waits for subscribers to acknowledge the change. */
@@ -89,7 +94,7 @@ export function awaitSubscribers<Res>(
   );
 }
 
-function checkWait(waitMs: number): number {
+export function checkWait(waitMs: number): number {
   if (waitMs >= 0 && waitMs <= limits.maxDrainWaitMs) return waitMs === 0 ? limits.drainWaitMs : waitMs;
   const field = 'wait_ms';
   throw new QuorateError('INVALID_FIELD', `${field} must be between 0 and ${limits.maxDrainWaitMs} (got ${waitMs})`, {

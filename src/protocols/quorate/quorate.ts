@@ -23,6 +23,7 @@ import { serveInvalidRecords } from './invalid-records.js';
 import { serveIssuers } from './issuers.js';
 import { serveKeys } from './keys/keys.js';
 import { serveQuotas } from './quotas.js';
+import { serveRegion } from './region.js';
 import { serveRegistry } from './registry.js';
 import { onListProtection } from './releases/protection.js';
 import { serveReleases } from './releases/releases.js';
@@ -48,6 +49,7 @@ export const nativeServices = [
   'quorate.v1.ProtectionService',
   'quorate.v1.ChangeService',
   'quorate.v1.UndoService',
+  'quorate.v1.RegionService',
 ];
 
 interface NativeOptions extends HttpApiOptions, ClusterOptions {
@@ -68,6 +70,7 @@ export function serveQuorate(grpc: GrpcServer, http: HttpServer, calls: Calls, o
   serveCluster(table, calls.replica, options);
   serveInvalidRecords(table, records);
   serveChanges(table, new ChangeReader(calls.replica));
+  serveRegion(table);
   serveBulk(table);
   serveSecrets(table);
   serveQuotas(table);

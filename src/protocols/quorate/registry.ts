@@ -78,6 +78,8 @@ export function onRegister(request: RegisterRequest, call: UnaryCall<RegisterRes
   checkInstance(instance);
   checkHealthChecksSupported(instance.checks, call.machine.level);
   if (instance.origin) checkOrigin(instance.origin, call.machine.level);
+  // Older members would not show the field.
+  if (instance.origin && call.machine.level < since.partialFailover) instance.origin.replaces = undefined;
   checkRequestId(requestId);
   const lease = request.lease === '' ? NO_LEASE : checkLease(request.lease);
   if (lease === NO_LEASE) checkTtl(request.ttlMs);

@@ -100,6 +100,8 @@ export function actionsOf(command: SingleCommand, result?: Result, releases?: Re
       return [onService('status', command, `${command.instance} ${command.status}`)];
     case 'setWeight':
       return [onService('weight', command, `${command.instance} ${command.weight ?? 'reset'}`)];
+    case 'setEvacuation':
+      return command.patterns.map((each) => on('service evacuation', each, command.step));
     case 'setHealth':
       return [onService('health', command, `${command.instance} ${command.health}`)];
     case 'putService':

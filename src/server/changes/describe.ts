@@ -152,6 +152,8 @@ function releaseSummary({ action, release, step, steps }: ReleaseChange, documen
 }
 
 function failoverSummary({ action, region, usable }: FailoverChange, service: string): string {
+  if (action === 'evacuated') return `Evacuated ${service} to region ${region}`;
+  if (action === 'returned') return `Ended the evacuation of ${service} to region ${region}`;
   if (action === 'failover') return `${service} ${usable > 0 ? 'also uses' : 'failed over to'} region ${region}`;
   return usable > 0
     ? `${service} failed back from region ${region}`

@@ -22,6 +22,7 @@ export const publicFiles = [
   'quorate/v1/change.proto',
   'quorate/v1/compare.proto',
   'quorate/v1/undo.proto',
+  'quorate/v1/region.proto',
   'quorate/v1/cluster.proto',
   'quorate/v1/bulk.proto',
   'quorate/v1/secret.proto',

@@ -37,7 +37,7 @@ export function addInstanceHealthMetrics(page: MetricsPage, index: ServiceIndex,
   );
   page.gauges(
     'quorate_services_in_failover',
-    'Number of services that have remote instances and no healthy local one. Only the leader reports it.',
+    'Number of services that have remote instances and too few healthy local ones. Only the leader reports it.',
     isKnown ? [[{}, withRemote.filter(({ failover }) => failover).length]] : [],
   );
 }

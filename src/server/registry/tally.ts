@@ -1,3 +1,4 @@
+import { capacityOf, needsRemote } from '../../base/registry/capacity.js';
 import { isRemote } from '../../base/registry/origin.js';
 import type { InstanceRow } from './instance-row.js';
 
@@ -15,16 +16,15 @@ export function tallyOf({ instances }: { readonly instances: { values(): Iterabl
   return { statuses, healths, guardingSinceMs: sinceMs ?? 0 };
 }
 
-/** Describes a service's remote instances. It is in failover if it has some, and no healthy local one. */
+/** Describes a service's remote instances. It is in failover if it has some, and too few healthy local ones. */
 export function remoteTallyOf({ instances }: { readonly instances: { values(): Iterable<InstanceRow> } }) {
   const regions = new Set<string>();
   let remote = 0;
-  let hasHealthyLocal = false;
   for (const row of instances.values()) {
     if (row.origin && isRemote(row)) {
       remote++;
       regions.add(row.origin.name);
-    } else hasHealthyLocal ||= row.condition === 'serving';
+    }
   }
-  return { remote, regions: [...regions].sort(), failover: remote > 0 && !hasHealthyLocal };
+  return { remote, regions: [...regions].sort(), failover: remote > 0 && needsRemote(capacityOf(instances.values())) };
 }

@@ -35,6 +35,8 @@ export function writeCostOf(command: Command): number {
     // Taking an instance out of service is the first step of deregistering it.
     case 'setStatus':
       return command.status === 'DRAINING' || command.status === 'DOWN' ? 0 : 1;
+    case 'setEvacuation':
+      return command.step === 'request' ? 1 : 0;
     case 'deleteRange':
     case 'deregister':
     case 'leaseRevoke':

@@ -26,7 +26,7 @@ export const ServiceSummary = ServiceName.extend({
   zones: z.array(z.string()),
   remote: count.optional().describe('How many of the instances are from other regions. Absent if none is.'),
   regions: z.array(z.string()).optional().describe('The regions of the remote instances, at most 10.'),
-  failover: z.boolean().optional().describe('The service has remote instances, and no healthy local one.'),
+  failover: z.boolean().optional().describe('The service has remote instances, and too few healthy local ones.'),
   changedAtMs: time.optional(),
   problem: z
     .object({ id: z.string(), reason: z.string(), sinceMs: time })
@@ -108,7 +108,7 @@ export const Endpoint = z.object({
   status: Status,
   health: Health,
   origin: z
-    .object({ kind: z.string(), name: z.string(), id: z.string() })
+    .object({ kind: z.string(), name: z.string(), id: z.string(), replaces: count.optional() })
     .optional()
     .describe(
       'The system that the instance is synced from, such as a Kubernetes cluster. `kind` is `region` for a remote instance.',

@@ -1,12 +1,11 @@
 /** The events that happen to a service or a region, and the outcome that each must have for the consumers. */
 import assert from 'node:assert/strict';
-import { setTimeout as delay } from 'node:timers/promises';
 import { present } from '../../../src/base/assert.js';
 import { Serial } from '../../../src/base/async/serial.js';
 import type { Caller } from '../discovery/caller.js';
 import type { Host } from '../discovery/fleet.js';
 import { badCommit } from './bad-commit.js';
-import { commandsOf } from './guide.js';
+import { commandsOf, swapped } from './guide.js';
 import type { RegionName } from './network.js';
 import {
   failsNothing,
@@ -63,7 +62,21 @@ export const events: Readonly<Record<string, RegionEvent>> = {
     },
   },
 
-  evacuation: { stage: 2, service: 'evacuated', run: evacuate },
+  /** Three of four instances fail, which panic mode would keep using. */
+  partial: {
+    stage: 1,
+    service: 'pay-partial',
+    run(scene) {
+      return failOver(scene, intervalMs, {
+        hasSurvivor: true,
+        fail: (host) => scene.local.command(host, 'broken'),
+        recover: (host) => scene.local.command(host, 'healthy'),
+      });
+    },
+  },
+
+  evacuation: { stage: 2, service: 'pay-evacuated', run: evacuate },
+  'lost sync': { stage: 2, service: 'orphaned', run: loseSync },
 
   'source drain': {
     stage: 2,
@@ -98,17 +111,23 @@ export const events: Readonly<Record<string, RegionEvent>> = {
 };
 
 interface Outage {
+  readonly hasSurvivor?: boolean;
   fail(host: Host): Promise<unknown>;
   recover(host: Host): Promise<unknown>;
 }
 
-/** All local instances fail, and return. Requests may fail only until the failover is due. */
-async function failOver(scene: Scene, check: number | 'no check', { fail, recover }: Outage): Promise<Judge> {
+/** Three local instances fail, and return. Requests may fail only until the failover is due. */
+async function failOver(
+  scene: Scene,
+  check: number | 'no check',
+  { hasSurvivor, fail, recover }: Outage,
+): Promise<Judge> {
   const { local, remote } = scene;
   const detectedMs = check === 'no check' ? detectionMs.expiry : detectionMs.checks;
-  const [host, copied] = await scene.warmUp(async () => {
+  const [host, copied, survivor] = await scene.warmUp(async () => {
     await scene.configure(check);
-    const hosts = [await local.start('us', 3), await remote.start('eu', 2)] as const;
+    const healthy = hasSurvivor ? await local.start('us-survivor', 1) : undefined;
+    const hosts = [await local.start('us', 3), await remote.start('eu', 2), healthy] as const;
     await local.startTraffic();
     return hosts;
   });
@@ -121,6 +140,7 @@ async function failOver(scene: Scene, check: number | 'no check', { fail, recove
   await scene.untilRemote(copied);
   await assertState(scene, scene.world.us.sync, 'failover');
   await recover(host);
+  const recoveredMs = Date.now();
   await scene.untilRemote();
   const backOf = refreshedAfter(Date.now());
   await local.observe(backOf);
@@ -128,10 +148,12 @@ async function failOver(scene: Scene, check: number | 'no check', { fail, recove
     const requests = scene.requestsOf(caller);
     const isExcused = ({ startMs }: { startMs: number }) => startMs >= failedMs - slackMs && startMs <= dueOf(caller);
     const before = requests.filter(({ startMs }) => startMs < failedMs);
+    const during = requests.filter(({ startMs }) => startMs > failedMs + detectedMs && startMs < recoveredMs);
     const after = requests.filter(({ startMs }) => startMs > backOf(caller));
     const { violation } = failsNothing(
       requests.filter((request) => !isExcused(request)),
       unlessReached(requests, copied),
+      survivor && unlessReached(during, survivor),
       unlessOnlyIn('us', [...before, ...after]),
     );
     const failed = requests.filter(({ error }) => error);
@@ -140,42 +162,69 @@ async function failOver(scene: Scene, check: number | 'no check', { fail, recove
   };
 }
 
-/** Follows the guide there and back. It has its own sync, because `--always` applies to all services of one. */
+/** Follows the guide there and back. */
 async function evacuate(scene: Scene): Promise<Judge> {
   const { world, local, remote, service, callers } = scene;
-  const { network, operator, us } = world;
-  const patterns = callers.map(({ namespace }) => `${namespace}/${service}`);
-  const [sync, host, copied] = await scene.warmUp(async () => {
-    const own = await Sync.start({ network, operator, site: us.site, name: 'eu-2', patterns });
+  const [host, copied] = await scene.warmUp(async () => {
     await scene.configure(intervalMs);
     const hosts = [await local.start('us', 1), await remote.start('eu', 2)] as const;
     await local.startTraffic();
-    return [own, ...hosts] as const;
+    return hosts;
   });
-  const forAll = (block: number) => {
-    const command = commandsOf('Evacuate a region', block);
-    // The commands start one by one, to spread their CPU time.
-    const type = async (name: string, n: number) => {
-      await delay(n * 2_000);
-      await operator.type(command.replace('prod/pay/pay-1', `${name}/us-1`));
-    };
-    return Promise.all(patterns.map(type));
-  };
-  await sync.restart('--always');
-  await scene.untilRemote(copied);
-  await assertState(scene, sync, 'always');
-  await forAll(0);
+  // The other events' services and syncs stay as they are.
+  const scope = `--name eu --services ${callers.map(({ namespace }) => `${namespace}/${service}`)}`;
+  const command = (block: number) => `${commandsOf('Evacuate a region', block).trim()} ${scope}`;
+  await world.operator.type(command(0));
+  const leftMs = Date.now();
   // Any request that still stayed in this region would now fail.
-  await local.command(host, 'broken');
-  await local.command(host, 'healthy');
-  await forAll(1);
-  await sync.restart();
+  await local.kill(host);
+  const added = await local.start('us-added', 1);
+  const foundOf = refreshedAfter(Date.now());
+  await assertState(scene, world.us.sync, 'evacuated');
+  assert.equal((await world.operator.run(swapped(command(0)))).code, 4, 'the other region must refuse to evacuate');
+  await local.observe(foundOf);
+  const returnMs = Date.now();
+  await world.operator.type(command(1));
   await scene.untilRemote();
   // Any request that still went to the other region would now fail.
   await remote.kill(copied);
   const endMs = Date.now();
   await local.observe(() => endMs);
-  return (caller) => failsNothing(scene.requestsOf(caller), unlessReached(scene.requestsOf(caller), copied));
+  return (caller) => {
+    const requests = scene.requestsOf(caller);
+    const away = requests.filter(({ startMs }) => startMs > leftMs && startMs < returnMs);
+    return failsNothing(
+      requests,
+      unlessOnlyIn('eu', away),
+      unlessReached(away, copied),
+      unlessReached(requests, added),
+    );
+  };
+}
+
+/** Both replicas of the event's own sync die during a failover. The copies must last until local instances recover. */
+async function loseSync(scene: Scene): Promise<Judge> {
+  const { world, local, remote, service, callers } = scene;
+  const { network, operator, us } = world;
+  const patterns = callers.map(({ namespace }) => `${namespace}/${service}`);
+  const sync = await scene.warmUp(async () => {
+    await scene.configure(intervalMs);
+    const copied = await remote.start('eu', 2);
+    const own = await Sync.start({ network, operator, site: us.site, name: 'eu-2', patterns });
+    await scene.untilRemote(copied);
+    await local.startTraffic();
+    return own;
+  });
+  await sync.killAll();
+  await scene.untilRemoteAre('SUSPECT');
+  const heldOf = refreshedAfter(Date.now());
+  await assertState(scene, sync, 'failover');
+  assert.match((await operator.run('quorate doctor --context us')).output, /region eu-2, SUSPECT/);
+  await local.observe(heldOf);
+  const added = await local.start('us', 1);
+  await scene.untilRemote();
+  await local.observe(refreshedAfter(Date.now()));
+  return (caller) => failsNothing(scene.requestsOf(caller), unlessReached(scene.requestsOf(caller), added));
 }
 
 /** The local instances fail their checks but keep responding, so that a request to one is seen. */
@@ -222,7 +271,7 @@ async function killLeader({ site }: Region): Promise<void> {
 
 /**
  * Both regions register an instance and publish a document, and their consumers must find the instance. Meanwhile, the
- * remote instances of a service in failover must expire, and return with the link.
+ * remote instances of a service in failover must become SUSPECT, and be confirmed with the link.
  */
 async function cutLink(scene: Scene): Promise<Judge> {
   const { world, service, callers } = scene;
@@ -258,7 +307,7 @@ async function cutLink(scene: Scene): Promise<Judge> {
     world.network.heal();
   }
   const healedMs = Date.now();
-  await stranded.untilRemote(copied);
+  await stranded.untilRemoteAre('PASSING');
   await inBoth((region) => fleets[region].observe(() => healedMs));
   return (caller) => {
     const [eu, us] = [fleets.eu.requestsOf(scene.twinOf(caller)), fleets.us.requestsOf(caller)];
@@ -273,7 +322,7 @@ async function cutLink(scene: Scene): Promise<Judge> {
 }
 
 async function untilExpired(scene: Scene, cutMs: number): Promise<void> {
-  await scene.untilRemote();
+  await scene.untilRemoteAre('SUSPECT');
   const tookMs = Date.now() - cutMs;
   assert(tookMs <= contactMs + remoteLeaseMs + slackMs, `the remote instances expired only after ${tookMs} ms`);
 }

@@ -98,6 +98,18 @@ export class Scene {
     }
   }
 
+  /** Waits until `us` has remote instances, all with this health. */
+  async untilRemoteAre(health: string): Promise<void> {
+    const { registry } = this.world.us.site.admin;
+    for (const { namespace } of this.callers) {
+      const matches = async () => {
+        const copies = (await registry.listInstances(namespace, this.service)).filter(({ origin }) => origin);
+        return copies.length > 0 && copies.every((each) => each.health === health);
+      };
+      await until(`the remote instances of ${namespace}/${this.service} are ${health}`, matches, 120_000, 500);
+    }
+  }
+
   /** Waits until neither region sends requests to the other. The one whose instances started later has failed over. */
   async untilFailedBack(): Promise<void> {
     for (const { site } of [this.world.eu, this.world.us])

@@ -66,12 +66,8 @@ export class Sync {
     );
   }
 
-  /** Restarts the replicas one at a time. */
-  async restart(flags = ''): Promise<void> {
-    for (const replica of this.replicas) {
-      await stop(present(replica.child, 'the replica was started'));
-      await this.startReplica(replica, flags);
-    }
+  async killAll(): Promise<void> {
+    await Promise.all(this.replicas.map(({ child }) => stop(present(child, 'the replica was started'), 'SIGKILL')));
   }
 
   /** Kills the active replica, and starts it again once the other has taken over. */
@@ -101,10 +97,10 @@ export class Sync {
       this.replicas.push({ launcher, listen: `${address}:${await freePort()}` });
   }
 
-  private async startReplica(replica: Replica, flags = ''): Promise<void> {
+  private async startReplica(replica: Replica): Promise<void> {
     const { site } = this.options;
     const { launcher, listen } = replica;
-    const child = launch([...launcher, 'bash', '-c', `exec ${this.command} --listen ${listen} ${flags} 2>&1`], {
+    const child = launch([...launcher, 'bash', '-c', `exec ${this.command} --listen ${listen} 2>&1`], {
       env: this.host.env,
       stdio: ['ignore', 'pipe', 'ignore'],
     });

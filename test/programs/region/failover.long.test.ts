@@ -296,7 +296,9 @@ describe.concurrent('the commands', () => {
         ],
       },
     ]);
-    expect((await quorate(sync, grants, 'status')).output).toMatch(/ 2\/2 [\s\S]*\/pay +eu\d+ +failover +0 +1\n/);
+    expect((await quorate(sync, grants, 'status')).output).toMatch(
+      / 2\/2 [\s\S]*\/pay +eu\d+ +failover +0 +1 +0 +\d+s\n/,
+    );
     expect(await quorate(sync, grants.slice(0, 1), 'status')).toMatchObject({ code: 6, output: '' });
   });
 

@@ -2,9 +2,11 @@
 import { afterAll, test as base, beforeAll } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { silentLog } from '../../../src/base/log.js';
+import { run } from '../../../src/cli/program.js';
 import { connect, type Instance, type InstanceData, type QuorateClient } from '../../../src/client/index.js';
-import { parsePattern } from '../../../src/programs/region/patterns.js';
+import { parsePattern } from '../../../src/core/model/service-pattern.js';
 import { runSync, type SyncOptions } from '../../../src/programs/region/sync.js';
+import { FakeTerminal } from '../../cli/fake-terminal.js';
 import { TestCluster, type TestClusterOptions } from '../../support/cluster.js';
 import { freePort } from '../../support/ports.js';
 import { until } from '../../support/until.js';
@@ -15,6 +17,7 @@ export const never = 3_600_000;
 /** All regions have the same cluster name, and therefore the same cluster ID. */
 export class Region {
   readonly admin: QuorateClient;
+  private operators = 0;
 
   private constructor(
     readonly cluster: TestCluster,
@@ -35,7 +38,20 @@ export class Region {
     if (!this.hasUsers) return { endpoints };
     await this.admin.auth.addRole(name, grants);
     await this.admin.auth.addUser(name, { roles: [name] });
-    return { endpoints, token: (await this.admin.auth.createToken('sync', { user: name })).secret };
+    return {
+      endpoints,
+      token: (await this.admin.auth.createToken('sync', { user: name, ...(grants.includes('admin') && { grants }) }))
+        .secret,
+    };
+  }
+
+  /** Runs the CLI as a new user. */
+  async quorate(line: string, grants = ['admin']) {
+    const { endpoints, token } = await this.account(`operator-${++this.operators}`, grants);
+    const terminal = new FakeTerminal();
+    Object.assign(terminal.environment, { QUORATE_ENDPOINTS: endpoints.join(), QUORATE_TOKEN: token });
+    const code = await run(line.split(' '), terminal);
+    return { code, output: terminal.output, errors: terminal.errors.join('\n') };
   }
 
   async stop(): Promise<void> {
@@ -150,7 +166,7 @@ export class Sync {
         cluster,
         source: { ...source, context: 'eu' },
         listen: { host: '127.0.0.1', port },
-        timing: { failbackMs: 0, probeMs: 250, renewMs: 250, tickMs: 25, ...timing },
+        timing: { failbackMs: 0, probeMs: 250, renewMs: 250, tickMs: 25, evacuationMs: 100, ...timing },
         ...options,
       },
       { ...silentLog, info: note, warn: note },

@@ -34,7 +34,7 @@ describe.concurrent('outages', () => {
     await expect.poll(() => us.listed()).toEqual(['a UP']);
     await eu.region.cluster.signal('n1', 'SIGSTOP');
     const stoppedAt = Date.now();
-    await expect.poll(() => us.listed()).toEqual([]);
+    await expect.poll(() => us.copies()).toMatchObject([{ health: 'SUSPECT' }]);
     await expect.poll(() => replica.metric('unreachable_seconds{target="source"}')).toBeGreaterThan(0);
     expect(await replica.metric('errors_total')).toBeGreaterThan(0);
     expect(await replica.metric('last_contact_timestamp_seconds')).toBeLessThan(stoppedAt / 1_000 + 1);
@@ -45,6 +45,8 @@ describe.concurrent('outages', () => {
       .toMatchObject([
         { active: null, replicas: [{ state: 'down', problem: expect.stringContaining('unreachable') }] },
       ]);
+    const cleanup = await us.region.quorate(`region cleanup --name ${sync.name} --services ${us.namespace}/pay`);
+    expect(cleanup).toMatchObject({ code: 0 });
     expect(await us.registry.listInstances(us.namespace, 'pay')).toMatchObject([{ id: 'u' }]);
 
     await eu.region.cluster.signal('n1', 'SIGCONT');

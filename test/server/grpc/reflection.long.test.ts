@@ -84,6 +84,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
       'quorate.v1.ProposalService',
       'quorate.v1.ProtectionService',
       'quorate.v1.QuotaService',
+      'quorate.v1.RegionService',
       'quorate.v1.RegistryService',
       'quorate.v1.ReleaseService',
       'quorate.v1.SchemaService',

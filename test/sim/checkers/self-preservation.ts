@@ -6,13 +6,10 @@
  */
 import type { Key, LeaseId, Revision } from '../../../src/base/ids.js';
 import { since } from '../../../src/base/levels.js';
+import type { SelfPreservationSettings } from '../../../src/base/registry/self-preservation.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
 import { RESUMPTION_RECORD } from '../../../src/core/machine/leases/resumption.js';
-import {
-  NO_SETTINGS,
-  parseSettings,
-  type SelfPreservationSettings,
-} from '../../../src/core/machine/registry/service-settings.js';
+import { NO_SETTINGS, parseSettings } from '../../../src/core/machine/registry/service-settings.js';
 import type { Applied, Change } from '../../../src/core/machine/types.js';
 import { selfPreservationKey } from '../../../src/core/model/registry-keys.js';
 import type { History } from '../history.js';

@@ -37,7 +37,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'The threshold is a hundred times too high, so the feature is enabled but has no effect.',
     edits: [
       {
-        file: 'src/core/machine/registry/service-settings.ts',
+        file: 'src/base/registry/self-preservation.ts',
         find: 'return !off && ended >= atLeast && ended * 100 > percent * all;',
         replace: 'return !off && ended >= atLeast && ended > percent * all;',
       },
@@ -51,7 +51,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'Without the minimum count, a single failure exceeds the threshold in a small service.',
     edits: [
       {
-        file: 'src/core/machine/registry/service-settings.ts',
+        file: 'src/base/registry/self-preservation.ts',
         find: 'return !off && ended >= atLeast && ended * 100 > percent * all;',
         replace: 'return !off && ended * 100 > percent * all;',
       },
@@ -127,8 +127,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/commands/register.ts',
-        find: 'mark: level >= since.statusOverrides && overrideOf(parts, key),',
-        replace: 'mark: level < since.statusOverrides && overrideOf(parts, key),',
+        find: 'mark: level >= since.statusOverrides && (overrideOf(parts, key) ?? evacuation),',
+        replace: 'mark: level < since.statusOverrides && (overrideOf(parts, key) ?? evacuation),',
       },
     ],
     seeds: 100,

@@ -67,6 +67,9 @@ spec:
             {{- range $sync.services }}
             - "--services={{ . }}"
             {{- end }}
+            {{- range $sync.exclude }}
+            - "--exclude={{ . }}"
+            {{- end }}
             {{- if $sync.always }}
             - --always
             {{- end }}

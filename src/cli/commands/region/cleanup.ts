@@ -11,14 +11,15 @@ export function cleanupCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-Nothing is removed while a replica of the sync is running. Without this command, the instances expire after a minute.
+Nothing is removed while a replica of the sync reaches its source. Without this command, the instances expire after a
+minute. If the service has nothing better, they then stay as SUSPECT for self-preservation's hold, by default 10 minutes.
 
 Examples:
   quorate region cleanup --name eu --services 'prod/pay*'`,
     )
-    .action(({ name, services: patterns }: SyncFlags, command: Command) =>
+    .action(({ name, services: patterns, exclude: excluded }: SyncFlags, command: Command) =>
       withClient(command, terminal, async ({ client, printResult }) => {
-        const instances = await cleanUp({ name, patterns }, client.registry, terminal.interrupted());
+        const instances = await cleanUp({ name, patterns, excluded }, client.registry, terminal.interrupted());
         printResult({ instances }, () => `removed ${counted(instances, 'remote instance')}`);
       }),
     );

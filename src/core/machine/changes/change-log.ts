@@ -9,9 +9,10 @@ import type { ChangeEntry, InstanceCounts, MembershipNote, NewEntry, UsablePoint
 import type { TimelineStart } from '../../model/timeline.js';
 import type { Journal } from '../kv/journal.js';
 import type { Parts } from '../parts.js';
-import type { InstanceTransition, ServiceTransition } from '../registry/instance-states.js';
+import { type InstanceTransition, isEvacuation, type ServiceTransition } from '../registry/instance-states.js';
 import type { Change } from '../types.js';
 import { configEntries } from './config-entries.js';
+import { evacuationEntries } from './evacuation-entries.js';
 import { FairLog } from './fair-log.js';
 import { deregistrationOf, operatorEntry, statusAction } from './operator-entries.js';
 import { entriesOfGroup, entriesOfRelease, tagsOf, undoOf } from './related-entries.js';
@@ -92,13 +93,14 @@ export class ChangeLog {
     const { parts } = this;
     for (const entry of configEntries(parts, changes)) this.append(entry);
     for (const change of changes) this.append(operatorEntry(parts, change));
+    for (const entry of evacuationEntries(parts, changes)) this.append(entry);
     for (const service of services) {
       for (const instance of service.instances) {
         this.append(this.deploymentOf(service, instance));
         this.recordStatus(service, instance);
       }
       this.append(deregistrationOf(parts, service));
-      this.append(this.outageOf(service));
+      if (!isEvacuation(service)) this.append(this.outageOf(service));
       this.append(failoverOf(service));
       this.series.record(service, this.stamp(), parts.command === undefined);
     }

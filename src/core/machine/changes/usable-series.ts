@@ -2,7 +2,7 @@
 import type { InstanceCounts, Stamp, UsablePoint } from '../../model/change-entry.js';
 import type { Bounds } from '../bounds.js';
 import type { Journal } from '../kv/journal.js';
-import type { ServiceTransition } from '../registry/instance-states.js';
+import { isEvacuation, type ServiceTransition } from '../registry/instance-states.js';
 import { FairLog } from './fair-log.js';
 
 /** Changes in one direction share a point for this long. A reversal always starts a new one, so no dip is lost. */
@@ -26,7 +26,7 @@ export class UsableSeries {
     if (before.usable === after.usable && before.failing === after.failing && before.instances === after.instances)
       return;
     const hasFallen = after.usable < before.usable || after.failing > before.failing;
-    const worse = (hasFallen && isWorse(before, after, isExpiry)) || undefined;
+    const worse = (hasFallen && !isEvacuation(transition) && isWorse(before, after, isExpiry)) || undefined;
     const last = this.points.newestOf(namespace, service);
     if (last && hasFallen === (last.fellFrom !== undefined) && Math.abs(atMs - last.atMs) < POINT_MS) {
       this.points.replace({ ...last, ...after, lastRevision: revision, worse: last.worse ?? worse });

@@ -41,6 +41,7 @@ import { type ReleaseBeginCommand, releaseBegin } from './release-begin.js';
 import { type ReleaseJudgeCommand, releaseJudge } from './release-judge.js';
 import { type ReleaseMoveCommand, releaseMove } from './release-move.js';
 import { type SecretKeysCommand, secretKeys } from './secret-keys.js';
+import { type SetEvacuationCommand, setEvacuation } from './set-evacuation.js';
 import { type SetHealthCommand, setHealth } from './set-health.js';
 import { type SetStatusCommand, setStatus } from './set-status.js';
 import { type SetWeightCommand, setWeight } from './set-weight.js';
@@ -70,6 +71,7 @@ interface Commands {
   readonly deregister: DeregisterCommand;
   readonly setStatus: SetStatusCommand;
   readonly setWeight: SetWeightCommand;
+  readonly setEvacuation: SetEvacuationCommand;
   readonly setHealth: SetHealthCommand;
   readonly putService: PutServiceCommand;
   readonly configForget: ConfigForgetCommand;
@@ -111,6 +113,7 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   deregister,
   setStatus,
   setWeight,
+  setEvacuation,
   setHealth,
   putService,
   configForget,

@@ -13,7 +13,8 @@ import { growthOfPut } from '../growth.js';
 import { grant, leaseNotFound } from '../leases/grant.js';
 import type { Parts } from '../parts.js';
 import { checkPutQuota, checkReplacementQuota, checkUserQuota } from '../quotas/demand.js';
-import { formerLeases, registered } from '../registry/instance-json.js';
+import { evacuationOverride } from '../registry/evacuating.js';
+import { formerLeases, regionOfJson, registered } from '../registry/instance-json.js';
 import { leaseMismatch, removeIfIdle } from '../registry/ownership.js';
 import { joinShared, otherSharers, sharersJoinedBy } from '../registry/sharing.js';
 import { overrideOf, weightOverrideOf } from '../registry/status-overrides.js';
@@ -121,14 +122,17 @@ export function storeRegistration(
   const { keys, services, level } = parts;
   const sharers = sharersJoinedBy(parts, key, registration, lease);
   const joined = new Set([lease, ...sharers.map((each) => each.lease)]);
+  const service = serviceOf(key, REGISTRY_ROOT.length);
+  const instance = parseObject(registration);
+  const evacuation = instance && regionOfJson(instance) === undefined ? evacuationOverride(parts, service) : undefined;
+  if (instance && evacuation) Object.assign(instance, { evacuated: true });
   const context = {
     level,
-    serviceChecks: services.get(serviceOf(key, REGISTRY_ROOT.length))?.settings.checked ?? false,
-    mark: level >= since.statusOverrides && overrideOf(parts, key),
+    serviceChecks: services.get(service)?.settings.checked ?? false,
+    mark: level >= since.statusOverrides && (overrideOf(parts, key) ?? evacuation),
     weightOverride: weightOverrideOf(parts, key),
     formerLeases: older.filter((each) => !joined.has(each)).slice(0, MAX_FORMER_LEASES),
   };
-  const instance = parseObject(registration);
   const json = instance ? registered(instance, known, context) : registration;
   parts.instances.rememberParsed(json, instance);
   if (sharers.length > 0) joinShared(parts, key, json, lease, sharers);

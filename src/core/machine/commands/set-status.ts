@@ -8,6 +8,7 @@ import { checkUnchanged } from '../config/staleness.js';
 import { failure } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
+import { evacuationOverride } from '../registry/evacuating.js';
 import { withStatus } from '../registry/instance-json.js';
 import { withOverride, withReportedStatus } from '../registry/instance-status-json.js';
 import { checkMinUsable } from '../registry/min-usable.js';
@@ -112,7 +113,11 @@ function applyOverride(parts: Parts, command: SetStatusCommand, operatorName: st
     status === 'UP' ? undefined : { status, reason: reason || undefined, operatorName, setAtMs: String(atMs) };
   setOverride(parts, listed, override);
   if (entry?.live) {
-    const json = withOverride(keys.newest(entry).value, override, atMs);
+    const service = `${command.namespace}/${command.service}`;
+    const evacuation = parts.services.regions.isEvacuated(service, key)
+      ? evacuationOverride(parts, service)
+      : undefined;
+    const json = withOverride(keys.newest(entry).value, override ?? evacuation, atMs);
     if (json !== undefined) keys.put(key, json, entry.lease);
   }
   keys.commit();

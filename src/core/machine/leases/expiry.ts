@@ -12,13 +12,14 @@ import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { isObject, parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
+import { wouldTrigger } from '../../../base/registry/self-preservation.js';
 import { REGISTRY_ROOT, SELF_PRESERVATION_ROOT, selfPreservationKey, serviceOf } from '../../model/registry-keys.js';
 import type { Batch } from '../batch.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
+import { holdCopies } from '../registry/held-copies.js';
 import { conditionOfJson, regionOfJson, suspected } from '../registry/instance-json.js';
-import { wouldTrigger } from '../registry/service-settings.js';
 import type { ServiceState } from '../registry/services.js';
 import { handOverInstances } from '../registry/sharing.js';
 import { deleteLeased, renewIfListed } from '../registry/status-overrides.js';
@@ -93,6 +94,7 @@ class Expiry {
    */
   expireClientLease(lease: Lease): number {
     const { keys, leases, services, bounds, level } = this.parts;
+    holdCopies(this.parts, lease);
     handOverInstances(this.parts, lease);
     for (const key of [...lease.keys].filter((each) => this.isExempt(each)).sort())
       deleteLeased(this.parts, key, present(keys.index.get(key), 'a leased key must be in the index'));
@@ -162,7 +164,7 @@ class Expiry {
     const instance = parseObject(keys.newest(entry).value) ?? {};
     // A service's exported pods share one long lease, so they always expire together, and are outdated by then.
     if (level >= since.exportExpiry && isObject(instance.origin) && instance.origin.kind === 'kubernetes') return true;
-    // Remote instances expire when their region is unreachable, and consumers must then stop calling them.
+    // Remote instances have their own rule (held-copies.ts).
     if (level >= since.regions && regionOfJson(instance) !== undefined) return true;
     // Stopping a drained instance is a planned change, even if nothing deregisters it.
     return conditionOfJson(instance) === 'withdrawn';

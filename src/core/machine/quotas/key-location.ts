@@ -16,6 +16,7 @@ import { OWNER_ROOT } from '../../model/ownership.js';
 import { PROPOSAL_ROOT } from '../../model/proposal.js';
 import { splitQuotaName } from '../../model/quota.js';
 import {
+  EVACUATION_ROOT,
   NACOS_SERVICE_ROOT,
   OVERRIDE_ROOT,
   PASSING_ROOT,
@@ -69,6 +70,7 @@ const namedRoots = new Map<string, KeyKind>([
   [SELF_PRESERVATION_ROOT, 'service'],
   [OVERRIDE_ROOT, 'service'],
   [WEIGHT_ROOT, 'service'],
+  [EVACUATION_ROOT, 'service'],
   [PASSING_ROOT, 'service'],
   [NACOS_SERVICE_ROOT, 'service'],
 ]);

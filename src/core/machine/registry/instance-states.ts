@@ -10,7 +10,7 @@ import { prefixRange } from '../../../base/ranges.js';
 import type { Condition } from '../../../base/registry/condition.js';
 import type { InstanceCounts } from '../../model/change-entry.js';
 import { defaultStatus } from '../../model/instance-status.js';
-import { parseInstanceKey, servicePrefix } from '../../model/registry-keys.js';
+import { parseInstanceKey, servicePrefix, syncNamespace } from '../../model/registry-keys.js';
 import type { KeySpace } from '../kv/key-space.js';
 import type { Change } from '../types.js';
 import { conditionOfJson, regionOfJson } from './instance-json.js';
@@ -19,6 +19,7 @@ export interface InstanceState {
   readonly condition: Condition;
   readonly status: string;
   readonly isOverridden: boolean;
+  readonly isEvacuated: boolean;
   readonly version: string;
   /** Set for a remote instance. */
   readonly region: string | undefined;
@@ -46,6 +47,11 @@ export interface ServiceTransition {
   readonly after: InstanceCounts;
   readonly instances: readonly InstanceTransition[];
   readonly failover: FailoverTransition | undefined;
+}
+
+/** Returns true if an evacuation has withdrawn the instances, which is no outage. */
+export function isEvacuation({ instances }: ServiceTransition): boolean {
+  return instances.some(({ before, after }) => after?.isEvacuated && before?.isEvacuated === false);
 }
 
 interface ChangedService {
@@ -112,7 +118,8 @@ export class InstanceStates {
     if (after.instances > 0 || hasRemote) this.services.set(name, tally);
     else this.services.delete(name);
     const action = hasRemote ? 'failover' : 'failback';
-    const failover = hasRemote === hadRemote ? undefined : ({ action, region } as const);
+    const areReplicas = changed.namespace === syncNamespace && this.level() >= since.partialFailover;
+    const failover = hasRemote === hadRemote || areReplicas ? undefined : ({ action, region } as const);
     return { namespace: changed.namespace, service: changed.service, before, after, instances, failover };
   }
 
@@ -140,6 +147,7 @@ export class InstanceStates {
       condition: instance ? conditionOfJson(instance) : 'failed',
       status: typeof instance?.status === 'string' ? instance.status : defaultStatus,
       isOverridden: Boolean(instance?.mark),
+      isEvacuated: instance?.evacuated === true,
       version: typeof instance?.version === 'string' ? instance.version : '',
       region: instance && this.level() >= since.regions ? regionOfJson(instance) : undefined,
     };

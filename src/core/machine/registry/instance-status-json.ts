@@ -55,10 +55,9 @@ export function withReportedStatus(
   const instance = parseObject(json);
   if (instance === undefined) return undefined;
   const reported = { status, reason: reason || undefined };
-  return objectBytes(
-    instance,
-    resolveStatus(instance, reported, by === 'owner' ? reported : UP, overrideIn(instance), String(atMs)),
-  );
+  // The end of an evacuation must not undo a status that was set during it.
+  const own = by === 'owner' || instance.evacuated ? reported : UP;
+  return objectBytes(instance, resolveStatus(instance, reported, own, overrideIn(instance), String(atMs)));
 }
 
 /**
@@ -72,8 +71,27 @@ export function withOverride(
 ): Uint8Array | undefined {
   const instance = parseObject(json);
   if (instance === undefined) return undefined;
-  const own = instance.ownStatus === undefined ? UP : { status: instance.ownStatus, reason: instance.ownStatusReason };
+  const own = ownIn(instance);
   return objectBytes(instance, resolveStatus(instance, own, own, override, String(atMs)));
+}
+
+/** Like `withOverride`, but flags the instance, and remembers its status whoever has set it. */
+export function withEvacuation(
+  json: Uint8Array,
+  isEvacuated: boolean,
+  override: StatusOverride | undefined,
+  atMs: number,
+): Uint8Array | undefined {
+  const instance = parseObject(json);
+  if (instance === undefined) return undefined;
+  const { status = UP.status, statusReason: reason } = instance;
+  const own = status === overrideIn(instance)?.status ? ownIn(instance) : { status, reason };
+  const fields = resolveStatus(instance, own, own, override, String(atMs));
+  return objectBytes(instance, fields, { evacuated: isEvacuated || undefined });
+}
+
+function ownIn({ ownStatus, ownStatusReason }: JsonObject): ReportedStatus {
+  return ownStatus === undefined ? UP : { status: ownStatus, reason: ownStatusReason };
 }
 
 /** Serializes the override for its own record, which outlives the instance. */

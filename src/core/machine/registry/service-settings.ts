@@ -2,25 +2,8 @@
 
 import { isObject, type JsonObject, objectBytes, parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
+import type { SelfPreservationSettings } from '../../../base/registry/self-preservation.js';
 import { selfPreservationDefaults } from '../../model/service-settings.js';
-
-export interface SelfPreservationSettings {
-  readonly off: boolean;
-  readonly percent: number;
-  readonly atLeast: number;
-  readonly windowMs: number;
-  readonly holdMs: number;
-}
-
-/** Returns true if self-preservation triggers when `ended` out of `all` instances have expired. */
-export function wouldTrigger({ off, percent, atLeast }: SelfPreservationSettings, ended: number, all: number): boolean {
-  return !off && ended >= atLeast && ended * 100 > percent * all;
-}
-
-/** Returns true if enough instances are alive again to end self-preservation. */
-export function hasRecovered({ percent }: SelfPreservationSettings, alive: number, all: number): boolean {
-  return alive * 100 >= (100 - percent) * all;
-}
 
 export interface MachineSettings {
   readonly guard: SelfPreservationSettings;

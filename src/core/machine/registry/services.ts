@@ -9,18 +9,22 @@ import { parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
 import { RESERVED_ROOT } from '../../../base/ranges.js';
 import { regionOriginKind } from '../../../base/registry/origin.js';
+import { hasRecovered } from '../../../base/registry/self-preservation.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import {
+  EVACUATION_ROOT,
   PASSING_ROOT,
   REGISTRY_ROOT,
   SELF_PRESERVATION_ROOT,
   SERVICE_ROOT,
   serviceOf,
 } from '../../model/registry-keys.js';
+import { matchesText } from '../../model/service-pattern.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import type { LeaseTable } from '../leases/leases.js';
 import { conditionOfJson, regionOfJson } from './instance-json.js';
-import { hasRecovered, type MachineSettings, NO_SETTINGS, parseSettings } from './service-settings.js';
+import { RegionTable } from './region-table.js';
+import { type MachineSettings, NO_SETTINGS, parseSettings } from './service-settings.js';
 
 /** Every remote instance's JSON contains this, so most others need no parsing. */
 const remoteHint = Buffer.from(JSON.stringify(regionOriginKind));
@@ -77,6 +81,14 @@ export class ServiceState {
     return this.listed === 0 && this.ended === 0 && this.settings === NO_SETTINGS;
   }
 
+  isRemote(key: Key): boolean {
+    return this.remotes?.has(key) ?? false;
+  }
+
+  isHealthyRemote(key: Key): boolean {
+    return this.remotes?.get(key) ?? false;
+  }
+
   /** @param json undefined if the instance no longer has a live lease */
   trackRemote(key: Key, json: Uint8Array | undefined): void {
     if (this.remotes?.get(key)) this.healthyRemotes--;
@@ -98,6 +110,7 @@ export class ServiceTable {
   private readonly passing = new Set<string>();
   /** Services with suspect instances that the current log entry has changed. */
   private readonly touched = new Set<ServiceState>();
+  readonly regions = new RegionTable();
   /** The number of listed instances across all services. */
   listed = 0;
   private ended = 0;
@@ -109,6 +122,11 @@ export class ServiceTable {
 
   get(name: string): ServiceState | undefined {
     return this.states.get(name);
+  }
+
+  /** Returns the sorted names of the matching services that have instances. */
+  namesWhere(matches: (state: ServiceState) => boolean): string[] {
+    return [...this.states.values()].flatMap((each) => (each.listed > 0 && matches(each) ? each.name : [])).sort();
   }
 
   /** Returns the state of a service, creating it if necessary. */
@@ -133,18 +151,26 @@ export class ServiceTable {
       this.endedChanged(this.of(serviceOf(key, SELF_PRESERVATION_ROOT.length)), before, current);
     else if (key.startsWith(SERVICE_ROOT)) this.settingsChanged(this.of(key.slice(SERVICE_ROOT.length)), current);
     else if (key.startsWith(PASSING_ROOT)) this.passingChanged(key.slice(PASSING_ROOT.length), current);
+    else if (key.startsWith(EVACUATION_ROOT)) this.evacuationChanged(current);
+  }
+
+  private evacuationChanged(current: KeyVersion): void {
+    const pattern = current.key.slice(EVACUATION_ROOT.length);
+    this.regions.onEvacuation(current);
+    for (const state of this.states.values()) if (matchesText(pattern, state.name)) this.regions.onService(state);
   }
 
   private listedChanged(state: ServiceState, before: KeyEntry | undefined, current: KeyVersion): void {
     if (before !== undefined) {
       this.listed--;
       state.listed--;
-      this.hold(state, before.lease, -1);
+      if (!this.regions.isHeld(state.name, current.key)) this.hold(state, before.lease, -1);
     }
+    this.regions.onInstance(state.name, current);
     if (!current.deleted) {
       this.listed++;
       state.listed++;
-      this.hold(state, current.lease, 1);
+      if (!this.regions.isHeld(state.name, current.key)) this.hold(state, current.lease, 1);
     }
     // A remote instance that was held before feature level `regions` counts as a suspect one until its hold ends.
     state.trackRemote(current.key, current.deleted || state.holds.has(current.lease) ? undefined : current.value);
@@ -180,6 +206,7 @@ export class ServiceTable {
     if (state.isPending) this.pending.add(state.name);
     else this.pending.delete(state.name);
     if (state.suspects > 0) this.touched.add(state);
+    this.regions.onService(state);
     if (state.isUnused) this.states.delete(state.name);
   }
 
@@ -202,7 +229,7 @@ export class ServiceTable {
 
   /** True if there is background work left for the next log entry. */
   get hasWork(): boolean {
-    return this.pending.size > 0 || this.passing.size > 0;
+    return this.pending.size > 0 || this.passing.size > 0 || this.regions.unsettled.size > 0;
   }
 
   /** The next service with instances to reset to PASSING. All members pick the same one. */
@@ -238,6 +265,9 @@ export class ServiceTable {
 
   /** Ends a snapshot load. Services that were only loaded must not count as changed by the next log entry. */
   finishLoad(): void {
+    // The feature level, on which the counts depend, was unknown during the load.
+    for (const state of this.states.values()) this.regions.onService(state);
+    this.regions.touched.clear();
     this.touched.clear();
   }
 }

@@ -8,7 +8,7 @@ import type { WebhookEvent } from '../../model/webhook-event.js';
 import { RecordMap } from '../auth/record-map.js';
 import type { Journal } from '../kv/journal.js';
 import type { Parts } from '../parts.js';
-import type { ServiceTransition } from '../registry/instance-states.js';
+import { isEvacuation, type ServiceTransition } from '../registry/instance-states.js';
 
 /** Stored as JSON. It distinguishes a recovery from the first instance of a new service. */
 interface Outage {
@@ -37,7 +37,7 @@ export class ServiceOutages {
 
   eventOf(parts: Parts, changed: ServiceTransition, nowMs: number): WebhookEvent | undefined {
     const wasHealthy = changed.before.usable > 0;
-    if (wasHealthy === changed.after.usable > 0) return undefined;
+    if (wasHealthy === changed.after.usable > 0 || isEvacuation(changed)) return undefined;
     const name = `${changed.namespace}/${changed.service}`;
     const instances = parts.services.get(name)?.local ?? 0;
     const { revision } = parts.keys;

@@ -4,7 +4,7 @@ import { groupBy } from '../../../base/collections/group-by.js';
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
-import { hasRecovered, wouldTrigger } from '../../../core/machine/registry/service-settings.js';
+import { hasRecovered, wouldTrigger } from '../../../base/registry/self-preservation.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import { parseInstanceKey, REGISTRY_ROOT, serviceOf } from '../../../core/model/registry-keys.js';

@@ -6,10 +6,11 @@ import { since } from '../../../../src/base/levels.js';
 import { seededRandom } from '../../../../src/base/random.js';
 import type { Command } from '../../../../src/core/machine/commands/all.js';
 import { current } from '../../../../src/core/machine/kv/range-query.js';
+import type { EvacuationStep } from '../../../../src/core/model/evacuation.js';
 import { instanceKey } from '../../../../src/core/model/registry-keys.js';
 import type { QueuedEvent } from '../../../../src/core/model/webhook-event.js';
 import { describeEntry } from '../../../../src/server/changes/describe.js';
-import { deregister, leaseId, putService, register, setStatus } from '../builders.js';
+import { deregister, leaseId, putService, register, setHealth, setStatus } from '../builders.js';
 import { batchFor, Driver } from '../driver.js';
 import { createWebhook } from '../webhook-builders.js';
 
@@ -41,6 +42,24 @@ class Region extends Driver {
 
   remote(ids: string, fields: object = {}, ttlMs = day): void {
     for (const id of ids) this.ok(register(`eu.${id}`, { origin, ...fields }, '', ttlMs), 'register');
+  }
+
+  stored(id: string): { status: string; health: string; origin?: object } | undefined {
+    const version = current(this.machine, instanceKey('prod', 'web', id));
+    return version && JSON.parse(Buffer.from(version.value).toString());
+  }
+
+  step(step: EvacuationStep, revision = this.machine.evacuations.get('prod/w*')?.revision ?? 0): Command {
+    const by = { operatorName: 'ann', reason: '' };
+    return { kind: 'setEvacuation', step, patterns: ['prod/w*'], excluded: [], region: 'eu', revision, ...by };
+  }
+
+  all(...commands: Command[]): void {
+    this.requests(commands.map((command) => ({ command, requestId: '' })));
+  }
+
+  evacuate(): void {
+    for (const step of ['request', 'start'] as const) this.ok(this.step(step), 'ok');
   }
 
   byOwner(id: string, status: string): Command {
@@ -191,4 +210,112 @@ it.each([1, 2, 3, 4, 5])('agrees with a model and with a restarted member (seed 
     }
     expect(isFailedOver).toBe(remote.length > 0);
   }
+});
+
+describe('expired copies', () => {
+  function withExpired(prepare: (region: Region) => void = () => {}): Region {
+    const region = new Region(since.heldCopies);
+    region.remote('xy', {}, 5_000);
+    prepare(region);
+    region.advance(6_000);
+    return region;
+  }
+
+  it('stay as SUSPECT for the hold, without starting self-preservation', () => {
+    const region = withExpired();
+    region.advance(605_000);
+    expect(region.stored('eu.x')).toMatchObject({ health: 'SUSPECT' });
+    expect(region.service).toMatchObject({ listed: 2, local: 0, suspects: 0 });
+    region.advance(607_000);
+    expect(region.service).toBeUndefined();
+  });
+
+  it('do not stay if they were drained or withdrawn', () => {
+    const withdraw = setStatus('eu.y', 'DOWN', { operatorName: 'ann' });
+    expect(withExpired((region) => region.all(region.byOwner('eu.x', 'DRAINING'), withdraw)).service).toBeUndefined();
+  });
+
+  it.each<[string, (region: Region) => void]>([
+    ['a healthy local instance', (region) => region.local('a', day)],
+    ['a confirmed copy', (region) => region.remote('z')],
+    ['self-preservation turned off', (region) => region.run(putService({ guard: { off: true } }))],
+  ])('go with %s', (_, change) => {
+    const [before, after] = [withExpired(change), withExpired()];
+    before.advance(6_001);
+    change(after);
+    expect([before.stored('eu.x'), after.stored('eu.x')]).toEqual([undefined, undefined]);
+  });
+
+  it('stay while the local instances are in panic mode', () => {
+    const region = withExpired((each) => each.run(putService({ checks: [{ tcp: {} }] })));
+    const check = (id: string, health: 'PASSING' | 'FAILING') =>
+      region.run(setHealth(id, health, region.machine.leaseOf(instanceKey('prod', 'web', id)) ?? ''));
+    region.local('abc', day);
+    for (const id of 'abc') check(id, 'FAILING');
+    check('a', 'PASSING');
+    expect(region.service?.listed).toBe(5);
+    check('b', 'PASSING');
+    expect(region.service?.listed).toBe(3);
+  });
+});
+
+describe('an evacuation', () => {
+  it('keeps the statuses that others have set, and is no outage', () => {
+    const region = new Region(since.evacuations);
+    const byAnn = (id: string, status: string) => setStatus(id, status, { operatorName: 'ann' });
+    const statuses = () => [...'abcde'].map((id) => region.stored(id)?.status);
+    region.local('abcde', day);
+    region.all(byAnn('b', 'DOWN'), byAnn('c', 'DOWN'), setStatus('d', 'DOWN'));
+    region.remote('x');
+    region.evacuate();
+    region.all(byAnn('c', 'UP'), setStatus('e', 'DRAINING'), region.byOwner('a', 'UP'));
+    expect(statuses()).toEqual(['DRAINING', 'DOWN', 'DRAINING', 'DOWN', 'DRAINING']);
+    region.run(region.step('end'));
+    expect(statuses()).toEqual(['UP', 'DOWN', 'UP', 'DOWN', 'DRAINING']);
+    expect(region.events()).toMatchObject([{ type: 'service.failover' }]);
+  });
+
+  it('withdraws a large service in several revisions, and a new instance in its first', () => {
+    const region = new Region(since.evacuations);
+    const ids = Array.from({ length: 2_500 }, (_, n) => `i${n}`);
+    region.all(...ids.map((id) => register(id, {}, '', day)));
+    region.remote('x');
+    region.evacuate();
+    while (region.machine.status().backlog) region.advance(1);
+    expect(ids.filter((id) => region.stored(id)?.status !== 'DRAINING')).toEqual([]);
+    const { revision } = region.machine;
+    region.local('a');
+    expect([region.machine.revision, region.stored('a')?.status]).toEqual([revision + 1, 'DRAINING']);
+  });
+
+  it('starts only the request that was checked, and forgets an abandoned one', () => {
+    const region = new Region(since.evacuations);
+    region.run(region.step('request'));
+    region.all(region.step('request'), region.step('start'));
+    expect([...region.machine.evacuations.values()]).toMatchObject([{ started: false }]);
+    region.advance(121_000);
+    expect(region.machine.evacuations.size).toBe(0);
+  });
+
+  it.each([1, 2, 3])('applies exactly while a copy is usable, also after a restart (seed %i)', (seed) => {
+    const random = seededRandom(seed);
+    const pick = <T>(items: readonly T[]) => present(items[Math.floor(random() * items.length)], 'there is a choice');
+    const region = new Region(since.evacuations);
+    const ids = [...'abcde'];
+    for (let step = 0; step < 200; step++) {
+      const local = register(pick(ids), { status: 'UP' }, '', pick([5_000, day]));
+      const remote = register(pick(ids), { origin, status: pick(['UP', 'UP', 'DRAINING']) }, '', 5_000);
+      const evacuation = region.step(pick(['request', 'request', 'start', 'start', 'cancel', 'end']));
+      const command = pick([local, local, remote, deregister(pick(ids)), evacuation, evacuation]);
+      const batch = batchFor(region.machine, [{ command, requestId: '' }]);
+      const { writes } = region.rebuilt().apply(batch, () => false);
+      expect(region.apply(batch).writes).toEqual(writes);
+      region.advance(region.machine.clock + (random() < 0.15 ? pick([6_000, 6_000, 700_000]) : 1));
+
+      const all = ids.flatMap((id) => region.stored(id) ?? []);
+      const hasCopy = all.some((each) => each.origin && each.status === 'UP');
+      const wanted = hasCopy && region.machine.evacuations.get('prod/w*')?.started ? 'DRAINING' : 'UP';
+      expect(all.filter((each) => !each.origin && each.status !== wanted)).toEqual([]);
+    }
+  });
 });

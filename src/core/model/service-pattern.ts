@@ -1,8 +1,8 @@
-/** The services that a sync selects. The syntax is that of grants, so that one grant covers one pattern. */
+/** The services that a sync or an evacuation selects. The syntax is that of grants, so that one grant covers one pattern. */
 import type { Key } from '../../base/ids.js';
-import { type NamedGrant, namesBelow, type VerbOf } from '../../core/model/grant.js';
-import { syncNamespace } from '../../core/model/registry-keys.js';
-import { isName } from '../../core/model/validate.js';
+import { type NamedGrant, namesBelow, type VerbOf } from './grant.js';
+import { syncNamespace } from './registry-keys.js';
+import { isName } from './validate.js';
 
 export interface Pattern {
   readonly namespace: string;
@@ -22,10 +22,28 @@ export function patternText({ namespace, name, isPrefix }: Pattern): string {
   return `${namespace}/${name}${isPrefix ? '*' : ''}`;
 }
 
-export function selects(patterns: readonly Pattern[], namespace: string, service: string): boolean {
+export interface Selection {
+  readonly patterns: readonly Pattern[];
+  readonly excluded?: readonly Pattern[] | undefined;
+}
+
+export function selects({ patterns, excluded = [] }: Selection, namespace: string, service: string): boolean {
+  return matchesAny(patterns, namespace, service) && !matchesAny(excluded, namespace, service);
+}
+
+function matchesAny(patterns: readonly Pattern[], namespace: string, service: string): boolean {
   return patterns.some(
     (each) => each.namespace === namespace && (each.isPrefix ? service.startsWith(each.name) : service === each.name),
   );
+}
+
+/** Returns true if a pattern's text matches `{namespace}/{service}`, or all that another pattern matches. */
+export function matchesText(pattern: string, other: string): boolean {
+  return pattern.endsWith('*') ? other.startsWith(pattern.slice(0, -1)) : other === pattern;
+}
+
+export function overlaps(a: string, b: string): boolean {
+  return matchesText(a, b) || matchesText(b, a);
 }
 
 export function namespacesOf(patterns: readonly Pattern[]): string[] {

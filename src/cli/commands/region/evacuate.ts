@@ -1,0 +1,66 @@
+import type { Command } from 'commander';
+import { matchesText } from '../../../core/model/service-pattern.js';
+import { type EvacuatedService, type EvacuateOptions, evacuate } from '../../../programs/region/evacuate.js';
+import { callCommand } from '../../../terminal/call.js';
+import { CommandError } from '../../../terminal/exit-codes.js';
+import { drainedText, pendingText, unconfirmedText } from '../../../terminal/output/drained.js';
+import { table } from '../../../terminal/output/table.js';
+import { withClient } from '../../../terminal/session.js';
+import type { Terminal } from '../../../terminal/terminal.js';
+import { excludeOption, withEvacuationFlags } from './options.js';
+
+export function evacuateCommand(terminal: Terminal): Command {
+  return withEvacuationFlags(callCommand('evacuate', "move this region's traffic to the other region"))
+    .addOption(excludeOption())
+    .addHelpText(
+      'after',
+      `
+The running sync checks that the other region can serve each of its services, and lists the instances there. If it
+cannot, nothing changes and the exit code is 4. Otherwise all local instances become DRAINING, including those that
+register later, and the command waits for their consumers. Run it again to wait again.
+
+The evacuation is stored until "quorate region return". It needs "service manage", and works during a freeze.
+
+Examples:
+  quorate region evacuate --reason 'network maintenance'
+  quorate region evacuate --name eu --services 'prod/pay*' --exclude prod/pay-batch`,
+    )
+    .action((options: Omit<EvacuateOptions, 'operatorName'>, command: Command) =>
+      withClient(command, terminal, async (session) => {
+        const operatorName = await session.currentUser();
+        const result = await evacuate(session, { ...options, operatorName }, terminal.interrupted());
+        const { region, patterns, services } = result;
+        session.printResult(result, () =>
+          table(
+            ['SERVICE', 'EVACUATED TO', 'LOCAL', 'REMOTE', 'DRAIN'],
+            services.map(({ service, local, remote, drained }) => [
+              service,
+              region,
+              local,
+              remote,
+              drained ? drainedText(drained) : '',
+            ]),
+          ),
+        );
+        for (const pattern of patterns)
+          if (!services.some(({ service }) => matchesText(pattern, service)))
+            terminal.writeError(`warning: ${pattern} matches no service yet`);
+        for (const warning of services.map(warningOf)) if (warning) terminal.writeError(`warning: ${warning}`);
+        const left = services.flatMap((each) => problemOf(each) ?? []);
+        if (left.length > 0)
+          throw new CommandError(
+            `the evacuation is stored, but local instances may still get requests: ${left.join('; ')}`,
+          );
+      }),
+    );
+}
+
+function warningOf({ service: path, drained }: EvacuatedService): string | undefined {
+  const [namespace = '', service = ''] = path.split('/');
+  return drained && unconfirmedText(drained, { namespace, service, id: '' });
+}
+
+function problemOf({ service, remaining, drained }: EvacuatedService): string | undefined {
+  const problem = remaining > 0 ? 'no remote instance is usable' : drained && pendingText(drained);
+  return problem ? `${service}: ${problem}` : undefined;
+}
