@@ -19,6 +19,8 @@ export interface UndoFlags {
   readonly partial?: boolean | undefined;
   readonly force?: boolean | undefined;
   readonly override?: string | undefined;
+  /** Set if the user has chosen to undo only part of a change. */
+  readonly only?: boolean | undefined;
   /** Skips the confirmation. */
   readonly yes?: boolean | undefined;
   /** True for an undo that needs a confirmation even if nothing looks risky, such as that of a namespace. */
@@ -51,7 +53,8 @@ export async function runUndo(send: Send, flags: UndoFlags, session: Session, te
     preview.revisions === 0 || preview.steps.some((step) => (step.blocked ? !partial : step.changedSince && !force));
   const risks = new Risks(session, terminal);
   const taken = preview.steps.filter(({ blocked }) => !blocked);
-  if (taken.some(isRisky)) risks.note();
+  const splitsChange = preview.toMs === undefined && preview.left?.some(({ undoable }) => undoable);
+  if (taken.some(isRisky) || (splitsChange && !flags.only)) risks.note();
   const deletions = taken.filter(({ kind, action }) => kind === 'document' && action === 'delete');
   await risks.checkDeletions(deletions.map(({ namespace, name }) => ({ namespace, key: name })));
   if (dryRun) {

@@ -8,7 +8,7 @@ import { addPreviewOptions, runUndo, type UndoFlags } from '../undo-flow.js';
 import { waitOption } from './config/adoption-text.js';
 import { addAuthorOptions } from './config/change-options.js';
 
-type Options = UndoFlags & { readonly whole?: boolean; readonly only?: boolean };
+type Options = UndoFlags & { readonly whole?: boolean };
 
 export function undoCommand(terminal: Terminal): Command {
   const command = callCommand('undo', 'undo a change of the timeline').argument(

@@ -4,7 +4,6 @@ import { documentHref, releaseHref } from '../documents/names.js';
 import { href } from '../frame/router.js';
 
 const pagesByKind: Readonly<Record<string, string>> = {
-  access: '/access?view=users',
   issuer: '/access?view=issuers',
   quota: '/usage',
   webhook: '/webhooks',

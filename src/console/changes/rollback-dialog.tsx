@@ -10,6 +10,8 @@ import { TextField } from '../ui/text-field.js';
 import { PlanDialog, useUndoOverride } from './plan-dialog.js';
 
 const pauseMs = 400;
+/** The console shows whole seconds, and a version's time must select that version. */
+const endOfSecondMs = 999;
 const defaultAgeMs = 15 * 60_000;
 
 export interface RollbackTarget {
@@ -56,9 +58,9 @@ export function RollbackDialog({ initial, onClose }: { initial: RollbackTarget; 
         label="Time"
         isTime
         step={1}
-        hint={`In ${timeZone()}.`}
+        hint={`In ${timeZone()}. A time that you enter includes the changes of that second.`}
         value={localTime(toMs)}
-        onChange={(value) => setToMs(Date.parse(value))}
+        onChange={(value) => setToMs(Date.parse(value) + endOfSecondMs)}
       />
     </PlanDialog>
   );

@@ -1,4 +1,4 @@
-import { useMemo, useState } from 'preact/hooks';
+import { useMemo, useRef, useState } from 'preact/hooks';
 import { inGroups } from '../../base/change-groups.js';
 import { changeKinds, omissions } from '../../base/change-kinds.js';
 import { api } from '../data/api.js';
@@ -26,6 +26,8 @@ import { RollbackDialog } from './rollback-dialog.js';
 import { useUndo } from './undo.js';
 
 const pageSize = 50;
+/** No event announces a change to users, quotas or members. */
+const maxAgeMs = 10_000;
 
 /** The /changes page: all changes that the user can see, newest first. */
 export function Timeline() {
@@ -87,10 +89,14 @@ function Filters() {
 function Entries() {
   const { query } = useLocation();
   const asked = query.toString();
+  const readAt = useRef(0);
   const pages = usePages(
-    (pageToken) => api('GET /change-log', { ...filterOf(query), limit: pageSize, pageToken, stale: true }),
+    (pageToken) => {
+      readAt.current = performance.now();
+      return api('GET /change-log', { ...filterOf(query), limit: pageSize, pageToken, stale: true });
+    },
     [asked],
-    (event) => event.name === 'changes',
+    (event) => event.name === 'changes' || performance.now() - readAt.current > maxAgeMs,
     { backsOff: true },
   );
   const undo = useUndo();

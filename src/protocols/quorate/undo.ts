@@ -24,7 +24,7 @@ import { requireEntry } from '../../server/changes/visibility.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
 import type { CheckRunner } from '../../server/registry/check-change.js';
 import { planDocuments } from '../../server/undo/documents.js';
-import { planEntry } from '../../server/undo/entry.js';
+import { planEntry, withRestOfChange } from '../../server/undo/entry.js';
 import { type Left, leftSince } from '../../server/undo/left.js';
 import { carryOut, checkConsent, type Plan, tokenOf } from '../../server/undo/plan.js';
 import { type Targets, targetsAt, targetsOfLastChange, targetsOfVersion } from '../../server/undo/targets.js';
@@ -81,7 +81,7 @@ export function onUndoDocuments(request: UndoDocumentsRequest, call: UndoCall): 
   );
   serve(call, undo, async () => {
     const plan = await planDocuments(call, await targetsOf(call, request, toMs), undo);
-    if (toMs === undefined) return { ...plan, comment: '' };
+    if (toMs === undefined) return { ...(await withRestOfChange(call, plan, request)), comment: '' };
     return {
       ...plan,
       ...(await leftSince(call, request, toMs)),

@@ -1,10 +1,13 @@
 /** Plans the undo of one entry of the change log, or of the whole change that it is part of. */
+
 import type { Steps } from '../../base/async/steps.js';
 import { QuorateError } from '../../base/errors.js';
 import { type ChangeEntry, isWeightChange } from '../../core/model/change-entry.js';
+import type { DocumentName } from '../../core/model/config-keys.js';
 import type { Access } from '../call/access.js';
 import { inSteps } from '../call/async-call.js';
 import type { Call } from '../call/call.js';
+import { scan } from '../changes/scan.js';
 import { visiblePart } from '../changes/visibility.js';
 import { type DocumentOptions, planDocuments } from './documents.js';
 import { hasNoOwnChange, targetsOfEntries } from './entry-targets.js';
@@ -27,16 +30,30 @@ export async function planEntry<Res>(call: Call<Res>, entry: ChangeEntry, option
   if (obstacle)
     throw new QuorateError('NOT_UNDOABLE', `entry ${entry.id} cannot be undone: ${obstacle}`, { id: String(entry.id) });
   const rest = await inSteps(call, restOfChange(call, entry));
+  if (!options.whole) return asPart(call, await planEntries(call, [entry], options), rest, '--whole');
   const undoable = rest.filter((each) => !obstacleTo(call.machine, each));
-  if (options.whole) {
-    // A dependent returns with its layer, and keeps any later change of its own.
-    const follows = undoable.length > 0 && entry.kind === 'document' && hasNoOwnChange(call.machine, entry);
-    const entries = [...undoable, ...(follows ? [] : [entry])].sort((a, b) => a.id - b.id);
-    const left = rest.filter((each) => obstacleTo(call.machine, each));
-    return { ...(await planEntries(call, entries, options)), ...leftOf(call, left) };
-  }
-  const plan = await planEntries(call, [entry], options);
-  return { ...plan, warnings: [...partWarning(call, undoable), ...plan.warnings], ...leftOf(call, rest) };
+  // A dependent returns with its layer, and keeps any later change of its own.
+  const follows = undoable.length > 0 && entry.kind === 'document' && hasNoOwnChange(call.machine, entry);
+  const entries = [...undoable, ...(follows ? [] : [entry])].sort((a, b) => a.id - b.id);
+  const left = rest.filter((each) => obstacleTo(call.machine, each));
+  return { ...(await planEntries(call, entries, options)), ...leftOf(call, left) };
+}
+
+/** Adds the entries that were published with a document's current version to the plan that rolls it back. */
+export async function withRestOfChange<Res>(
+  call: Call<Res>,
+  plan: Plan,
+  { namespace, key }: DocumentName,
+): Promise<Plan & Partial<Left>> {
+  const stable = call.machine.stableConfig(namespace, key);
+  if (!stable || !plan.steps.some(({ kind }) => kind === 'document')) return plan;
+  let entry: ChangeEntry | undefined;
+  await scan(call.machine.changeLog.before(), (each) => {
+    if (each.kind === 'document' && each.namespace === namespace && each.key === key) entry = each;
+    return !entry && each.revision >= stable.revision;
+  });
+  if (!entry) return plan;
+  return asPart(call, plan, await inSteps(call, restOfChange(call, entry)), `"quorate undo ${entry.id} --whole"`);
 }
 
 /** Returns the other entries of the group that undoing this one would leave in effect, newest first. */
@@ -53,11 +70,13 @@ function* restOfChange(call: Access, entry: ChangeEntry): Steps<ChangeEntry[]> {
   return rest;
 }
 
-function partWarning(call: Access, rest: readonly ChangeEntry[]): string[] {
-  if (rest.length === 0) return [];
-  const named = leftOf(call, rest.slice(0, namedEntries)).left.map(({ id, summary }) => `entry ${id} (${summary})`);
-  const more = rest.length > named.length ? ` and ${rest.length - named.length} more` : '';
-  return [`this undoes only part of a change, and leaves ${named.join(', ')}${more}; --whole undoes all of it`];
+/** @param remedy the option or command that undoes the whole change */
+function asPart(call: Access, plan: Plan, rest: readonly ChangeEntry[], remedy: string): Plan & Left {
+  const undoable = rest.filter((each) => !obstacleTo(call.machine, each));
+  const named = leftOf(call, undoable.slice(0, namedEntries)).left.map(({ id, summary }) => `entry ${id} (${summary})`);
+  const more = undoable.length > named.length ? ` and ${undoable.length - named.length} more` : '';
+  const warning = `this undoes only part of a change, and leaves ${named.join(', ')}${more}; ${remedy} undoes all of it`;
+  return { ...plan, warnings: named.length > 0 ? [warning, ...plan.warnings] : plan.warnings, ...leftOf(call, rest) };
 }
 
 /** Schemas go first, because the earlier documents may match only the earlier schemas. */

@@ -61,8 +61,13 @@ export async function leftSince(call: Access, selection: Selection, atMs: number
     if (entry.kind === 'document' && entry.layers?.every((layer) => selects(selection, layer))) return;
     const undo = changeLog.undoneBy(stored);
     // An entry and its undo cancel out. Advice to undo the undo would bring the change back.
-    if (undo) found.delete(undo.id);
-    else found.set(entry.id, entry);
+    if (!undo) found.set(entry.id, entry);
+    else if (!goesFurtherBack(undo, entry)) found.delete(undo.id);
   });
   return leftOf(call, [...found.values()]);
+}
+
+function goesFurtherBack(undo: ChangeEntry, entry: ChangeEntry): boolean {
+  if (undo.kind !== 'document' || entry.kind !== 'document' || undo.layers) return false;
+  return (undo.rollbackTo ?? 0) < (entry.previousVersion ?? 0);
 }

@@ -1,8 +1,10 @@
 /** Finds the documents that someone has just rolled back, by restoring, deleting or aborting a release. */
+
 import { RECENT_ROLLBACK_MS, recentRollbackText, signatureOf } from '../../base/documents/recent-rollback.js';
 import { wallNow } from '../../base/wall-clock.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import type { DocumentName } from '../../core/model/config-keys.js';
+import type { ConfigVersion, DocumentName } from '../../core/model/config-keys.js';
+import { hasSameOwnContent, stateBefore } from './history.js';
 
 export class RecentRollbacks {
   private readonly nowMs = wallNow();
@@ -20,11 +22,18 @@ export class RecentRollbacks {
       return `release ${id} was already rolled back, ${signatureOf({ author, user, publishedAtMs })}`;
     }
     const stable = this.machine.stableConfig(namespace, key);
-    if (!stable?.deleted || stable.rollbackTo) return stable && recentRollbackText(stable, this.nowMs);
+    if (!stable?.deleted || stable.rollbackTo) return stable && recentRollbackText(this.originOf(stable), this.nowMs);
     this.undoneCreations ??= new Set(this.revisionsThatUndidCreations());
     return this.undoneCreations.has(stable.revision)
       ? `its creation was already undone, ${signatureOf(stable)}`
       : undefined;
+  }
+
+  /** Skips the recent versions that only repeat the content, as a sync job may. */
+  private originOf(version: ConfigVersion): ConfigVersion {
+    if (version.rollbackTo || !this.isRecent(version.publishedAtMs)) return version;
+    const before = stateBefore(this.machine, version, version.version);
+    return typeof before !== 'string' && hasSameOwnContent(version, before) ? this.originOf(before) : version;
   }
 
   /** In a document's history, these look like any other deletion. */

@@ -55,6 +55,16 @@ it('asks before it undoes the whole change, and reveals no part that the caller 
   expect(await values()).toEqual({ host: 'new', user: 'new' });
 });
 
+it('says if "config rollback" splits a change, and how to undo all of it', async () => {
+  const { command, inTerminal, values, idOf, publishPair } = await start();
+  await publishPair();
+  const errors = expect.stringMatching(`prod/user.*"quorate undo ${await idOf('host')} --whole"`);
+  expect(await inTerminal('config rollback prod/host', 'n')).toMatchObject({ code: 1, errors });
+  expect(await command('config rollback prod/host')).toMatchObject({ code: 0, errors });
+  expect(await values()).toEqual({ host: 'old', user: 'new' });
+  expect(await command('config rollback prod/user')).toMatchObject({ code: 0, errors: '' });
+});
+
 it("undoes a dependent's entry through its layer, and keeps the dependent's own later change", async () => {
   const { config, command, idOf } = await start();
   await config.put('prod/base.json', { base: 1 });
@@ -108,14 +118,17 @@ it.each(['', ' --to 2', ' --to TIME'])(
   },
 );
 
-it('also asks if the first rollback aborted a release or deleted the document', async () => {
+it('also asks if the first rollback aborted a release, deleted the document, or was published again', async () => {
   const { config, command, inTerminal, idOf } = await start();
   for (const value of ['older', 'good']) await config.put('prod/a', value);
   await config.release('prod/a', 'bad', manual);
   await command('config rollback prod/a --author ann');
   await config.put('prod/b', 'bad');
   await command(`undo ${await idOf('b')} --author ann --comment alert`);
-  for (const key of ['a', 'b'])
+  for (const value of ['good', 'bad']) await config.put('prod/c', value);
+  await command('config rollback prod/c --author ann');
+  await config.put('prod/c', 'good');
+  for (const key of ['a', 'b', 'c'])
     expect(await inTerminal(`config rollback prod/${key}`, 'n')).toMatchObject({
       code: 1,
       errors: expect.stringContaining('as ann'),
@@ -160,6 +173,17 @@ it('lists what a rollback to a time leaves, with the command that undoes it', as
   expect((await command(line)).output).toContain('already in that state');
   await command('service set prod/web --split v2=100%');
   expect((await userWith('config write prod').command(line)).output).not.toContain('prod/web');
+});
+
+it("lists another document's rollback if it went back further than the time", async () => {
+  const { config, moment } = await start();
+  for (const name of ['prod/a', 'prod/b']) await config.put(name, '1');
+  await config.put('prod/b', '2');
+  const to = moment();
+  await config.put('prod/b', '3');
+  await config.rollback('prod/b', 1);
+  const { left } = await config.undo({ namespace: 'prod', key: 'a', to });
+  expect(left).toMatchObject([{ summary: 'Rolled back prod/b to version 1' }]);
 });
 
 it('selects the version whose time is pasted from the history, also that of a promoted release', async () => {
