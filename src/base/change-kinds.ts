@@ -12,6 +12,7 @@ export const changeKinds = [
   'freeze',
   'instance',
   'nacos',
+  'maintenance',
   'history',
   'access',
   'issuer',

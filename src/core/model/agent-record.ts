@@ -151,6 +151,8 @@ export const membersService = 'consul';
 
 /** Nodes are stored as JSON at `/quorate/consul/node/{name}`. */
 export const nodeRoot = '/quorate/consul/node/' as Key;
+/** The ID of the check that fails while a node is in maintenance mode. */
+export const nodeMaintenance = '_node_maintenance';
 
 export function nodeKey(name: string): Key {
   return `${nodeRoot}${keyPart(name)}` as Key;

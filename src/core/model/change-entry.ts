@@ -172,7 +172,8 @@ export type Resource = { readonly namespace: string; readonly name: string } & (
   | { readonly kind: 'access'; readonly type: 'user' | 'role' | 'token' | 'authentication' }
   | { readonly kind: 'issuer' | 'webhook' | 'encryption' }
   | { readonly kind: 'quota'; readonly scope: QuotaTarget['scope'] }
-  | { readonly kind: 'nacos'; readonly service: string }
+  /** `name` is the Nacos instance, if any, or the Consul node. */
+  | { readonly kind: 'nacos' | 'maintenance'; readonly service: string }
   /** One version of a document, or all of them. */
   | { readonly kind: 'history'; readonly key: string; readonly version?: number }
 );

@@ -41,7 +41,13 @@ export function resourceSummary(entry: ResourceChange): string {
     case 'quota':
       return plain(`the quota of ${quotaOwnerText(entry)}`);
     case 'nacos':
-      return plain(`the Nacos service ${namespace}/${entry.service}`);
+      return plain(
+        name
+          ? `the Nacos instance ${namespace}/${entry.service}/${name}`
+          : `the Nacos service ${namespace}/${entry.service}`,
+      );
+    case 'maintenance':
+      return `${fields[0]?.after ? 'Started' : 'Ended'} the maintenance of node ${name}, which runs ${namespace}/${entry.service}`;
     case 'history':
       return `${entry.version ? `Redacted version ${entry.version}` : 'Purged the history'} of ${namespace}/${entry.key}`;
   }

@@ -15,7 +15,7 @@ import { checkRevisionInTxn, eachKey, rangeOf } from '../kv/range.js';
 import { reservedKey, touchesReserved } from '../kv/reserved.js';
 import type { Parts } from '../parts.js';
 import { checkTxnQuota } from '../quotas/txn-quota.js';
-import { resourcesOfTxn, scopeOfTxn } from '../registry/nacos-services.js';
+import { resourcesOfTxn, scopeOfTxn } from '../registry/adapter-records.js';
 import type { DeleteRangeCommand, ErrorResult, Operation, OperationResult, TxnCommand, TxnResult } from '../types.js';
 import { checkRawPut } from '../znodes/discovery/raw-puts.js';
 import type { CommandType } from './command-type.js';
@@ -31,11 +31,14 @@ export const txn: CommandType<'txn', TxnCommand> = {
   level: ({ ownsRecords }) => (ownsRecords ? since.ownedRecords : since.first),
   scope: scopeOfTxn,
   timeline: {
-    entries: ['deployment', 'drain', 'override', 'instance', 'nacos'],
+    entries: ['deployment', 'drain', 'override', 'instance', 'nacos', 'maintenance'],
     resources: resourcesOfTxn,
     omits: ['rawKeys', 'registrations', 'housekeeping'],
   },
-  undo: (entry) => (entry.kind === 'nacos' ? 'set the earlier values through the Nacos API' : undoOfInstance(entry)),
+  undo(entry) {
+    if (entry.kind === 'nacos') return 'set the earlier values through the Nacos API';
+    return entry.kind === 'maintenance' ? 'use "consul maint" on that node' : undoOfInstance(entry);
+  },
   apply(parts, command, detail) {
     if (isForbidden(parts, command)) return reservedKey();
     const permissions = parts.auth.enabled && parts.auth.permissionsOf(parts.principal, parts.wallMs);

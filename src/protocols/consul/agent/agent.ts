@@ -2,6 +2,7 @@
 
 import { wallNow } from '../../../base/wall-clock.js';
 import type { CheckRecord } from '../../../core/model/agent-record.js';
+import { nodeMaintenance } from '../../../core/model/agent-record.js';
 import { instancePermission } from '../../../core/model/instance-permission.js';
 import { parseInstanceKey } from '../../../core/model/registry-keys.js';
 import {
@@ -26,7 +27,6 @@ import {
   toChangeSomeCheck,
 } from '../catalog/service-permissions.js';
 import { deregisterService, registerService } from '../catalog/service-writes.js';
-import { nodeMaintenance } from '../catalog/views.js';
 import { addChecks, removeCheck, setChecks, withLastResults } from '../checks/check-writes.js';
 import { ownCheckToChange, type ReportedChecks } from '../checks/checks.js';
 import type { ConsulRequest } from '../http/request.js';

@@ -10,7 +10,14 @@ import { limits } from '../../../base/limits.js';
 import type { Log } from '../../../base/log.js';
 import { wallNow } from '../../../base/wall-clock.js';
 import { current } from '../../../core/machine/kv/range-query.js';
-import { lostSince, type NodeRecord, nodeKey, nodeRecordOf, textOfKeyPart } from '../../../core/model/agent-record.js';
+import {
+  lostSince,
+  type NodeRecord,
+  nodeKey,
+  nodeMaintenance,
+  nodeRecordOf,
+  textOfKeyPart,
+} from '../../../core/model/agent-record.js';
 import type { Replica } from '../../../replica/types.js';
 import type { Watcher } from '../../../replica/watch/types.js';
 import { CommandQueue } from '../../../replica/writes/command-queue.js';
@@ -19,7 +26,6 @@ import { conditionAt } from '../../../server/registry/condition-at.js';
 import { indexedAgents, recordsIn } from '../catalog/index-records.js';
 import { nodeIn } from '../catalog/registrations.js';
 import { deregisterNode } from '../catalog/service-writes.js';
-import { nodeMaintenance } from '../catalog/views.js';
 import { agentKey, allAgents, allNodes, servicesOf, stoppedKey } from '../names.js';
 import { agentLeaseIn } from './agent-leases.js';
 import { planHolds, replacedAmong } from './host-holds.js';

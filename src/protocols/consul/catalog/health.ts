@@ -1,6 +1,6 @@
 import { jsonList } from '../../../base/json/json-pieces.js';
 import { current } from '../../../core/machine/kv/range-query.js';
-import { type AgentRecord, nodeKey } from '../../../core/model/agent-record.js';
+import { type AgentRecord, nodeKey, nodeMaintenance } from '../../../core/model/agent-record.js';
 import { instancePermission } from '../../../core/model/instance-permission.js';
 import { consulError } from '../../../foreign/consul/error.js';
 import { ownServices } from '../agent/agent-reads.js';
@@ -18,7 +18,6 @@ import {
   checksFor,
   isPassing,
   nodeJson,
-  nodeMaintenance,
   nodeOfVersion,
   serviceJson,
   serviceMaintenance,

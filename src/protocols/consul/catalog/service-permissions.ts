@@ -4,6 +4,7 @@
  */
 import type { Key } from '../../../base/ids.js';
 import type { CheckRecord } from '../../../core/model/agent-record.js';
+import { nodeMaintenance } from '../../../core/model/agent-record.js';
 import { need, type RequiredPermission, type VerbOf } from '../../../core/model/grant.js';
 import { instancePermission } from '../../../core/model/instance-permission.js';
 import { sanitizeName } from '../../../core/model/sanitize-name.js';
@@ -14,7 +15,6 @@ import { checkKey } from '../names.js';
 import { indexTarget } from './index-records.js';
 import { nodeIn, ownerOfInvalidCheck, type Registration, registrationOf } from './registrations.js';
 import { instancesOn } from './service-writes.js';
-import { nodeMaintenance } from './views.js';
 
 /**
  * The permission to change nodes. A node's address and checks affect all its current and future services in every

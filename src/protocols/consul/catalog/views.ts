@@ -9,6 +9,7 @@ import {
   consulWeights,
   type NodeRecord,
   nodeKey,
+  nodeMaintenance,
   nodeRecordOf,
 } from '../../../core/model/agent-record.js';
 import { problemOutput } from '../../../core/model/agent-record-reader.js';
@@ -131,7 +132,6 @@ function problemChecks({ id, problem }: AgentRecord): readonly CheckRecord[] {
 }
 
 export const serviceMaintenance = '_service_maintenance';
-export const nodeMaintenance = '_node_maintenance';
 
 /** Presents a status override as a maintenance check, whichever protocol set it. */
 function maintenanceOf({ mark: override }: Instance, id: string): CheckRecord | undefined {
