@@ -76,8 +76,11 @@ export interface StatusChange {
   /** The status overrides. Each is absent if there was none. */
   readonly before?: { readonly status: string; readonly reason?: string | undefined } | undefined;
   readonly after?: { readonly status: string } | undefined;
-  /** Set if a caller without a lease or an operator name changed the instance's status itself, not its override. */
+  /** Set if the instance's status itself changed, not its override. A caller without a lease or an operator does that. */
   readonly direct?: true | undefined;
+  /** Changing an override replaces such a direct status. Each is absent if the instance had none. */
+  readonly directBefore?: string | undefined;
+  readonly directAfter?: string | undefined;
 }
 
 export interface WeightChange {
@@ -172,7 +175,8 @@ export type Resource = { readonly namespace: string; readonly name: string } & (
   | { readonly kind: 'access'; readonly type: 'user' | 'role' | 'token' | 'authentication' }
   | { readonly kind: 'issuer' | 'webhook' | 'encryption' }
   | { readonly kind: 'quota'; readonly scope: QuotaTarget['scope'] }
-  /** `name` is the Nacos instance, if any, or the Consul node. */
+  | { readonly kind: 'instance'; readonly service: string; readonly instance: string }
+  /** In a maintenance, `name` is the Consul node. */
   | { readonly kind: 'nacos' | 'maintenance'; readonly service: string }
   /** One version of a document, or all of them. */
   | { readonly kind: 'history'; readonly key: string; readonly version?: number }

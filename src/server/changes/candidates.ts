@@ -48,7 +48,9 @@ export async function candidatesOf(
 }
 
 function isSymptom(entry: ChangeEntry): boolean {
-  return entry.action === 'self_drained' || (entry.kind === 'instance' && (entry.automatic || entry.usable === 0));
+  return (
+    entry.action === 'self_drained' || (entry.action === 'deregistered' && (entry.automatic || entry.usable === 0))
+  );
 }
 
 /** A release is named once, by its latest step or by the versions that it has published. */

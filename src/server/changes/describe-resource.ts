@@ -41,11 +41,9 @@ export function resourceSummary(entry: ResourceChange): string {
     case 'quota':
       return plain(`the quota of ${quotaOwnerText(entry)}`);
     case 'nacos':
-      return plain(
-        name
-          ? `the Nacos instance ${namespace}/${entry.service}/${name}`
-          : `the Nacos service ${namespace}/${entry.service}`,
-      );
+      return plain(`the Nacos service ${namespace}/${entry.service}`);
+    case 'instance':
+      return plain(`${namespace}/${entry.service}/${entry.instance}`);
     case 'maintenance':
       return `${fields[0]?.after ? 'Started' : 'Ended'} the maintenance of node ${name}, which runs ${namespace}/${entry.service}`;
     case 'history':

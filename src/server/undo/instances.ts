@@ -1,7 +1,7 @@
 /** Plans the undo of changes to the status or the weight of an instance. */
 import { parseObject } from '../../base/json/json-object.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import { parseOverride } from '../../core/machine/registry/instance-status-json.js';
+import { directStatusOf, isWorse, parseOverride } from '../../core/machine/registry/instance-status-json.js';
 import { parseWeightOverride } from '../../core/machine/registry/instance-weight-json.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ChangeEntry, StatusChange, WeightChange } from '../../core/model/change-entry.js';
@@ -17,29 +17,40 @@ type InstanceEntry = ChangeEntry & (StatusChange | WeightChange);
 /** @param force skips the service's minimum of usable instances */
 export function planStatus<Res>(call: Call<Res>, entries: Entries<StatusChange>, force: boolean): Plan {
   const [first] = entries;
-  const { namespace, service, instance, before } = first;
-  const { after, revision, reason } = entries.at(-1) ?? first;
+  const { namespace, service, instance, before, directBefore: direct } = first;
+  const { after, directAfter, revision, reason } = entries.at(-1) ?? first;
   const record = current(call.machine, overrideKey(instanceKey(namespace, service, instance)));
   const override = record && parseOverride(record.value);
   // Entries from before feature level 20 lack `direct`, but an override always names its operator.
   const isDirect = first.direct ?? !first.author;
-  if (isDirect && (record?.modRevision ?? 0) < revision) return planDirectStatus(call, entries, force);
+  const registration = registrationOf(call.machine, first);
+  const isHeld = record && record.modRevision > revision && isWorse(override?.status, before?.status ?? 'UP');
+  if (isDirect && !isHeld) return planDirectStatus(call, entries, force);
   const restoresReason = before?.status === after?.status && override?.reason !== before?.reason;
   if (override?.status === before?.status && !restoresReason) return alreadyUndone(call.machine, first);
   // Another operator may have set the same status for another reason.
   const isSameOverride = !record || (!isDirect && (record.modRevision === revision || override?.reason === reason));
   const cleared = override?.status === 'DRAINING' ? 'end the drain' : 'clear the status override';
   const now = override ? `${override.operatorName} has set it to ${override.status}` : 'its override has been cleared';
+  const otherStatus =
+    registration.direct && registration.direct !== directAfter ? `its status is now ${registration.direct}` : undefined;
   const step = instanceStep(call, first, {
     kind: 'status',
-    summary: before ? `set the status override to ${before.status}` : cleared,
-    changedSince: override?.status === after?.status && isSameOverride ? undefined : now,
+    summary:
+      (before ? `set the status override to ${before.status}` : cleared) + (direct ? `, and return to ${direct}` : ''),
+    changedSince: override?.status === after?.status && isSameOverride ? otherStatus : now,
     replaces: record?.modRevision,
   });
-  const ifRevision = record?.modRevision ?? 0;
+  const ifRevision = registration.revision;
   return planOf(
     step,
-    undoing(call, entries, (label) => ({ ...restoring(first, label), ...operatorOf(label), ifRevision, force })),
+    undoing(call, entries, (label) => ({
+      ...restoring(first, label),
+      ...operatorOf(label),
+      ifRevision,
+      direct,
+      force,
+    })),
   );
 }
 
@@ -83,9 +94,15 @@ function alreadyUndone(machine: StateMachine, entry: ChangeEntry & StatusChange)
 }
 
 function registrationOf(machine: StateMachine, { namespace, service, instance }: InstanceEntry) {
-  const record = current(machine, instanceKey(namespace, service, instance));
+  const key = instanceKey(namespace, service, instance);
+  const record = current(machine, key);
   const { status = 'UP', ownStatus } = (record && parseObject(record.value)) ?? {};
-  return { status: String(status), isOwn: ownStatus === status, revision: record?.modRevision ?? 0 };
+  return {
+    status: String(status),
+    isOwn: ownStatus === status,
+    direct: record && directStatusOf(record.value),
+    revision: (record ?? current(machine, overrideKey(key)))?.modRevision ?? 0,
+  };
 }
 
 export function planWeight<Res>(call: Call<Res>, entries: Entries<WeightChange>): Plan {

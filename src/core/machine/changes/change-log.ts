@@ -92,7 +92,7 @@ export class ChangeLog {
   onCommit(changes: readonly Change[], services: readonly ServiceTransition[]): void {
     const { parts } = this;
     for (const entry of configEntries(parts, changes)) this.append(entry);
-    for (const change of changes) this.append(operatorEntry(parts, change));
+    for (const change of changes) this.append(operatorEntry(parts, change, changes));
     for (const entry of evacuationEntries(parts, changes)) this.append(entry);
     for (const service of services) {
       for (const instance of service.instances) {
@@ -191,8 +191,8 @@ export class ChangeLog {
     const { parts } = this;
     const { command } = parts;
     if (!before || !after || before.status === after.status) return;
-    const direct =
-      parts.level >= since.fullTimeline && command?.kind === 'setStatus' && !command.lease && !command.operatorName;
+    const hasEntry = this.entries.newest?.revision === parts.keys.revision;
+    const direct = parts.level >= since.fullTimeline && command?.kind === 'setStatus' && !command.lease && !hasEntry;
     if (!direct && (before.isOverridden || after.isOverridden)) return;
     if (command?.kind === 'setStatus' && !command.lease) {
       const [from, to] = [before, after].map(({ status }) => (status === 'UP' ? undefined : { status }));

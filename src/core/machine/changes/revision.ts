@@ -15,7 +15,7 @@ export function authorshipOfCommand(parts: Parts): Authorship {
   return {
     author: author || operatorName || context?.author || undefined,
     user: callingUser(parts),
-    reason: comment || reason || context?.comment || undefined,
+    reason: comment || (reason ?? context?.comment) || undefined,
     commit: context?.commit,
   };
 }

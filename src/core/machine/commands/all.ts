@@ -137,11 +137,12 @@ type Of<K extends SingleKind> = Commands[K] & WithContext & { readonly kind: K }
 /** See CommandType.apply. */
 export function applyCommand<K extends SingleKind>(
   parts: Parts,
-  command: Of<K>,
+  given: Of<K>,
   detail: boolean,
   log: Pick<ChangeLog, 'onResources'>,
 ): Result {
-  const type = types[command.kind];
+  const type = types[given.kind];
+  const command = type.complete?.(parts, given) ?? given;
   const error = admit(type, parts, command);
   if (error) return error;
   const { resources } = type.timeline;
@@ -168,8 +169,9 @@ function declaredLevel<K extends SingleKind>(command: Of<K>): number | undefined
 }
 
 /** See CommandType.check. */
-export function checkCommand<K extends SingleKind>(parts: Parts, command: Of<K>): ErrorResult | undefined {
-  const type = types[command.kind];
+export function checkCommand<K extends SingleKind>(parts: Parts, given: Of<K>): ErrorResult | undefined {
+  const type = types[given.kind];
+  const command = type.complete?.(parts, given) ?? given;
   return admit(type, parts, command) ?? type.check?.(parts, command);
 }
 

@@ -54,6 +54,8 @@ export interface CommandType<K extends Kind, C> {
     parts: Parts,
     principal: Principal,
   ): RequiredPermission | undefined;
+  /** Fills in the fields that depend on the current state. The functions below get the result, except `growth`. */
+  complete?(parts: Parts, command: C): C;
   /** Rejects an invalid command, and changes nothing. Its errors take precedence over those of `scope`. */
   validate?(parts: Parts, command: C): ErrorResult | undefined;
   /** What a valid command touches. From this, gate.ts decides whether a freeze or a release policy stops it. */

@@ -29,22 +29,20 @@ export const configPublish: CommandType<'configPublish', ConfigPublishCommand> =
     ...(message.override && { override: message.override }),
   }),
   level: (command) => (command.override ? since.fullTimeline : isRollback(command) ? since.undo : since.first),
-  validate(parts, given) {
-    const command = withCurrentTypes(parts, given);
+  complete: withCurrentTypes,
+  validate(parts, command) {
     return isRollback(command)
       ? checkRestoring(parts, command, Boolean(command.override))
       : checkPublication(parts, command);
   },
-  scope(parts, given) {
-    if (given.override) return scopes.override;
-    const command = withCurrentTypes(parts, given);
+  scope(parts, command) {
+    if (command.override) return scopes.override;
     return isRollback(command) ? scopeOfRollback(parts, command) : scopes.publishing(command.changes);
   },
   timeline: { entries: ['document', 'release'] },
   undo: undoOfPublication,
   /** Applies all changes atomically. */
-  apply(parts, given) {
-    const command = withCurrentTypes(parts, given);
+  apply(parts, command) {
     const error = checkQuota(parts, command);
     if (error !== undefined) return error;
     const versions = writePublication(
@@ -59,7 +57,7 @@ export const configPublish: CommandType<'configPublish', ConfigPublishCommand> =
     parts.keys.commit();
     return { kind: 'configPublish', versions };
   },
-  check: (parts, given) => checkQuota(parts, withCurrentTypes(parts, given)),
+  check: checkQuota,
   missingPermission: (permissions, command, parts) =>
     [...requiredPermissions(command), ...permissionsToOverride(parts, command)].find(
       (each) => !permissions.allows(each),

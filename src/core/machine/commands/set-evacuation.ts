@@ -30,7 +30,7 @@ export const setEvacuation: CommandType<'setEvacuation', SetEvacuationCommand> =
   ...asJson,
   level: () => since.evacuations,
   scope: scopes.exempt('an evacuation or a return may be what ends an incident'),
-  timeline: { entries: ['failover'] },
+  timeline: { entries: ['failover'], omits: ['housekeeping'] },
   undo({ action }) {
     if (action === 'evacuated') return 'an evacuation ends with "quorate region return"';
     if (action === 'returned') return 'the other region must be checked first; run "quorate region evacuate"';

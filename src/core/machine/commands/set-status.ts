@@ -18,6 +18,7 @@ import { setSharerStatus } from '../registry/sharing.js';
 import { overrideOf, setOverride } from '../registry/status-overrides.js';
 import type { Result } from '../types.js';
 import type { CommandType } from './command-type.js';
+import { isLive } from './command-type.js';
 
 export interface SetStatusCommand {
   readonly kind: 'setStatus';
@@ -34,13 +35,27 @@ export interface SetStatusCommand {
   readonly operatorName?: string | undefined;
   /** Ignores the service's minimum of usable instances. */
   readonly force?: boolean | undefined;
-  /** The revision that the override, or without an operator the instance, must still have, or 0 for none. */
+  /** The revision that the instance must still have, or its override if it is not listed. 0 means none. */
   readonly ifRevision?: number | undefined;
+  /** A direct status to restore together with the override (see directStatusOf). */
+  readonly direct?: string | undefined;
 }
 
 export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
   toMessage: ({ kind: _, ...message }) => message,
-  fromMessage: ({ namespace, service, instance, status, reason, atMs, lease, operatorName, force, ifRevision }) => ({
+  fromMessage: ({
+    namespace,
+    service,
+    instance,
+    status,
+    reason,
+    atMs,
+    lease,
+    operatorName,
+    force,
+    ifRevision,
+    direct,
+  }) => ({
     kind: 'setStatus',
     namespace,
     service,
@@ -52,10 +67,12 @@ export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
     ...(operatorName === '' ? {} : { operatorName }),
     ...(force && { force }),
     ...(ifRevision !== undefined && { ifRevision }),
+    ...(direct && { direct }),
   }),
-  validate(parts, { namespace, service, instance, operatorName, ifRevision }) {
+  validate(parts, { namespace, service, instance, ifRevision }) {
+    if (ifRevision === undefined) return undefined;
     const key = instanceKey(namespace, service, instance);
-    return checkUnchanged(parts, operatorName ? overrideKey(key) : key, ifRevision);
+    return checkUnchanged(parts, isLive(parts.keys, key) ? key : overrideKey(key), ifRevision);
   },
   scope: scopes.instances,
   timeline: { entries: ['drain', 'override'], omits: ['registrations'] },
@@ -117,7 +134,9 @@ function applyOverride(parts: Parts, command: SetStatusCommand, operatorName: st
     const evacuation = parts.services.regions.isEvacuated(service, key)
       ? evacuationOverride(parts, service)
       : undefined;
-    const json = withOverride(keys.newest(entry).value, override ?? evacuation, atMs);
+    const overridden = withOverride(keys.newest(entry).value, override ?? evacuation, atMs);
+    const direct = parts.level >= since.fullTimeline && command.direct;
+    const json = overridden && direct ? withReportedStatus(overridden, 'anybody', direct, '', atMs) : overridden;
     if (json !== undefined) keys.put(key, json, entry.lease);
   }
   keys.commit();

@@ -1,4 +1,4 @@
-/** Finds what an operator changes in a protocol adapter's txn: a Nacos service or instance, or a Consul node's maintenance. */
+/** Finds what an operator changes in a protocol adapter's txn: a Nacos service, an instance, or a Consul node's maintenance. */
 
 import { asBuffer } from '../../../base/bytes.js';
 import type { Key } from '../../../base/ids.js';
@@ -6,7 +6,7 @@ import { keyOf } from '../../../base/ids.js';
 import { isObject, type JsonObject, parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
-import { nodeMaintenance, nodeRoot } from '../../model/agent-record.js';
+import { nodeMaintenance, nodeRoot, textOfKeyPart } from '../../model/agent-record.js';
 import { NACOS_SERVICE_ROOT, parseInstanceKey } from '../../model/registry-keys.js';
 import type { ResourceState } from '../changes/resource-entries.js';
 import { type Scope, scopes } from '../gate.js';
@@ -15,7 +15,7 @@ import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
 import type { DeleteRangeCommand, NodeFault, Operation, PutCommand, TxnCommand } from '../types.js';
 
-type ServiceWrite = PutCommand | DeleteRangeCommand;
+type ServiceWrite = (PutCommand | DeleteRangeCommand) & { readonly key: `${typeof NACOS_SERVICE_ROOT}${string}` };
 
 const none: readonly never[] = [];
 
@@ -37,7 +37,7 @@ export function resourcesOfTxn(parts: Parts, { ownsRecords, success, registry }:
     const fault = registry?.nodeFaults.length === 1 && registry.nodeFaults[0];
     return fault && operation.key.startsWith(nodeRoot)
       ? maintenance(parts, operation.key, fault)
-      : nacosInstance(parts, operation.key);
+      : editedInstance(parts, operation.key);
   });
 }
 
@@ -45,21 +45,26 @@ function nacosService(parts: Parts, key: Key): ResourceState {
   const record = recordAt(parts, key);
   return {
     resource: { kind: 'nacos', name: '', ...nameOf(key) },
-    fields: record && nacosFields(record, 'protectThreshold'),
+    fields: record && fieldsOf(record, 'protectThreshold'),
   };
 }
 
-/** The operator's weight and metadata are kept apart from those that the instance registered. */
-function nacosInstance(parts: Parts, key: Key): readonly ResourceState[] {
+/** Nacos and Eureka put an instance's record to change its weight or metadata. Registrations take another path. */
+function editedInstance(parts: Parts, key: Key): readonly ResourceState[] {
   const name = parseInstanceKey(key);
   if (!name) return none;
   const { namespace, service, instance } = name;
-  const nacos = recordAt(parts, key)?.nacos;
-  const fields = isObject(nacos) && isObject(nacos.update) ? nacosFields(nacos.update, 'weight') : {};
-  return [{ resource: { kind: 'nacos', namespace, service, name: instance }, fields }];
+  const { nacos, metadata } = recordAt(parts, key) ?? {};
+  const weight = isObject(nacos) && ((isObject(nacos.update) ? nacos.update.weight : undefined) ?? nacos.weight);
+  return [
+    {
+      resource: { kind: 'instance', namespace, service, instance, name: '' },
+      fields: fieldsOf({ weight, metadata }, 'weight'),
+    },
+  ];
 }
 
-function nacosFields(record: JsonObject, numeric: string): ResourceState['fields'] {
+function fieldsOf(record: JsonObject, numeric: string): ResourceState['fields'] {
   const { [numeric]: number, metadata } = record;
   return {
     [numeric]: typeof number === 'number' ? number : undefined,
@@ -79,7 +84,12 @@ function maintenance(parts: Parts, node: Key, { index }: NodeFault): ResourceSta
     const instance = entry.live && parseInstanceKey(keyOf(asBuffer(keys.newest(entry).value)));
     if (!instance) return true;
     const { namespace, service } = instance;
-    const resource = { kind: 'maintenance', namespace, service, name: node.slice(nodeRoot.length) } as const;
+    const resource = {
+      kind: 'maintenance',
+      namespace,
+      service,
+      name: textOfKeyPart(node.slice(nodeRoot.length)),
+    } as const;
     states.set(`${namespace}/${service}`, { resource, fields: { enabled } });
     return true;
   });

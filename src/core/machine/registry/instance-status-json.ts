@@ -94,6 +94,18 @@ function ownIn({ ownStatus, ownStatusReason }: JsonObject): ReportedStatus {
   return ownStatus === undefined ? UP : { status: ownStatus, reason: ownStatusReason };
 }
 
+export function isWorse(status: unknown, than: unknown): boolean {
+  return bestToWorst.indexOf(status) > bestToWorst.indexOf(than);
+}
+
+/** Returns the status if it was set directly, which means that it is neither the owner's nor the override's. */
+export function directStatusOf(json: Uint8Array): string | undefined {
+  const instance = parseObject(json) ?? {};
+  const { status = UP.status, ownStatus = UP.status } = instance;
+  const isDirect = status !== ownStatus && status !== overrideIn(instance)?.status;
+  return isDirect && typeof status === 'string' ? status : undefined;
+}
+
 /** Serializes the override for its own record, which outlives the instance. */
 export function overrideJson(override: StatusOverride): Uint8Array {
   return Buffer.from(JSON.stringify(override));
