@@ -101,12 +101,14 @@ describe('members', () => {
   it('that lost their data are replaced in one change, with the same name and a new ID', async () => {
     cluster = await TestCluster.start();
     const client = cluster.client();
+    await client.cluster.upgrade();
     const before = await membersOf();
     const gone = cluster.others(await cluster.leader())[0] ?? '';
     const { id, clientAddress, peerAddress } = before.find(({ name }) => name === gone) ?? {};
     await cluster.kill(gone);
     await cluster.removeData(gone);
     const successor = { name: gone, clientAddress: clientAddress ?? '', peerAddress: peerAddress ?? '' };
+    const since = new Date();
     const added = await client.cluster.replaceMember(gone, successor);
     expect(added).toMatchObject({ ...successor, learner: true });
     expect(added.id).not.toBe(id);
@@ -116,6 +118,12 @@ describe('members', () => {
       const members = await membersOf();
       return members.length === 3 && members.some((member) => member.id === added.id && !member.learner);
     });
+    const { changes } = await client.changes.list({ kinds: ['member'], since });
+    expect(changes.toReversed()).toMatchObject([
+      { action: 'added', name: gone, automatic: false },
+      { action: 'removed', name: gone, automatic: true },
+      { action: 'promoted', name: gone, automatic: true },
+    ]);
     await client.config.put('a/b', 'x');
     await expectEqualStates(cluster);
   });

@@ -33,6 +33,11 @@ it("a watch does not confuse a restored cluster's revisions with those that it h
   await client.config.put('other/takes-its-revision', 'x');
   await client.config.put('prod/kept', 'y');
   expect((await watch.next()).value).toMatchObject({ kind: 'snapshot', resync: true, items: [{ key: 'kept' }] });
+  expect((await client.changes.list({ namespace: 'prod', since: new Date(1) })).changes).toMatchObject([
+    { kind: 'document' },
+    { summary: `Restored the cluster from a backup of revision ${revision}` },
+    { revision },
+  ]);
 });
 
 it('restores with the existing CA and join files, and keeps a surviving old member out', async () => {

@@ -106,3 +106,44 @@ it('still reverts a temporary change on time', () => {
   driver.run(due(id));
   expect(stableText('a')).toBe('2');
 });
+
+it.each([19, 20])('checks validity, the policy, the freeze and the quota in this order at level %i', (level) => {
+  driver = new ReleaseDriver();
+  driver.level = level;
+  const rules = {
+    steps: [],
+    conditions: [],
+    bakeMs: 0,
+    requireRelease: true,
+    requireSignal: false,
+    protectInUse: false,
+  };
+  driver.run({ ...freeze, policy: { pattern: 'guarded', rules } });
+  driver.run({ kind: 'putQuota', scope: 'namespace', name: 'prod', limits: { documents: 0 }, unset: [] });
+  const commands = [
+    putService({}, 7),
+    rollback('prod/a', 1),
+    publish(changes({ guarded: 'x' })),
+    publish(changes({ a: 'x' })),
+  ];
+  expect(commands.map((command) => driver.rejected(command).reason)).toEqual([
+    'VERSION_MISMATCH',
+    'VERSION_NOT_FOUND',
+    'RELEASE_REQUIRED',
+    'NAMESPACE_FROZEN',
+  ]);
+});
+
+it.each([
+  [19, 25, undefined, 'configPublish'],
+  [20, 23, undefined, 'configPublish'],
+  [20, 25, undefined, 'error'],
+  [20, 25, 'fire', 'configPublish'],
+])('at level %i, undoing a creation after %i hours with override %s results in %s', (level, hours, override, kind) => {
+  driver = new ReleaseDriver();
+  driver.level = level;
+  driver.run({ ...publish(changes({ a: '1' })), publishedAtMs: WALL - hours * 3_600_000 });
+  driver.run(freeze);
+  const undo = publish(changes({ a: null }).map((change) => ({ ...change, restores: 0 })));
+  expect(driver.run({ ...undo, override }).kind).toBe(kind);
+});
