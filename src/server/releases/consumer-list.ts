@@ -250,13 +250,12 @@ export function localWatches(subscriptions: Subscriptions, release: Release, ste
     const row = isSelected || !isBakeOnly(consumer) ? own : { ...own, leaving: true, awaitsBake: !end };
     const client = rankInStep && clientOf(subscription, consumer);
     const details = client && {
-      ...client,
       refusing: row.refusal === undefined ? undefined : client.processes,
       place: rankInStep(consumer, isSelected),
       enteredAt: entered,
       before: entered === undefined ? undefined : reports?.countsBefore(entered, nowMs),
     };
-    if (rows.push({ ...row, ...details }) === maxRows) break;
+    if (rows.push(Object.assign(row, client, details)) === maxRows) break;
   }
   return rows;
 }
@@ -285,7 +284,7 @@ export function ranksIn(release: Release, index: number): (consumer: Consumer, i
 function identityOf(subscription: Subscription<Documents>, consumer: Consumer, keys: readonly string[]) {
   const { address, subject } = subscription;
   const name = consumerName(consumer);
-  const origin = { ...originOf(consumer, address, subject.instances !== undefined), namespace: subject.standsFor };
+  const origin = { namespace: subject.standsFor, ...originOf(consumer, address, subject.instances !== undefined) };
   const { service, instance } = consumer;
   const kind = service === '' ? kindOf(origin, keys, subject.selects) : undefined;
   return {
@@ -323,8 +322,8 @@ function rowOf(
   const has = position.lastChange >= entered;
   const heldBack = reports && reports.revision >= entered ? reports.heldBack : [];
   return {
-    ...identityOf(subscription, consumer, keys),
     has,
+    ...identityOf(subscription, consumer, keys),
     isWithheld,
     isBeforeUndo: (isWithheld && end && position.lastChange < removedAt) || undefined,
     ageMs: Date.now() - sinceMs,

@@ -141,7 +141,7 @@ function seatsOf(groups: readonly Group[], { vacated }: Slots, { isAnalyzed }: R
     const claim = (group: Group) => (held.has(group) ? -1 - Number(vacated.has(group.place)) : fitnessOf(group, own));
     return own
       .toSorted((a, b) => claim(a) - claim(b) || a.place - b.place)
-      .map((group, at) => ({ ...group, isHeld: held.has(group), share: at / own.length, serviceSize: own.length }));
+      .map((group, at) => ({ isHeld: held.has(group), share: at / own.length, serviceSize: own.length, ...group }));
   });
   return seats.sort(
     (a, b) =>

@@ -1,8 +1,9 @@
 /** The production state machine, selection and analysis, on three members that share one copy of the state. */
 import { assert, present } from '../../../src/base/assert.js';
 import { MEMBER } from '../../../src/base/ids.js';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
+import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
+import { defaultRules } from '../../../src/core/model/releases/policy.js';
 import type { Release } from '../../../src/core/model/releases/release.js';
 import { Subscriptions } from '../../../src/replica/watch/subscriptions.js';
 import { CanaryAnalyzer, type CanaryAnalyzerOptions } from '../../../src/server/releases/analyzer.js';
@@ -16,7 +17,7 @@ import { mergeWatches } from '../../../src/server/releases/merge-watches.js';
 import type { MetricSource } from '../../../src/server/releases/metrics/prometheus.js';
 import { planRelease, selectNext } from '../../../src/server/releases/plan.js';
 import { Driver, WALL } from '../../core/machine/driver.js';
-import { begin, move } from '../../core/machine/release-builders.js';
+import { begin, move, step } from '../../core/machine/release-builders.js';
 import type { Change } from './scenario.js';
 
 export const namespace = 'prod';
@@ -28,8 +29,16 @@ export class Cluster {
   private analyzer: CanaryAnalyzer | undefined;
   private electedAtMs = 0;
 
-  constructor(private readonly prometheus: MetricSource) {
+  constructor(
+    private readonly prometheus: MetricSource,
+    isUpgraded: boolean,
+  ) {
+    this.driver.level = isUpgraded ? KNOWN_LEVEL : since.requestOutcomes - 1;
+  }
+
+  upgrade(): void {
     this.driver.level = KNOWN_LEVEL;
+    this.elect(5_000);
   }
 
   get nowMs(): number {
@@ -73,10 +82,14 @@ export class Cluster {
   }
 
   /** Returns the ID of the release. */
-  async begin({ name, documents, steps, conditions }: Change): Promise<number> {
-    const guard = { acceptRefusals: 0, conditions };
+  async begin({ name, documents, steps, conditions, policy, tolerate }: Change): Promise<number> {
+    if (policy) {
+      const rules = { ...defaultRules, requireSignal: true, [policy]: true };
+      this.run({ kind: 'putNamespace', namespace, change: {}, policy: { pattern: `${name}*`, rules } });
+    }
+    const guard = { acceptRefusals: 0, conditions, tolerate };
     const names = documents.map((key) => ({ namespace, key }));
-    const { plan } = await planRelease(this, this.consumers, names, { steps, guard });
+    const { plan } = await planRelease(this, this.consumers, names, { steps: steps.map(step), guard });
     this.run(begin(Object.fromEntries(documents.map((key) => [key, name])), plan));
     return this.machine.revision;
   }

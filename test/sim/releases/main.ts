@@ -1,5 +1,7 @@
-/** Usage: npm run sim -- --fleet [--seed N] [--seeds N] [--from N] [--keep-going] */
+/** Usage: npm run sim -- --fleet [--seed N] [--seeds N] [--from N] [--keep-going] [--stored TITLE] */
 import { parseArgs } from 'node:util';
+import { drawScenario } from './draw.js';
+import { storedScenarios } from './scenario.js';
 import { FleetSimulation } from './simulation.js';
 
 const { values } = parseArgs({
@@ -7,20 +9,34 @@ const { values } = parseArgs({
     fleet: { type: 'boolean' },
     seed: { type: 'string' },
     seeds: { type: 'string' },
+    stored: { type: 'string' },
     from: { type: 'string' },
     'keep-going': { type: 'boolean', default: false },
   },
 });
 const from = Number(values.seed ?? values.from ?? Math.floor(Math.random() * 1e9));
-const count = values.seed === undefined ? Number(values.seeds ?? 1_000) : 1;
+const count = Number(values.seeds ?? (values.seed ? 1 : values.stored === undefined ? 1_000 : 0));
 const totals = { good: 0, goodRolledBack: 0, bad: 0, badRolledBack: 0 };
 const seedsByKind = new Map<string, number[]>();
 const rolledBack: number[] = [];
 const started = performance.now();
 
+const stored =
+  values.stored === undefined ? [] : storedScenarios().filter(({ title }) => title.includes(values.stored ?? ''));
+for (const scenario of stored) {
+  const { violation } = await new FleetSimulation(scenario, stored.length === 1 ? console.log : undefined).run();
+  if (!violation) continue;
+  console.log(`violation: ${violation.property}: ${violation.message}, in "${scenario.title}" (seed ${from})`);
+  process.exitCode = 1;
+  if (!values['keep-going']) process.exit();
+}
+if (count === 0) process.exit();
 console.log(`seeds ${from} to ${from + count - 1}`);
 for (let seed = from; seed < from + count; seed++) {
-  const { violation, ...counts } = await new FleetSimulation(seed, values.seed ? console.log : undefined).run();
+  const { violation, ...counts } = await new FleetSimulation(
+    drawScenario(seed),
+    values.seed ? console.log : undefined,
+  ).run();
   for (const name of Object.keys(totals) as (keyof typeof totals)[]) totals[name] += counts[name];
   if (counts.goodRolledBack > 0) rolledBack.push(seed);
   if (!violation) continue;

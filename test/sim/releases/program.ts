@@ -1,4 +1,5 @@
 /** One instance of a service. It knows the truth about itself, and tells the cluster only what a real one would. */
+import { type CallCounts, sumOfCounts } from '../../../src/base/documents/outcomes.js';
 import type { Consumer } from '../../../src/core/model/consumer.js';
 import { type Exit, Reports } from '../../../src/replica/watch/reports.js';
 import type { Documents } from '../../../src/replica/watch/subscriptions.js';
@@ -6,7 +7,9 @@ import { versionFor } from '../../../src/server/releases/served-version.js';
 import { bytes, grant, leaseId, text } from '../../core/machine/builders.js';
 import { type Cluster, namespace } from './cluster.js';
 import type { SimulatedPrometheus } from './prometheus.js';
-import { type Change, type Dice, type Harm, type Service, type Symptom, tickMs } from './scenario.js';
+import { isSilence, isTolerated, patienceMs, showsInRequests } from './promises.js';
+import { type Build, serve } from './requests.js';
+import { type Change, type Dice, type Effect, type Harm, type Service, tickMs } from './scenario.js';
 
 export interface Surroundings {
   readonly cluster: Cluster;
@@ -14,6 +17,9 @@ export interface Surroundings {
   readonly dice: Dice;
   readonly changes: readonly Change[];
   readonly scrapeMs: number;
+  /** The values that currently harm programs other than their own. */
+  readonly spreading: readonly Exposure[];
+  readonly programs: readonly Program[];
   log(line: string): void;
 }
 
@@ -28,9 +34,11 @@ export interface Exposure {
   shownAtMs?: number | undefined;
   /** True if what showed was a silent exit that a drain then made look orderly. */
   isCoveredUp?: boolean;
-  /** Requests that the program has reported as served or failed with it. */
+  /** When the program reported a crash, and an exit without a cause, that the value had caused. */
+  crashedAtMs?: number | undefined;
+  exitedAtMs?: number | undefined;
+  /** The requests that the program has reported as served with it, or a job's successful runs. */
   served: number;
-  failed: number;
 }
 
 interface Watch {
@@ -38,22 +46,27 @@ interface Watch {
   readonly position: { told: number; lastChange: number };
   member: number;
   reports: Reports | undefined;
-  unlist(revision: number): void;
+  unlist(revision?: number): void;
 }
 
 /** Another cause masks a value's harm until its traces have left the signals. */
 const maskMs = 60_000;
+const noCalls: CallCounts = { calls: 0, errors: 0 };
+const orderly: Exit = { cause: 'orderly', reason: '' };
 
 export class Program {
   readonly exposures = new Map<Change, Exposure>();
   /** Unrelated trouble. */
-  trouble: { readonly symptom: Symptom; readonly untilMs: number } | undefined;
+  trouble: (Effect & { readonly untilMs: number }) | undefined;
   isRunning = false;
   isGone = false;
   startedAtMs = 0;
   /** The last time at which something other than a value in a release was wrong with it. */
   disturbedAtMs = Number.NEGATIVE_INFINITY;
-  private readonly consumer: Consumer;
+  private consumer: Consumer;
+  private readonly build: Build;
+  /** Since when its callers have suffered from one value. */
+  private suffering: { readonly from: Exposure; readonly sinceMs: number } | undefined;
   private readonly versions = new Map<string, string>();
   private readonly phaseMs: number;
   private watches: Watch[] = [];
@@ -65,7 +78,7 @@ export class Program {
   private lease: string | undefined;
   private failedProbes = 0;
   private health: 'PASSING' | 'FAILING' | undefined;
-  private readonly unreported = { calls: 0, errors: 0 };
+  private unreported = noCalls;
   private readonly totals = { requests: 0, errors: 0 };
 
   constructor(
@@ -73,9 +86,12 @@ export class Program {
     readonly service: Service,
     readonly id: string,
   ) {
-    const identity = { service: `${namespace}/${service.name}`, instance: id };
-    this.consumer = { ...identity, name: '', zone: '', version: '', labels: {}, holds: [] };
+    const { name, model, job, spread } = service;
+    const identity = model === 'worker' || job ? { name: id, instance: '' } : { name: '', instance: id };
+    this.consumer = { service: `${namespace}/${name}`, zone: '', version: '', labels: {}, holds: [], ...identity };
     this.phaseMs = around.dice.time(0, 60_000);
+    const draw = () => (spread ? around.dice.between(1, spread) : 1);
+    this.build = { load: draw(), slowness: draw() };
   }
 
   private get nowMs(): number {
@@ -85,16 +101,38 @@ export class Program {
   tick(): void {
     if (this.isGone) return;
     if (this.trouble && this.nowMs >= this.trouble.untilMs) this.trouble = undefined;
-    if (this.unrelatedSymptoms().length > 0) this.disturbedAtMs = this.nowMs;
+    if (this.unrelatedEffects().length > 0) this.disturbedAtMs = this.nowMs;
+    if (this.service.job) this.runJob(this.service.job);
+    else this.runServer();
+  }
+
+  private runJob({ everyMs, isNamed, cause }: NonNullable<Service['job']>): void {
+    if (this.isRunning) {
+      for (const exposure of this.exposures.values()) if (exposure.isFromStart) exposure.served++;
+      this.exit({ cause, reason: '' }, 0);
+    } else if (this.isDue(everyMs)) {
+      if (!isNamed) this.consumer = { ...this.consumer, name: `${this.id}-${++this.starts}` };
+      this.start();
+      if (this.has('crashes')) this.crash();
+    }
+  }
+
+  private runServer(): void {
     if (!this.isRunning && this.nowMs >= this.startsAtMs && this.trouble?.symptom !== 'crashes') this.start();
     if (this.isRunning && this.has('crashes')) this.crash();
+    if (this.isRunning && this.service.model === 'worker' && this.has('exits')) this.quit();
     if (this.isRunning) this.serve();
-    const { check, model, isScraped } = this.service;
+    const { check, model, isScraped, recycling } = this.service;
     if (check && this.lease && this.isDue(check.intervalMs)) this.probe(check.fall);
     if (isScraped && this.isDue(this.around.scrapeMs)) this.scrape();
     if (this.isDue(10_000)) this.report();
+    if (recycling && this.isRunning && this.isDue(recycling.everyMs))
+      for (const watch of this.watches.slice()) {
+        this.closeWatch(watch, { cause: recycling.cause, reason: '' });
+        this.openWatch();
+      }
     if (model === 'prefork' && this.isRunning && this.around.dice.chance(0.02)) {
-      this.closeWatch(this.watches[0], { cause: 'orderly', reason: '' });
+      this.closeWatch(this.watches[0], orderly);
       this.openWatch();
     }
   }
@@ -119,8 +157,7 @@ export class Program {
       const loaded = { loadedAtMs: this.nowMs, isFromStart: isStart };
       if (!released.has(change.name)) this.exposures.delete(change);
       else if (this.watches.length === 0) continue;
-      else if (!exposure)
-        this.exposures.set(change, { change, deliveredAtMs: this.nowMs, served: 0, failed: 0, ...loaded });
+      else if (!exposure) this.exposures.set(change, { change, deliveredAtMs: this.nowMs, served: 0, ...loaded });
       else if (isStart) Object.assign(exposure, loaded);
     }
     if (!hasChanged || this.watches.length === 0) return;
@@ -149,9 +186,9 @@ export class Program {
       for (const exposure of this.exposures.values())
         exposure.isCoveredUp ||= this.nowMs - (exposure.shownAtMs ?? Number.NEGATIVE_INFINITY) < 15_000;
     this.isGone = downMs === Number.POSITIVE_INFINITY;
-    this.exit({ cause: 'orderly', reason: '' }, downMs);
+    this.exit(orderly, downMs);
     // A canary that is not running harms nobody, whatever its last report says.
-    for (const exposure of this.exposures.values()) exposure.shownAtMs = undefined;
+    for (const exposure of this.exposures.values()) exposure.shownAtMs = exposure.crashedAtMs = undefined;
     if (this.isGone) this.exposures.clear();
   }
 
@@ -159,19 +196,35 @@ export class Program {
   reconnect(member: number): void {
     for (const watch of this.watches.filter((each) => each.member === member)) this.connect(watch, true);
     this.report();
+    this.suffering = undefined;
     // The member has forgotten how the process ended.
+    for (const exposure of this.exposures.values()) exposure.crashedAtMs = exposure.exitedAtMs = undefined;
     if (!this.isRunning) for (const exposure of this.exposures.values()) exposure.shownAtMs = undefined;
   }
 
   /** Notes that a signal shows this symptom. That counts against a value only if nothing else explains it. */
-  show(symptom: Harm['symptom'], askedBy?: string): void {
-    const harmful = [...this.exposures.values()].filter((each) => this.harmOf(each));
-    const [only] = harmful;
-    if (only?.change.harm?.symptom !== symptom || harmful.length > 1) return;
-    if (askedBy !== undefined && askedBy !== only.change.name) return;
+  show(symptom: Harm['symptom'], askedBy?: string): Exposure | undefined {
+    const only = this.soleCause();
+    if (only?.change.harm?.symptom !== symptom || isTolerated(only.change)) return undefined;
+    const isOwn = this.exposures.get(only.change) === only;
+    if (askedBy !== undefined && (askedBy !== only.change.name || !isOwn || (only.change.harm.share ?? 1) < 1))
+      return undefined;
     // Its check has been failing since before the value, so a start that fails changes no signal.
-    if (this.isStillDown && this.health === 'FAILING') return;
-    if (only.deliveredAtMs - this.disturbedAtMs > maskMs) only.shownAtMs ??= this.nowMs;
+    if (this.isStillDown && this.health === 'FAILING') return undefined;
+    const witnesses = isOwn ? [this] : this.peers;
+    if (witnesses.some(({ disturbedAtMs }) => only.deliveredAtMs - disturbedAtMs <= maskMs)) return undefined;
+    only.shownAtMs ??= this.nowMs;
+    return only;
+  }
+
+  /** Returns its values that currently harm other programs. */
+  spreading(): Exposure[] {
+    if (!this.isRunning || this.exposures.size === 0) return [];
+    return [...this.exposures.values()].filter((each) => each.change.harm?.victims && this.harmOf(each));
+  }
+
+  private get peers(): Program[] {
+    return this.around.programs.filter(({ service, isGone }) => service === this.service && !isGone);
   }
 
   private get instance() {
@@ -188,15 +241,37 @@ export class Program {
     return hasSetIn || (harm.onset === 'at the next start' && isFromStart) ? harm.symptom : undefined;
   }
 
-  private unrelatedSymptoms(): Harm['symptom'][] {
+  private unrelatedEffects(): Effect[] {
     const isBroken = ({ name, heals }: Change) =>
       heals?.service === this.service.name && ![...this.versions.values()].includes(name);
-    return [this.trouble, this.around.changes.find(isBroken)?.heals].flatMap((each) => each?.symptom ?? []);
+    return [this.trouble, this.around.changes.find(isBroken)?.heals].filter((each) => each !== undefined);
+  }
+
+  /** Returns one exposure, its own or another program's, for each value that currently harms it. */
+  private causes(): Exposure[] {
+    const causes: Exposure[] = [];
+    for (const change of this.around.changes) {
+      const own = this.exposures.get(change);
+      if (!change.harm?.services.includes(this.service.name) || (own && change.harm.victims === 'others')) continue;
+      const cause = own && this.harmOf(own) ? own : this.around.spreading.find((each) => each.change === change);
+      if (cause) causes.push(cause);
+    }
+    return causes;
+  }
+
+  private soleCause(): Exposure | undefined {
+    const causes = this.causes();
+    return causes.length === 1 ? causes[0] : undefined;
+  }
+
+  private effects(): Effect[] {
+    const effects = this.unrelatedEffects();
+    for (const { change } of this.causes()) if (change.harm) effects.push(change.harm);
+    return effects;
   }
 
   private has(symptom: Harm['symptom']): boolean {
-    if (this.unrelatedSymptoms().includes(symptom)) return true;
-    return [...this.exposures.values()].some((each) => this.harmOf(each) === symptom);
+    return this.effects().some((each) => each.symptom === symptom);
   }
 
   private start(): void {
@@ -209,6 +284,7 @@ export class Program {
     if (this.nowMs > tickMs) this.around.log(`${this.id} starts with ${[...this.versions.values()]}`);
     if (this.has('crashes')) return;
     this.isStillDown = false;
+    if (this.consumer.instance === '') return;
     this.lease = `${this.id}-${++this.starts}`;
     const checks = check ? [{ kind: 'tcp', rise: 1, ...check }] : undefined;
     const json = bytes(
@@ -233,9 +309,27 @@ export class Program {
     const { model, restartMs } = this.service;
     this.around.log(`${this.id} crashes`);
     this.isStillDown ||= this.trouble?.symptom === 'crashes';
+    const isReported = this.around.dice.chance(0.5);
     // A passive client that has drained may exit without a word, so a crash before it registers again looks the same.
-    if (model === 'library' || model === 'prefork' || (model === 'passive' && this.lease)) this.show('crashes');
-    this.exit(this.around.dice.chance(0.5) ? { cause: 'crash', reason: 'KeyError' } : undefined, restartMs);
+    // So does a worker's single silent restart, and a broken connection.
+    const shows = {
+      library: true,
+      prefork: true,
+      job: isReported,
+      worker: isReported,
+      passive: this.lease,
+      sidecar: false,
+    };
+    const cause = shows[model] ? this.show('crashes') : undefined;
+    if (cause && isReported && model !== 'passive') cause.crashedAtMs ??= this.nowMs;
+    this.exit(isReported ? { cause: 'crash', reason: 'KeyError' } : undefined, restartMs);
+  }
+
+  /** Closes its client in a `finally` block, so that the library cannot tell why. */
+  private quit(): void {
+    this.around.log(`${this.id} exits`);
+    for (const cause of this.causes()) if (cause.change.harm?.symptom === 'exits') cause.exitedAtMs = this.nowMs;
+    this.exit({ cause: 'unknown', reason: '' }, this.service.restartMs);
   }
 
   private exit(exit: Exit | undefined, downMs: number): void {
@@ -243,18 +337,37 @@ export class Program {
     this.startsAtMs = this.nowMs + downMs;
     if (this.service.model !== 'sidecar' || this.isGone)
       for (const watch of [...this.watches]) this.closeWatch(watch, exit);
-    Object.assign(this.unreported, { calls: 0, errors: 0 });
+    this.unreported = noCalls;
+    this.suffering = undefined;
   }
 
   private serve(): void {
-    const { dice } = this.around;
-    const { traffic, errorRate } = this.service;
-    const calls = this.has('stops serving') ? 0 : traffic < 100 ? dice.poisson(traffic) : traffic;
-    const errors = this.has('fails requests') ? calls : Math.min(calls, dice.poisson(calls * errorRate));
-    this.unreported.calls += calls;
-    this.unreported.errors += errors;
-    this.totals.requests += calls;
-    this.totals.errors += errors;
+    const { service, build } = this;
+    const isCold = this.startedAtMs > tickMs && this.nowMs - this.startedAtMs < (service.outcomes?.coldMs ?? 0);
+    const current = isCold ? { load: build.load, slowness: 10 * build.slowness } : build;
+    const { sent, hurt, counts } = serve(this.around.dice, service, current, this.effects());
+    this.unreported = sumOfCounts([this.unreported, counts]);
+    this.totals.requests += counts.calls;
+    this.totals.errors += counts.errors;
+    if (sent > 0) this.noteCallers(hurt > 0 ? this.soleCause() : undefined);
+  }
+
+  /** Harm counts as shown once callers have suffered from it for long enough, whatever the program has reported. */
+  private noteCallers(from: Exposure | undefined): void {
+    const { service, nowMs } = this;
+    // A new leader starts to measure how long a degradation lasts.
+    if (this.suffering?.from !== from || this.around.cluster.isNewlyElected)
+      this.suffering = from && { from, sinceMs: nowMs };
+    const harm = from?.change.harm;
+    if (!harm || !this.suffering || !showsInRequests(harm, service)) return;
+    if (nowMs - this.suffering.sinceMs < patienceMs(harm, service)) return;
+    // Caches get two minutes to warm up.
+    if (harm.symptom === 'slows requests' && nowMs - this.startedAtMs < 120_000) return;
+    const hasControl = () =>
+      this.peers.some(
+        ({ isRunning, exposures, disturbedAtMs }) => isRunning && exposures.size === 0 && disturbedAtMs < 0,
+      );
+    if (!isSilence(harm, service) || (!harm.victims && hasControl())) this.show(harm.symptom);
   }
 
   private probe(fall: number): void {
@@ -315,7 +428,8 @@ export class Program {
   private closeWatch(watch: Watch | undefined, exit: Exit | undefined): void {
     if (!watch) return;
     if (exit && this.service.model !== 'passive') this.reportOn(watch, exit);
-    watch.unlist(this.around.cluster.machine.revision);
+    const { releases, revision } = this.around.cluster.machine;
+    watch.unlist(releases.openCount > 0 ? revision : undefined);
     this.watches = this.watches.filter((each) => each !== watch);
   }
 
@@ -325,19 +439,15 @@ export class Program {
 
   private reportOn({ reports, position }: Watch, exit?: Exit): void {
     const { model, reportsCounts } = this.service;
-    const counts = reportsCounts ? { ...this.unreported } : { calls: 0, errors: 0 };
-    Object.assign(this.unreported, { calls: 0, errors: 0 });
+    const { calls, errors, outcomes } = reportsCounts ? this.unreported : noCalls;
+    this.unreported = noCalls;
     const exposures = [...this.exposures.values()];
-    for (const exposure of exposures) {
-      exposure.served += counts.calls - counts.errors;
-      exposure.failed = counts.errors === counts.calls ? exposure.failed + counts.errors : 0;
-      if (exposure.failed >= 20 && counts.errors > 0 && this.service.traffic >= 10) this.show('fails requests');
-    }
+    for (const exposure of exposures) exposure.served += calls - errors;
     const rejected = model === 'passive' ? [] : exposures.filter((each) => this.harmOf(each) === 'rejects');
     const heldBack = rejected.flatMap(({ change }) =>
       change.documents.map((key) => ({ key, version: 0, reason: 'invalid' })),
     );
-    const rest = { tookMs: 0, instances: [], leaving: exit?.cause === 'orderly', exit };
-    reports?.add({ ...counts, ...rest, revision: position.lastChange, heldBack }, this.nowMs);
+    const [revision, leaving] = [position.lastChange, exit !== undefined && exit.cause !== 'crash'];
+    reports?.add({ calls, errors, outcomes, revision, heldBack, tookMs: 0, instances: [], leaving, exit }, this.nowMs);
   }
 }

@@ -8,9 +8,10 @@ import { currentStep, isOpen, isSuspended } from '../../../src/core/model/releas
 import { publish } from '../../core/machine/builders.js';
 import { changes } from '../../core/machine/release-builders.js';
 import { Cluster } from './cluster.js';
-import { Program } from './program.js';
+import { type Exposure, Program } from './program.js';
 import { SimulatedPrometheus } from './prometheus.js';
-import { Dice, drawScenario, durationOf, type Noise, type Scenario, type Service, tickMs } from './scenario.js';
+import { isBad } from './promises.js';
+import { Dice, durationOf, type Noise, type Scenario, type Service, tickMs } from './scenario.js';
 import { Trial, Violation } from './trial.js';
 
 export interface FleetReport {
@@ -26,9 +27,9 @@ const settleMs = 90 * 60_000;
 
 export class FleetSimulation {
   readonly dice: Dice;
-  readonly scenario: Scenario;
   readonly prometheus = new SimulatedPrometheus();
-  readonly cluster = new Cluster(this.prometheus);
+  readonly cluster: Cluster;
+  private readonly spreading: Exposure[] = [];
   readonly programs: Program[] = [];
   leaderlessAtMs = 0;
   private readonly trials: Trial[] = [];
@@ -36,11 +37,11 @@ export class FleetSimulation {
   private readonly logged = new Map<Trial, string>();
 
   constructor(
-    private readonly seed: number,
+    readonly scenario: Scenario,
     private readonly print?: (line: string) => void,
   ) {
-    this.dice = new Dice(seededRandom(seed));
-    this.scenario = drawScenario(this.dice);
+    this.dice = new Dice(seededRandom(scenario.seed));
+    this.cluster = new Cluster(this.prometheus, scenario.upgradeAtMs === undefined);
   }
 
   async run(): Promise<FleetReport> {
@@ -55,8 +56,8 @@ export class FleetSimulation {
     } finally {
       Date.now = realNow;
     }
-    const count = (isBad: boolean, state?: string) =>
-      this.trials.filter(({ change, release }) => Boolean(change.harm) === isBad && (!state || release.state === state))
+    const count = (areBad: boolean, state?: string) =>
+      this.trials.filter(({ change, release }) => isBad(change) === areBad && (!state || release.state === state))
         .length;
     const [goodRolledBack, badRolledBack] = [count(false, 'TAKEN_BACK'), count(true, 'TAKEN_BACK')];
     return { violation, good: count(false), goodRolledBack, bad: count(true), badRolledBack };
@@ -64,7 +65,7 @@ export class FleetSimulation {
 
   private async simulate(): Promise<void> {
     const { cluster, scenario, trials } = this;
-    this.print?.(JSON.stringify(scenario, (name, value) => (name === 'who' ? undefined : value)));
+    this.print?.(JSON.stringify(scenario));
     this.prepare();
     const quietAtMs = Math.max(0, ...scenario.noise.map(({ atMs, forMs }) => atMs + forMs));
     const endMs = scenario.changes.reduce((sum, each) => sum + 2 * durationOf(each), quietAtMs + settleMs);
@@ -72,6 +73,7 @@ export class FleetSimulation {
     for (let nowMs = tickMs; nowMs < endMs && !isOver(); nowMs += tickMs) {
       cluster.advance(nowMs);
       for (const action of this.timers.get(nowMs) ?? []) action();
+      this.spreading.splice(0, this.spreading.length, ...this.programs.flatMap((each) => each.spreading()));
       for (const program of this.programs) program.tick();
       if (!cluster.hasLeader) this.leaderlessAtMs = nowMs;
       await this.analyze();
@@ -87,13 +89,13 @@ export class FleetSimulation {
   }
 
   private prepare(): void {
-    const { services, noise } = this.scenario;
+    const { services, noise, versions, upgradeAtMs } = this.scenario;
     const documents = [...new Set(services.flatMap((each) => each.documents))];
-    // The selection is salted with the documents' versions.
-    for (let version = 0; version <= this.seed % 7; version++)
+    for (let version = 0; version < versions; version++)
       this.cluster.run(publish(changes(Object.fromEntries(documents.map((key) => [key, `stable${version}`])))));
     for (const service of services) for (let count = 0; count < service.size; count++) this.add(service);
     for (const each of noise) this.after(each.atMs, () => this.disturb(each));
+    if (upgradeAtMs !== undefined) this.after(upgradeAtMs, () => this.cluster.upgrade());
     this.prometheus.onViolation = (ids, release) => {
       for (const program of this.programs) if (ids.includes(program.id)) program.show('fails requests', release);
     };
@@ -127,13 +129,21 @@ export class FleetSimulation {
   }
 
   private add(service: Service): void {
-    const { cluster, prometheus, dice, scenario } = this;
-    const around = { cluster, prometheus, dice, ...scenario, log: (line: string) => this.log(line) };
+    const { cluster, prometheus, dice, scenario, programs, spreading } = this;
+    const around = {
+      cluster,
+      prometheus,
+      dice,
+      programs,
+      spreading,
+      ...scenario,
+      log: (line: string) => this.log(line),
+    };
     this.programs.push(new Program(around, service, `${service.name}-${this.programs.length}`));
   }
 
   private restartCanary(trial: Trial, downMs: number): void {
-    const canary = trial.canaries.find(({ isRunning }) => isRunning);
+    const canary = trial.canaries.find(({ isRunning, service }) => isRunning && !service.job);
     if (!canary || trial.hasEnded) return;
     canary.stop(downMs);
     // The restart shows nothing if the noise takes the canary away first.
@@ -151,10 +161,13 @@ export class FleetSimulation {
     );
     switch (noise.kind) {
       case 'failure':
-      case 'outage':
-        for (const program of noise.kind === 'outage' ? own : [dice.pick(own)])
-          program.trouble = { symptom: noise.symptom, untilMs: cluster.nowMs + noise.forMs };
+      case 'canary trouble':
+      case 'outage': {
+        const canary = noise.kind === 'canary trouble' ? own.find(({ exposures }) => exposures.size > 0) : undefined;
+        for (const program of noise.kind === 'outage' ? own : [canary ?? dice.pick(own)])
+          program.trouble = { untilMs: cluster.nowMs + noise.forMs, ...noise };
         break;
+      }
       case 'deployment':
         for (const [at, program] of own.entries())
           this.after(tickMs * Math.ceil(((at + 1) * noise.forMs) / own.length / tickMs), () => this.replace(program));

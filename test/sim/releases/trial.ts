@@ -2,11 +2,12 @@
 
 import { displayText } from '../../../src/core/model/messages/display.js';
 import type { ServiceResult, Signal } from '../../../src/core/model/releases/analysis.js';
-import { currentStep, isOpen, type Release } from '../../../src/core/model/releases/release.js';
+import { currentStep, isOpen, isSuspended, type Release } from '../../../src/core/model/releases/release.js';
 import { type Cluster, namespace } from './cluster.js';
 import type { Exposure, Program } from './program.js';
 import type { SimulatedPrometheus } from './prometheus.js';
-import type { Change, Harm, Scenario, Service } from './scenario.js';
+import { isBad, lacksEvidence, wouldShow } from './promises.js';
+import type { Change, Scenario, Service } from './scenario.js';
 
 export class Violation extends Error {
   constructor(
@@ -30,11 +31,15 @@ export interface World {
 
 /** From a signal to the stable version. A process that dies without a word gets 15 s to reconnect. */
 const recoveryMs = 30_000;
+/** The same after a reported crash, and after the analysis has given up. */
+const roundsMs = 10_000;
 
 export class Trial {
   /** The service of a canary that the operator has restarted. */
   restarted: Service | undefined;
   hasEnded = false;
+  private pausedAtMs: number | undefined;
+  private readonly suspensions = new Set<number | undefined>();
   private wasBlocked: boolean | undefined;
   private readonly shown = new Map<Exposure, string>();
   private readonly peaks = new Map<Service, number>();
@@ -54,7 +59,7 @@ export class Trial {
 
   /** A release that the analysis has paused waits for a person. */
   get isOver(): boolean {
-    return this.hasEnded || (this.release.state === 'WAITING' && !this.release.awaitsApproval);
+    return this.hasEnded || (this.pausedAtMs !== undefined && this.canaries.length === 0);
   }
 
   get canaries(): Program[] {
@@ -76,8 +81,14 @@ export class Trial {
       const shownAtMs = exposure?.shownAtMs;
       if (!exposure || shownAtMs === undefined) continue;
       this.shown.set(exposure, id);
-      if (cluster.nowMs - Math.max(shownAtMs, leaderlessAtMs) > recoveryMs)
-        throw this.violation('recovery', 'a failing canary keeps the value', `${id}, since ${shownAtMs / 1_000} s`);
+      const isLate = (sinceMs = cluster.nowMs, limitMs = roundsMs) =>
+        cluster.nowMs - Math.max(sinceMs, leaderlessAtMs) > limitMs;
+      if (isLate(shownAtMs, recoveryMs) || isLate(exposure.crashedAtMs))
+        throw this.violation(
+          'recovery',
+          `a canary keeps a value that ${this.harmText}`,
+          `${id}, since ${shownAtMs / 1_000} s`,
+        );
     }
   }
 
@@ -85,7 +96,8 @@ export class Trial {
   check(): void {
     const { release } = this;
     this.hasEnded = !isOpen(release);
-    if (this.isOver) this.wasBlocked ??= this.isBlockedByBadValue;
+    if (isSuspended(release)) this.suspensions.add(release.undo?.suspendedAt);
+    if (release.state === 'WAITING' && !release.awaitsApproval) this.checkPause();
     if (release.state === 'FOR_ALL') this.checkPromotion();
     else if (release.state === 'TAKEN_BACK') this.checkRollback();
     else {
@@ -96,9 +108,37 @@ export class Trial {
 
   /** Call this long after the noise has stopped. */
   checkProgress(): void {
-    if (this.hasEnded || this.change.harm || (this.wasBlocked ?? this.isBlockedByBadValue)) return;
+    this.checkExpectation();
+    if (this.hasEnded || isBad(this.change) || (this.wasBlocked ?? this.isBlockedByBadValue)) return;
+    if (this.readers.some((each) => lacksEvidence(this.change, each, 10))) return;
     const { heals } = this.change;
     throw this.violation('progress', `${heals ? 'a fix' : 'a good release'} is not promoted`, this.release.state);
+  }
+
+  private checkExpectation(): void {
+    if (!this.change.expected) return;
+    const { state, why = '', suspensions = this.suspensions.size } = this.change.expected;
+    const { release } = this;
+    if (release.state !== state || !displayText(release.why).includes(why) || suspensions !== this.suspensions.size)
+      throw this.violation(
+        'progress',
+        'an unexpected end',
+        `${release.state} after ${this.suspensions.size} suspensions`,
+      );
+  }
+
+  private checkPause(): void {
+    const { cluster, leaderlessAtMs } = this.world;
+    this.pausedAtMs ??= cluster.nowMs;
+    this.wasBlocked ??= this.isBlockedByBadValue;
+    const [canary] = this.canaries;
+    if (canary && cluster.nowMs - Math.max(this.pausedAtMs, leaderlessAtMs) > roundsMs)
+      throw this.violation('recovery', 'the analysis has given up, and a canary keeps the value', canary.id);
+  }
+
+  private get harmText(): string {
+    const { symptom, victims } = this.change.harm ?? {};
+    return victims ? `${symptom} of ${victims}` : `${symptom}`;
   }
 
   private get readers(): Service[] {
@@ -115,45 +155,33 @@ export class Trial {
 
   private checkPromotion(): void {
     const { harm } = this.change;
+    const unproven = this.readers.find((each) => !each.job && lacksEvidence(this.change, each, 0.1));
+    if (unproven)
+      throw this.violation('containment', 'promoted without the evidence that its policy requires', unproven.name);
     if (!harm) return;
     const shownBy = [...this.shown].find(([{ isCoveredUp }]) => !isCoveredUp)?.[1];
-    if (shownBy) throw this.violation('containment', 'promoted although its harm showed', `on ${shownBy}`);
-    const isClear = (service: Service) => this.wouldShow(harm, service) && !this.disturbed.has(service);
+    if (shownBy) throw this.violation('containment', `promoted although it visibly ${this.harmText}`, `on ${shownBy}`);
+    const isClear = (service: Service) => wouldShow(this.change, service) && !this.disturbed.has(service);
     // Another bad value can mask this one.
     if (this.world.scenario.changes.some((each) => each !== this.change && each.harm)) return;
     const missed = this.readers.find(isClear);
-    if (missed && harm.onset === 'at once') {
-      const kind = harm.services.length < this.readers.length ? 'one service' : 'every service';
-      throw this.violation('containment', `promoted although it breaks ${kind}`, `${missed.name} ${harm.symptom}`);
-    }
+    if (missed && harm.onset === 'at once')
+      throw this.violation(
+        'containment',
+        `promoted although it ${this.harmText}${missed.job ? ' in a job' : ''}`,
+        missed.name,
+      );
     if (this.restarted && isClear(this.restarted) && harm.onset === 'at the next start')
       throw this.violation('containment', 'promoted although a canary was restarted', `it ${harm.symptom}`);
   }
 
-  private wouldShow(
-    { services, symptom }: Harm,
-    { name, model, check, ...service }: Service,
-    change = this.change,
-  ): boolean {
-    const hasMetrics = service.isScraped && change.conditions.length > 0;
-    const shows = {
-      rejects: model !== 'passive',
-      crashes: model === 'library' || model === 'prefork' || check !== undefined,
-      'fails checks': check !== undefined,
-      'fails requests': (service.reportsCounts && service.traffic >= 10) || hasMetrics,
-      'breaks metrics': hasMetrics,
-      'stops serving': (service.reportsCounts && service.traffic >= 100) || hasMetrics,
-    };
-    return services.includes(name) && shows[symptom];
-  }
-
   /** An unrelated failure of a canary can look exactly like harm, so those rollbacks are only counted. */
   private checkRollback(): void {
-    if (this.change.harm || this.disturbed.size > 0) return;
+    if (isBad(this.change) || this.disturbed.size > 0) return;
     // That includes the harm of a release whose own signals do not show it, because nothing ends that.
     const isUnseen = (other: Change) =>
-      this.readers.some((each) => other.harm?.services.includes(each.name) && !this.wouldShow(other.harm, each, other));
-    if (this.world.scenario.changes.some(isUnseen)) return;
+      this.readers.some((each) => other.harm?.services.includes(each.name) && !wouldShow(other, each));
+    if (this.world.scenario.changes.some((other) => other !== this.change && isUnseen(other))) return;
     const isShared = this.world.scenario.changes.some(({ harm }) => harm);
     const kind = isShared ? "rolled back for another release's harm" : 'rolled back although nothing failed';
     throw this.violation('progress', kind, '');
@@ -187,17 +215,28 @@ export class Trial {
     for (const claim of result.services ?? []) {
       const unfounded = claim.evidence.find((signal) => !this.hasShown(claim, signal));
       if (unfounded) throw this.violation('honesty', `claims ${unfounded} without evidence`, claim.service);
+      if (claim.health === 'healthy' || claim.health === 'unverified') this.checkExits(claim, release);
     }
     if (result.verdict !== 'GOOD' || result.unverified) return;
     const isVouchedFor = ({ service }: Program) =>
-      result.services?.some((each) => each.service === `${namespace}/${service.name}` && each.evidence.length > 0);
-    const unseen = this.canaries.find((each) => each.isRunning && !isVouchedFor(each));
+      result.services?.some((each) => isAbout(each, service) && each.evidence.length > 0);
+    const unseen = this.canaries.find((each) => each.isRunning && !each.service.job && !isVouchedFor(each));
     if (unseen) throw this.violation('honesty', 'healthy without evidence from a service', unseen.id);
   }
 
-  private hasShown({ service }: ServiceResult, signal: Signal): boolean {
+  /** An exit without a cause must get a whole step to happen again. */
+  private checkExits(claim: ServiceResult, release: Release): void {
+    const sinceMs = this.world.cluster.nowMs - (release.steps[currentStep(release)]?.forMs ?? 0);
+    const own = this.canaries.filter(({ service, isRunning }) => isRunning && isAbout(claim, service));
+    if (own.length > 0 && own.every(({ exposures }) => (exposures.get(this.change)?.exitedAtMs ?? sinceMs) > sinceMs))
+      throw this.violation('honesty', 'a result right after an unexplained exit', claim.service);
+  }
+
+  private hasShown(claim: ServiceResult, signal: Signal): boolean {
     const { cluster, prometheus } = this.world;
-    const own = [...this.exposures].filter(([, program]) => `${namespace}/${program.service.name}` === service);
+    const own = [...this.exposures].filter(([, program]) => isAbout(claim, program.service));
+    if (signal === 'job runs')
+      return own.some(([{ served }, { service }]) => served > 0 && service.job?.cause === 'orderly');
     if (signal === 'requests') return own.reduce((sum, [{ served }]) => sum + served, 0) >= 20;
     return own.some(
       ([
@@ -218,4 +257,8 @@ export class Trial {
     const { why } = this.world.cluster.machine.releases.analysisResultOf(this.release) ?? this.release;
     return new Violation(property, kind, `release ${this.change.name}: ${detail} [${displayText(why)}]`);
   }
+}
+
+function isAbout(claim: ServiceResult, { name }: Service): boolean {
+  return claim.service.endsWith(`${namespace}/${name}`);
 }
