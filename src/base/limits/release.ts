@@ -69,12 +69,21 @@ export const releaseLimits = {
   restartGraceMs: 90_000,
   /** A file sync gives a program this long to come back with the last good files, before it tries the newest ones. */
   programRecoveryMs: 30_000,
+  /** The longest run of a job, and the longest time that a step waits for one. */
+  jobRunMs: 300_000,
+  jobWaitMs: 600_000,
+  /** The consumers whose recent exits one member reports for a release. */
+  exitHistoriesPerRelease: 500,
   /** How canary analysis attributes a failure, after it has undone the release. */
   incidents: {
     /** The time that other consumers get to show the same failure. */
     attributionMs: 10_000,
     /** A failure is prompt if it shows within this time after the delivery, or as soon as checks can show it. */
     promptFailureMs: 25_000,
+    /** How long more refusals, a slowdown or silence must last. A burst stays in the counts for 30 s. */
+    degradationMs: 40_000,
+    /** A canary may be slow for this long after its start, while its caches are cold. */
+    warmupMs: 120_000,
     /** Failures and releases this close to a canary's failure can explain it. */
     concurrentFailureMs: 60_000,
     /** The time that a canary gets to recover with the stable version. Kubernetes' longest restart delay. */

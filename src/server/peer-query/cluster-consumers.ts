@@ -21,10 +21,8 @@ export function clusterConsumers(
     const parts = [...responses.values()];
     const rows = parts.flat().filter(isKept);
     return {
-      followers: mergeWatches(rows),
-      knownRanks: new Set(rows.map(({ place }) => place)),
-      awaitsBake: rows.some(({ awaitsBake }) => awaitsBake),
-      tooMany: parts.some(isTooLong),
+      ...mergeWatches(rows),
+      tooMany: parts.some((part) => isTooLong(part.filter(({ runs }) => !runs))),
       silent: mayHaveClients(replica, unreachable),
     };
   };

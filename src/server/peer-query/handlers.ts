@@ -6,6 +6,7 @@ import { localReaders } from '../config/readers/local-readers.js';
 import type { HealthChecks } from '../registry/checks/health-checks.js';
 import { localIdentities } from '../releases/candidate-list.js';
 import { localCandidates, localRanks, localWatches } from '../releases/consumer-list.js';
+import { candidateExits, releaseExits } from '../releases/exit-rows.js';
 import type { InstanceLinks } from '../releases/instance-links.js';
 import { localUsage } from '../usage/local-usage.js';
 import { holdUntilAdoptionChanges } from './adoption-changes.js';
@@ -34,18 +35,24 @@ export function servePeerQueries(
     adoptionChange: (query) => holdUntilAdoptionChanges(replica, pollers, query),
     load: () => calls.balancer.report(),
     places: (query) => localRanks(replica.subscribers.all, query, listedScopes(pollers)),
-    candidates: (query) => {
+    candidates: async (query) => {
       const rows = [...localCandidates(replica.subscribers.all, query), ...pollerCandidates(pollers, query)];
-      return links.link(rows, query.namespace, replica.machine.revision);
+      const exits = candidateExits({ subscriptions: replica.subscribers.all, level: replica.machine.level }, query);
+      return [...(await links.link(rows, query.namespace, replica.machine.revision)), ...exits];
     },
     identities: (query) => localIdentities(replica.subscribers.all, pollers, query),
     readers: (query) => localReaders(replica, pollers, query),
     serviceDocuments: (query) => localServiceDocuments(replica, pollers, query),
-    releaseWatches: ({ namespace, id, step }) => {
+    releaseWatches: async ({ namespace, id, step }) => {
       const release = replica.machine.releases.get(namespace, id);
       if (!release) return null;
       const rows = [...localWatches(replica.subscribers.all, release, step), ...pollerWatches(pollers, release, step)];
-      return links.link(rows, namespace, id);
+      const exits = releaseExits(
+        { subscriptions: replica.subscribers.all, level: replica.machine.level },
+        release,
+        step,
+      );
+      return [...(await links.link(rows, namespace, id)), ...exits];
     },
     probes: (key) => checks?.lastProbes(key).map((probe) => probe ?? null) ?? [],
     usage: () => localUsage(calls.meters, replica.machine),

@@ -2,19 +2,28 @@
  * Judges the canaries of one service. Finding no failure proves nothing: a canary is healthy only once it has had the
  * release for long enough that one of its signals would have failed.
  */
+import type { CallCounts } from '../../base/documents/outcomes.js';
 import { limits } from '../../base/limits.js';
 import type { Canary, ServiceResult, Signal } from '../../core/model/releases/analysis.js';
 import { type Cohort, isAFifth, thatWorked, wasFailing } from './cohort.js';
+import type { Reference, Worsening } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
+import type { Findings } from './degradations.js';
 import type { ServiceMetrics } from './metrics/check.js';
 import type { Observations } from './observations.js';
+import type { PeerFindings } from './peers.js';
+import { summariesOf } from './request-summary.js';
 import type { RequestFindings } from './requests.js';
 import type { ServiceTrend } from './service-trend.js';
 
 /** All that one round has found out about a service. */
 export interface Measurements {
   readonly cohort: Cohort;
+  /** The service's requests from before the step. */
+  readonly baseline: CallCounts;
   readonly requests: RequestFindings;
+  readonly degraded: Findings;
+  readonly peers: PeerFindings;
   readonly metrics: ServiceMetrics;
   /** The instances that belong to no known consumer. Undefined unless some canary's instance is unknown. */
   readonly unlinked: (ServiceTrend & { readonly detectionMs: number }) | undefined;
@@ -24,17 +33,22 @@ export interface Measurements {
   readonly wasBroken: boolean;
 }
 
-/** A canary that has begun to fail since it got the release. */
+/** A consumer that has got worse since the canaries got the release. */
 export interface Failure {
   readonly consumer: ExaminedConsumer;
   /** May quote a program or a server. */
   readonly why: string;
   /** False if the failure may be chance, or that of another instance. */
   readonly isCertain: boolean;
-  readonly seenIn: 'health' | 'requests' | 'metrics' | 'service';
+  readonly seenIn: 'health' | 'requests' | 'metrics' | 'service' | 'degradation' | 'peers';
+  /** For a comparison of requests: what got worse, compared with what, and for how long before it counted. */
+  readonly outcome?: Worsening['outcome'] | undefined;
+  readonly reference?: Reference | undefined;
+  readonly lastedMs?: number;
 }
 
 export interface Assessment extends Measurements {
+  /** The canaries' failures. Those of the control group are in `peers`. */
   readonly failures: readonly Failure[];
   readonly canaries: readonly Canary[];
   readonly result: ServiceResult;
@@ -47,8 +61,6 @@ export interface Assessment extends Measurements {
 export interface StepContext {
   readonly observations: Observations;
   readonly stepMs: number;
-  /** When the canaries first got the release, or got it again after a suspension, on the cluster clock. */
-  readonly deliveredAt: number;
 }
 
 export function assess(measured: Measurements, step: StepContext): Assessment {
@@ -62,18 +74,26 @@ export function assess(measured: Measurements, step: StepContext): Assessment {
   });
   const having = (wanted: Canary['health']) =>
     judged.flatMap(({ consumer, health }) => (health === wanted ? consumer : []));
-  const awaited = awaitedText(having('unknown'), measured, step);
+  const awaited = measured.degraded.awaited || measured.peers.awaited || awaitedText(having('unknown'), measured, step);
   const evidence = evidenceOf(having('healthy'), measured);
   const selected = cohort.consumers.length - cohort.control.length;
   const isBlind = having('unverified').length > 0 || evidence.length === 0;
   const isPending = awaited !== '' || cohort.canaries.length === 0;
   const health = serviceHealthOf({ isUntried: selected === 0, isFailing: failed.size > 0, isPending, isBlind });
   return {
-    ...measured,
     failures,
+    ...measured,
     canaries: judged.map(({ consumer, health }) => ({ name: consumer.name, health })),
-    result: { service: cohort.name, consumers: cohort.consumers.length, canaries: judged.length, health, evidence },
-    hold: selected === 0 ? '' : holdText(measured, step),
+    result: {
+      service: cohort.name,
+      consumers: cohort.consumers.length,
+      canaries: judged.length,
+      health,
+      evidence,
+      jobs: cohort.consumers.filter(({ job }) => job).length || undefined,
+      ...summariesOf(cohort, measured.baseline),
+    },
+    hold: selected === 0 ? '' : holdText(measured),
     awaited,
   };
 }
@@ -87,7 +107,7 @@ function serviceHealthOf(
   return found.isBlind ? 'unverified' : 'healthy';
 }
 
-function failuresOf({ cohort, requests, metrics, unlinked }: Measurements): Failure[] {
+function failuresOf({ cohort, requests, metrics, unlinked, degraded }: Measurements): Failure[] {
   const own = cohort.canaries.flatMap((consumer): Failure[] => {
     const { name, health } = consumer;
     if (health.kind === 'failing')
@@ -102,6 +122,7 @@ function failuresOf({ cohort, requests, metrics, unlinked }: Measurements): Fail
   const working = thatWorked(cohort.canaries);
   const { fault } = requests;
   if (fault) return working.map((consumer) => ({ consumer, ...fault, seenIn: 'requests' }));
+  if (degraded.failures.length > 0) return [...degraded.failures];
   const blind = working.filter(({ isLinked }) => !isLinked);
   if (!unlinked || !isAFifth(unlinked.worse, (unlinked.size * blind.length) / cohort.consumers.length)) return [];
   return blind.map((consumer) => ({ consumer, why: trendText(unlinked), isCertain: false, seenIn: 'service' }));
@@ -113,9 +134,10 @@ function healthOf(
   { requests, metrics, unlinked }: Measurements,
   { observations, stepMs }: StepContext,
 ): Canary['health'] {
-  const { name, refusal, detectionMs, calls, unexplainedExits = 0 } = consumer;
+  const { name, refusal, detectionMs, calls, job, unexplainedExits = 0 } = consumer;
   if (refusal !== undefined) return 'rejected';
   if (hasFailed || wasFailing(consumer)) return 'failing';
+  if (job?.result === 'none') return observations.versionAge(name).ms < job.waitMs ? 'unknown' : 'unverified';
   const metric = metrics.byConsumer.get(name);
   // The requests that a canary served before its restart must not vouch for the new process.
   const mustServe = observations.startedMs(consumer) !== undefined && requests.wasBusy(observations.beforeOf(consumer));
@@ -130,7 +152,7 @@ function healthOf(
     unexplainedExits > 0 ? Math.min(stepMs, limits.signalDelayMs) : 0,
   );
   if (observations.runningMs(name) < neededMs || (metric && metric.kind !== 'met')) return 'unknown';
-  if (detectionMs > 0 || requests.haveServed || metric) return 'healthy';
+  if (detectionMs > 0 || requests.haveServed || metric || job?.result === 'succeeded') return 'healthy';
   return requests.awaited === '' ? 'unverified' : 'unknown';
 }
 
@@ -138,7 +160,7 @@ function evidenceOf(healthy: readonly ExaminedConsumer[], { requests, metrics }:
   const shown: Readonly<Record<Signal, boolean>> = {
     requests: healthy.length > 0 && requests.haveServed,
     metrics: healthy.some(({ name }) => metrics.byConsumer.has(name)),
-    'job runs': false,
+    'job runs': healthy.some(({ job }) => job?.result === 'succeeded'),
     'health check': healthy.some(({ detectionMs }) => detectionMs > 0),
   };
   return (Object.keys(shown) as Signal[]).filter((signal) => shown[signal]);
@@ -158,6 +180,8 @@ function awaitedText(
     (observations.startedMs(each) !== undefined && observations.wasUnsettledEarly(each.name));
   if (!isAFifth(missing, selected) && !unknown.some(isNeeded))
     return requests.awaited && `${cohort.name}: ${requests.awaited}`;
+  const idle = unknown.find(({ job }) => job?.result === 'none');
+  if (idle) return `waiting for a run of the job ${idle.name}`;
   const unexplained = unknown.find(({ unexplainedExits }) => unexplainedExits);
   const cause = unexplained
     ? `a process of ${unexplained.name} has ended for an unknown reason`
@@ -165,16 +189,10 @@ function awaitedText(
   return `no result from ${missing} of ${selected} canaries of ${cohort.name} yet${cause && `: ${cause}`}`;
 }
 
-function holdText({ cohort, metrics, unlinked, healed }: Measurements, step: StepContext): string {
-  const { name, canaries } = cohort;
-  const unready = canaries.find(({ awaited }) => awaited !== '');
+function holdText({ cohort, metrics, unlinked }: Measurements): string {
+  const unready = cohort.canaries.find(({ awaited }) => awaited !== '');
   if (unready) return `${unready.name} ${unready.awaited}`;
   if (unlinked && unlinked.worse + unlinked.unsettled > 0) return trendText(unlinked);
-  // The canaries may be harming their peers. A failure that shows within a check's reaction time began earlier.
-  const control = cohort.control.filter((each) => !step.observations.hasNeverWorked(each));
-  const failed = control.filter((each) => step.observations.hasFailedAfter(each, step.deliveredAt + each.detectionMs));
-  if (2 * failed.length > control.length && healed === 0)
-    return `${failed.length} of ${control.length} consumers of ${name} on the stable version started failing`;
   return metrics.hold;
 }
 

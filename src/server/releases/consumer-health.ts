@@ -12,7 +12,7 @@ import type { Release } from '../../core/model/releases/release.js';
 import { endOf, type InstanceEnd, instanceAt } from '../registry/instance-history.js';
 import { type InstanceRow, readRow } from '../registry/instance-row.js';
 import { serviceNameOf } from '../registry/service-index.js';
-import type { ReleaseConsumer } from './consumer-list.js';
+import { jobGroupOf, type ReleaseConsumer } from './consumer-list.js';
 import { inTurns, type MachineHost } from './in-turns.js';
 import {
   detectionMs,
@@ -127,7 +127,7 @@ export function examine(machine: StateMachine, release: ReleaseStart, consumer: 
   const services = [...new Set([...named, ...(consumer.services ?? [])])];
   // V8 is many times slower at a literal that starts with a spread and then adds properties.
   return {
-    cohort: services[0] ?? consumer.kind ?? 'other consumers',
+    cohort: consumer.job ? jobGroupOf(consumer) : (services[0] ?? consumer.kind ?? 'other consumers'),
     ...consumer,
     services,
     startedMs: consumer.has ? startedMsOf(consumer, listed, ends[0], since) : undefined,
@@ -141,7 +141,7 @@ export function examine(machine: StateMachine, release: ReleaseStart, consumer: 
     unexplainedExits: hasDrained(consumer, ends[0]) && consumer.brokenMs !== undefined ? 0 : consumer.unexplainedExits,
     detectionMs: checksMs,
     minStepMs: longest(minStepMs),
-    hasSignal: checksMs > 0 || consumer.calls > 0 || (consumer.before?.calls ?? 0) > 0,
+    hasSignal: checksMs > 0 || consumer.job?.hasSignal || consumer.calls > 0 || (consumer.before?.calls ?? 0) > 0,
     awaited: awaitedText(stoppedSync, isStarting && !overdue?.isOld),
   };
 }
@@ -208,7 +208,8 @@ function afterDisconnect(
   listed: readonly Listed[],
   end?: InstanceEnd,
 ): ConsumerHealth | undefined {
-  const { live, brokenMs, crash, restarts = 0, processes, has, enteredAt } = consumer;
+  const { live, brokenMs, crash, restarts = 0, processes, has, enteredAt, job } = consumer;
+  if (job?.failure) return failing(job.failure);
   if (crash !== undefined && (has || enteredAt === undefined)) return failing(`crashed: ${crash}`);
   if (live && restarts >= limits.crashLoopRestarts * (processes?.length || 1)) return failing('keeps restarting');
   if (brokenMs === undefined) return undefined;

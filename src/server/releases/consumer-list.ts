@@ -20,7 +20,8 @@ import {
   type Subscriptions,
 } from '../../replica/watch/subscriptions.js';
 import type { PollStamp } from '../config/polling/latest-polls.js';
-import { membership, rankOf } from './rank.js';
+import { membership, rankOf, selectedAt } from './rank.js';
+import type { Job, Run } from './runs.js';
 import { concerns, type DocumentReadScope } from './served-version.js';
 
 export interface ConsumerSource {
@@ -53,6 +54,8 @@ export interface ConsumerList extends Coverage {
   readonly knownRanks?: ReadonlySet<number | undefined>;
   /** True if there are readers that only the bake time will select. They are not listed. */
   readonly awaitsBake?: boolean;
+  /** Groups of jobs whose every run has another name, so that no run can be selected in advance. */
+  readonly unnamedJobs?: readonly string[];
 }
 
 export interface Coverage {
@@ -114,6 +117,14 @@ export interface ReleaseConsumer extends Pick<Consumer, 'name' | 'service' | 'in
   readonly kind?: string;
   /** Services that it seems to belong to, although its instance is unknown. */
   readonly services?: readonly string[];
+  readonly job?: Job;
+  /** True if it replaces its processes all the time, as it did without the release. */
+  readonly isRecycled?: boolean;
+}
+
+/** Jobs are judged apart from the servers of their service. */
+export function jobGroupOf({ service, kind }: Pick<ReleaseConsumer, 'service' | 'kind'>): string {
+  return service === '' ? `jobs among ${kind}` : `jobs of ${service}`;
 }
 
 /** Consumer details that are collected only for releases that record their canaries individually (`Release.pinned`). */
@@ -152,6 +163,10 @@ export interface WatchRow
   readonly exit?: Exit;
   /** Set if the row stands for a polling consumer. */
   readonly poll?: PollStamp;
+  /** True if it was opened after its consumer had been selected. */
+  readonly isFromRelease?: boolean;
+  /** Set if the row is not a watch, but lists a consumer's recent exits (exit-rows.ts). */
+  readonly runs?: readonly Run[];
 }
 
 /** A row before its member has linked it to instances. */
@@ -183,7 +198,7 @@ export function kindOf(
 }
 
 /** One row more than the limit signals that the list is truncated. */
-const maxRows = limits.consumersPerRelease + 1;
+const maxRows = () => limits.consumersPerRelease + 1;
 const noCalls: CallCounts = { calls: 0, errors: 0 };
 
 /**
@@ -203,7 +218,7 @@ export function localRanks(
     if (!keys.some(subject.selects) || !inAudience(step.who, subject.consumer)) continue;
     if (subject.consumer.instance !== '') samples.set(subject.consumer.service, subject.consumer.instance);
     const rank = rankOf(salt, subject.consumer, step.by);
-    if (rank !== undefined && ranks.add(rank).size === maxRows) break;
+    if (rank !== undefined && ranks.add(rank).size === maxRows()) break;
   }
   return { places: [...ranks], samples: [...samples].map(([service, instance]) => ({ service, instance })) };
 }
@@ -218,7 +233,7 @@ export function localCandidates(subscriptions: Subscriptions, { namespace, keys,
     if (rank === undefined) continue;
     const row = { ...identityOf(subscription, consumer, keys), ...clientOf(subscription, consumer), place: rank };
     const counts = reports?.countsFrom(0, subscriptions.now()) ?? noCalls;
-    if (rows.push({ ...row, has: false, leaving: false, ...counts }) === maxRows) break;
+    if (rows.push({ ...row, has: false, leaving: false, ...counts }) === maxRows()) break;
   }
   return rows;
 }
@@ -236,12 +251,12 @@ export function localWatches(subscriptions: Subscriptions, release: Release, ste
     .filter(
       ({ subject, end }) => subject.consumer && concerns(release, subject) && !(end && end.revision < release.id),
     );
-  // Finished jobs must not make the list too long for the analysis, so the oldest make way, also for polling consumers.
+  // Ended processes must not make the list too long to analyze, so the oldest make way, also for polling consumers.
   let surplus = concerned.length - limits.consumersPerRelease / 2;
   for (const subscription of concerned) {
     const { subject, end } = subscription;
     const { consumer, reports } = subject;
-    if (!consumer || (isOldJob(subscription, nowMs) && surplus-- > 0)) continue;
+    if (!consumer || (isOldExit(subscription, nowMs) && surplus-- > 0)) continue;
     const member = membership(release, consumer);
     const entered = member.enteredAt;
     const isSelected = entered !== undefined || member.isWithheld === true;
@@ -255,16 +270,15 @@ export function localWatches(subscriptions: Subscriptions, release: Release, ste
       enteredAt: entered,
       before: entered === undefined ? undefined : reports?.countsBefore(entered, nowMs),
     };
-    if (rows.push(Object.assign(row, client, details)) === maxRows) break;
+    if (rows.push(Object.assign(row, client, details)) === maxRows()) break;
   }
   return rows;
 }
 
-/** Returns true if a short-lived process ended in order, and its counts have expired. */
-function isOldJob({ subject: { reports }, end, sinceMs }: Subscription<Documents>, nowMs: number): boolean {
-  if (!end || reports?.exit?.cause !== 'orderly' || reports.heldBack.length > 0) return false;
-  const endedMs = nowMs - end.atMs;
-  return endedMs > limits.reportedCallsMs && Date.now() - sinceMs - endedMs <= limits.crashLoopMs;
+/** Returns true if a process ended without a failure, and its counts have expired. */
+function isOldExit({ subject: { reports }, end }: Subscription<Documents>, nowMs: number): boolean {
+  if (!end || !reports?.leaving || reports.heldBack.length > 0) return false;
+  return nowMs - end.atMs > limits.reportedCallsMs;
 }
 
 /**
@@ -281,7 +295,11 @@ export function ranksIn(release: Release, index: number): (consumer: Consumer, i
   };
 }
 
-function identityOf(subscription: Subscription<Documents>, consumer: Consumer, keys: readonly string[]) {
+export function identityOf(
+  subscription: Pick<Subscription<Documents>, 'name' | 'address' | 'subject'>,
+  consumer: Consumer,
+  keys: readonly string[],
+) {
   const { address, subject } = subscription;
   const name = consumerName(consumer);
   const origin = { namespace: subject.standsFor, ...originOf(consumer, address, subject.instances !== undefined) };
@@ -325,6 +343,8 @@ function rowOf(
     has,
     ...identityOf(subscription, consumer, keys),
     isWithheld,
+    isFromRelease:
+      (!end && (has || isWithheld) && (reports?.firstRevision ?? 0) >= selectedAt(release, consumer)) || undefined,
     isBeforeUndo: (isWithheld && end && position.lastChange < removedAt) || undefined,
     ageMs: Date.now() - sinceMs,
     isUnconfirmed: (has && !end && reports && reports.revision < entered) || undefined,

@@ -5,6 +5,7 @@ import { message, quoting, verbatim } from '../../core/model/messages/message.js
 import type {
   Action,
   AnalysisResult,
+  Calls,
   Canary,
   Counts,
   Decision,
@@ -17,12 +18,12 @@ import { isSecret } from '../../core/model/secret.js';
 import { sumOfCounts } from '../../replica/watch/reports.js';
 import type { Assessment } from './assessment.js';
 import { type Cohort, cohortOf, needsCanary, wasFailing } from './cohort.js';
+import { minCalls, noCalls } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 import type { Attribution } from './incident.js';
 import type { Measured } from './measure.js';
 import type { Observations } from './observations.js';
 import { rankOfName } from './rank.js';
-import { minCalls, noCalls } from './requests.js';
 
 /** Reasons other than failures why a step cannot end. Each text is empty if it does not apply. */
 export interface Obstacles {
@@ -34,6 +35,8 @@ export interface Obstacles {
   readonly awaited: string;
   /** True if no reader can be a canary, but some will get the release during the bake time. */
   readonly onlyBakes?: boolean;
+  /** See ConsumerList. */
+  readonly unnamedJobs?: readonly string[] | undefined;
 }
 
 const [listedCanaries, listedServices, namedServices] = [20, 50, 3];
@@ -105,21 +108,21 @@ export function decide(
   const finding: Finding = isRejected
     ? { verdict: 'BAD', why: quoting(message('canariesRejected', chosen.refused, chosen.consumers), refusal) }
     : attribution.finding
-      ? { ...attribution.finding, why: verbatim(attribution.finding.why) }
+      ? quoted(attribution.finding)
       : findingOf(all, services, { ...obstacles, awaited }, isOverdue(release, last, leastMs));
-  const before = sumOfCounts(memory.services.map(({ baseline }) => baseline));
+  const { calls, errors } = sumOfCounts(memory.services.map(({ baseline }) => baseline));
   const alreadyFailing = { chosenFailing: processesOf(all.canaries.filter(wasFailing)), restFailing: 0 };
   return {
-    ...finding,
     chosen,
+    ...finding,
     rest,
-    baseline: { ...alreadyFailing, ...before, step: memory.step, earlier: noCalls },
+    baseline: { step: memory.step, earlier: noCalls, calls, errors, ...alreadyFailing },
     canaries: worst(
       services.flatMap((each) => each.canaries),
       listedCanaries,
     ),
     services: worst(
-      services.map(({ result }) => result),
+      [...services.map(({ result }) => result), ...(obstacles.unnamedJobs ?? []).map(untriedJobs)],
       listedServices,
     ),
     values,
@@ -128,6 +131,14 @@ export function decide(
     isQueued: attribution.isQueued,
     memory: { ...memory, incident: attribution.incident },
   };
+}
+
+function quoted({ verdict, why, detail }: NonNullable<Attribution['finding']>): Finding {
+  return { verdict, why: detail === undefined ? verbatim(why) : quoting(verbatim(why), detail) };
+}
+
+function untriedJobs(service: string): ServiceResult {
+  return { service, consumers: 1, canaries: 0, health: 'untried', evidence: [], jobs: 1 };
 }
 
 export function isOverdue(release: Release, last: AnalysisResult | undefined, leastMs: number): boolean {
@@ -141,7 +152,10 @@ function findingOf(
   obstacles: Obstacles,
   isLate: boolean,
 ): Finding {
-  const { doubt, hold, awaited } = obstacles;
+  const { doubt, hold, awaited, unnamedJobs: [unnamed] = [] } = obstacles;
+  const untried = unnamed
+    ? `no run of the ${unnamed} can be a canary, because each has another name: set QUORATE_CONSUMER`
+    : '';
   const unsure = (why: string): Finding => ({ verdict: 'UNSURE', why });
   if (doubt !== '') return unsure(verbatim(doubt));
   if (obstacles.onlyBakes && awaited === '')
@@ -150,12 +164,13 @@ function findingOf(
       why: verbatim('unverified: consumers receive this release only during bake time'),
       unverified: true,
     };
-  if (canaries.length === 0) return unsure(awaited === '' ? message('noCanaries') : verbatim(awaited));
+  if (canaries.length === 0) return unsure(awaited || untried ? verbatim(awaited || untried) : message('noCanaries'));
   if (hold !== '' || (isLate && awaited !== '')) return unsure(verbatim(hold || awaited));
   if (canaries.every(({ health }) => health.kind === 'unknown')) return unsure(message('healthUnknown'));
   if (awaited !== '') return { verdict: 'GOOD', why: verbatim(`unverified: ${awaited}`), unverified: true };
-  const why = evidenceText(services);
-  const isVerified = services.every(({ result }) => result.health === 'healthy' || result.canaries === 0);
+  const why = evidenceText(services) + (untried && `; ${untried}`);
+  const isVerified =
+    untried === '' && services.every(({ result }) => result.health === 'healthy' || result.canaries === 0);
   return isVerified
     ? { verdict: 'GOOD', why: verbatim(why) }
     : { verdict: 'GOOD', why: verbatim(`unverified: ${why}`), unverified: true };
@@ -177,6 +192,7 @@ function evidenceText(services: readonly Assessment[]): string {
 function signalsText({ result: { canaries, evidence }, cohort, healed }: Assessment): string {
   if (canaries === 0) return 'no canary yet';
   if (cohort.canaries.every(wasFailing)) return 'the canaries were already failing';
+  if (cohort.canaries.every(({ job }) => job?.result === 'none')) return 'no run happened during the step';
   const texts = {
     requests: 'requests served',
     metrics: 'metric conditions met',
@@ -184,6 +200,7 @@ function signalsText({ result: { canaries, evidence }, cohort, healed }: Assessm
     'health check': 'health checks passed',
   };
   const shown = [...(healed > 0 ? ['canaries recovered'] : []), ...evidence.map((signal) => texts[signal])];
+  if (shown.length === 0 && cohort.canaries.some(({ job }) => job)) return 'runs ended without a known cause';
   if (shown.length === 0) return 'no requests, metrics or health check';
   return shown.join() === texts['health check'] ? `only ${shown}` : shown.join(' and ');
 }
@@ -204,10 +221,12 @@ export function legacyEvidence(
   const all = cohortOf('', consumers);
   const { chosen, rest, ...summary } = summaryOf(machine, release, all);
   const failures = services.flatMap((each) => each.failures);
-  const fault = failures.find(({ seenIn }) => seenIn === 'metrics' || (seenIn === 'service' && isBaking(release)));
+  const fault = failures.find(
+    ({ seenIn }) => seenIn === 'metrics' || seenIn === 'degradation' || (seenIn === 'service' && isBaking(release)),
+  );
   // The older rules would wait forever for a quiet service to serve more.
   const isQuiet = chosen.errors === 0 && (chosen.calls < minCalls || (rest.consumers > 0 && rest.calls < minCalls));
-  const before = sumOfCounts(all.canaries.flatMap((each) => each.before ?? []));
+  const before = callsOf(all.canaries.flatMap((each) => each.before ?? []));
   const isBlind = services.some(({ result }) => result.health === 'unverified');
   const isLate = isOverdue(release, machine.releases.analysisResultOf(release), summary.leastMs);
   return {
@@ -254,8 +273,13 @@ function countsOf(group: readonly ExaminedConsumer[], rejecting: readonly Examin
     failing: processesOf(group.filter(({ health }) => health.kind === 'failing')),
     unchecked: processesOf(group.filter(({ health }) => health.kind === 'unknown')),
     refused: rejecting.reduce((sum, { refusing }) => sum + (refusing?.length || 1), 0),
-    ...sumOfCounts(group),
+    ...callsOf(group),
   };
+}
+
+function callsOf(group: readonly Calls[]): Calls {
+  const { calls, errors } = sumOfCounts(group);
+  return { calls, errors };
 }
 
 function processesOf(group: readonly ExaminedConsumer[]): number {

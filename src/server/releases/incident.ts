@@ -1,33 +1,44 @@
 /**
- * Undo first, attribute afterward. A failing canary returns to the stable version at once. The release is rolled back if
- * the failure has no other explanation, or if it repeats. Otherwise it is tried again when things are quiet.
+ * The experiment that follows any harm: undo the release, see whether that helps, and try it again.
+ *
+ *     trying ── a few canaries get worse ──▶ withdrawn ── they recover ──▶ trying
+ *     trying, withdrawn ── many, the same again, or their peers ──▶ suspended
+ *     suspended ── decision-table.ts ──▶ trying, or rolled back
+ *     any ── inconclusive for too long ──▶ given up ── a person resumes it ──▶ trying
  */
+import { assert, present } from '../../base/assert.js';
 import { limits } from '../../base/limits.js';
-import type { Assessment } from './assessment.js';
+import type { Action } from '../../core/model/releases/analysis.js';
+import type { Assessment, Failure } from './assessment.js';
 import { isAFifth } from './cohort.js';
+import { verdictOf } from './decision-table.js';
 import {
+  allowsRetry,
   type Circumstances,
   hasFailedAtStart,
-  hasFailedPromptly,
   hasOutlasted,
   hasStarted,
   isCleared,
-  isJustStarted,
   isMostlyDown,
   isQuiet,
   isStarting,
   mayBeFromStart,
+  mayHarmFromStart,
   type Suspect,
   type SuspectState,
   serviceOf,
   stateOf,
+  suspectsOf,
 } from './suspects.js';
+import { experimentOf, type Suspension, suspensionFor, withExplanations } from './suspension.js';
 
 /** The failures of one step. It is stored with the analysis result, and its times are on the cluster clock. */
 export interface Incident {
   readonly suspects: readonly Suspect[];
   /** Describes the latest failure. */
   readonly why: string;
+  /** The consumer's error text, which may quote a document. */
+  readonly detail?: string | undefined;
   /** Set while the whole release is suspended. */
   readonly suspension?: Suspension | undefined;
   /** The services for which the step has been started over, and how often a failure has come back. */
@@ -37,29 +48,15 @@ export interface Incident {
   readonly leastMs: number;
   /** The services in which a canary's start failed or was cut short. Only another start can repeat that. */
   readonly needsStart: readonly string[];
-}
-
-interface Suspension {
-  readonly clock: number;
-  /** Most of a service's canaries failed as soon as they got the release or started with it. */
-  readonly isPrompt: boolean;
-  /** Several canaries failed that make up a fifth of a service, so a retry would hurt. */
-  readonly isWide: boolean;
-  /** The failing services have no control group, so an outage would look the same. */
-  readonly isAlone: boolean;
-  /** A suspect has another release, even if one that it has passed a step with. */
-  readonly isShared?: boolean;
-  readonly isRepeat: boolean;
-  /** Other explanations: another release had the same canary, or other consumers failed too. */
-  readonly rival?: number | undefined;
-  readonly others?: string | undefined;
+  /** Canaries whose degradation has outlasted an undo. They can show nothing more, and make way for others. */
+  readonly setAside?: readonly Pick<Suspect, 'name' | 'service'>[] | undefined;
 }
 
 export interface Attribution {
   readonly incident: Incident | undefined;
   /** Set if the incident decides the result of this round. */
-  readonly finding?: { readonly verdict: 'BAD' | 'UNSURE'; readonly why: string };
-  readonly action?: 'rollback' | 'suspend' | 'resume' | 'withdraw' | 'retry';
+  readonly finding?: { readonly verdict: 'BAD' | 'UNSURE'; readonly why: string; readonly detail?: string | undefined };
+  readonly action?: Action['kind'];
   /** The consumers to withdraw or retry. */
   readonly names?: readonly string[];
   readonly isQueued?: boolean;
@@ -67,220 +64,281 @@ export interface Attribution {
   readonly awaited?: string;
 }
 
-const { attributionMs, quietMs, recoveryMs, concurrentFailureMs, maxRepeats } = limits.incidents;
+type State = 'trying' | 'withdrawn' | 'suspended' | 'given up';
+
+interface StateRules {
+  next(incident: Incident | undefined, now: Circumstances): Attribution;
+  readonly actions: readonly Action['kind'][];
+}
+
+const states: Readonly<Record<State, StateRules>> = {
+  trying: { next: whileDelivered, actions: ['withdraw', 'suspend'] },
+  withdrawn: { next: whileDelivered, actions: ['withdraw', 'suspend', 'retry'] },
+  suspended: { next: whileSuspended, actions: ['resume', 'rollback'] },
+  'given up': { next: afterGivingUp, actions: ['suspend'] },
+};
+
+const { quietMs } = limits.incidents;
 const maxSuspects = 100;
+const noIncident: Incident = { suspects: [], why: '', retried: [], repeats: 0, leastMs: 0, needsStart: [] };
 
 /** Returns what the next step must know about an incident. */
 export function carriedOver(incident: Incident | undefined): Incident | undefined {
-  if (!incident?.needsStart.length) return undefined;
-  return { suspects: [], why: '', retried: [], repeats: 0, leastMs: 0, needsStart: incident.needsStart };
+  return incident?.needsStart.length ? { ...noIncident, needsStart: incident.needsStart } : undefined;
 }
 
+/** Runs one round of the experiment. */
 export function attribute(incident: Incident | undefined, now: Circumstances): Attribution {
-  if (incident?.suspension) return whileSuspended(incident, incident.suspension, now);
+  const state = currentState(incident, now);
+  const next = states[state].next(incident, now);
+  checkInvariants(state, next, now);
+  return next;
+}
+
+function currentState(incident: Incident | undefined, { hasGivenUp, isSuspended }: Circumstances): State {
+  if (incident?.suspension) return 'suspended';
+  if (hasGivenUp || isSuspended) return 'given up';
+  return incident?.suspects.some(({ isRetried }) => !isRetried) ? 'withdrawn' : 'trying';
+}
+
+function checkInvariants(state: State, { incident, action, names, finding }: Attribution, now: Circumstances): void {
+  const isUndone = action === 'suspend' || (now.isSuspended && action !== 'resume');
+  const withdrawn = new Set(action === 'withdraw' ? names : []);
+  const keepsRelease = ({ consumer }: Failure) => !now.isSuspended && !isUndone && !withdrawn.has(consumer.name);
+  assert(!action || states[state].actions.includes(action), 'the state of the experiment allows the action');
+  assert(!now.services.some(({ failures }) => failures.some(keepsRelease)), 'no failing canary keeps the release');
+  assert(isUndone || !now.hasGivenUp, 'no canary keeps a release that the analysis has given up');
+  assert(isUndone || !incident?.suspension, 'a failure is attributed only after the undo');
+  assert(finding !== undefined || !(isUndone || action), 'the step does not advance during an undo');
+  assert(now.mayRetry || (action !== 'resume' && action !== 'retry'), 'a paused release is not retried');
+}
+
+function afterGivingUp(incident: Incident | undefined, { isSuspended }: Circumstances): Attribution {
+  const finding = {
+    verdict: 'UNSURE',
+    why: 'the canaries have the stable version until the release is resumed',
+  } as const;
+  return isSuspended ? { incident, finding } : { incident, finding, action: 'suspend' };
+}
+
+function whileDelivered(incident: Incident | undefined, now: Circumstances): Attribution {
   const failing = now.services.filter(({ failures }) => failures.length > 0);
-  if (failing.length > 0) return undo(incident, failing, now);
-  return incident ? afterUndo(incident, now) : { incident };
+  if (failing.length > 0) return undoForCanaries(incident ?? noIncident, failing, now);
+  const harmed = now.services.filter(({ peers }) => peers.failures.length > 0);
+  if (harmed.length > 0 && now.services.some(({ canaries }) => canaries.length > 0))
+    return undoForPeers(incident ?? noIncident, harmed, now);
+  if (!incident) return { incident };
+  const suspects = incident.suspects.filter((suspect) => !isCleared(suspect, now));
+  const needsStart = incident.needsStart.filter((name) => !hasStarted(serviceOf(name, now), now));
+  const current = { ...incident, suspects, needsStart };
+  return retryWithdrawn(current, now) ?? { incident: current, awaited: awaitedInRetry(current, now) };
 }
 
-function undo(earlier: Incident | undefined, failing: readonly Assessment[], now: Circumstances): Attribution {
-  const { suspects: known = [], retried = [], repeats = 0, leastMs = 0, needsStart = [] } = earlier ?? {};
-  const failures = failing.flatMap((service) => service.failures.map((failure) => ({ ...failure, service })));
-  const suspects = failures.map(({ consumer, seenIn, service: { cohort, wasBroken, metrics } }) => ({
-    name: consumer.name,
-    service: cohort.name,
-    seenIn,
-    clock: now.clock,
-    exposedMs: now.exposedMs(consumer),
-    wasBroken: wasBroken || metrics.wasViolated || consumer.wasDown,
-    size: cohort.consumers.filter(({ live }) => live).length + cohort.canaries.filter(({ live }) => !live).length,
-  }));
-  const names = new Set(suspects.map(({ name }) => name));
-  const all = [...suspects, ...known.filter(({ name }) => !names.has(name))];
-  const countIn = (name: string) => all.filter(({ service }) => service === name).length;
-  // Taking a fix away from the canaries that it has healed would do more harm than the failure.
-  const widespread = failing.filter(
-    ({ cohort: { name, consumers, canaries, control }, failures: { length }, healed }) => {
-      const count = countIn(name);
-      return length === canaries.length || (isAFifth(count, consumers.length - control.length) && count > healed);
-    },
-  );
-  const atStart = failing.filter((service) => hasFailedAtStart(service, now, mayBeFromStart));
-  const isRepeat =
-    known.some(({ name }) => names.has(name)) || widespread.some(({ cohort }) => retried.includes(cohort.name));
-  const isWhole = widespread.length + atStart.length > 0 || isRepeat || all.length > maxSuspects || !now.mayWithdraw;
-  // The other canaries stand in for a single one that is withdrawn, unless they got the release later.
-  const early = failures.flatMap(({ consumer }) => (leastMs === 0 && now.isFromEarlierStep(consumer) ? consumer : []));
-  // A suspension interrupts the others too, whose failure may have been about to show.
-  const needsTime = isWhole ? now.services.flatMap(({ cohort }) => cohort.canaries) : early;
-  // A suspension also cuts short the test of a canary that is still starting.
-  const starting = isWhole ? now.services.filter((service) => isStarting(service, now)) : [];
-  const why = failureText(widespread[0] ?? failing[0]);
-  const incident: Incident = {
-    suspects: all.slice(0, maxSuspects),
-    why,
-    retried,
-    repeats: repeats + Number(isRepeat),
-    leastMs: needsTime.reduce((most, consumer) => Math.max(most, now.exposedMs(consumer) + quietMs), leastMs),
-    needsStart: [...new Set([...needsStart, ...[...atStart, ...starting].map(({ cohort }) => cohort.name)])].slice(
-      0,
-      maxSuspects,
-    ),
-  };
-  if (!isWhole) {
-    const finding = { verdict: 'BAD', why: `the failing canaries are back on the stable version: ${why}` } as const;
-    return { incident, finding, action: 'withdraw', names: [...names] };
-  }
-  // A slightly higher error rate of the group does not tell how many canaries are affected.
-  const isWide = ({ cohort: { name, consumers }, failures }: Assessment) =>
-    failures.some(({ isCertain, seenIn }) => isCertain || seenIn !== 'requests') &&
-    countIn(name) > 1 &&
-    isAFifth(countIn(name), consumers.length);
-  const suspension = withExplanations(incident, now, {
-    clock: now.clock,
-    isPrompt: failing.some((each) => hasFailedPromptly(each, now) || hasFailedAtStart(each, now, isJustStarted)),
-    isWide: failing.some(isWide),
-    isAlone: failing.every(({ cohort }) => cohort.control.length === 0),
-    isRepeat,
+function undoForCanaries(earlier: Incident, failing: readonly Assessment[], now: Circumstances): Attribution {
+  const fresh = failing.flatMap((service) => suspectsOf(service, service.failures, now));
+  const names = new Set(fresh.map(({ name }) => name));
+  const suspects = [...fresh, ...earlier.suspects.filter(({ name }) => !names.has(name))];
+  const widespread = failing.filter(({ cohort: { name, consumers, canaries, control }, failures, healed }) => {
+    const count = suspects.filter(({ service }) => service === name).length;
+    // Taking a fix away from the canaries that it has healed would do more harm than the failure.
+    return (
+      failures.length === canaries.length || (isAFifth(count, consumers.length - control.length) && count > healed)
+    );
   });
-  return { incident: { ...incident, suspension }, finding: { verdict: 'BAD', why }, action: 'suspend' };
+  const atStart = failing.filter((service) => hasFailedAtStart(service, now, mayBeFromStart));
+  const isRepeat = earlier.suspects.some(({ name }) => names.has(name)) || wasRetried(earlier, widespread);
+  const needsStart = union(
+    earlier.needsStart,
+    atStart.map(({ cohort }) => cohort.name),
+  );
+  const incident = {
+    ...earlier,
+    ...describe(present(widespread[0] ?? failing[0], 'a service is failing')),
+    suspects,
+    needsStart,
+  };
+  if (widespread.length + atStart.length > 0 || isRepeat || suspects.length > maxSuspects || !now.mayWithdraw)
+    return suspend(incident, failing, isRepeat, now);
+  // The other canaries stand in for a single one that is withdrawn, unless they got the release later.
+  const early = failing
+    .flatMap(({ failures }) => failures.map(({ consumer }) => consumer))
+    .filter(now.isFromEarlierStep);
+  return {
+    incident: { ...incident, leastMs: earlier.leastMs || retryMs(early, now) },
+    finding: findingOf('BAD', 'the failing canaries are back on the stable version: ', incident),
+    action: 'withdraw',
+    names: [...names],
+  };
 }
 
-function whileSuspended(earlier: Incident, before: Suspension, now: Circumstances): Attribution {
-  const elapsedMs = now.clock - before.clock;
-  const suspension = elapsedMs <= concurrentFailureMs ? withExplanations(earlier, now, before) : before;
-  const incident = { ...earlier, suspension };
-  const { suspects, why } = incident;
-  // The same outage takes up to a check's interval to show on other instances.
-  if (elapsedMs < attributionMs) return { incident, finding: { verdict: 'BAD', why } };
-  const states = suspects.map((suspect) => stateOf(suspect, now));
-  if (isToBlame(incident, suspension, states, elapsedMs))
-    return {
-      incident,
-      finding: { verdict: 'BAD', why: suspension.isRepeat ? `the retry failed too: ${why}` : why },
-      action: 'rollback',
-    };
-  const unsure = (outlook: string) => {
-    const { rival, others } = suspension;
-    const cause =
-      others ??
-      (rival === undefined ? 'one failure can be a coincidence' : `the same canary is also in release ${rival}`);
-    return {
-      verdict: 'UNSURE',
-      why: `${outlook}: the release may not be the cause, as ${cause}; ${why}`,
-    } as const;
+/** Any canary may be the cause, so all of them are undone. */
+function undoForPeers(earlier: Incident, harmed: readonly Assessment[], now: Circumstances): Attribution {
+  const suspects = [
+    ...earlier.suspects,
+    ...harmed.flatMap((service) => suspectsOf(service, service.peers.failures, now)),
+  ];
+  // The value may do its harm only from a start on.
+  const restarted = now.services.filter(({ cohort }) => cohort.canaries.some((each) => mayHarmFromStart(each, now)));
+  const needsStart = union(
+    earlier.needsStart,
+    restarted.map(({ cohort }) => cohort.name),
+  );
+  const incident = { ...earlier, ...describe(present(harmed[0], 'a service is harmed')), suspects, needsStart };
+  return suspend(incident, harmed, wasRetried(earlier, harmed), now);
+}
+
+function suspend(earlier: Incident, harmed: readonly Assessment[], isRepeat: boolean, now: Circumstances): Attribution {
+  // A suspension interrupts the other canaries too. Their failure may have been about to show, so the retry must cover it.
+  const canaries = now.services.flatMap(({ cohort }) => cohort.canaries);
+  const starting = now.services.filter((service) => isStarting(service, now));
+  const incident: Incident = {
+    ...earlier,
+    suspects: earlier.suspects.slice(0, maxSuspects),
+    repeats: earlier.repeats + Number(isRepeat),
+    leastMs: Math.max(earlier.leastMs, retryMs(canaries, now)),
+    needsStart: union(
+      earlier.needsStart,
+      starting.map(({ cohort }) => cohort.name),
+    ),
+    suspension: suspensionFor(earlier.suspects, harmed, isRepeat, now),
   };
-  const unwell = suspects.find((_, at) => states[at] !== 'recovered' && states[at] !== 'gone');
+  return { incident, finding: findingOf('BAD', '', incident), action: 'suspend' };
+}
+
+function whileSuspended(earlier: Incident | undefined, now: Circumstances): Attribution {
+  assert(earlier?.suspension !== undefined, 'a suspended experiment has a suspension');
+  const suspension = withExplanations(earlier.suspects, now, earlier.suspension);
+  const incident = { ...earlier, suspension };
+  const suspectStates = incident.suspects.map((suspect) => stateOf(suspect, now));
+  switch (verdictOf(experimentOf(incident, suspension, suspectStates, now.clock))) {
+    case 'wait':
+      return { incident, finding: findingOf('BAD', '', incident) };
+    case 'roll back':
+      return {
+        incident,
+        finding: findingOf('BAD', suspension.isRepeat ? 'the retry failed too: ' : '', incident),
+        action: 'rollback',
+      };
+    case 'retry':
+      return resumeWhenQuiet(incident, suspension, suspectStates, now);
+  }
+}
+
+function resumeWhenQuiet(
+  incident: Incident,
+  { rival, others }: Suspension,
+  suspectStates: readonly SuspectState[],
+  now: Circumstances,
+): Attribution {
+  const { suspects } = incident;
+  const cause =
+    others ??
+    (rival === undefined ? 'one failure can be a coincidence' : `release ${rival} has reached the same consumers`);
+  const unsure = (outlook: string) =>
+    findingOf('UNSURE', `${outlook}: the release may not be the cause, as ${cause}; `, incident);
+  const unwell = suspects.find((_, at) => !allowsRetry(suspectStates[at]));
   if (unwell) {
     // It cannot recover while another release harms it.
     const isQueued = now.rivalOf([unwell.name], false) !== undefined;
     return { incident, finding: unsure(`suspended until ${unwell.name} recovers`), isQueued };
   }
   // If the suspects have left, only the others can show that an outage is over.
-  const isDown = !states.includes('recovered') && suspects.some(({ service }) => isMostlyDown(serviceOf(service, now)));
+  const isDown =
+    !suspectStates.includes('recovered') && suspects.some(({ service }) => isMostlyDown(serviceOf(service, now)));
   if (isDown || !isQuiet(suspects, now) || !now.mayRetry) return { incident, finding: unsure('suspended') };
-  const retried = [...new Set([...suspects.map(({ service }) => service), ...incident.retried])].slice(0, maxSuspects);
+  const retried = union(
+    suspects.map(({ service }) => service),
+    incident.retried,
+  );
   const ahead = now.claimRetry(retried);
   // A fix does not wait for its turn, because the other retry may be unable to pass without it.
   if (ahead !== undefined && !retried.some((service) => serviceOf(service, now)?.healed))
     return { incident, finding: unsure(`suspended until release ${ahead} has been retried`), isQueued: true };
-  const resumed = { ...incident, suspects: [], suspension: undefined, retried };
+  const degraded = suspects.filter((_, at) => others === undefined && suspectStates[at] === 'unchanged');
+  const setAside = union(
+    incident.setAside ?? [],
+    degraded.map(({ name, service }) => ({ name, service })),
+  );
+  const resumed = { ...incident, suspects: [], suspension: undefined, retried, setAside };
   return { incident: resumed, finding: unsure('retrying the step'), action: 'resume' };
 }
 
-function isToBlame(
-  { repeats, suspects }: Incident,
-  suspension: Suspension,
-  states: readonly SuspectState[],
-  elapsedMs: number,
-): boolean {
-  const { isPrompt, isWide, isAlone, isShared, isRepeat, rival, others } = suspension;
-  if (repeats >= maxRepeats && isRepeat) return true;
-  // A release can cause the failures of the others too, so they do not excuse it if they follow it promptly again.
-  if (rival !== undefined || (others !== undefined && !(isRepeat && isPrompt))) return false;
-  // Neither the failure nor the recovery of a canary that was already failing says much.
-  if (suspects.every(({ wasBroken }) => wasBroken) && !states.includes('dead')) return false;
-  const isStrong = isPrompt || isRepeat;
-  if (isStrong && (!(isAlone || isShared) || states.includes('dead'))) return true;
-  // An outage does not end just when a release is undone.
-  const haveRecovered = states.every((state) => state === 'recovering' || state === 'recovered');
-  if ((isStrong || isWide) && haveRecovered && elapsedMs <= concurrentFailureMs) return true;
-  // A retry would need another victim.
-  return elapsedMs >= recoveryMs && (states.includes('dead') || (states.includes('unwell') && !isShared));
-}
-
-/** Follows single withdrawn canaries, and a step that has been started over. */
-function afterUndo(earlier: Incident, now: Circumstances): Attribution {
-  const suspects = earlier.suspects.filter((suspect) => !isCleared(suspect, now));
-  const needsStart = earlier.needsStart.filter((name) => !hasStarted(serviceOf(name, now), now));
-  const incident = { ...earlier, suspects, needsStart };
-  const withdrawn = suspects.filter(({ isRetried }) => !isRetried);
+/** Returns undefined if no canary is withdrawn. */
+function retryWithdrawn(incident: Incident, now: Circumstances): Attribution | undefined {
+  const withdrawn = incident.suspects.filter(({ isRetried }) => !isRetried);
   const [first] = withdrawn;
-  if (!first) {
-    const [retried, unstarted] = [suspects[0], needsStart.find((name) => serviceOf(name, now)?.canaries.length)];
-    if (retried) return { incident, awaited: `retrying the release on ${retried.name}, which failed earlier` };
-    if (unstarted)
-      return {
-        incident,
-        awaited: `no canary of ${unstarted} has started successfully with the release yet: restart one`,
-      };
-    const young = incident.retried.find((name) => !hasOutlasted(serviceOf(name, now), incident.leastMs - quietMs, now));
-    return {
-      incident,
-      ...(young && { awaited: `waiting until a canary of ${young} has run longer than the one that failed` }),
-    };
-  }
-  const finding = {
-    verdict: 'UNSURE',
-    why: `${first.name} is back on the stable version until a retry: ${incident.why}`,
-  } as const;
-  const ready = withdrawn.filter((suspect) => stateOf(suspect, now) === 'recovered');
+  if (!first) return undefined;
+  const finding = findingOf('UNSURE', `${first.name} is back on the stable version until a retry: `, incident);
+  const ready = withdrawn.filter((suspect) => allowsRetry(stateOf(suspect, now)));
   if (ready.length === 0) return { incident, finding, isQueued: now.rivalOf([first.name], false) !== undefined };
   if (!isQuiet(ready, now) || !now.mayRetry) return { incident, finding };
   if (now.claimRetry(ready.map(({ service }) => service)) !== undefined) return { incident, finding, isQueued: true };
-  const marked = suspects.map((each) => (ready.includes(each) ? { ...each, isRetried: true as const } : each));
-  return {
-    incident: { ...incident, suspects: marked },
-    finding,
-    action: 'retry',
-    names: ready.map(({ name }) => name),
-  };
+  const suspects = incident.suspects.map((each) =>
+    ready.includes(each) ? { ...each, isRetried: true as const } : each,
+  );
+  return { incident: { ...incident, suspects }, finding, action: 'retry', names: ready.map(({ name }) => name) };
 }
 
-function withExplanations({ suspects }: Incident, now: Circumstances, suspension: Suspension): Suspension {
-  const names = suspects.map(({ name }) => name);
-  const affected = now.services.filter(({ cohort }) => suspects.some(({ service }) => service === cohort.name));
-  // A service without a control group has only the other services to compare with.
-  const compared = affected.some(({ cohort }) => cohort.control.length > 0) ? affected : now.services;
-  const selected = affected.reduce((sum, { cohort }) => sum + cohort.consumers.length - cohort.control.length, 0);
-  const fails = ({ cohort: { control }, requests, metrics }: Assessment): boolean => {
-    const failed = control.filter((each) =>
-      now.observations.hasFailedAfter(each, suspension.clock - concurrentFailureMs),
-    );
-    const isComparable = isAFifth(failed.length / control.length, Math.min(1, suspects.length / selected));
-    const isOutage =
-      2 * control.filter(({ health }) => health.kind === 'failing' && !health.isOld).length > control.length;
-    return isComparable || isOutage || requests.isControlWorse || metrics.isControlViolated;
-  };
-  const other = compared.find(fails);
-  const doubt = now.clock - suspension.clock <= attributionMs ? now.doubt : '';
-  const others = other ? `consumers of ${other.cohort.name} on the stable version failed too` : doubt || undefined;
-  return {
-    ...suspension,
-    isShared: suspension.isShared || now.rivalOf(names, false) !== undefined,
-    rival: suspension.rival ?? now.rivalOf(names, suspension.isRepeat),
-    others: suspension.others ?? others,
-  };
+/** A retry must give the harm the same chance to show that it had before. */
+function awaitedInRetry(
+  { suspects: [suspect], needsStart, retried, leastMs }: Incident,
+  now: Circumstances,
+): string | undefined {
+  if (suspect) return `retrying the release on ${suspect.name}, which failed earlier`;
+  const unstarted = needsStart.find((name) => serviceOf(name, now)?.canaries.length);
+  if (unstarted) return `no canary of ${unstarted} has started successfully with the release yet: restart one`;
+  const young = retried.find((name) => !hasOutlasted(serviceOf(name, now), leastMs - quietMs, now));
+  return young && `waiting until a canary of ${young} has run longer than the one that failed`;
 }
 
-/** The detail in parentheses is hidden from those who may not read all of the release's documents. */
-function failureText(service: Assessment | undefined): string {
-  if (!service) return '';
-  const { cohort, failures } = service;
-  const others = cohort.control.filter(({ health }) => health.kind === 'failing').length;
-  const control =
-    cohort.control.length > 0
-      ? `, compared with ${others} of ${cohort.control.length} consumers on the stable version`
+function retryMs(canaries: readonly Failure['consumer'][], now: Circumstances): number {
+  return canaries.reduce((most, consumer) => Math.max(most, now.exposedMs(consumer) + quietMs), 0);
+}
+
+function wasRetried({ retried }: Incident, services: readonly Assessment[]): boolean {
+  return services.some(({ cohort }) => retried.includes(cohort.name));
+}
+
+/** The incident is stored in every round, so its lists are bounded. */
+function union<Item>(some: readonly Item[], more: readonly Item[]): Item[] {
+  return [...new Set([...some, ...more])].slice(0, maxSuspects);
+}
+
+function findingOf(verdict: 'BAD' | 'UNSURE', prefix: string, { why, detail }: Incident): Attribution['finding'] {
+  return { verdict, why: prefix + why, detail };
+}
+
+const harmTexts = {
+  errors: 'failed',
+  silence: 'stopped completing requests',
+  refusals: 'refused more requests',
+  slowdown: 'got slower',
+} as const;
+
+function describe({
+  cohort: { name, canaries, control },
+  failures,
+  peers,
+}: Assessment): Pick<Incident, 'why' | 'detail'> {
+  const { outcome = 'errors', why: detail } = present(
+    failures[0] ?? peers.failures[0],
+    'a harmed service has a failure',
+  );
+  const advice =
+    outcome === 'refusals' || outcome === 'slowdown'
+      ? `; if that is intended, release it with --tolerate ${outcome}`
       : '';
-  return `${failures.length} of ${cohort.canaries.length} canaries of ${cohort.name} failed${control} (${failures[0]?.why})`;
+  if (failures.length === 0) {
+    const who = `${peers.failures.length} of ${control.length} consumers of ${name} on the stable version`;
+    return { why: `${who} ${harmTexts[outcome]} while the canaries had the release${advice}`, detail };
+  }
+  const others = control.filter(({ health }) => health.kind === 'failing').length;
+  const comparison =
+    control.length > 0 && outcome === 'errors'
+      ? `, compared with ${others} of ${control.length} consumers on the stable version`
+      : '';
+  return {
+    why: `${failures.length} of ${canaries.length} canaries of ${name} ${harmTexts[outcome]}${comparison}${advice}`,
+    detail,
+  };
 }

@@ -5,14 +5,17 @@ import { attemptStart, currentStep, isSuspended, type Release, slotsOf } from '.
 import { sumOfCounts } from '../../replica/watch/reports.js';
 import { type Assessment, assess } from './assessment.js';
 import { type Cohort, cohortOf, cohortsOf, needsCanary, thatWorked } from './cohort.js';
+import { noCalls } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 import type { ConsumerList } from './consumer-list.js';
+import { degradedCanaries } from './degradations.js';
 import type { MachineHost } from './in-turns.js';
 import { carriedOver, type Incident } from './incident.js';
 import { checkMetrics, noMetrics } from './metrics/check.js';
 import type { MetricSource } from './metrics/prometheus.js';
 import type { Observations } from './observations.js';
-import { healthWithErrors, judgeRequests, mostlyFails, noCalls, type RequestMemory, tally } from './requests.js';
+import { harmedPeers, unharmedPeers } from './peers.js';
+import { healthWithErrors, judgeRequests, mostlyFails, type RequestMemory, tally } from './requests.js';
 import { serviceDetectionMs, trendOf } from './service-trend.js';
 
 /** Stored in the analysis result, so that a new leader can go on. Times are on the cluster clock. */
@@ -50,6 +53,8 @@ export interface Measured {
   readonly memory: Memory;
 }
 
+const degradedBefore = { kind: 'failing', why: 'is degraded with the stable version too', isOld: true } as const;
+
 export function memoryOf(result: AnalysisResult | undefined): Memory | undefined {
   return result?.memory as Memory | undefined;
 }
@@ -61,11 +66,14 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
   const isNewAttempt = memory.attempt !== last?.attempt;
   if (isNewAttempt) observations.dueAt = undefined;
   const remembered = new Map(memory.services.map((each) => [each.name, each]));
+  const setAside = new Set(memory.incident?.setAside?.map(({ name }) => name));
   const parts = cohortsOf(round.consumers).map((cohort) => {
     const known = remembered.get(cohort.name);
-    const own = known && !isNewAttempt ? known : freshMemory(cohort, known, observations, clock);
+    const own = known?.controlBefore && !isNewAttempt ? known : freshMemory(cohort, known, observations, clock);
     const consumers = cohort.consumers.map((each) => {
       const health = healthWithErrors(each, observations.beforeOf(each), own.baseline, observations.hasServed(each));
+      if (each.has && health.kind === 'running' && cohort.control.length > 0 && setAside.has(each.name))
+        return { ...each, health: degradedBefore };
       return health === each.health ? each : { ...each, health };
     });
     return { cohort: cohortOf(cohort.name, consumers), own };
@@ -76,6 +84,7 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
   observations.record(consumers, clock, isSuspended(release) ? new Set() : pinned, round.knownRanks);
   const metrics = await checkMetrics(round.prometheus, release, cohorts, observations);
   const stepMs = release.steps[currentStep(release)]?.forMs ?? 0;
+  const tolerated = release.guard?.tolerate ?? [];
   const services: Assessment[] = [];
   const kept: ServiceMemory[] = [];
   for (const { cohort, own } of parts) {
@@ -85,15 +94,21 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
     const untriedAt = needsCanary(cohort) ? clock : undefined;
     const counted = { ...own, ...tally(own, sumOfCounts(working), sumOfCounts(control), clock), healed, untriedAt };
     const before = sumOfCounts(working.flatMap((each) => observations.beforeOf(each) ?? []));
+    const comparison = { cohort, memory: counted, tolerated, observations };
+    // The control group of a fix is expected to fail.
+    const isFix = healed > 0 || cohort.canaries.some(({ wasDown }) => wasDown);
     const measurements = {
       cohort,
-      requests: judgeRequests(working, control, before, counted),
+      baseline: own.baseline,
+      degraded: degradedCanaries(comparison),
+      peers: isFix ? unharmedPeers : harmedPeers(comparison, memory.deliveredAt),
+      requests: judgeRequests(working, control, before, counted, tolerated.includes('refusals')),
       metrics: metrics.byService.get(cohort.name) ?? noMetrics,
       unlinked: await unlinkedOf(host, cohort, memory.attempt),
       healed,
       wasBroken: healed > 0 || mostlyFails(own.baseline),
     };
-    const assessed = assess(measurements, { observations, stepMs, deliveredAt: memory.deliveredAt });
+    const assessed = assess(measurements, { observations, stepMs });
     services.push(assessed);
     // The errors of a canary that is about to be withdrawn must not count against the others.
     kept.push(assessed.failures.length > 0 ? { ...counted, canaries: noCalls, control: noCalls, clock } : counted);
@@ -120,7 +135,7 @@ function memoryFor(release: Release, last: Memory | undefined, clock: number): M
 }
 
 function freshMemory(
-  { name, consumers }: Cohort,
+  { name, consumers, control }: Cohort,
   known: ServiceMemory | undefined,
   observations: Observations,
   clock: number,
@@ -128,7 +143,15 @@ function freshMemory(
   const stable = consumers.flatMap((each) => (each.has ? (observations.beforeOf(each) ?? []) : each));
   const measured = { ...sumOfCounts(stable), consumers: stable.length };
   const baseline = measured.calls > 0 || !known ? measured : known.baseline;
-  return { name, baseline, canaries: noCalls, control: noCalls, clock, healed: known?.healed ?? 0 };
+  return {
+    name,
+    baseline,
+    controlBefore: sumOfCounts(control),
+    canaries: noCalls,
+    control: noCalls,
+    clock,
+    healed: known?.healed ?? 0,
+  };
 }
 
 function isHealed(canary: ExaminedConsumer, observations: Observations): boolean {

@@ -2,34 +2,127 @@
 import { limits } from '../../base/limits.js';
 import { sumOfCounts } from '../../replica/watch/reports.js';
 import { latestPolls } from '../config/polling/latest-polls.js';
-import type { ReleaseConsumer, WatchRow } from './consumer-list.js';
+import { type ConsumerList, type Coverage, jobGroupOf, type ReleaseConsumer, type WatchRow } from './consumer-list.js';
+import {
+  followsRoutine,
+  handoverMs,
+  type Job,
+  jobOf,
+  lifetimeOf,
+  type Recycling,
+  type Run,
+  recyclingOf,
+  scheduleOf,
+} from './runs.js';
 
-/**
- * A consumer whose watches were all closed gracefully is left out, unless it rejected the
- * release first or is between jobs.
- */
-export function mergeWatches(rows: readonly WatchRow[]): ReleaseConsumer[] {
-  const newestFirst = latestPolls(rows).sort((a, b) => (a.endedMs ?? -1) - (b.endedMs ?? -1));
-  // An exit is final, although a member that served the process earlier may notice later that it is gone.
-  const exited = new Set(rows.flatMap(({ watch, exit }) => (exit ? watch : [])));
-  const seen = new Set<string>();
-  const byConsumer = new Map<string, WatchRow[]>();
-  for (const row of newestFirst) {
-    if (seen.has(row.watch) || (exited.has(row.watch) && !row.exit)) continue;
-    seen.add(row.watch);
+/** All that the members know about one consumer. Both lists are newest first. */
+interface Slot {
+  readonly identity: WatchRow;
+  readonly watches: WatchRow[];
+  readonly runs: Run[];
+}
+
+/** A consumer whose watches were all closed gracefully is left out, unless it rejected the release or is a job. */
+export function mergeWatches(rows: readonly WatchRow[]): Omit<ConsumerList, keyof Coverage> {
+  const groups = new Map<string, Slot[]>();
+  for (const slot of slotsOf(rows)) {
+    const name = jobGroupOf(slot.identity);
+    if (!groups.get(name)?.push(slot)) groups.set(name, [slot]);
+  }
+  const followers: ReleaseConsumer[] = [];
+  const unnamedJobs: string[] = [];
+  for (const [name, slots] of groups) {
+    const recycling = recyclingOf(slots.map(({ runs }) => runs));
+    const unnamed = unnamedRunsIn(slots);
+    if (unnamed) unnamedJobs.push(name);
+    for (const slot of slots) {
+      const consumer = unnamed?.has(slot) ? undefined : mergeSlot(slot, recycling);
+      if (consumer) followers.push(consumer);
+    }
+  }
+  const knownRanks = new Set(rows.map(({ place, runs }) => (runs ? undefined : place)));
+  return { followers, unnamedJobs, knownRanks, awaitsBake: rows.some(({ awaitsBake }) => awaitsBake) };
+}
+
+function slotsOf(all: readonly WatchRow[]): Iterable<Slot> {
+  const slots = new Map<string, Slot>();
+  const slotOf = (row: WatchRow): Slot => {
     // Processes that share a name can fall into different groups (canary or control) if their other attributes differ.
     const key = `${row.place} ${row.enteredAt !== undefined} ${row.isWithheld} ${row.name}`;
-    if (!byConsumer.get(key)?.push(row)) byConsumer.set(key, [row]);
+    const slot = slots.get(key) ?? { identity: row, watches: [], runs: [] };
+    slots.set(key, slot);
+    return slot;
+  };
+  for (const row of latestWatches(all.filter(({ runs }) => !runs))) slotOf(row).watches.push(row);
+  for (const row of all) if (row.runs) slotOf(row).runs.push(...row.runs);
+  for (const { watches, runs } of slots.values()) {
+    if (runs.length === 0) continue;
+    // A watch that has moved to another member did not end.
+    const seen = new Set(watches.map(({ watch, endedMs }) => (endedMs === undefined ? watch : undefined)));
+    for (const run of runs.splice(0).sort((a, b) => a.endedMs - b.endedMs)) {
+      if (run.exit || !seen.has(run.watch)) runs.push(run);
+      seen.add(run.watch);
+    }
   }
-  return [...byConsumer.values()].flatMap((each) => mergeConsumer(each) ?? []);
+  return slots.values();
+}
+
+/** Returns one row for each watch, newest first. */
+function latestWatches(rows: readonly WatchRow[]): WatchRow[] {
+  const newestFirst = latestPolls(rows).sort((a, b) => (a.endedMs ?? -1) - (b.endedMs ?? -1));
+  // An exit is final, although a member that served the process earlier may notice later that it is gone.
+  const exited = new Set(rows.filter(({ exit }) => exit).map(({ watch }) => watch));
+  const seen = new Set<string>();
+  return newestFirst.filter(({ watch, exit }) => !seen.has(watch) && (exit || !exited.has(watch)) && seen.add(watch));
+}
+
+function hasInstance({ identity: { instance, instances = [] } }: Slot): boolean {
+  return instance !== '' || instances.length > 0;
 }
 
 /**
- * Merges one consumer's watches into a single row.
- * @param all newest first
+ * If the group has a job whose name changes with each run, returns its unselected runs. As a canary, such a process would
+ * end before it had a result, and never come back.
  */
-function mergeConsumer(all: readonly WatchRow[]): ReleaseConsumer | undefined {
-  const runsJobs = isJobRunner(all);
+function unnamedRunsIn(slots: readonly Slot[]): Set<Slot> | undefined {
+  const single = slots.filter(
+    (slot) =>
+      !hasInstance(slot) &&
+      !slot.identity.poll &&
+      slot.runs.every(({ endedMs }) => endedMs - (slot.runs[0]?.endedMs ?? 0) < handoverMs),
+  );
+  const ended = single.filter(({ watches }) => watches.every(({ endedMs }) => endedMs !== undefined));
+  const runs = ended.flatMap((slot) => slot.runs.filter(({ lastedMs }) => lastedMs <= limits.jobRunMs));
+  const schedule = scheduleOf(runs.sort((a, b) => a.endedMs - b.endedMs));
+  if (!schedule) return undefined;
+  const isRun = (row: WatchRow) =>
+    row.enteredAt === undefined && !row.isWithheld && lifetimeOf(row) <= 2 * schedule.longestMs + handoverMs;
+  return new Set(single.filter(({ watches }) => watches.every(isRun)));
+}
+
+function mergeSlot(slot: Slot, recycling: Recycling | undefined): ReleaseConsumer | undefined {
+  const { identity, watches, runs } = slot;
+  const job = hasInstance(slot) ? undefined : jobOf(runs, watches, identity.enteredAt !== undefined);
+  if (job) return mergeJob(slot, job);
+  return mergeConsumer(slot, recycling && followsRoutine(runs, recycling) ? recycling : undefined);
+}
+
+/** A selected job counts as a canary before its next run, which will get the release. */
+function mergeJob({ identity, watches }: Slot, job: Job): ReleaseConsumer {
+  const { name, service, instance, kind, place, enteredAt, isWithheld } = identity;
+  const has = enteredAt !== undefined;
+  const refusal = watches.find((row) => row.refusal !== undefined)?.refusal;
+  const counts = sumOfCounts(watches.filter((row) => row.has === has));
+  return { name, service, instance, kind, place, enteredAt, isWithheld, has, live: true, job, refusal, ...counts };
+}
+
+/** @param routine set if the consumer replaces its processes as its service does without the release */
+function mergeConsumer({ watches: all, runs }: Slot, routine: Recycling | undefined): ReleaseConsumer | undefined {
+  const isPresent = ({ endedMs, leaving }: WatchRow) =>
+    endedMs === undefined || (leaving && endedMs < limits.analysisIntervalMs);
+  const isRecycled = routine?.isFast === true && all.some(isPresent);
+  const runsJobs = isRecycled || isJobRunner(all);
+  const isUnexplained = ({ exit }: WatchRow) => exit?.cause === 'unknown' && !routine?.isUnexplained;
   const rows = all.filter(({ leaving, refusal }) => runsJobs || !leaving || refusal !== undefined);
   if (!rows[0]) return undefined;
   const { name, service, instance, place, enteredAt, readinessMs, isWithheld } = rows[0];
@@ -50,7 +143,7 @@ function mergeConsumer(all: readonly WatchRow[]): ReleaseConsumer | undefined {
     brokenMs: broken.at(-1)?.endedMs,
     brokenAgeMs: broken[0]?.ageMs,
     crash: counted.find(({ exit }) => exit?.cause === 'crash')?.exit?.reason,
-    unexplainedExits: broken.length + counted.filter(({ exit }) => exit?.cause === 'unknown').length,
+    unexplainedExits: broken.length + counted.filter(isUnexplained).length,
     refusal: rows.find(({ refusal }) => refusal !== undefined)?.refusal,
     isUnconfirmed: rows.some((row) => row.isUnconfirmed && !(runsJobs && lifetimeOf(row) < handoverMs)) || undefined,
     isPassive: rows.every(({ isPassive }) => isPassive) || undefined,
@@ -59,7 +152,9 @@ function mergeConsumer(all: readonly WatchRow[]): ReleaseConsumer | undefined {
     kind: rows.flatMap(({ kind }) => kind ?? []).sort()[0],
     restartedMs: has && !runsJobs ? restartedMsOf(counted) : undefined,
     readinessMs,
-    restarts: restartsOf(counted),
+    isRecycled,
+    // Without a history of exits, as during an upgrade, those without a cause may be routine.
+    restarts: restartsOf(counted, (row) => !row.leaving || (has && runs.length > 0 && isUnexplained(row))),
     services: [...new Set(rows.flatMap(({ services }) => services ?? []))],
     // A server may replace its workers before they have sent more than their last report.
     ...sumOfCounts(counted),
@@ -71,9 +166,6 @@ function mergeConsumer(all: readonly WatchRow[]): ReleaseConsumer | undefined {
     before: sumOfCounts(all.flatMap(({ before }) => before ?? [])),
   };
 }
-
-/** A successor may open its watch shortly before the old process has closed its own. */
-const handoverMs = 1_000;
 
 /**
  * Returns true if the consumer runs one short-lived process after another, and they do work and end in order. The gaps
@@ -89,10 +181,6 @@ function isJobRunner(newestFirst: readonly WatchRow[]): boolean {
   return !newestFirst.some(isOther) && jobs.some(({ ageMs = firstEndedMs }) => ageMs < firstEndedMs);
 }
 
-function lifetimeOf({ ageMs = Number.POSITIVE_INFINITY, endedMs = 0 }: WatchRow): number {
-  return ageMs - endedMs;
-}
-
 /** Returns undefined if a process has outlived the last orderly exit, as the other workers of a server do. */
 function restartedMsOf(newestFirst: readonly WatchRow[]): number | undefined {
   const exitedMs = newestFirst.find(({ leaving, endedMs }) => leaving && endedMs !== undefined)?.endedMs;
@@ -102,10 +190,11 @@ function restartedMsOf(newestFirst: readonly WatchRow[]): number | undefined {
 }
 
 /** The watches of one process break together, so breaks count once if they are less than a quarter of a second apart. */
-function restartsOf(newestFirst: readonly WatchRow[]): number {
-  const breaks = newestFirst.flatMap(({ leaving, poll, endedMs = limits.crashLoopMs }) =>
-    leaving || poll || endedMs >= limits.crashLoopMs ? [] : endedMs,
-  );
+function restartsOf(newestFirst: readonly WatchRow[], isBreak: (row: WatchRow) => boolean): number {
+  const breaks = newestFirst
+    .filter((row) => !row.poll && isBreak(row))
+    .map(({ endedMs = limits.crashLoopMs }) => endedMs)
+    .filter((endedMs) => endedMs < limits.crashLoopMs);
   const separate = breaks.filter((ms, at) => at === 0 || ms - (breaks[at - 1] ?? 0) >= 250);
   return newestFirst.reduce((most, { restarts = 0 }) => Math.max(most, restarts), separate.length);
 }

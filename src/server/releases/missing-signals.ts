@@ -51,7 +51,7 @@ export function trafficWarnings(
   const { requireTraffic } = rules.policyOfRelease({ namespace, versions: keys.map((key) => ({ key })) });
   if (!requireTraffic || plan.guard?.conditions?.length) return [];
   const silent = cohortsOf(steps.flatMap(({ examined }) => examined)).filter(({ consumers }) =>
-    consumers.every(({ calls }) => calls === 0),
+    consumers.every(({ calls, job }) => calls === 0 && !job?.hasSignal),
   );
   if (silent.length === 0) return [];
   const names = mayName

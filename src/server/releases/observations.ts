@@ -46,6 +46,9 @@ export class Observations {
   private readonly absences = new Map<number | string, Absence>();
   private readonly befores = new Map<string, CallCounts & { readonly enteredAt: number | undefined }>();
   private readonly everSeen = new Set<string>();
+  /** Since when each degradation of this round and of the previous one has lasted. */
+  private degraded = new Map<string, number>();
+  private wereDegraded = new Map<string, number>();
   private startedAt: number | undefined;
   private clock = 0;
   /** How often all canaries have shut down in order since any other consumer came or went. */
@@ -73,6 +76,7 @@ export class Observations {
     const before = this.known;
     this.clock = clock;
     this.startedAt ??= clock;
+    [this.wereDegraded, this.degraded] = [this.degraded, new Map()];
     // If processes that share a name are in both groups, the canary comes last and counts.
     const ordered = consumers.toSorted((a, b) => Number(a.has) - Number(b.has));
     this.known = new Map(ordered.map((each) => [each.name, this.observe(each, before.get(each.name))]));
@@ -93,6 +97,13 @@ export class Observations {
       if (clock - since > limits.startupDeadlineMs && !pinned.has(slot as number)) this.absences.delete(slot);
     if (this.befores.size > 2 * limits.consumersPerRelease) this.befores.clear();
     this.countLoneExits(consumers, gone);
+  }
+
+  /** Notes that a consumer or a group is degraded in this round, and returns for how long it has been. */
+  noteDegraded(name: string): number {
+    const since = this.wereDegraded.get(name) ?? this.clock;
+    this.degraded.set(name, since);
+    return this.clock - since;
   }
 
   /** Returns the consumer's request counts from before it got the release, which members soon forget. */
@@ -204,7 +215,7 @@ export class Observations {
     const was = last?.consumer;
     const isSameVersion = was?.has === has && was.enteredAt === enteredAt && was.isWithheld === isWithheld;
     const changes = instances.map((each) => [each.createRevision, each.healthChangedAtMs, each.statusChangedAtMs]);
-    const fingerprint = changes.join();
+    const fingerprint = consumer.isRecycled ? '' : changes.join();
     // The counts also fall, as members forget old exits.
     const hasRestarted =
       restarts > (was?.restarts ?? 0) ||

@@ -109,7 +109,9 @@ export async function planRelease(
 }
 
 function processesOf(followers: readonly ReleaseConsumer[]): string[] {
-  return followers.flatMap(({ name, processes = [] }) => processes.map((process) => `${process} ${name}`));
+  return followers.flatMap(({ name, processes = [], job }) =>
+    (job ? ['job'] : processes).map((process) => `${process} ${name}`),
+  );
 }
 
 /**

@@ -22,12 +22,21 @@ const rankDigits = 12;
  * @param pinned see Release.pinned
  */
 export function rankOf(salt: string, consumer: Consumer, by = '', pinned = false): number | undefined {
-  let name: string | undefined = consumerName(consumer);
-  if (by !== '') {
-    const facts = pinned ? attributesOf(consumer) : consumer.labels;
-    name = Object.hasOwn(facts, by) ? facts[by] : undefined;
-  }
+  if (by === '') return ownRank(salt, consumer);
+  const facts = pinned ? attributesOf(consumer) : consumer.labels;
+  const name = Object.hasOwn(facts, by) ? facts[by] : undefined;
   return name === undefined ? undefined : rankOfName(salt, name);
+}
+
+/** Every analysis round needs each consumer's rank several times. */
+const lastRanks = new WeakMap<Consumer, { readonly salt: string; readonly rank: number }>();
+
+function ownRank(salt: string, consumer: Consumer): number {
+  const last = lastRanks.get(consumer);
+  if (last?.salt === salt) return last.rank;
+  const rank = rankOfName(salt, consumerName(consumer));
+  lastRanks.set(consumer, { salt, rank });
+  return rank;
 }
 
 export function rankOfName(salt: string, name: string): number {
@@ -43,7 +52,13 @@ export function membership(release: Release, consumer: Consumer): Membership {
   const isSettled = release.pinned && (found.enteredAt ?? found.removedAt) !== undefined;
   const selected = !isSettled && consumer.holds.includes(release.id) ? { enteredAt: release.id } : found;
   if (!release.undo || selected.enteredAt === undefined) return selected;
-  return afterUndo(release.undo, selected.enteredAt, rankOfName(release.salt, consumerName(consumer)));
+  return afterUndo(release.undo, selected.enteredAt, ownRank(release.salt, consumer));
+}
+
+/** Returns the revision at which the consumer was selected, whether or not the release has been undone since. */
+export function selectedAt(release: Release, consumer: Consumer): number {
+  const found = membershipOf(release, consumer, (by) => rankOf(release.salt, consumer, by, release.pinned));
+  return found.enteredAt ?? Number.POSITIVE_INFINITY;
 }
 
 /**

@@ -7,6 +7,7 @@ import type { AnalysisResult, Decision } from '../../core/model/releases/analysi
 import {
   currentLimit,
   currentStep,
+  isSuspended,
   NO_RANK,
   type Release,
   type Selection,
@@ -62,7 +63,7 @@ export class ReleaseAnalysis {
     const examined = await examineAll(host, release, found.followers);
     const round = { release, consumers: examined, knownRanks: found.knownRanks, observations, prometheus };
     const measured = await measure(host, round, memoryOf(last) ?? this.legacyMemory);
-    const doubt = this.context.doubt(found.silent);
+    const doubt = found.tooMany && release.guard ? tooManyText() : this.context.doubt(found.silent);
     const command = { kind: 'releaseJudge', namespace, id, movedAt, round: last?.round ?? 0 } as const;
     this.noteCanaries(release, measured, last);
     if (!release.guard) {
@@ -71,7 +72,11 @@ export class ReleaseAnalysis {
     }
     if (isOverdue(release, last, measured.memory.incident?.leastMs ?? 0)) observations.dueAt ??= host.machine.clock;
     const onlyBakes = found.awaitsBake === true && examined.length === 0 && release.steps.at(-1)?.bake === true;
-    const obstacles = { ...obstaclesOf(host.machine, release, measured, observations, doubt), onlyBakes };
+    const obstacles = {
+      ...obstaclesOf(host.machine, release, measured, observations, doubt),
+      onlyBakes,
+      unnamedJobs: found.unnamedJobs,
+    };
     const attribution = hasCurrentRules(host, release)
       ? attribute(measured.memory.incident, this.circumstances(release, measured, doubt))
       : undefined;
@@ -108,6 +113,9 @@ export class ReleaseAnalysis {
       services,
       observations,
       doubt,
+      isSuspended: isSuspended(release),
+      hasGivenUp: release.state === 'WAITING' && release.byGuard && !release.awaitsApproval,
+      attemptMs: clock - memory.attemptedAt,
       mayRetry: release.state === 'RUNNING' || release.awaitsApproval === true,
       mayWithdraw: (release.undo?.withdrawn.length ?? 0) < limits.releaseAdmissions,
       isFromEarlierStep,
@@ -179,6 +187,11 @@ export class ReleaseAnalysis {
     const { limit } = await selectStep(this.context.host, this.context.consumers, release, currentStep(release));
     return limit > currentLimit(release) ? { limit, hasCanaries: false } : undefined;
   }
+}
+
+/** A failing canary may be among the consumers that are missing from the list. */
+function tooManyText(): string {
+  return `a member has more than ${limits.consumersPerRelease} watches of these documents, too many to analyze: spread them over more members, or use "quorate config advance"`;
 }
 
 function isWorthStoring(decision: Decision | undefined, last: AnalysisResult | undefined, clock: number): boolean {

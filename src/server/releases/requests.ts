@@ -1,12 +1,15 @@
 /** Compares the request counts of a service's canaries with its control group, and with the time before the release. */
 import { limits } from '../../base/limits.js';
 import { type CallCounts, sumOfCounts } from '../../replica/watch/reports.js';
+import { certain, errorsText, exceeds, gStatistic, minCalls, minErrors, rateOf } from './comparison.js';
 import type { ConsumerHealth, ExaminedConsumer } from './consumer-health.js';
 
 /** Members keep only a short window of counts, so the analysis adds the windows up. */
 export interface RequestMemory {
   /** One window of the whole service on the stable version, from the start of the step. */
   readonly baseline: CallCounts & { readonly consumers: number };
+  /** The control group's part of it. Leaders of older versions did not store it. */
+  readonly controlBefore?: CallCounts | undefined;
   readonly canaries: CallCounts;
   readonly control: CallCounts;
   /** When the last window was added, on the cluster clock. */
@@ -25,16 +28,8 @@ export interface RequestFindings {
   wasBusy(before: CallCounts | undefined): boolean;
 }
 
-export const noCalls: CallCounts = { calls: 0, errors: 0 };
-export const minCalls = 20;
-const minErrors = 5;
 /** A difference in error rates that makes one consumer count as failing, and one that counts against a group. */
 const [consumerMargin, groupMargin] = [0.2, 0.01];
-/**
- * Thresholds of the G-test, which equal 4 and 6 standard deviations. The test runs every few seconds, so at 3 it would
- * stop several good releases in a hundred.
- */
-const [likely, certain] = [16, 36];
 
 export function mostlyFails({ calls, errors }: CallCounts): boolean {
   return errors >= 3 && 2 * errors > calls;
@@ -58,7 +53,7 @@ export function healthWithErrors(
   const { health, calls, errors } = consumer;
   if (health.kind === 'failing' && !health.isOld) return health;
   const reference = before && (before.calls >= minCalls || mostlyFails(before)) ? before : baseline;
-  const why = `${errors} of ${calls} requests failed`;
+  const why = `${errors} of ${calls} requests ${errorsText(consumer)}`;
   if (exceeds(consumer, reference, consumerMargin)) return { kind: 'failing', why, isOld: false, seenIn: 'requests' };
   if (!mostlyFails(consumer) || !mostlyFails(reference)) return health;
   return hasServed ? { kind: 'failing', why, isOld: false, seenIn: 'requests' } : { kind: 'failing', why, isOld: true };
@@ -83,6 +78,7 @@ export function judgeRequests(
   control: readonly CallCounts[],
   before: CallCounts,
   memory: RequestMemory,
+  toleratesRefusals: boolean,
 ): RequestFindings {
   const { baseline } = memory;
   const window = { canaries: sumOfCounts(canaries), control: sumOfCounts(control) };
@@ -97,10 +93,11 @@ export function judgeRequests(
     if (wasWorse && !exceeds(period.canaries, before, groupMargin)) return [];
     const { calls, errors } = period.canaries;
     const when = isAlone ? 'before the step' : 'on the stable version';
-    const why = `${errors} of ${calls} canary requests failed, against ${reference.errors} of ${reference.calls} ${when}`;
+    const why = `${errors} of ${calls} canary requests ${errorsText(period.canaries)}, against ${reference.errors} of ${reference.calls} ${when}`;
     return { why, isCertain: gStatistic(period.canaries, reference) >= certain };
   });
   const served = Math.max(...periods.map((each) => each.canaries.calls - each.canaries.errors));
+  const hasSuccess = periods.some(({ canaries: own }) => own.calls - own.errors > (own.outcomes?.refused ?? 0));
   const usual =
     control.length > 0
       ? Math.max(window.control.calls, memory.control.calls) / control.length
@@ -112,7 +109,7 @@ export function judgeRequests(
   return {
     fault,
     isControlWorse: exceeds(window.control, baseline, groupMargin),
-    haveServed: served >= minCalls,
+    haveServed: served >= minCalls && (hasSuccess || toleratesRefusals),
     wasBusy: (own) => Math.min(usual, own?.calls ?? usual) >= 2 * minCalls,
     awaited: isIdle
       ? `the canaries have served only ${served} requests, although the service is busy`
@@ -120,22 +117,4 @@ export function judgeRequests(
         ? "most of the canaries' few requests have failed"
         : '',
   };
-}
-
-/** A rate that is higher by more than a half needs no test, because a quiet service may have nothing to compare with. */
-function exceeds(counts: CallCounts, reference: CallCounts, margin: number): boolean {
-  const difference = rateOf(counts) - rateOf(reference);
-  if (counts.errors < minErrors || difference < margin) return false;
-  return difference > 0.5 || gStatistic(counts, reference) >= likely;
-}
-
-function rateOf({ calls, errors }: CallCounts): number {
-  return calls > 0 ? errors / calls : 0;
-}
-
-/** The likelihood ratio test for two proportions, which unlike the z-test holds for a handful of errors. */
-function gStatistic(a: CallCounts, b: CallCounts): number {
-  const term = (count: number, total: number) => (count > 0 ? count * Math.log(count / total) : 0);
-  const logLikelihood = ({ calls, errors }: CallCounts) => term(errors, calls) + term(calls - errors, calls);
-  return 2 * (logLikelihood(a) + logLikelihood(b) - logLikelihood(sumOfCounts([a, b])));
 }

@@ -23,6 +23,8 @@ export interface Group {
   readonly wasFailing: boolean;
   readonly hasSignal: boolean;
   readonly isBusy: boolean;
+  /** A job gives its result late, so other services go first. */
+  readonly isJob: boolean;
 }
 
 export interface Rules {
@@ -54,6 +56,7 @@ export function groupsOf(consumers: readonly ExaminedConsumer[], { by }: Pick<St
       wasFailing: (known?.wasFailing ?? true) && !isWithheld && health.kind === 'failing' && health.isOld,
       hasSignal: known?.hasSignal || hasSignal,
       isBusy: known?.isBusy || calls > 0,
+      isJob: consumer.job !== undefined,
     });
   }
   return [...groups.values()];
@@ -148,6 +151,7 @@ function seatsOf(groups: readonly Group[], { vacated }: Slots, { isAnalyzed }: R
       Number(b.isHeld) - Number(a.isHeld) ||
       a.share - b.share ||
       Number(a.failing) - Number(b.failing) ||
+      Number(a.isJob) - Number(b.isJob) ||
       Number(b.hasSignal) - Number(a.hasSignal) ||
       b.serviceSize - a.serviceSize ||
       a.place - b.place,

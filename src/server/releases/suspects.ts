@@ -1,12 +1,13 @@
-/** Tracks a failed canary: how its failure began, and whether it has recovered. */
+/** Tracks a consumer that got worse: how that began, and whether it has recovered. */
 import { limits } from '../../base/limits.js';
 import type { Canary } from '../../core/model/releases/analysis.js';
 import type { Assessment, Failure } from './assessment.js';
 import { isAFifth, thatWorked } from './cohort.js';
+import { staysWorse } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 import type { Observations } from './observations.js';
 
-export interface Suspect extends Pick<Failure, 'seenIn'> {
+export interface Suspect extends Pick<Failure, 'seenIn' | 'outcome' | 'reference'> {
   readonly name: string;
   readonly service: string;
   readonly clock: number;
@@ -25,10 +26,15 @@ export interface Circumstances {
   readonly observations: Observations;
   /** The reason why the consumer list may be wrong, or empty. */
   readonly doubt: string;
+  readonly isSuspended: boolean;
+  /** True if the release was paused because the analysis was inconclusive. */
+  readonly hasGivenUp: boolean;
   /** False while a person has paused the release. */
   readonly mayRetry: boolean;
   /** True if the release record has room for more single withdrawals. */
   readonly mayWithdraw: boolean;
+  /** Time since the step started, or started over. */
+  readonly attemptMs: number;
   exposedMs(canary: ExaminedConsumer): number;
   isFromEarlierStep(canary: ExaminedConsumer): boolean;
   /** Returns another release that one of these consumers has just had. */
@@ -39,9 +45,29 @@ export interface Circumstances {
   claimRetry(services: readonly string[]): number | undefined;
 }
 
-const { quietMs, recoveryMs, promptFailureMs } = limits.incidents;
+const { quietMs, recoveryMs, promptFailureMs, concurrentFailureMs } = limits.incidents;
 /** From a round's decision until the canaries have the stable version. */
 const undoMs = 2_000;
+
+export function suspectsOf(
+  { cohort, wasBroken, metrics }: Assessment,
+  failures: readonly Failure[],
+  now: Circumstances,
+): Suspect[] {
+  const size = cohort.consumers.filter(({ live, has }) => live || has).length;
+  const deadPeers = failures.filter(({ consumer: { live, has } }) => !live && !has).length;
+  return failures.map(({ consumer, seenIn, outcome, reference }) => ({
+    name: consumer.name,
+    service: cohort.name,
+    seenIn,
+    outcome,
+    reference,
+    clock: now.clock,
+    exposedMs: now.exposedMs(consumer),
+    wasBroken: wasBroken || metrics.wasViolated || consumer.wasDown,
+    size: size + deadPeers,
+  }));
+}
 
 export function isCleared(suspect: Suspect, now: Circumstances): boolean {
   const state = stateOf(suspect, now);
@@ -55,28 +81,54 @@ export function isCleared(suspect: Suspect, now: Circumstances): boolean {
   return canaries.length >= 50 || service.healed > 0 || control.some(({ health }) => health.kind === 'failing');
 }
 
-/** A disconnected suspect is `gone` after a graceful exit or a replacement, and `dead` otherwise. */
-export type SuspectState = 'recovered' | 'recovering' | 'unwell' | 'dead' | 'gone';
+/**
+ * A disconnected suspect is `gone` after a graceful exit or a replacement, and `dead` otherwise. It is `unchanged` if the
+ * undo has not helped, and the release need not wait for it.
+ */
+export type SuspectState = 'recovered' | 'recovering' | 'unwell' | 'unchanged' | 'dead' | 'gone';
 
-export function stateOf({ name, service, seenIn, size, clock, wasBroken }: Suspect, now: Circumstances): SuspectState {
+export function allowsRetry(state: SuspectState | undefined): boolean {
+  return state === 'recovered' || state === 'unchanged' || state === 'gone';
+}
+
+export function stateOf(suspect: Suspect, now: Circumstances): SuspectState {
+  const { service, seenIn, outcome, clock } = suspect;
+  const state = observedState(suspect, now);
+  if (
+    (state !== 'unwell' && state !== 'dead') ||
+    now.clock - clock <= (outcome === 'errors' ? recoveryMs : concurrentFailureMs)
+  )
+    return state;
+  // A scanner or a hot key may stay for good, and so may the failure of a few peers.
+  if (seenIn === 'degradation') return now.observations.runningMs(suspect.name) >= 0 ? 'unchanged' : state;
+  return seenIn === 'peers' && !areMostlyFailing(serviceOf(service, now)?.cohort.control ?? []) ? 'unchanged' : state;
+}
+
+function observedState(
+  { name, service, seenIn, outcome, reference, size, clock, wasBroken }: Suspect,
+  now: Circumstances,
+): SuspectState {
   const assessed = serviceOf(service, now);
   const consumer = assessed?.cohort.consumers.find((each) => each.name === name);
   if (!assessed || !consumer) return 'gone';
   if (!consumer.live) return assessed.cohort.consumers.filter(({ live }) => live).length >= size ? 'gone' : 'dead';
   const elapsedMs = now.clock - clock;
   if (wasBroken && elapsedMs >= quietMs) return 'recovered';
-  const { calls, errors } = consumer;
+  const { calls, errors, job } = consumer;
   // If the control group's violation outlasts an outage, the stable version is the cause, and the release may be the fix.
   const isLikeControl = assessed.metrics.isControlViolated && elapsedMs >= recoveryMs;
   const mayStillFail = {
-    health: false,
+    health: job?.result === 'none',
+    degradation: outcome && reference && staysWorse(outcome, consumer, reference),
+    peers: assessed.peers.isWorse,
     requests: calls > 0 ? 2 * errors > calls : elapsedMs < recoveryMs,
     metrics: (assessed.metrics.byConsumer.get(name)?.kind ?? 'met') !== 'met' && !isLikeControl,
     service: (assessed.unlinked?.worse ?? 0) > 0,
   }[seenIn];
   const runningMs = now.observations.runningMs(name);
   if (mayStillFail || runningMs < 0) return 'unwell';
-  return runningMs < quietMs ? 'recovering' : 'recovered';
+  // A peer keeps its version, so its run may have begun before the undo.
+  return Math.min(runningMs, elapsedMs) < quietMs ? 'recovering' : 'recovered';
 }
 
 export function isQuiet(
@@ -90,14 +142,19 @@ export function isQuiet(
 }
 
 export function isMostlyDown(service: Assessment | undefined): boolean {
-  const { consumers = [] } = service?.cohort ?? {};
-  return (
-    service?.healed === 0 && 2 * consumers.filter(({ health }) => health.kind === 'failing').length > consumers.length
-  );
+  return service?.healed === 0 && areMostlyFailing(service.cohort.consumers);
 }
 
-export function hasFailedPromptly({ failures, cohort }: Assessment, now: Circumstances): boolean {
-  const isPrompt = ({ consumer, isCertain }: Failure) => isCertain && workedMs(consumer, now) <= promptMsOf(consumer);
+function areMostlyFailing(consumers: readonly ExaminedConsumer[]): boolean {
+  return 2 * consumers.filter(({ health }) => health.kind === 'failing').length > consumers.length;
+}
+
+export function hasFailedPromptly({ failures, peers, cohort }: Assessment, now: Circumstances): boolean {
+  if (failures.length === 0)
+    return peers.failures.some(({ consumer, lastedMs = 0 }) => now.attemptMs - lastedMs <= promptMsOf(consumer));
+  const isPrompt = ({ consumer, isCertain, lastedMs = 0 }: Failure) =>
+    isCertain &&
+    (consumer.job ? consumer.job.result === 'none' : workedMs(consumer, now) - lastedMs <= promptMsOf(consumer));
   return 2 * failures.filter(isPrompt).length > cohort.canaries.length;
 }
 
@@ -112,7 +169,7 @@ function promptMsOf({ detectionMs }: ExaminedConsumer): number {
   return Math.max(promptFailureMs, detectionMs + 2 * limits.analysisIntervalMs);
 }
 
-/** That says something about the release only if no other canary has started well with it. */
+/** A failed start is evidence against the release only if no other canary has started well with it. */
 export function hasFailedAtStart(
   service: Assessment,
   now: Circumstances,
@@ -125,11 +182,21 @@ export function isJustStarted(canary: ExaminedConsumer, { observations }: Circum
   return (observations.startedMs(canary) ?? Number.POSITIVE_INFINITY) <= promptMsOf(canary);
 }
 
+/** Returns true if harm to its peers that shows now may have begun with the canary's start. */
+export function mayHarmFromStart(canary: ExaminedConsumer, { observations }: Circumstances): boolean {
+  return (observations.startedMs(canary) ?? Number.POSITIVE_INFINITY) <= limits.incidents.warmupMs;
+}
+
 /** A gap in the signals can hide a failed start for any length of time. */
 export function mayBeFromStart(canary: ExaminedConsumer, now: Circumstances): boolean {
   const { observations } = now;
   const startedMs = observations.startedMs(canary) ?? Number.POSITIVE_INFINITY;
-  return startedMs <= limits.signalDelayMs || observations.hasUnprovenStart(canary) || hasCrashedAlone(canary, now);
+  return (
+    canary.job !== undefined ||
+    startedMs <= limits.signalDelayMs ||
+    observations.hasUnprovenStart(canary) ||
+    hasCrashedAlone(canary, now)
+  );
 }
 
 /** Another release explains a crash, but not that of a process that started after that release was undone. */
@@ -149,7 +216,9 @@ export function isStarting(service: Assessment, now: Circumstances): boolean {
 /** True if a canary that started with the release is in one of these states. */
 function hasNewCanary(service: Assessment, states: readonly Canary['health'][], now: Circumstances): boolean {
   const names = new Set(service.canaries.flatMap(({ name, health }) => (states.includes(health) ? name : [])));
-  return service.cohort.canaries.some((each) => names.has(each.name) && now.observations.startedMs(each) !== undefined);
+  const isNew = (canary: ExaminedConsumer) =>
+    canary.job ? canary.job.result !== 'none' : canary.isRecycled || now.observations.startedMs(canary) !== undefined;
+  return service.cohort.canaries.some((each) => names.has(each.name) && isNew(each));
 }
 
 /** A deployment can replace the canaries of a retry before a late failure is due. */

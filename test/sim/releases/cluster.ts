@@ -13,6 +13,7 @@ import {
   localWatches,
   type WatchRow,
 } from '../../../src/server/releases/consumer-list.js';
+import { candidateExits, type ExitSource, releaseExits } from '../../../src/server/releases/exit-rows.js';
 import { mergeWatches } from '../../../src/server/releases/merge-watches.js';
 import type { MetricSource } from '../../../src/server/releases/metrics/prometheus.js';
 import { planRelease, selectNext } from '../../../src/server/releases/plan.js';
@@ -107,12 +108,27 @@ export class Cluster {
 
   readonly consumers: CandidateSource = {
     ranks: () => Promise.reject(new Error('only releases in the older format need ranks')),
-    candidates: async (query) => listOf(this.members.flatMap((each) => localCandidates(each, query))),
+    candidates: async (query) =>
+      listOf(
+        this.members.flatMap((each) => [
+          ...localCandidates(each, query),
+          ...candidateExits(this.sourceOf(each), query),
+        ]),
+      ),
     followers: async (_, id, step) =>
-      listOf(this.members.flatMap((each) => localWatches(each, this.release(id), step))),
+      listOf(
+        this.members.flatMap((each) => [
+          ...localWatches(each, this.release(id), step),
+          ...releaseExits(this.sourceOf(each), this.release(id), step),
+        ]),
+      ),
   };
 
   private readonly errors: unknown[] = [];
+
+  private sourceOf(subscriptions: Subscriptions): ExitSource {
+    return { subscriptions, level: this.machine.level };
+  }
 
   private newAnalyzer(): CanaryAnalyzer {
     const round = (_: string, work: () => Promise<void>) => work().catch((error) => void this.errors.push(error));
@@ -131,6 +147,5 @@ export class Cluster {
 }
 
 function listOf(rows: readonly WatchRow[]) {
-  const knownRanks = new Set(rows.map(({ place }) => place));
-  return { followers: mergeWatches(rows), knownRanks, tooMany: false, silent: [] };
+  return { tooMany: false, silent: [], ...mergeWatches(rows) };
 }

@@ -26,6 +26,10 @@ export function drawScenario(seed: number): Scenario {
   const changes = ['a', 'b'].slice(0, dice.pick([1, 1, 2])).flatMap((name) => drawChange(dice, name, services) ?? []);
   const spanMs = Math.max(...changes.map((each) => each.atMs + durationOf(each))) - warmupMs;
   const noise = Array.from({ length: dice.pick([0, 1, 1, 2, 3]) }, () => drawNoise(dice, services, spanMs));
+  // Jobs, recycled workers and tolerated degradations need the new feature level.
+  const mayUpgrade =
+    services.every(({ job, recycling, model }) => !job && !recycling && model !== 'worker') &&
+    changes.every(({ tolerate }) => !tolerate);
   return {
     services,
     changes,
@@ -33,6 +37,7 @@ export function drawScenario(seed: number): Scenario {
     scrapeMs: dice.pick([15_000, 60_000]),
     versions: 1 + (seed % 7),
     seed: Math.floor(dice.random() * 2 ** 32),
+    ...(mayUpgrade && dice.chance(0.1) && { upgradeAtMs: warmupMs + dice.time(5_000, spanMs) }),
   };
 }
 
@@ -89,7 +94,7 @@ function drawJob(dice: Dice): Service {
 function drawChange(dice: Dice, name: string, all: readonly Service[]): Change | undefined {
   const isOwn = (document: string) => document.startsWith(name);
   const readers = all.filter(({ documents }) => documents.some(isOwn));
-  const forMs = dice.pick([60_000, 60_000, 120_000, 300_000]);
+  const forMs = dice.chance(0.08) ? 300_000 : dice.pick([60_000, 60_000, 120_000]);
   const sizes = dice.pick<Partial<Step>[]>([
     [{ count: 1 }],
     [{ count: 1 }, { percent: 25 }],
@@ -112,7 +117,7 @@ function drawChange(dice: Dice, name: string, all: readonly Service[]): Change |
     steps,
     conditions: readers.some(({ isScraped }) => isScraped) && dice.chance(0.4) ? [drawCondition(dice, name)] : [],
     harm,
-    ...(dice.chance(0.15) && { policy: dice.pick(['requireSignal', 'requireTraffic'] as const) }),
+    ...(dice.chance(0.08) && { policy: dice.pick(['requireSignal', 'requireTraffic'] as const) }),
     ...(dice.chance(0.15) && { tolerate: [dice.pick(degradations)] }),
     heals: isFix ? { service: dice.pick(readers).name, symptom: dice.pick(symptoms.slice(1)) } : undefined,
     restart: restarts ? { afterMs: dice.time(5_000, forMs - 10_000), downMs: dice.time(5_000, 60_000) } : undefined,

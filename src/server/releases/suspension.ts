@@ -1,0 +1,137 @@
+/** Gathers the facts about a suspension that the decision table needs. */
+import { limits } from '../../base/limits.js';
+import type { Assessment } from './assessment.js';
+import { isAFifth } from './cohort.js';
+import type { Experiment } from './decision-table.js';
+import type { Incident } from './incident.js';
+import {
+  type Circumstances,
+  hasFailedAtStart,
+  hasFailedPromptly,
+  isJustStarted,
+  type Suspect,
+  type SuspectState,
+} from './suspects.js';
+
+/** Observations from around the undo. Leaders of older versions read and write the same fields. */
+export interface Suspension {
+  readonly clock: number;
+  /** See Experiment.onset. */
+  readonly isPrompt: boolean;
+  readonly isWide: boolean;
+  /** No control group sets the failure apart from an outage. */
+  readonly isAlone: boolean;
+  /** A suspect has another release, even if one that it has passed a step with. */
+  readonly isShared?: boolean;
+  readonly isRepeat: boolean;
+  /** Other explanations: the ID of another release, and a description of an outage. */
+  readonly rival?: number | undefined;
+  readonly others?: string | undefined;
+}
+
+const { attributionMs, concurrentFailureMs } = limits.incidents;
+
+export function suspensionFor(
+  suspects: readonly Suspect[],
+  harmed: readonly Assessment[],
+  isRepeat: boolean,
+  now: Circumstances,
+): Suspension {
+  const isWide = ({ cohort: { name, consumers }, failures }: Assessment) => {
+    const count = suspects.filter(({ service }) => service === name).length;
+    // Slightly worse requests do not tell how many canaries are affected.
+    const isCountable = failures.some(
+      ({ isCertain, seenIn }) => isCertain || (seenIn !== 'requests' && seenIn !== 'degradation'),
+    );
+    return isCountable && count > 1 && isAFifth(count, consumers.length);
+  };
+  const hasContrast = ({ cohort, failures }: Assessment) =>
+    cohort.control.length > 0 && failures.some(({ seenIn }) => seenIn !== 'degradation');
+  return withExplanations(suspects, now, {
+    clock: now.clock,
+    isPrompt: harmed.some((each) => hasFailedPromptly(each, now) || hasFailedAtStart(each, now, isJustStarted)),
+    isWide: harmed.some(isWide),
+    isAlone: !harmed.some(hasContrast),
+    isRepeat,
+  });
+}
+
+/** Adds the other causes that have shown so far. */
+export function withExplanations(suspects: readonly Suspect[], now: Circumstances, suspension: Suspension): Suspension {
+  const elapsedMs = now.clock - suspension.clock;
+  if (elapsedMs > concurrentFailureMs) return suspension;
+  const affected = now.services.filter(({ cohort }) => suspects.some(({ service }) => service === cohort.name));
+  const outage = outageText(suspects, affected, now, suspension.clock);
+  const names = suspects.map(({ name }) => name);
+  // Another release can harm its peers too. Only a control group that has neither release rules that out.
+  const isUncontrolled = affected.every(({ cohort }) =>
+    cohort.control.every(({ name }) => now.rivalOf([name], false) !== undefined),
+  );
+  const exposed =
+    outage || isUncontrolled ? now.services.flatMap(({ cohort }) => cohort.consumers.map(({ name }) => name)) : names;
+  return {
+    ...suspension,
+    isShared: suspension.isShared || now.rivalOf(names, false) !== undefined,
+    rival: suspension.rival ?? now.rivalOf(exposed, suspension.isRepeat),
+    others: suspension.others ?? outage ?? ((elapsedMs <= attributionMs && now.doubt) || undefined),
+  };
+}
+
+function outageText(
+  suspects: readonly Suspect[],
+  affected: readonly Assessment[],
+  now: Circumstances,
+  undoneAt: number,
+): string | undefined {
+  if (suspects.some(({ seenIn }) => seenIn === 'peers')) return 'its canaries did not fail';
+  // A service without a control group has only the other services to compare with.
+  const compared = affected.some(({ cohort }) => cohort.control.length > 0) ? affected : now.services;
+  const selected = affected.reduce((sum, { cohort }) => sum + cohort.consumers.length - cohort.control.length, 0);
+  const other = compared.find(({ cohort: { control }, requests, metrics, peers }) => {
+    const failed = control.filter((each) => now.observations.hasFailedAfter(each, undoneAt - concurrentFailureMs));
+    const isComparable = isAFifth(failed.length / control.length, Math.min(1, suspects.length / selected));
+    const isMostlyFailing =
+      2 * control.filter(({ health }) => health.kind === 'failing' && !health.isOld).length > control.length;
+    return isComparable || isMostlyFailing || requests.isControlWorse || peers.isWorse || metrics.isControlViolated;
+  });
+  return other && `consumers of ${other.cohort.name} on the stable version failed too`;
+}
+
+/** @param states the state of each of the incident's suspects */
+export function experimentOf(
+  incident: Incident,
+  suspension: Suspension,
+  states: readonly SuspectState[],
+  clock: number,
+): Experiment {
+  const { isPrompt, isWide, isAlone, isShared, isRepeat } = suspension;
+  const recovery = recoveryOf(incident, states);
+  return {
+    sinceUndoMs: clock - suspension.clock,
+    repeats: isRepeat ? incident.repeats : 0,
+    onset: isPrompt ? 'prompt' : isWide ? 'wide' : 'isolated',
+    alternative: alternativeOf(incident, suspension, recovery),
+    contrast: isShared ? 'shared' : isAlone ? 'weak' : 'clear',
+    recovery,
+  };
+}
+
+function alternativeOf(
+  { suspects }: Incident,
+  { rival, others }: Suspension,
+  recovery: Experiment['recovery'],
+): Experiment['alternative'] {
+  if (rival !== undefined) return 'another release';
+  if (suspects.every(({ wasBroken }) => wasBroken) && recovery !== 'dead') return 'already broken';
+  return others === undefined ? 'none' : 'outage';
+}
+
+function recoveryOf({ suspects, setAside = [] }: Incident, states: readonly SuspectState[]): Experiment['recovery'] {
+  if (states.every((state) => state === 'recovering' || state === 'recovered')) return 'recovered';
+  // Peers that stay down on the stable version are evidence of an outage, not against the release.
+  if (suspects.some(({ seenIn }) => seenIn === 'peers')) return 'unknown';
+  if (states.includes('dead')) return 'dead';
+  if (states.includes('unwell')) return 'failing';
+  const isSubstitute = ({ service }: Suspect) => setAside.some((each) => each.service === service);
+  return suspects.some((each, at) => states[at] === 'unchanged' && isSubstitute(each)) ? 'degraded again' : 'unknown';
+}
