@@ -25,17 +25,12 @@ export interface ExitHistory extends Pick<Subscription<Documents>, 'subject' | '
   readonly processes: readonly EndedProcess[];
 }
 
-interface Entry extends ExitHistory {
-  /** How many of the processes ended before the current release. They stay, for comparison. */
-  readonly beforeRelease: number;
-}
-
 const keptProcesses = 6;
 /** The estimated memory of an entry, and of each character of its key. */
 const [entryBytes, characterBytes] = [4_096, 4];
 
 export class Exits implements Iterable<ExitHistory> {
-  private readonly entries = new FairMap<string, Entry>();
+  private readonly entries = new FairMap<string, ExitHistory>();
   /** The end of a stream can overtake the last report. */
   private readonly unreported = new RecentMap<string, EndedProcess>(1_000);
 
@@ -59,10 +54,11 @@ export class Exits implements Iterable<ExitHistory> {
     if (!ended.exit) this.unreported.set(`${name} ${user}`, ended);
     const { entries } = this;
     const key = JSON.stringify([user, namespace, consumerName(consumer), subject.selection()]);
-    const { processes: known = [], beforeRelease = 0 } = entries.get(key)?.value ?? {};
-    const fixed = isInRelease ? beforeRelease : 0;
+    const known = entries.get(key)?.value.processes ?? [];
+    // During a release, the earlier exits stay for comparison.
+    const fixed = isInRelease ? keptProcesses : 0;
     const processes = [...known.slice(0, fixed), ...[...known.slice(fixed), ended].slice(-keptProcesses)];
-    const entry = { subject, address, processes, beforeRelease: isInRelease ? fixed : processes.length };
+    const entry = { subject, address, processes };
     // Names that are used only once have a share of their own, so that they cannot evict a daily job.
     entries.set(key, entry, `${user} ${known.length > 0}`, entryBytes + characterBytes * key.length);
     while (entries.weight > limits.exitHistoryBytes && entries.oldestOfLargest)

@@ -27,6 +27,8 @@ export const minErrors = 5;
  * stop several good releases in a hundred.
  */
 export const [likely, certain] = [16, 36];
+/** The rise in errors that counts on the stable version. */
+export const errorMargin = 0.05;
 /** Callers cause refusals and slow requests too, so these need a wide margin. */
 const degradationMargin = 0.2;
 /** A faster request is never slow, whatever it took before. */
@@ -53,7 +55,7 @@ export function staysWorse(outcome: Worsening['outcome'], counts: CallCounts, re
   if (outcome === 'silence') return isSilent(counts, reference.counts);
   const { own, usual } =
     outcome === 'errors' ? { own: counts, usual: reference.counts } : sharesOf(outcome, counts, reference);
-  return own.calls === 0 || rateOf(own) - rateOf(usual) >= (outcome === 'errors' ? 0.025 : degradationMargin / 2);
+  return own.calls === 0 || rateOf(own) - rateOf(usual) >= (outcome === 'errors' ? errorMargin : degradationMargin) / 2;
 }
 
 export function isSilent({ calls }: CallCounts, before: CallCounts): boolean {
@@ -62,8 +64,9 @@ export function isSilent({ calls }: CallCounts, before: CallCounts): boolean {
 
 function sharesOf(outcome: Degradation, counts: CallCounts, reference: Reference) {
   if (outcome === 'slowdown') return slowShares(counts, reference);
-  const refused = ({ outcomes }: CallCounts): Share => ({
-    calls: outcomes?.calls ?? 0,
+  const refused = ({ errors, outcomes }: CallCounts): Share => ({
+    // An outage hides the usual refusals, so failed requests are left out.
+    calls: outcomes ? Math.max(outcomes.calls - errors, outcomes.refused) : 0,
     errors: outcomes?.refused ?? 0,
   });
   const [own, usual] = [refused(counts), refused(reference.counts)];
@@ -100,10 +103,19 @@ function shareFrom(histogram: readonly number[], bucket: number): Share {
 }
 
 /** Compares error rates. One that is higher by more than a half needs no test, as a quiet service may have no reference. */
-export function exceeds(counts: Share, reference: Share, margin: number): boolean {
+export function exceeds(counts: CallCounts, reference: CallCounts, margin: number): boolean {
   const difference = rateOf(counts) - rateOf(reference);
   if (counts.errors < minErrors || difference < margin) return false;
-  return difference > 0.5 || gStatistic(counts, reference) >= likely;
+  // A scanner's requests dilute the errors, so the difference must also hold without the refused ones.
+  const [own, usual] = [withoutRefusals(counts), withoutRefusals(reference)];
+  return (
+    difference > 0.5 ||
+    (rateOf(own) > rateOf(usual) && Math.min(gStatistic(own, usual), gStatistic(counts, reference)) >= likely)
+  );
+}
+
+function withoutRefusals({ calls, errors, outcomes }: CallCounts): Share {
+  return { calls: calls - (outcomes?.refused ?? 0), errors };
 }
 
 /** Returns "failed", "hung" or "failed or hung". */

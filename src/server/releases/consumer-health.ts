@@ -12,7 +12,7 @@ import type { Release } from '../../core/model/releases/release.js';
 import { endOf, type InstanceEnd, instanceAt } from '../registry/instance-history.js';
 import { type InstanceRow, readRow } from '../registry/instance-row.js';
 import { serviceNameOf } from '../registry/service-index.js';
-import { jobGroupOf, type ReleaseConsumer } from './consumer-list.js';
+import type { ReleaseConsumer } from './consumer-list.js';
 import { inTurns, type MachineHost } from './in-turns.js';
 import {
   detectionMs,
@@ -144,6 +144,11 @@ export function examine(machine: StateMachine, release: ReleaseStart, consumer: 
     hasSignal: checksMs > 0 || consumer.job?.hasSignal || consumer.calls > 0 || (consumer.before?.calls ?? 0) > 0,
     awaited: awaitedText(stoppedSync, isStarting && !overdue?.isOld),
   };
+}
+
+/** Each job is a program of its own. Names that differ only in numbers stand for copies of one, as on several hosts. */
+function jobGroupOf({ name, service }: ReleaseConsumer): string {
+  return `job ${name.replace(/\d+/g, '*')}${service && ` of ${service}`}`;
 }
 
 type Linked = ConsumerInstance & Pick<ReleaseConsumer, 'instances'>;

@@ -122,11 +122,6 @@ export interface ReleaseConsumer extends Pick<Consumer, 'name' | 'service' | 'in
   readonly isRecycled?: boolean;
 }
 
-/** Jobs are judged apart from the servers of their service. */
-export function jobGroupOf({ service, kind }: Pick<ReleaseConsumer, 'service' | 'kind'>): string {
-  return service === '' ? `jobs among ${kind}` : `jobs of ${service}`;
-}
-
 /** Consumer details that are collected only for releases that record their canaries individually (`Release.pinned`). */
 interface Details {
   /**

@@ -13,7 +13,7 @@ import type {
   ServiceResult,
 } from '../../core/model/releases/analysis.js';
 import type { Evidence } from '../../core/model/releases/legacy-analysis.js';
-import { currentStep, isBaking, type Release } from '../../core/model/releases/release.js';
+import { currentStep, isBaking, isSuspended, type Release } from '../../core/model/releases/release.js';
 import { isSecret } from '../../core/model/secret.js';
 import { sumOfCounts } from '../../replica/watch/reports.js';
 import type { Assessment } from './assessment.js';
@@ -122,7 +122,10 @@ export function decide(
       listedCanaries,
     ),
     services: worst(
-      [...services.map(({ result }) => result), ...(obstacles.unnamedJobs ?? []).map(untriedJobs)],
+      [
+        ...services.map(({ result }) => (isSuspended(release) ? withEarlierRequests(result, last) : result)),
+        ...(obstacles.unnamedJobs ?? []).map(untriedJobs),
+      ],
       listedServices,
     ),
     values,
@@ -135,6 +138,13 @@ export function decide(
 
 function quoted({ verdict, why, detail }: NonNullable<Attribution['finding']>): Finding {
   return { verdict, why: detail === undefined ? verbatim(why) : quoting(verbatim(why), detail) };
+}
+
+/** After an undo, the result keeps showing the requests that led to it. */
+function withEarlierRequests(result: ServiceResult, last: AnalysisResult | undefined): ServiceResult {
+  const { canaryRequests, controlRequests } =
+    last?.services?.find(({ service }) => service === result.service) ?? result;
+  return { ...result, canaryRequests, controlRequests };
 }
 
 function untriedJobs(service: string): ServiceResult {

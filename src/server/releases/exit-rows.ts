@@ -22,7 +22,9 @@ export function candidateExits(source: ExitSource, { namespace, keys, salt, step
   return historiesOf(source, namespace, keys).flatMap((history) => {
     const { consumer, processes } = history;
     const place = inAudience(step.who, consumer) ? rankOf(salt, consumer, step.by, true) : undefined;
-    const runs = processes.map((each) => runOf(each, nowMs, { isOld: true, isUsual: true, isCurrent: false }));
+    const runs = processes.map((each) =>
+      runOf(each, nowMs, { isOld: true, isUsual: true, isUntouched: true, isCurrent: false }),
+    );
     return place === undefined ? [] : { place, runs, ...rowOf(history, keys) };
   });
 }
@@ -45,6 +47,7 @@ export function releaseExits(source: ExitSource, release: Release, step: number 
       return runOf(each, nowMs, {
         isOld: lastRevision < release.id,
         isUsual: firstRevision < firstSelectedAt,
+        isUntouched: lastRevision < firstSelectedAt,
         isCurrent,
       });
     });
@@ -74,7 +77,7 @@ function rowOf({ subject, address, consumer }: History, keys: readonly string[])
 function runOf(
   { watch, endedAtMs, lastedMs, exit }: EndedProcess,
   nowMs: number,
-  { isOld, isUsual, isCurrent }: Pick<Run, 'isOld' | 'isUsual' | 'isCurrent'>,
+  relation: Pick<Run, 'isOld' | 'isUntouched' | 'isUsual' | 'isCurrent'>,
 ): Run {
-  return { watch, endedMs: Math.round(nowMs - endedAtMs), lastedMs, exit, isOld, isUsual, isCurrent };
+  return { watch, endedMs: Math.round(nowMs - endedAtMs), lastedMs, exit, ...relation };
 }

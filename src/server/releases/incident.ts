@@ -326,7 +326,7 @@ function describe({
   );
   const advice =
     outcome === 'refusals' || outcome === 'slowdown'
-      ? `; if that is intended, release it with --tolerate ${outcome}`
+      ? `; if that is intended, release it with --tolerate ${outcome} --again`
       : '';
   if (failures.length === 0) {
     const who = `${peers.failures.length} of ${control.length} consumers of ${name} on the stable version`;

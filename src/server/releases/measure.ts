@@ -92,9 +92,15 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
     const control = thatWorked(cohort.control);
     const healed = Math.max(own.healed, working.filter((each) => isHealed(each, observations)).length);
     const untriedAt = needsCanary(cohort) ? clock : undefined;
-    const counted = { ...own, ...tally(own, sumOfCounts(working), sumOfCounts(control), clock), healed, untriedAt };
+    const counted = {
+      name: cohort.name,
+      ...tally(own, sumOfCounts(working), sumOfCounts(control), clock),
+      healed,
+      untriedAt,
+    };
     const before = sumOfCounts(working.flatMap((each) => observations.beforeOf(each) ?? []));
-    const comparison = { cohort, memory: counted, tolerated, observations };
+    const peers = cohort.control.filter(({ name }) => !setAside.has(name));
+    const comparison = { cohort: { ...cohort, control: peers }, memory: counted, tolerated, observations };
     // The control group of a fix is expected to fail.
     const isFix = healed > 0 || cohort.canaries.some(({ wasDown }) => wasDown);
     const measurements = {

@@ -2,7 +2,7 @@
 import { limits } from '../../base/limits.js';
 import { sumOfCounts } from '../../replica/watch/reports.js';
 import { latestPolls } from '../config/polling/latest-polls.js';
-import { type ConsumerList, type Coverage, jobGroupOf, type ReleaseConsumer, type WatchRow } from './consumer-list.js';
+import type { ConsumerList, Coverage, ReleaseConsumer, WatchRow } from './consumer-list.js';
 import {
   followsRoutine,
   handoverMs,
@@ -26,7 +26,8 @@ interface Slot {
 export function mergeWatches(rows: readonly WatchRow[]): Omit<ConsumerList, keyof Coverage> {
   const groups = new Map<string, Slot[]>();
   for (const slot of slotsOf(rows)) {
-    const name = jobGroupOf(slot.identity);
+    const { service, kind } = slot.identity;
+    const name = service === '' ? `jobs among ${kind}` : `jobs of ${service}`;
     if (!groups.get(name)?.push(slot)) groups.set(name, [slot]);
   }
   const followers: ReleaseConsumer[] = [];
@@ -123,12 +124,17 @@ function mergeConsumer({ watches: all, runs }: Slot, routine: Recycling | undefi
   const isRecycled = routine?.isFast === true && all.some(isPresent);
   const runsJobs = isRecycled || isJobRunner(all);
   const isUnexplained = ({ exit }: WatchRow) => exit?.cause === 'unknown' && !routine?.isUnexplained;
-  const rows = all.filter(({ leaving, refusal }) => runsJobs || !leaving || refusal !== undefined);
+  // Exits without a cause are restarts only if the consumer is known to have stayed up before.
+  const wasSteady =
+    runs.some(({ isUsual }) => isUsual) || (runs.length > 0 && all.some((row) => lifetimeOf(row) > limits.jobRunMs));
+  const isNewExit = (row: WatchRow) => wasSteady && row.has && isUnexplained(row);
+  const staysListed = runsJobs || (wasSteady && restartsOf(all, isNewExit) >= limits.crashLoopRestarts);
+  const rows = all.filter(({ leaving, refusal }) => staysListed || !leaving || refusal !== undefined);
   if (!rows[0]) return undefined;
   const { name, service, instance, place, enteredAt, readinessMs, isWithheld } = rows[0];
   const instances = rows.flatMap((row) => row.instances ?? []);
   const has = rows.some((row) => row.has);
-  const live = runsJobs || rows.some(({ endedMs }) => endedMs === undefined);
+  const live = staysListed || rows.some(({ endedMs }) => endedMs === undefined);
   // A canary answers only for what happened with the release, and the others only for a while once they are back.
   const isRecent = ({ endedMs = 0, isBeforeUndo }: WatchRow) => endedMs < limits.crashLoopMs && !isBeforeUndo;
   const counted = all.filter((row) => (has ? row.has : !live || isRecent(row)));
@@ -153,8 +159,7 @@ function mergeConsumer({ watches: all, runs }: Slot, routine: Recycling | undefi
     restartedMs: has && !runsJobs ? restartedMsOf(counted) : undefined,
     readinessMs,
     isRecycled,
-    // Without a history of exits, as during an upgrade, those without a cause may be routine.
-    restarts: restartsOf(counted, (row) => !row.leaving || (has && runs.length > 0 && isUnexplained(row))),
+    restarts: restartsOf(counted, (row) => !row.leaving || isNewExit(row)),
     services: [...new Set(rows.flatMap(({ services }) => services ?? []))],
     // A server may replace its workers before they have sent more than their last report.
     ...sumOfCounts(counted),

@@ -51,8 +51,8 @@ export class Observations {
   private wereDegraded = new Map<string, number>();
   private startedAt: number | undefined;
   private clock = 0;
-  /** How often all canaries have shut down in order since any other consumer came or went. */
-  private loneExits = 0;
+  /** For each service, how often all its canaries have shut down in order since any other consumer came or went. */
+  private readonly loneExits = new Map<string, number>();
   /** When the time of the current step ran out. */
   dueAt: number | undefined;
   /** True once a canary has been seen that also had another release. */
@@ -60,7 +60,7 @@ export class Observations {
 
   /** True if the release seems to make its consumers shut down. Replacing them would stop the whole fleet one by one. */
   get losesCanaries(): boolean {
-    return this.loneExits >= maxLoneExits;
+    return [...this.loneExits.values()].some((count) => count >= maxLoneExits);
   }
 
   /**
@@ -244,10 +244,16 @@ export class Observations {
     const hasNewcomer = consumers.some(({ name }) => !this.everSeen.has(name));
     if (this.everSeen.size > limits.consumersPerRelease * 2) this.everSeen.clear();
     for (const { name } of consumers) this.everSeen.add(name);
-    if (gone.some(({ consumer }) => !consumer.has) || hasNewcomer) this.loneExits = 0;
-    else if (gone.length > 0 && !consumers.some(({ has }) => has)) this.loneExits++;
+    const { loneExits } = this;
+    const canaries = consumers.filter(({ has }) => has);
+    const tried = new Set(canaries.map(({ cohort }) => cohort));
+    for (const cohort of new Set(gone.map(({ consumer }) => consumer.cohort)))
+      if (!tried.has(cohort)) loneExits.set(cohort, (loneExits.get(cohort) ?? 0) + 1);
+    // A job that has just been recognized explains its earlier exits.
+    if (canaries.some(({ job, name }) => job && this.runningMs(name) === 0)) loneExits.clear();
     // A canary that has come back and stayed was only restarted.
-    else if (consumers.some(({ name, has }) => has && this.runningMs(name) > limits.signalDelayMs)) this.loneExits = 0;
+    for (const { name, cohort } of canaries) if (this.runningMs(name) > limits.signalDelayMs) loneExits.delete(cohort);
+    if (gone.some(({ consumer }) => !consumer.has) || hasNewcomer) loneExits.clear();
   }
 }
 

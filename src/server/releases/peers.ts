@@ -5,7 +5,7 @@
 import { type CallCounts, sumOfCounts } from '../../base/documents/outcomes.js';
 import { limits } from '../../base/limits.js';
 import type { Failure } from './assessment.js';
-import { degradationOf, errorsText, exceeds, noCalls, rateOf, staysWorse, type Worsening } from './comparison.js';
+import { degradationOf, errorMargin, errorsText, exceeds, rateOf, staysWorse, type Worsening } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 import type { Comparison, Findings } from './degradations.js';
 
@@ -15,7 +15,6 @@ export interface PeerFindings extends Findings {
 }
 
 export const unharmedPeers: PeerFindings = { failures: [], awaited: '', isWorse: false };
-const errorMargin = 0.05;
 
 /** @param deliveredAt when the canaries got the release, on the cluster clock */
 export function harmedPeers(
@@ -24,7 +23,7 @@ export function harmedPeers(
 ): PeerFindings {
   const { name, control } = cohort;
   const isAThird = ({ length }: readonly unknown[]) => length > 0 && 3 * length >= control.length;
-  const reference = { counts: memory.controlBefore ?? noCalls, isOwnPast: true };
+  const reference = { counts: memory.controlBefore?.calls ? memory.controlBefore : memory.baseline, isOwnPast: true };
   const counts = sumOfCounts(control);
   const found = moreErrors(counts, reference.counts) ?? degradationOf(counts, reference, tolerated);
   const worse = found ? control.filter((each) => each.calls > 0 && staysWorse(found.outcome, each, reference)) : [];

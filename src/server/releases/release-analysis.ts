@@ -125,6 +125,7 @@ export class ReleaseAnalysis {
         return Math.min(isExact ? ms : atMostMs, longestMs);
       },
       rivalOf: (names, onlyUnproven) => rivals.rivalOf(release.id, names, onlyUnproven),
+      rivalIn: (names, onlyUnproven) => rivals.rivalIn(release.id, names, onlyUnproven),
       sharedUntil: (name) => rivals.sharedUntil(release.id, name),
       claimRetry: (names) => rivals.claimRetry(release.id, names),
     };
@@ -142,6 +143,7 @@ export class ReleaseAnalysis {
     this.observations.hasHadRival ||= rivals.rivalOf(release.id, names, false) !== undefined;
     rivals.record(release.id, {
       clock,
+      services: new Set(consumers.map(({ cohort }) => cohort)),
       canaries: new Map(canaries.map(({ name, enteredAt = 0 }) => [name, isTried && enteredAt >= memory.attempt])),
     });
   }

@@ -5,6 +5,8 @@ interface Holders {
   readonly clock: number;
   /** For each canary, whether it has yet to pass a step with the release. */
   readonly canaries: ReadonlyMap<string, boolean>;
+  /** All services that consume the release. Its canaries can harm any of them. */
+  readonly services: ReadonlySet<string>;
   /** True if a later round found that the release had no canaries any more. */
   readonly isUndone?: true;
 }
@@ -30,6 +32,15 @@ export class Rivals {
   rivalOf(own: number, names: readonly string[], onlyUnproven: boolean): number | undefined {
     for (const [id, { canaries }] of this.holders)
       if (id !== own && names.some((name) => (onlyUnproven ? canaries.get(name) : canaries.has(name)))) return id;
+    return undefined;
+  }
+
+  /** Returns another release that has canaries, and consumers in one of these services. */
+  rivalIn(own: number, names: readonly string[], onlyUnproven: boolean): number | undefined {
+    for (const [id, { canaries, services }] of this.holders) {
+      if (id === own || !names.some((name) => services.has(name))) continue;
+      if (!onlyUnproven || [...canaries.values()].includes(true)) return id;
+    }
     return undefined;
   }
 

@@ -14,8 +14,9 @@ export interface Run {
   readonly exit?: Exit | undefined;
   /** True if it ended before the release. */
   readonly isOld: boolean;
-  /** True if it started before its consumer was first selected, and so shows what is usual. */
+  /** Whether it started, and whether it also ended, before its consumer was first selected. */
   readonly isUsual: boolean;
+  readonly isUntouched: boolean;
   /** True if it ran with the version that its consumer should have now. */
   readonly isCurrent: boolean;
 }
@@ -49,9 +50,8 @@ export function lifetimeOf({ ageMs = Number.POSITIVE_INFINITY, endedMs = 0 }: Wa
  * Returns undefined unless there were at least two short runs with a pause between them, and another is to be expected.
  * @param runs newest first
  */
-export function scheduleOf(runs: readonly Run[]): Schedule | undefined {
-  // A crash loop is not a schedule.
-  const usual = runs.filter(({ isUsual, exit }) => isUsual && exit?.cause !== 'crash');
+export function scheduleOf(runs: readonly Run[], servesRequests = false): Schedule | undefined {
+  const usual = typicalRuns(runs, servesRequests);
   const longestMs = usual.reduce((most, { lastedMs }) => Math.max(most, lastedMs), 0);
   const intervals = usual.flatMap((run, at) => {
     const intervalMs = (usual[at + 1]?.endedMs ?? 0) - run.endedMs;
@@ -63,11 +63,32 @@ export function scheduleOf(runs: readonly Run[]): Schedule | undefined {
 }
 
 /**
+ * A job can be selected in its very first run. Later runs then count too if they resemble it, and do work or are further
+ * apart than the restarts of a worker.
+ */
+function typicalRuns(runs: readonly Run[], servesRequests: boolean): Run[] {
+  // A crash loop is not a schedule. A short script may end without a report, but a longer process has probably crashed.
+  const ended = runs.filter(({ exit, lastedMs }) => (exit ? exit.cause !== 'crash' : lastedMs < limits.minStepMs));
+  const usual = ended.filter(({ isUsual }) => isUsual);
+  const [first] = usual;
+  if (!first || generationsOf(usual) > 1) return usual;
+  const isSimilar = ({ lastedMs }: Run) => Math.abs(lastedMs - first.lastedMs) <= first.lastedMs / 2 + handoverMs;
+  const isApart = (run: Run, at: number) => (ended[at + 1]?.endedMs ?? 0) - run.endedMs >= limits.minStepMs;
+  return ended.filter((run, at) => run.isUsual || (isSimilar(run) && (servesRequests || isApart(run, at))));
+}
+
+/**
  * Returns undefined if the consumer is not a job.
  * @param runs newest first
  */
 export function jobOf(runs: readonly Run[], watches: readonly WatchRow[], isCanary: boolean): Job | undefined {
-  const [schedule, latest] = [scheduleOf(runs), runs[0]];
+  const [latest] = runs;
+  const schedule =
+    latest &&
+    scheduleOf(
+      runs,
+      watches.some(({ has, calls }) => has && calls > 0),
+    );
   if (!schedule || !latest) return undefined;
   const { everyMs, longestMs } = schedule;
   const hungMs = hungMsOf(longestMs);
@@ -124,7 +145,7 @@ export interface Recycling {
 /** @param consumers the runs of each consumer of one service, newest first */
 export function recyclingOf(consumers: readonly (readonly Run[])[]): Recycling | undefined {
   const series = consumers
-    .map((runs) => runs.filter(({ isUsual, exit }) => isUsual && exit && exit.cause !== 'crash'))
+    .map((runs) => runs.filter(({ isUntouched, exit }) => isUntouched && exit && exit.cause !== 'crash'))
     .filter((runs) => generationsOf(runs) >= 2);
   const lifetimeMs = medianOf(series.flat().map(({ lastedMs }) => lastedMs));
   if (lifetimeMs === undefined) return undefined;

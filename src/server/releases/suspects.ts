@@ -3,7 +3,7 @@ import { limits } from '../../base/limits.js';
 import type { Canary } from '../../core/model/releases/analysis.js';
 import type { Assessment, Failure } from './assessment.js';
 import { isAFifth, thatWorked } from './cohort.js';
-import { staysWorse } from './comparison.js';
+import { errorMargin, exceeds, staysWorse } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 import type { Observations } from './observations.js';
 
@@ -39,6 +39,8 @@ export interface Circumstances {
   isFromEarlierStep(canary: ExaminedConsumer): boolean;
   /** Returns another release that one of these consumers has just had. */
   rivalOf(names: readonly string[], onlyUnproven: boolean): number | undefined;
+  /** Returns another release that one of these services consumes. */
+  rivalIn(services: readonly string[], onlyUnproven: boolean): number | undefined;
   /** Returns when the consumer lost another release, if it just has. */
   sharedUntil(name: string): number | undefined;
   /** Claims the right to retry on these services. Returns the release that has it instead, if any. */
@@ -121,7 +123,8 @@ function observedState(
     health: job?.result === 'none',
     degradation: outcome && reference && staysWorse(outcome, consumer, reference),
     peers: assessed.peers.isWorse,
-    requests: calls > 0 ? 2 * errors > calls : elapsedMs < recoveryMs,
+    requests:
+      calls > 0 ? 2 * errors > calls || exceeds(consumer, assessed.baseline, errorMargin) : elapsedMs < recoveryMs,
     metrics: (assessed.metrics.byConsumer.get(name)?.kind ?? 'met') !== 'met' && !isLikeControl,
     service: (assessed.unlinked?.worse ?? 0) > 0,
   }[seenIn];

@@ -39,9 +39,9 @@ export function suspensionFor(
 ): Suspension {
   const isWide = ({ cohort: { name, consumers }, failures }: Assessment) => {
     const count = suspects.filter(({ service }) => service === name).length;
-    // Slightly worse requests do not tell how many canaries are affected.
+    // A slightly higher error rate does not tell how many canaries are affected, and a degradation is worth a retry.
     const isCountable = failures.some(
-      ({ isCertain, seenIn }) => isCertain || (seenIn !== 'requests' && seenIn !== 'degradation'),
+      ({ isCertain, seenIn }) => seenIn !== 'degradation' && (isCertain || seenIn !== 'requests'),
     );
     return isCountable && count > 1 && isAFifth(count, consumers.length);
   };
@@ -67,12 +67,12 @@ export function withExplanations(suspects: readonly Suspect[], now: Circumstance
   const isUncontrolled = affected.every(({ cohort }) =>
     cohort.control.every(({ name }) => now.rivalOf([name], false) !== undefined),
   );
-  const exposed =
-    outage || isUncontrolled ? now.services.flatMap(({ cohort }) => cohort.consumers.map(({ name }) => name)) : names;
+  const services = affected.map(({ cohort }) => cohort.name);
+  const rival = outage || isUncontrolled ? now.rivalIn(services, suspension.isRepeat) : undefined;
   return {
     ...suspension,
     isShared: suspension.isShared || now.rivalOf(names, false) !== undefined,
-    rival: suspension.rival ?? now.rivalOf(exposed, suspension.isRepeat),
+    rival: suspension.rival ?? now.rivalOf(names, suspension.isRepeat) ?? rival,
     others: suspension.others ?? outage ?? ((elapsedMs <= attributionMs && now.doubt) || undefined),
   };
 }

@@ -128,9 +128,8 @@ describe('the consumer list', () => {
       outcomes: undefined,
     });
   const followers = (id: number) =>
-    mergeWatches(
-      localWatches(replica.subscribers.all, present(replica.machine.releases.get('prod', id), 'it is kept')),
-    );
+    mergeWatches(localWatches(replica.subscribers.all, present(replica.machine.releases.get('prod', id), 'it is kept')))
+      .followers;
 
   it('ranks each eligible consumer of a document once', async () => {
     await Promise.all([watch('east'), watch('east'), watch('west'), watch('', { consumer: null })]);

@@ -21,7 +21,7 @@ async function releaseTo(canaryJob: Parameters<PollingProcess['poll']>[0], hasPa
     onTestFinished(() => spy.mockRestore());
   }
   const startJobs = async () => {
-    const jobs = ['a', 'b'].map((slot) => new PollingProcess(api.endpoint, slot, { documents: [name] }));
+    const jobs = ['slot1', 'slot2'].map((slot) => new PollingProcess(api.endpoint, slot, { documents: [name] }));
     await Promise.all(jobs.map((job) => job.poll()));
     return jobs;
   };
@@ -53,8 +53,12 @@ it('jobs that fail roll it back', async () => {
   });
 });
 
-it.each([{ calls: 0 }, { exit: { cause: 'unknown' } }] as const)('jobs that end with %j prove nothing', async (job) => {
-  expect(await releaseTo(job)).toMatchObject({ state: 'RUNNING' });
+it('processes that start to exit with the release, and do no work, prove nothing', async () => {
+  expect(await releaseTo({ calls: 0 })).toMatchObject({ state: 'RUNNING' });
+});
+
+it('jobs that no longer end in order roll it back', async () => {
+  expect(await releaseTo({ exit: { cause: 'unknown' } })).toMatchObject({ state: 'TAKEN_BACK' });
 });
 
 it('finished jobs do not count toward the limit on consumers', async () => {

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { since } from '../../../src/base/levels.js';
 import type { CanaryOptions, Release } from '../../../src/client/index.js';
 import { instanceKey } from '../../../src/core/model/registry-keys.js';
+import { overrideLimit } from '../../support/override-limit.js';
 import { startAnalysisApi } from './analysis-api.js';
 
 interface Program {
@@ -221,6 +222,33 @@ it('a release reaches its bake time although no reader can be a canary before', 
   const begun = await release('a', { bakeMs: 60_000 });
   expect([await runFor(30, begun), bound.current]).toMatchObject([[{ judgement: { unverified: true } }], 'old']);
   expect([await runFor(20, begun), bound.current]).toMatchObject([[{ state: 'RUNNING', step: 2 }], 'new']);
+});
+
+it('a release waits while its consumers are too many to list', async () => {
+  const { release, runFor } = await fleet({ web: 4 }, () => false);
+  const begun = await release('a', { steps: [{ percent: 100, forMs: 30_000 }] });
+  overrideLimit('consumersPerRelease', 2);
+  expect(await runFor(60, begun)).toMatchObject([
+    { state: 'RUNNING', judgement: { verdict: 'UNSURE', why: expect.stringContaining('too many to analyze') } },
+  ]);
+});
+
+it("a consumer's error text is a field of its own", async () => {
+  const { release, runFor } = await fleet({ web: 2 }, ({ a }) => a === 'new');
+  const [ended] = await runFor(20, await release('a', { steps: first('web0') }));
+  expect(ended?.judgement?.detail).toBe('prod/web/web0: HTTP 503');
+});
+
+it('a release tolerates what it names, and what the policies of all its documents do', async () => {
+  const { config, release, replica } = await fleet({}, () => false, since.requestOutcomes - 1);
+  await expect(release('a', { tolerate: ['slowdown'] })).rejects.toMatchObject({ reason: 'LEVEL_NOT_KNOWN' });
+  replica.level = since.requestOutcomes;
+  replica.advance(0);
+  await expect(release('a', { tolerate: ['errors'] as never })).rejects.toThrow('refusals or slowdown');
+  await config.policies.put('prod/a', { tolerate: ['refusals'] });
+  expect(await release('a', { tolerate: ['slowdown'] })).toMatchObject({ tolerate: ['refusals', 'slowdown'] });
+  const versions = [{ key: 'a' }, { key: 'b' }];
+  expect(replica.machine.rules.policyOfRelease({ namespace: 'prod', versions }).tolerate).toEqual([]);
 });
 
 it('resuming a paused release starts its step over', async () => {

@@ -50,7 +50,7 @@ export const canaryRuleBugs: readonly Mutant[] = [
     ],
     seeds: 1500,
     fleet: true,
-    expect: ['recovery', 'containment'],
+    expect: ['recovery', 'containment', 'invariant'],
   },
   {
     name: 'rival-takes-blame',
@@ -58,6 +58,7 @@ export const canaryRuleBugs: readonly Mutant[] = [
     why: 'docs/reference/canary-analysis.md: attribute afterward.',
     edits: [
       { file: `${canary}/rivals.ts`, find: 'if (id !== own && names.some(', replace: 'if (false && names.some(' },
+      { file: `${canary}/rivals.ts`, find: 'if (id === own ||', replace: 'if (true ||' },
     ],
     seeds: 1500,
     fleet: true,
@@ -74,13 +75,13 @@ export const canaryRuleBugs: readonly Mutant[] = [
   },
   {
     name: 'old-failures-block',
-    plants: 'A release waits while consumers that were already failing still are.',
+    plants: 'Consumers that were already failing count as harmed by the release.',
     why: 'docs/reference/canary-analysis.md: compare with before.',
     edits: [
       {
-        file: `${canary}/assessment.ts`,
-        find: 'if (2 * failed.length > control.length && healed === 0)',
-        replace: "if (control.some(({ health }) => health.kind === 'failing'))",
+        file: `${canary}/peers.ts`,
+        find: 'if (!observations.hasFailedAfter(consumer, deliveredAt - 1)) return [];',
+        replace: '',
       },
     ],
     seeds: 1500,
@@ -106,9 +107,49 @@ export const canaryRuleBugs: readonly Mutant[] = [
     name: 'evidence-without-requests',
     plants: 'A service counts as having served requests although it has not.',
     why: 'docs/reference/canary-analysis.md: healthy names its evidence.',
-    edits: [{ file: `${canary}/requests.ts`, find: 'haveServed: served >= minCalls,', replace: 'haveServed: true,' }],
+    edits: [
+      { file: `${canary}/requests.ts`, find: 'haveServed: served >= minCalls &&', replace: 'haveServed: true ||' },
+    ],
     seeds: 1500,
     fleet: true,
     expect: ['honesty'],
+  },
+  {
+    name: 'partial-errors-ignored',
+    plants: 'Error rates under 90% are ignored.',
+    why: 'docs/reference/canary-analysis.md: signals.',
+    edits: [
+      {
+        file: `${canary}/comparison.ts`,
+        find: 'if (counts.errors < minErrors ||',
+        replace: 'if (rateOf(counts) < 0.9 || counts.errors < minErrors ||',
+      },
+    ],
+    seeds: 1500,
+    fleet: true,
+  },
+  {
+    name: 'crash-reports-ignored',
+    plants: 'A crash that a process reports counts only as a broken watch.',
+    why: 'docs/reference/canary-analysis.md: signals.',
+    edits: [{ file: `${canary}/consumer-health.ts`, find: 'if (crash !== undefined &&', replace: 'if (false &&' }],
+    seeds: 1500,
+    fleet: true,
+  },
+  {
+    name: 'unexplained-exits-ignored',
+    plants: 'A canary has a result right after an exit without a cause.',
+    why: 'docs/reference/canary-analysis.md: signals.',
+    edits: [{ file: `${canary}/assessment.ts`, find: 'unexplainedExits > 0 ?', replace: 'false ?' }],
+    seeds: 1500,
+    fleet: true,
+  },
+  {
+    name: 'policy-ignored-in-steps',
+    plants: 'A step ends without the evidence that the release policy requires.',
+    why: 'docs/reference/canary-analysis.md: healthy names its evidence.',
+    edits: [{ file: `${canary}/decision.ts`, find: '= rules.policyOfRelease(release);', replace: '= {};' }],
+    seeds: 1500,
+    fleet: true,
   },
 ];

@@ -3,11 +3,13 @@
  * how many seeds and seconds. Fails if a mutant survives, no longer applies, or does not run.
  *
  *    npm run sim -- --mutants [--only name,…] [--from SEED] [--seeds MAX] [--jobs N] [--skip-clean]
+ *    npm run sim -- --mutants --mechanical COUNT [--from SEED]    see mechanical.ts
  *    npm run sim -- --mutants --list    describes each mutant
  */
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { mutants } from './index.js';
+import { mutants as written } from './index.js';
+import { mechanicalMutants } from './mechanical.js';
 import type { Mutant } from './mutant.js';
 import { Copy } from './plant.js';
 import { inOrder } from './pool.js';
@@ -19,6 +21,7 @@ const limitMs = 45 * 60_000;
 const { values } = parseArgs({
   options: {
     mutants: { type: 'boolean' },
+    mechanical: { type: 'string' },
     only: { type: 'string' },
     from: { type: 'string', default: '1' },
     seeds: { type: 'string' },
@@ -28,6 +31,7 @@ const { values } = parseArgs({
   },
 });
 const from = Number(values.from);
+const mutants = values.mechanical ? mechanicalMutants(Number(values.mechanical), from) : written;
 const maxSeeds = values.seeds === undefined ? Number.POSITIVE_INFINITY : Number(values.seeds);
 const jobs = Math.max(1, Number(values.jobs ?? availableParallelism()));
 const chosen = choose(values.only).map((mutant) => ({ ...mutant, seeds: Math.min(mutant.seeds, maxSeeds) }));

@@ -1,6 +1,5 @@
 /** Runs the simulator or unit tests against a mutant, and reports the result. */
 import { spawn } from 'node:child_process';
-import { dirname } from 'node:path';
 import type { Mutant } from './mutant.js';
 import { Copy } from './plant.js';
 
@@ -22,10 +21,10 @@ const violation = /^violation: ([^:]+): (.*) \(seed (\d+)\)$/m;
 /** JavaScript runtime errors, as opposed to assertions in the product or a checker. */
 const thrown = /\b(?:Type|Reference|Syntax|Range)Error\b|ERR_MODULE_NOT_FOUND/;
 
-export type Mode = '--fleet' | '--users' | '--no-users';
+export type Mode = '--fleet' | '--fleet --stored=' | '--users' | '--no-users';
 
-export function modeOf({ fleet, users }: Mutant): Mode {
-  if (fleet) return '--fleet';
+export function modeOf({ fleet, stored, users }: Mutant): Mode {
+  if (fleet) return stored ? '--fleet --stored=' : '--fleet';
   return users ? '--users' : '--no-users';
 }
 
@@ -37,8 +36,8 @@ export async function simulate(
   mode: Mode,
   limitMs: number,
 ): Promise<Verdict> {
-  const args = [simulator, '--from', `${from}`, '--seeds', `${seeds}`, mode];
-  const ended = await node(dirname(simulator), args, limitMs);
+  const args = [simulator, '--from', `${from}`, '--seeds', `${seeds}`, ...mode.split(' ')];
+  const ended = await node(process.cwd(), args, limitMs);
   if (ended.code === 0) return { kind: 'survived' };
   const [, by, message, seed] = violation.exec(ended.output) ?? [];
   if (by === undefined || message === undefined) return { kind: 'broken', sentence: failureSummary(ended, limitMs) };

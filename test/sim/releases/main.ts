@@ -1,7 +1,7 @@
 /** Usage: npm run sim -- --fleet [--seed N] [--seeds N] [--from N] [--keep-going] [--stored TITLE] */
 import { parseArgs } from 'node:util';
+import { storedScenarios } from './cases.js';
 import { drawScenario } from './draw.js';
-import { storedScenarios } from './scenario.js';
 import { FleetSimulation } from './simulation.js';
 
 const { values } = parseArgs({

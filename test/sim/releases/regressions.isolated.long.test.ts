@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { storedScenarios } from './scenario.js';
+import { storedScenarios } from './cases.js';
 import { FleetSimulation } from './simulation.js';
 
 test.each(storedScenarios().map((each) => [each.title, each] as const))('%s', async (_, scenario) => {

@@ -1,5 +1,4 @@
 /** Describes one run of the fleet simulator completely, so that it can be stored. */
-import { readFileSync } from 'node:fs';
 import { present } from '../../../src/base/assert.js';
 import type { Degradation } from '../../../src/base/documents/degradation.js';
 import type { Random } from '../../../src/base/random.js';
@@ -78,11 +77,11 @@ export interface Change {
   /** A stored scenario may demand more than the properties do: the end, its reason, and the number of suspensions. */
   readonly expected?: { readonly state: ReleaseState; readonly why?: string; readonly suspensions?: number };
   readonly conditions: readonly string[];
-  readonly harm: Harm | undefined;
+  readonly harm?: Harm | undefined;
   /** A service that is broken from the start, and works again with this value. */
-  readonly heals: { readonly service: string; readonly symptom: Symptom } | undefined;
+  readonly heals?: { readonly service: string; readonly symptom: Symptom } | undefined;
   /** When the operator restarts a canary, as the manual advises, and how long that takes. */
-  readonly restart: { readonly afterMs: number; readonly downMs: number } | undefined;
+  readonly restart?: { readonly afterMs: number; readonly downMs: number } | undefined;
 }
 
 export type Noise = { readonly atMs: number; readonly forMs: number } & (
@@ -142,10 +141,4 @@ export class Dice {
 
 export function durationOf({ steps }: Pick<Change, 'steps'>): number {
   return steps.reduce((sum, { forMs }) => sum + forMs, 0);
-}
-
-/** Returns the rare cases that long runs have found, and those that pin down a rule. `--seed` prints a line to add. */
-export function storedScenarios(): (Scenario & { readonly title: string })[] {
-  const lines = readFileSync('test/sim/releases/regressions.jsonl', 'utf8').trim().split('\n');
-  return lines.map((line) => JSON.parse(line));
 }

@@ -106,7 +106,9 @@ export class FleetSimulation {
     const moves = () => open.map(({ release }) => release.movedAt).join();
     const before = moves();
     for (const trial of open) trial.observe();
-    await this.cluster.analyze();
+    await this.cluster.analyze().catch((error) => {
+      throw new Violation('invariant', 'the analysis has thrown', String(error));
+    });
     if (this.print) for (const trial of open) this.logResult(trial);
     for (const trial of open) await this.operate(trial);
     if (moves() !== before) this.deliver();

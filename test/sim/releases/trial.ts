@@ -11,7 +11,7 @@ import type { Change, Scenario, Service } from './scenario.js';
 
 export class Violation extends Error {
   constructor(
-    readonly property: 'containment' | 'recovery' | 'progress' | 'honesty',
+    readonly property: 'containment' | 'recovery' | 'progress' | 'honesty' | 'invariant',
     /** The kind of violation, without the particulars of the run. */
     readonly kind: string,
     detail: string,

@@ -1,0 +1,139 @@
+/** Scenarios with a known end. They pin down the rules and margins that random scenarios leave room for. */
+import { readFileSync } from 'node:fs';
+import type { Change, Effect, Harm, Noise, Scenario, Service } from './scenario.js';
+
+type Stored = Scenario & { readonly title: string };
+
+const outcomes = { medianMs: 50, refusalRate: 0.02, coldMs: 0 };
+const web: Service = {
+  name: 'web',
+  size: 4,
+  model: 'library',
+  documents: ['a'],
+  check: { intervalMs: 5_000, timeoutMs: 2_000, fall: 2 },
+  reportsCounts: true,
+  isScraped: false,
+  traffic: 100,
+  errorRate: 0.003,
+  restartMs: 5_000,
+  keepsNames: true,
+  outcomes,
+  spread: 2,
+};
+const older: Service = { ...web, outcomes: undefined };
+const worker: Service = { ...web, model: 'worker', check: undefined };
+const restart = { afterMs: 10_000, downMs: 5_000 };
+
+function cron(job: Partial<Service['job']> = {}): Service {
+  return {
+    ...worker,
+    name: 'cron',
+    size: 1,
+    model: 'job',
+    traffic: 0,
+    job: { everyMs: 20_000, isNamed: true, cause: 'orderly', ...job },
+  };
+}
+
+function harm(symptom: Harm['symptom'], rest: Partial<Harm> = {}): Pick<Change, 'harm'> {
+  return { harm: { symptom, factor: 40, onset: 'at once', delayMs: 0, services: ['web'], ...rest } };
+}
+
+/** Starts 10 s after the release. */
+function trouble(kind: 'canary trouble' | 'outage', effect: Effect, forMs = 3_600_000): { noise: Noise[] } {
+  return { noise: [{ kind, service: 'web', atMs: 100_000, forMs, ...effect }] };
+}
+
+const ending =
+  (state: NonNullable<Change['expected']>['state']) =>
+  (suspensions: number, why = '') => ({ state, suspensions, why });
+const [rolledBack, promoted, paused] = [ending('TAKEN_BACK'), ending('FOR_ALL'), ending('WAITING')];
+const late = { onset: 'late', delayMs: 35_000 } as const;
+const slow = { symptom: 'slows requests', share: 0.5, factor: 20 } as const;
+
+const cases: readonly (readonly [string, Change['expected'], Partial<Change & Scenario>])[] = [
+  ['30% of the requests hang', rolledBack(1, 'hung'), harm('hangs requests', { share: 0.3 })],
+  ['all requests hang', rolledBack(1, 'requests hung'), harm('hangs requests')],
+  [
+    'requests hang in an older library',
+    rolledBack(1, 'stopped completing'),
+    { ...harm('hangs requests'), services: [older] },
+  ],
+  ['requests fail in an older library', rolledBack(1), { ...harm('fails requests'), services: [older] }],
+  ['a slowdown is invisible to an older library', promoted(0), { ...harm('slows requests'), services: [older] }],
+  [
+    "the canary fails its peers' requests",
+    rolledBack(2, 'on the stable version failed'),
+    harm('fails requests', { victims: 'others' }),
+  ],
+  [
+    "the canary fails a tenth of its peers' requests",
+    rolledBack(2),
+    harm('fails requests', { victims: 'others', share: 0.12 }),
+  ],
+  ["the canary fails its peers' checks", rolledBack(2), harm('fails checks', { victims: 'others' })],
+  ['the canary slows its peers', rolledBack(2, 'got slower'), harm('slows requests', { victims: 'others' })],
+  ['the canary harms its peers late', rolledBack(3), harm('fails checks', { victims: 'others', ...late })],
+  ['every request is refused', rolledBack(1, '--tolerate refusals'), harm('refuses requests')],
+  ['a third of the requests are refused', rolledBack(2), harm('refuses requests', { share: 0.33 })],
+  ['a tenth of the requests are refused', promoted(0), harm('refuses requests', { share: 0.1 })],
+  ['refusals are intended', promoted(0, 'requests served'), { ...harm('refuses requests'), tolerate: ['refusals'] }],
+  ['requests take 2 s instead of 50 ms', rolledBack(1, '--tolerate slowdown'), harm('slows requests')],
+  ['requests take five times as long', rolledBack(2), harm('slows requests', { factor: 5 })],
+  ['requests take half as long again', promoted(0), harm('slows requests', { factor: 1.5 })],
+  ['a sole instance gets slow', rolledBack(1), { ...harm('slows requests'), services: [{ ...web, size: 1 }] }],
+  ['a slowdown is intended', promoted(0), { ...harm('slows requests'), tolerate: ['slowdown'] }],
+  ['another degradation is intended', rolledBack(1), { ...harm('slows requests'), tolerate: ['refusals'] }],
+  ['a failure comes late', rolledBack(2, 'the retry failed too'), harm('fails checks', late)],
+  ['a job crashes', rolledBack(1, 'a run '), { ...harm('crashes', { services: ['cron'] }), services: [web, cron()] }],
+  ['a job works', promoted(0, 'job runs succeeded'), { services: [web, cron()] }],
+  ['a job never says why it ends', promoted(0, 'without a known cause'), { services: [cron({ cause: 'unknown' })] }],
+  ['a job has no stable name', promoted(0, 'set QUORATE_CONSUMER'), { services: [web, cron({ isNamed: false })] }],
+  [
+    'a job does not run in time',
+    promoted(0, 'no run happened'),
+    { services: [cron({ everyMs: 900_000 })], atMs: 1_900_000 },
+  ],
+  ['a worker exits at every start', rolledBack(1, 'keeps restarting'), { ...harm('exits'), services: [worker] }],
+  [
+    'workers are replaced every 10 s, without a cause',
+    promoted(0, 'requests served'),
+    { services: [{ ...web, model: 'prefork', recycling: { everyMs: 10_000, cause: 'unknown' } }] },
+  ],
+  ['a scanner visits the canary', promoted(0), trouble('canary trouble', { symptom: 'is scanned', factor: 5 }, 10_000)],
+  [
+    'a scanner stays on the canary',
+    promoted(1, 'requests served'),
+    trouble('canary trouble', { symptom: 'is scanned', factor: 5 }),
+  ],
+  ['a hot key stays on the canary', promoted(1, 'requests served'), trouble('canary trouble', slow)],
+  [
+    'caches are cold after a restart',
+    promoted(0),
+    { restart, services: [{ ...web, outcomes: { ...outcomes, coldMs: 60_000 } }] },
+  ],
+  ['a shared outage passes', promoted(1), trouble('outage', { symptom: 'fails requests' }, 30_000)],
+  ['a shared slowdown stays', promoted(1), trouble('outage', slow)],
+  [
+    'a policy demands traffic in vain',
+    paused(1),
+    { policy: 'requireTraffic', services: [{ ...web, size: 2, traffic: 0 }] },
+  ],
+  ['the cluster is upgraded during a good release', promoted(0), { upgradeAtMs: 120_000 }],
+  [
+    'the cluster is upgraded during a suspension',
+    rolledBack(2),
+    { ...harm('fails checks', late), upgradeAtMs: 150_000 },
+  ],
+];
+
+/** Includes the rare scenarios that long runs have found. To add one, give a title to the line that `--seed` prints. */
+export function storedScenarios(): Stored[] {
+  const written = cases.map(([title, expected, { services = [web], noise = [], upgradeAtMs, ...given }]): Stored => {
+    const steps = [{ count: 1, forMs: 60_000 }];
+    const change = { name: 'a', documents: ['a'], atMs: 90_000, steps, conditions: [], expected, ...given };
+    return { title, services, changes: [change], noise, upgradeAtMs, scrapeMs: 15_000, versions: 1, seed: 1 };
+  });
+  const found = readFileSync('test/sim/releases/regressions.jsonl', 'utf8').trim().split('\n');
+  return [...written, ...found.map((line): Stored => JSON.parse(line))];
+}
