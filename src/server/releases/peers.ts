@@ -21,7 +21,8 @@ export function harmedPeers(
   { cohort, memory, tolerated, observations }: Comparison,
   deliveredAt: number,
 ): PeerFindings {
-  const { name, control } = cohort;
+  const { name } = cohort;
+  const control = cohort.control.filter((each) => !observations.hasNeverWorked(each));
   const isAThird = ({ length }: readonly unknown[]) => length > 0 && 3 * length >= control.length;
   const reference = { counts: memory.controlBefore?.calls ? memory.controlBefore : memory.baseline, isOwnPast: true };
   const counts = sumOfCounts(control);
@@ -30,7 +31,7 @@ export function harmedPeers(
   const isWorse = isAThird(worse);
   const failed = control.flatMap((consumer): Failure[] => {
     const { health } = consumer;
-    if (health.kind !== 'failing' || health.seenIn === 'requests' || observations.hasNeverWorked(consumer)) return [];
+    if (health.kind !== 'failing' || health.seenIn === 'requests') return [];
     if (!observations.hasFailedAfter(consumer, deliveredAt - 1)) return [];
     return [{ consumer, why: `${consumer.name}: ${health.why}`, isCertain: true, seenIn: 'peers' }];
   });
