@@ -135,7 +135,7 @@ const tasks = {
       vitest('test/drills/vitest.config.ts'),
     ],
     outage: [
-      'Running and starting consumers through lost quorums, partitions, a wrong clock, a CA rotation, a restore and restarts; --events NAMES, --without NAMES (7 min; needs root, Envoy, Python, Go, Java 17 and Maven)',
+      'Running and starting consumers through lost quorums, partitions, a wrong clock, a CA rotation, restores, missed deployments, a lost disk and restarts; --events NAMES, --without NAMES (11 min; needs root, Envoy, Python, Go, Java 17 and Maven)',
       { needs: ['root', 'iproute2', 'go', 'java', 'python', 'envoy'], reads: ['src/protocols', 'clients'] },
       ts('test/drills/outage/main.ts'),
     ],

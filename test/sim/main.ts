@@ -2,6 +2,7 @@
  * Usage:
  *    npm run sim -- [--seed N] [--seeds N] [--from N] [--users | --no-users] [--keep-going] [--verbose]
  *    npm run sim -- --fleet                     (see releases/main.ts)
+ *    npm run sim -- --recovery                  (see recovery/main.ts)
  *    npm run sim -- --mutants [--only name,…]   (see mutants/main.ts)
  */
 import { parseArgs } from 'node:util';
@@ -13,6 +14,10 @@ if (process.argv.includes('--mutants')) {
 }
 if (process.argv.includes('--fleet')) {
   await import('./releases/main.js');
+  process.exit();
+}
+if (process.argv.includes('--recovery')) {
+  await import('./recovery/main.js');
   process.exit();
 }
 const { values } = parseArgs({

@@ -21,6 +21,7 @@ import { noTimeline, restoredTimeline, TIMELINE_RECORD, type Timeline } from '..
 import type { HardState, Membership, SnapshotMeta } from '../../core/raft/types.js';
 import { encodeStoredMeta, type StoredMeta } from '../../storage/records.js';
 import { Kind } from '../../storage/schema.js';
+import type { Store } from '../../storage/store.js';
 import { memberIdOf, restoreIdOf } from '../settings/identity.js';
 import type { MemberSettings, Settings } from '../settings/settings.js';
 import { inspectSnapshot, type SnapshotSummary } from './inspect.js';
@@ -184,32 +185,41 @@ function initialMembership({ members }: Settings): Membership {
 async function writeDataDirectory(
   directory: string,
   snapshot: SnapshotFile,
-  { state, timeline }: Start,
+  start: Start,
   { clusterId }: Settings,
   { id: memberId, name: memberName }: MemberSettings,
 ): Promise<void> {
   await mkdir(directory, { recursive: true }).catch((error: unknown) => {
     throw fileFailure(directory, 'write', error);
   });
-  await withStore(directory, { clusterId, memberId, memberName }, async (store) => {
-    const staged = await store.stageSnapshot();
-    const hash = createHash('sha256');
-    for await (const records of withRecord(snapshotRecords(snapshot.chunks()), timelineRecord(timeline))) {
-      const bytes = Buffer.concat(records.flatMap((record) => rewriteRecord(record, state)));
-      hash.update(bytes);
-      await staged.write(bytes);
-    }
-    const { appliedIndex: index, appliedTerm: term, membership } = state;
-    const start: SnapshotMeta = { index, term, membership };
-    const hardState: HardState = {
-      term: termOf(term + skippedTerms),
-      votedFor: undefined,
-      commit: index,
-      recovering: false,
-    };
-    await staged.commit(start, hash.digest('hex'), hardState);
-    await store.clearReplaced();
-  });
+  await withStore(directory, { clusterId, memberId, memberName }, (store) =>
+    restoreInto(store, snapshot.chunks(), start),
+  );
+}
+
+/** Writes a backup's records into an empty store. */
+export async function restoreInto(
+  store: Store,
+  chunks: AsyncIterable<Buffer>,
+  { state, timeline }: Start,
+): Promise<void> {
+  const staged = await store.stageSnapshot();
+  const hash = createHash('sha256');
+  for await (const records of withRecord(snapshotRecords(chunks), timelineRecord(timeline))) {
+    const bytes = Buffer.concat(records.flatMap((record) => rewriteRecord(record, state)));
+    hash.update(bytes);
+    await staged.write(bytes);
+  }
+  const { appliedIndex: index, appliedTerm: term, membership } = state;
+  const start: SnapshotMeta = { index, term, membership };
+  const hardState: HardState = {
+    term: termOf(term + skippedTerms),
+    votedFor: undefined,
+    commit: index,
+    recovering: false,
+  };
+  await staged.commit(start, hash.digest('hex'), hardState);
+  await store.clearReplaced();
 }
 
 function timelineRecord(timeline: Timeline): RawRecord {

@@ -19,6 +19,7 @@ export type Name = (typeof names)[number];
 
 /** These addresses exist only inside the drill's network namespaces. */
 const addresses = { n1: '10.76.0.1', n2: '10.76.0.2', n3: '10.76.0.3', programs: '10.76.0.10' } as const;
+export const programsAddress = addresses.programs;
 const wallClock = new URL('../../support/wall-clock.mjs', import.meta.url).href;
 
 export class OutageCluster {
@@ -50,13 +51,24 @@ export class OutageCluster {
 
   /** Starts members, and waits until all are ready. */
   async boot(...stopped: readonly Name[]): Promise<void> {
+    this.launch(stopped);
+    await this.untilReady();
+  }
+
+  /** Starts a member that will reach no quorum, and waits until it listens. */
+  async bootAlone(name: Name): Promise<void> {
+    this.launch([name]);
+    const listens = () => httpGet(`http://${this.member(name).client}/livez`).then(Boolean, () => false);
+    await until(`${name} listens`, listens, 120_000, 250);
+  }
+
+  private launch(stopped: readonly Name[]): void {
     for (const name of stopped) {
       const line = memberCommandLine(name, settingsFileIn(this.directory), heapPerMember(3), ['--import', wallClock]);
       this.processes.start(name, [...this.hosts.launcherOf(addresses[name]), ...line], {
         env: { QUORATE_CLOCK_AHEAD_MS: this.clockFile(name) },
       });
     }
-    await this.untilReady();
   }
 
   async untilReady(): Promise<void> {
@@ -73,8 +85,9 @@ export class OutageCluster {
     await Promise.all(running.map((name) => this.processes.stop(name, signal)));
   }
 
-  removeData(): Promise<void> {
-    return rm(path.join(this.directory, 'data'), { recursive: true });
+  /** Removes the data of one member, or of all. */
+  removeData(name?: Name): Promise<void> {
+    return rm(path.join(this.directory, 'data', name ?? ''), { recursive: true });
   }
 
   /** Silently drops all packets between the two sides. */

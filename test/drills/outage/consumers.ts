@@ -30,6 +30,8 @@ export interface OutageConsumer extends Consumer {
   readonly grants?: readonly string[];
   /** What it remembers about a service: nothing, what it has read since it started, or that and a file. */
   readonly cache: 'none' | 'memory' | 'file';
+  /** True if the client takes a single address. */
+  readonly knowsOnlyN3?: boolean;
   /** Starts whatever the program talks to, and returns changes to the program's input. */
   start?(start: Start): Promise<Partial<ConsumerInput>>;
 }
@@ -127,7 +129,7 @@ export function outageConsumers(libraries: Readonly<Record<string, Launch>>): Ou
     node('gRPC, xds:///', {}),
     envoy,
     node('DNS', { cache: 'none' }),
-    node('Consul', {}),
+    node('Consul', { knowsOnlyN3: true }),
     // The drill would otherwise wait 30 s after every event.
     node('Eureka', { start: async () => ({ refreshMs: 5_000 }) }),
     node('Nacos', {}),

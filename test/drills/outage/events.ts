@@ -1,5 +1,9 @@
 /** What happens to Quorate. Before each event, n1 is the leader. Programs that know only one member use n3. */
+import { rm } from 'node:fs/promises';
+import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { assert } from '../../../src/base/assert.js';
+import { httpGet } from '../../support/http-get.js';
 import { names, type OutageCluster } from './cluster.js';
 
 export interface Scene {
@@ -11,6 +15,12 @@ export interface Scene {
    */
   startConsumers(host?: 'same'): Promise<void>;
   stopStarted(): Promise<void>;
+  /** Kills the instances, and starts others without waiting for their registration. */
+  replaceInstances(...ids: string[]): Promise<void>;
+  /** Returns the health of the instances of all consumers, as the quorum sees it. */
+  healths(): Promise<string[]>;
+  /** Does not count the requests that start during `work`, of all consumers or of those whose names match. */
+  uncounted(work: () => Promise<void>, consumers?: RegExp): Promise<void>;
 }
 
 export interface OutageEvent {
@@ -18,6 +28,11 @@ export interface OutageEvent {
   readonly isTotal?: boolean;
   /** True if consumers start while no member is up. */
   readonly startsAlone?: boolean;
+  /** True if n3 serves nothing while consumers start. */
+  readonly lacksN3?: boolean;
+  /** The IDs of the first instances, by default "a" and "b". */
+  readonly instances?: readonly string[];
+  readonly hasChecks?: boolean;
   run(scene: Scene): Promise<void>;
 }
 
@@ -25,6 +40,9 @@ export interface OutageEvent {
 const faultMs = 18_000;
 /** Members check their certificate files this often. */
 const reloadMs = 11_000;
+/** The longest time that a consumer keeps a list, with a margin. */
+const refreshMs = 7_000;
+const leaseMs = 10_000;
 const dayMs = 86_400_000;
 
 /** Keeps the fault in place for its minimum time, and starts consumers meanwhile. */
@@ -37,6 +55,38 @@ async function restartInTurn({ cluster }: Scene): Promise<void> {
     await cluster.stop('SIGTERM', name);
     await cluster.boot(name);
   }
+}
+
+async function saveBackup(scene: Scene): Promise<void> {
+  await rm(path.join(scene.cluster.directory, 'backup.snapshot'), { force: true });
+  await scene.quorate('backup', 'save', 'backup.snapshot');
+}
+
+async function restore(scene: Scene): Promise<void> {
+  const { cluster } = scene;
+  await cluster.stop('SIGKILL', ...names);
+  await cluster.removeData();
+  await scene.quorate('backup', 'restore', 'backup.snapshot');
+  await cluster.boot(...names);
+}
+
+/** Three instances replace four, and the cluster misses it. Requests count again once the old leases have expired. */
+function missedDeployment(
+  before: (scene: Scene) => Promise<unknown>,
+  after: (scene: Scene) => Promise<void>,
+): OutageEvent {
+  return {
+    instances: ['a', 'b', 'c', 'd'],
+    async run(scene) {
+      await scene.uncounted(async () => {
+        await before(scene);
+        await scene.replaceInstances('x', 'y', 'z');
+        await after(scene);
+        await pause(leaseMs + refreshMs);
+      });
+      await scene.startConsumers();
+    },
+  };
 }
 
 export const events: Readonly<Record<string, OutageEvent>> = {
@@ -95,13 +145,53 @@ export const events: Readonly<Record<string, OutageEvent>> = {
   restore: {
     isTotal: true,
     async run(scene) {
-      const { cluster } = scene;
-      await scene.quorate('backup', 'save', 'backup.snapshot');
-      await cluster.stop('SIGKILL', ...names);
-      await cluster.removeData();
-      await scene.quorate('backup', 'restore', 'backup.snapshot');
-      await cluster.boot(...names);
+      await saveBackup(scene);
+      await restore(scene);
       await scene.startConsumers();
+    },
+  },
+  'old backup': missedDeployment(saveBackup, restore),
+  'missed deployment': missedDeployment(
+    ({ cluster }) => cluster.stop('SIGKILL', 'n1', 'n2'),
+    ({ cluster }) => pause(2_000).then(() => cluster.boot('n1', 'n2')),
+  ),
+  'lost disk': {
+    lacksN3: true,
+    async run(scene) {
+      const { cluster } = scene;
+      await cluster.stop('SIGKILL', 'n3');
+      await cluster.removeData('n3');
+      cluster.cut(['n3'], ['n1', 'n2']);
+      await cluster.bootAlone('n3');
+      await endure(scene);
+      const stale = httpGet(`http://${cluster.member('n3').client}/v1/catalog/services?stale`);
+      assert(await stale.then(() => false, Boolean), 'the empty member fails a stale read');
+      cluster.heal();
+    },
+  },
+  'cut-off restart': {
+    isTotal: true,
+    async run(scene) {
+      await scene.cluster.stop('SIGKILL', ...names);
+      await scene.cluster.bootAlone('n3');
+      await endure(scene);
+      await scene.cluster.boot('n1', 'n2');
+    },
+  },
+  /** Consumers without panic mode may fetch a list in the moment between n3's catching up and the probes' results. */
+  'failed checks': {
+    hasChecks: true,
+    async run(scene) {
+      const { cluster } = scene;
+      cluster.cut(['n1', 'n2'], ['n3', 'programs']);
+      await endure(scene);
+      await scene.uncounted(async () => {
+        cluster.heal();
+        await cluster.untilReady();
+        await pause(2_000);
+        assert(!(await scene.healths()).includes('FAILING'), 'the instances are probed as soon as the partition heals');
+        await pause(refreshMs);
+      }, /DNS|Consul|Eureka/);
     },
   },
   'rolling restart': {

@@ -1,6 +1,6 @@
 /**
- * The events happen one after another, each to a new service with two instances that stay alive. No request may fail,
- * and afterward every consumer must find a third instance.
+ * The events happen one after another, each to a new service. No request may fail while Quorate can know better,
+ * and afterward every consumer must find one more instance.
  */
 import type { ChildProcess } from 'node:child_process';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -11,7 +11,7 @@ import { stop } from '../../compat/processes.js';
 import type { Provided, ProviderInput } from '../discovery/programs/provider.js';
 import { type Report, type Row, runDrill, type Verdict } from '../drill.js';
 import { Site } from '../site.js';
-import { OutageCluster } from './cluster.js';
+import { OutageCluster, programsAddress } from './cluster.js';
 import { type OutageConsumer, outageControl } from './consumers.js';
 import { events, type OutageEvent, type Scene } from './events.js';
 import { type Prepared, Program, prepare } from './program.js';
@@ -26,6 +26,8 @@ const sampleSize = 8;
 /** How long consumers get to start, or to find a new instance. It allows for a dozen programs starting on two cores. */
 const limitMs = 45_000;
 const lateId = 'late';
+/** Without prompt probes, an instance would need 8 to 12 s to pass again. It fails before its lease expires. */
+const check = { kind: 'tcp', intervalMs: 4_000, timeoutMs: 1_000, fall: 1, rise: 3 } as const;
 const noCache = 'No member is reachable, and this consumer has no cache.';
 
 export async function runOutageDrill(consumers: readonly OutageConsumer[], names: readonly string[]): Promise<Report> {
@@ -50,7 +52,7 @@ export async function runOutageDrill(consumers: readonly OutageConsumer[], names
 }
 
 function rowsOf(prepared: Prepared, running: Program): OutageRow[] {
-  const { name, cache, isControl } = prepared.consumer;
+  const { name, cache, isControl, knowsOnlyN3 } = prepared.consumer;
   const except = (lacksCache: (event: OutageEvent) => boolean | undefined) =>
     Object.fromEntries(Object.entries(events).flatMap(([name, event]) => (lacksCache(event) ? [[name, noCache]] : [])));
   if (isControl) return [{ name, isControl, prepared, running }];
@@ -65,7 +67,9 @@ function rowsOf(prepared: Prepared, running: Program): OutageRow[] {
       name: `${name}, starting`,
       prepared,
       running: undefined,
-      notApplicable: except(({ startsAlone }) => startsAlone && cache !== 'file'),
+      notApplicable: except(
+        ({ startsAlone, lacksN3 }) => (startsAlone || (lacksN3 && knowsOnlyN3)) && cache !== 'file',
+      ),
     },
   ];
 }
@@ -79,6 +83,7 @@ class Round implements Scene {
   private readonly providers: ChildProcess[] = [];
   /** The rows that sent no requests while the event lasted. */
   private readonly idle = new Set<OutageRow>();
+  private readonly gaps: { readonly fromMs: number; readonly toMs: number; readonly consumers: RegExp }[] = [];
   private startMs = 0;
 
   constructor(
@@ -97,8 +102,12 @@ class Round implements Scene {
     const { site, service } = this;
     try {
       await site.admin.cluster.transferLeadership('n1');
-      await this.provide('a', 'b');
-      await this.untilKnown();
+      const { instances = ['a', 'b'], hasChecks } = event;
+      if (hasChecks)
+        for (const namespace of this.protocols.keys())
+          await site.admin.registry.putService(namespace, service, { checks: [check] });
+      await this.provide(...instances);
+      await this.untilKnown(instances.length);
       this.startMs = Date.now();
       await event.run(this);
       await this.cluster.untilReady();
@@ -137,27 +146,59 @@ class Round implements Scene {
     for (const [{ running }, program] of this.programs) if (!running) await program.stop();
   }
 
-  /** Waits until the running consumers call both instances, and have had time to save them. */
-  private async untilKnown(): Promise<void> {
-    const running = [...this.programs.keys()];
-    const callsBoth = (row: OutageRow) => new Set(this.requestsOf(row).flatMap(({ by }) => by ?? [])).size === 2;
-    for (const program of this.programs.values()) void program.call(this.service);
-    await this.within((row) => callsBoth(row) && this.requestsOf(row).length >= sampleSize, running);
-    assert(running.some(callsBoth), 'no consumer works before the event');
+  async replaceInstances(...ids: string[]): Promise<void> {
+    await Promise.all(this.providers.splice(0).map((child) => stop(child, 'SIGKILL')));
+    await this.launch(ids);
   }
 
-  private async provide(...ids: string[]): Promise<void> {
-    const { site, service, token } = this;
-    const protocols = new Map(this.rows.map(({ prepared: { consumer } }) => [consumer.namespace, consumer.protocol]));
+  async healths(): Promise<string[]> {
+    const lists = [...this.protocols.keys()].map((each) => this.site.admin.registry.listInstances(each, this.service));
+    return (await Promise.all(lists)).flat().map(({ health }) => health);
+  }
+
+  async uncounted(work: () => Promise<void>, consumers = /./): Promise<void> {
+    const fromMs = Date.now();
+    await work();
+    this.gaps.push({ fromMs, toMs: Date.now(), consumers });
+  }
+
+  /** The protocol of the instances in each consumer's namespace. */
+  private get protocols() {
+    return new Map(this.rows.map(({ prepared: { consumer } }) => [consumer.namespace, consumer.protocol]));
+  }
+
+  /** Waits until the running consumers call all instances, and have had time to save them. */
+  private async untilKnown(count: number): Promise<void> {
+    const running = [...this.programs.keys()];
+    const callsAll = (row: OutageRow) => new Set(this.requestsOf(row).flatMap(({ by }) => by ?? [])).size === count;
+    for (const program of this.programs.values()) void program.call(this.service);
+    await this.within((row) => callsAll(row) && this.requestsOf(row).length >= sampleSize, running);
+    assert(running.some(callsAll), 'no consumer works before the event');
+  }
+
+  private async launch(ids: readonly string[]): Promise<void> {
+    const { site, service, token, protocols } = this;
     const instances: Provided[] = [];
     for (const [namespace, protocol = 'http' as const] of protocols)
       for (const id of ids) instances.push({ namespace, service, id, zone: 'a', protocol, port: await freePort() });
-    const input: ProviderInput = { endpoints: this.cluster.endpoints, token, instances, listens: true };
+    const input: ProviderInput = {
+      endpoints: this.cluster.endpoints,
+      token,
+      instances,
+      listens: true,
+      address: programsAddress,
+      timeoutMs: limitMs,
+    };
     this.providers.push(await site.run(new URL('../discovery/programs/provider.ts', import.meta.url), input, () => {}));
+  }
+
+  private async provide(...ids: string[]): Promise<void> {
+    const { site, service, protocols } = this;
+    await this.launch(ids);
     for (const namespace of protocols.keys())
       await site.until(`${ids} are registered`, async () => {
         const listed = await site.admin.registry.listInstances(namespace, service);
-        return ids.every((id) => listed.some((instance) => instance.id === id));
+        return ids.every((id) => listed.some((instance) => instance.id === id && instance.health === 'PASSING'));
       });
   }
 
@@ -169,7 +210,10 @@ class Round implements Scene {
   }
 
   private requestsOf(row: OutageRow) {
-    return (this.programs.get(row)?.requests(this.service) ?? []).filter(({ startMs }) => startMs >= this.startMs);
+    const gaps = this.gaps.filter(({ consumers }) => consumers.test(row.name));
+    const isCounted = (atMs: number) =>
+      atMs >= this.startMs && !gaps.some(({ fromMs, toMs }) => atMs >= fromMs && atMs < toMs);
+    return (this.programs.get(row)?.requests(this.service) ?? []).filter(({ startMs }) => isCounted(startMs));
   }
 
   private hasFoundLate(row: OutageRow): boolean {

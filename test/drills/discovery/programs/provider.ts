@@ -24,6 +24,8 @@ export interface ProviderInput {
   readonly listens: boolean;
   /** Defaults to 127.0.0.1. */
   readonly address?: string | undefined;
+  /** How long a registration waits for the cluster. */
+  readonly timeoutMs?: number | undefined;
   /** A JSON document that the host loads. It accepts any value, and is broken while `limit` is 0. */
   readonly config?: { readonly namespace: string; readonly key: string; readonly consumer: string } | undefined;
 }
@@ -51,7 +53,7 @@ export interface Drained {
 /** Lets requests that started before a drain ended arrive. The drill counts any that started later as failed. */
 const inFlightMs = 2_000;
 
-const { endpoints, token, instances, listens, address = '127.0.0.1', config } = input<ProviderInput>();
+const { endpoints, token, instances, listens, address = '127.0.0.1', timeoutMs, config } = input<ProviderInput>();
 const health = new HealthImplementation({ '': 'SERVING' });
 let state: State = 'healthy';
 
@@ -80,7 +82,7 @@ function grpcServer({ id, port }: Provided) {
   };
 }
 
-const quorate = connect({ endpoints, token, ...(config && { consumer: { name: config.consumer } }) });
+const quorate = connect({ endpoints, token, timeoutMs, ...(config && { consumer: { name: config.consumer } }) });
 if (config) {
   const { z } = await import('zod');
   const bound = quorate.config.bind(config.namespace, { key: config.key }, z.record(z.string(), z.unknown()));
