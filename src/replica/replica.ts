@@ -167,7 +167,10 @@ export class MemberReplica extends ServingReplica {
   /** Returns the members that do not respond to this leader, but are not known to be down. */
   private silentMembers(): MemberId[] {
     const heard = [this.memberId, ...this.raft.followers().map(({ id }) => id)];
-    const isDown = (id: MemberId) => this.peerQueries.linkTo(id).connection === 'refused' || this.hasSteppedAside(id);
+    const isDown = (id: MemberId) =>
+      this.peerQueries.linkTo(id).connection === 'refused' ||
+      this.options.transport.isRefusing?.(id) ||
+      this.hasSteppedAside(id);
     // A member without a name has never been started.
     return this.members.flatMap(({ id, name }) => (heard.includes(id) || name === '' || isDown(id) ? [] : id));
   }

@@ -6,6 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { ExitCode } from '../../src/base/errors.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate, type RunningCommand, start } from '../support/command.js';
+import { saveBackup } from '../support/restore.js';
 import { until } from '../support/until.js';
 
 it("a watch does not confuse a restored cluster's revisions with those that it has seen", async () => {
@@ -96,4 +97,25 @@ it('restores with the existing CA and join files, and keeps a surviving old memb
   expect((await client.config.get('prod/mode'))?.text()).toBe('saved');
   const after = await client.cluster.status();
   expect([after.clusterId, after.term > before.term]).toEqual([before.clusterId, true]);
+});
+
+it('keeps no replaced instances after an outage, even if one member stays down', async () => {
+  const cluster = await TestCluster.start({ timers: 'default' });
+  onTestFinished(() => cluster.stop());
+  const { registry } = cluster.client('n1', 'n2');
+  const instance = (id: string) => ({ namespace: 'prod', service: 'web', id, address: '127.0.0.1', port: 1 });
+  // This waits for the cluster's feature level.
+  await cluster.client().changes.list();
+  for (const id of 'abcd') await registry.grant(instance(id), { ttlMs: 6_000 });
+  const backup = path.join(cluster.directory, 'backup');
+  await saveBackup(cluster, backup);
+  for (const { name } of cluster.members) {
+    await cluster.kill(name);
+    await cluster.removeData(name);
+  }
+  expect(await quorate(cluster, 'backup', 'restore', backup)).toMatchObject({ code: 0 });
+  for (const name of ['n1', 'n2']) cluster.boot(name);
+  await cluster.leader();
+  await registry.register(instance('new'), { ttlMs: 6_000 });
+  await expect.poll(() => registry.listInstances('prod', 'web')).toMatchObject([{ id: 'new' }]);
 });

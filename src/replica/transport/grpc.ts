@@ -214,6 +214,10 @@ export class GrpcTransport implements Transport {
     return this.links.get(peer)?.status;
   }
 
+  isRefusing(peer: MemberId): boolean {
+    return this.links.get(peer)?.isRefused ?? false;
+  }
+
   isConnected(peer: MemberId): boolean {
     return this.links.get(peer)?.connected ?? false;
   }

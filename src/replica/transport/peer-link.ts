@@ -82,6 +82,8 @@ export class PeerLink {
    * that the peer is down (`gone`).
    */
   private loss: 'none' | 'untold' | 'told' | 'gone' = 'none';
+  /** True if the last attempt to connect found nothing listening. */
+  isRefused = false;
   private readonly throttledLog: ThrottledLog;
   /** The address of the open stream, or of the next attempt. */
   private currentAddress: string;
@@ -177,7 +179,8 @@ export class PeerLink {
     const address: Address = present(parseAddress(this.currentAddress), `${this.currentAddress} is a peer address`);
     this.cancelDial = dial(address, DIAL_TIMEOUT_MS, (result) => {
       this.cancelDial = undefined;
-      this.reportDisconnect(result === 'refused');
+      this.isRefused = result === 'refused';
+      this.reportDisconnect(this.isRefused);
       if (result === 'refused' || result === 'failed') this.retryLater();
       else if (this.tls) this.encrypt(result, this.tls);
       else this.open(result);

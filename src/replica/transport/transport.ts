@@ -166,6 +166,8 @@ export interface Transport {
   setLevel(level: number): void;
   /** Returns the peer's status from the handshake, or undefined if it is not connected. */
   statusOf(peer: MemberId): PeerStatus | undefined;
+  /** Returns true if the peer refuses connections. Unlike onDisconnected, this covers one that was never connected. */
+  isRefusing?(peer: MemberId): boolean;
   isConnected(peer: MemberId): boolean;
   stop(): Promise<void>;
 }

@@ -3,6 +3,7 @@ import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { assert } from '../../../src/base/assert.js';
+import { limits } from '../../../src/base/limits.js';
 import { httpGet } from '../../support/http-get.js';
 import { names, type OutageCluster } from './cluster.js';
 
@@ -174,7 +175,9 @@ export const events: Readonly<Record<string, OutageEvent>> = {
     async run(scene) {
       await scene.cluster.stop('SIGKILL', ...names);
       await scene.cluster.bootAlone('n3');
-      await endure(scene);
+      // A member that has just started looks for its cluster for this long.
+      await pause(limits.staleAfterStartMs + 1_000);
+      await scene.startConsumers();
       await scene.cluster.boot('n1', 'n2');
     },
   },

@@ -87,7 +87,7 @@ export class Callers {
     const mute = alive.filter((each) => home.in('mute').includes(each) && each.changedAt >= last.at);
     const isMassSilence = mute.length >= guard.atLeast && mute.length > home.in('sick', 'up').length;
     if (isMassSilence) return mute;
-    if (!this.isCurrent(zone)) return alive.filter((each) => home.in('up').includes(each));
+    if (!this.isCurrent(zone)) return alive.filter((each) => home.in('up').includes(each) && each.changedAt < last.at);
     return sync.isWorking ? [] : alive.filter((each) => far.healthy.includes(each));
   }
 
