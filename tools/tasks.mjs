@@ -140,7 +140,7 @@ const tasks = {
       ts('test/drills/outage/main.ts'),
     ],
     regions: [
-      'Every consumer of the discovery drill in two regions, through failovers, an evacuation, a bad commit, killed replicas and leaders and a cut link; --events NAMES, --without NAMES (about 12 min; needs two idle cores, root, Envoy, Python, Go, Java 17 and Maven)',
+      'Every consumer of the discovery drill in two regions, through full and partial failovers, an evacuation, a lost sync, a bad commit, killed replicas and leaders and a cut link; --events NAMES, --without NAMES (about 12 min; needs two idle cores, root, Envoy, Python, Go, Java 17 and Maven)',
       {
         needs: ['root', 'iproute2', 'go', 'java', 'python', 'envoy'],
         reads: ['src/protocols', 'clients'],

@@ -59,9 +59,9 @@ export class Sync {
   async status(): Promise<SyncStatus> {
     const { operator, site, name } = this.options;
     const output = await operator.type(`quorate region status --json --context ${site.cluster.name}`);
-    const { syncs }: { syncs: SyncStatus[] } = JSON.parse(output);
+    const { syncs, stopped }: Record<'syncs' | 'stopped', SyncStatus[]> = JSON.parse(output);
     return present(
-      syncs.find((sync) => sync.name === name),
+      [...syncs, ...stopped].find((sync) => sync.name === name),
       `the status lists ${name}`,
     );
   }

@@ -83,6 +83,8 @@ describe.concurrent('a sync', () => {
       await expect.poll(() => us.copies()).toMatchObject([{ health: 'SUSPECT' }]);
     }
     expect((await region(sync, 'status')).output).toMatch(/pay +\w+ +failover +0 +1 +1 +\d.*no replica is running/s);
+    const status = JSON.parse((await region(sync, 'status --json')).output);
+    expect(status).toMatchObject({ syncs: [], stopped: [{ name, services: [{ state: 'failover', suspect: 1 }] }] });
     const { output } = await us.region.quorate('doctor');
     expect(output).toContain(`uses 1 instance of region ${name}, SUSPECT and last confirmed`);
     await region(sync, `cleanup --name ${name} --services ${us.namespace}/pay*`, 'register');

@@ -103,6 +103,35 @@ it("keeps Nacos' group, cluster and weight, and the URL of a Dubbo provider", as
   expect(names.doms).toEqual([service.serviceName]);
 });
 
+it('evacuates the instances of every protocol, whatever their owners report meanwhile', async () => {
+  const provider = await Client.open(us.cluster.member('n1').client);
+  onTestFinished(() => void provider.close());
+  const register = async (n: number) => {
+    const ip = `127.0.1.${n}`;
+    const consul = { ID: `c${n}`, Name: 'moved', Address: ip, Port: 81, Check: { TTL: '1h' } };
+    await call(us, 'PUT', '/v1/agent/service/register', consul);
+    await call(us, 'PUT', `/v1/agent/check/pass/service:c${n}`);
+    const eureka = { app: 'MOVED', hostName: `e${n}`, ipAddr: ip, status: 'UP', dataCenterInfo: { name: 'MyOwn' } };
+    await call(us, 'POST', '/eureka/apps/MOVED', { instance: eureka });
+    await call(us, 'PUT', `/eureka/apps/MOVED/e${n}?status=UP`);
+    await call(us, 'PUT', `/eureka/apps/MOVED/e${n}/metadata?at=${Date.now()}`);
+    const nacos = `/nacos/v1/ns/instance?serviceName=moved&ip=${ip}&port=83`;
+    await call(us, 'POST', nacos);
+    await call(us, 'PUT', `${nacos}&weight=2`);
+    await provider.code('create', `/services/moved/z${n}`, { data: curatorNode({ address: ip }) });
+  };
+  const statuses = async () =>
+    (await us.admin.registry.listInstances('default', 'moved')).flatMap(({ origin, status }) => (origin ? [] : status));
+  for (const path of ['/services', '/services/moved']) await provider.code('create', path);
+  await register(1);
+  await sync.eu.add('a', { service: 'moved' });
+  expect(await us.quorate('region evacuate --services default/moved')).toMatchObject({ code: 0 });
+  for (const n of [1, 2]) await register(n);
+  expect(await statuses()).toEqual(Array(8).fill('DRAINING'));
+  expect(await us.quorate('region return')).toMatchObject({ code: 0 });
+  expect(await statuses()).toEqual(Array(8).fill('UP'));
+});
+
 it("keeps the path and the payload of Dubbo's znodes", async () => {
   const [provider, caller] = await Promise.all([eu, us].map(({ cluster }) => Client.open(cluster.member('n1').client)));
   const metadata = { 'dubbo.metadata.revision': '7', 'dubbo.endpoints': '[{"port":20880,"protocol":"dubbo"}]' };

@@ -21,7 +21,12 @@ Examples:
     .action((_options: object, command: Command) =>
       withClient(command, terminal, async ({ client, connection, printResult }) => {
         const syncs = await statusOfSyncs(client, await getRegion(connection, { withServices: true }));
-        printResult({ syncs }, () => (syncs.length > 0 ? statusText(syncs) : 'no region sync is running'));
+        // Scripts take an entry in `syncs` for a running sync.
+        const stopped = syncs.filter(({ replicas }) => replicas.length === 0);
+        const running = syncs.filter((each) => !stopped.includes(each));
+        printResult({ syncs: running, stopped }, () =>
+          syncs.length > 0 ? statusText(syncs) : 'no region sync is running',
+        );
       }),
     );
 }
