@@ -53,12 +53,12 @@ export async function awaitConsumers(
   instance: Instance,
   signal: AbortSignal,
 ): Promise<Drained> {
-  const { namespace, service, id, revision } = instance;
+  const { namespace, service, statusChangedAtMs: sinceMs, revision } = instance;
   const wait = (waitMs: number) => {
     const hedgeAfterMs = waitMs + connection.ring.tuning.hedgeAfterMs;
     const procedure = { method: regionService.awaitDrain, convert: drainedOf, hedgeAfterMs };
     const options = { signal, timeoutMs: waitMs + connection.timeoutMs };
-    return connection.unary(procedure, { namespace, service, id, revision, waitMs }, options);
+    return connection.unary(procedure, { namespace, service, sinceMs, revision, waitMs }, options);
   };
   const drained = await wait(limits.drainWaitMs);
   return drained.remainingMs ? wait(restOfDrainMs(drained.remainingMs)) : drained;

@@ -3,8 +3,8 @@ import { evacuationSteps } from '../../core/model/evacuation.js';
 import { need } from '../../core/model/grant.js';
 import { grantFor, parsePattern } from '../../core/model/service-pattern.js';
 import {
-  checkInstanceName,
   checkLabel,
+  checkNamespace,
   checkRequestId,
   checkRevision,
   checkServiceName,
@@ -13,7 +13,7 @@ import {
 import { headerOf } from '../../server/call/header.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
-import { drainQuery } from '../../server/registry/drain-query.js';
+import { withCaches } from '../../server/registry/drain-query.js';
 import {
   type AwaitDrainRequest,
   type DrainResponseIn,
@@ -85,14 +85,15 @@ function checkRoom(patterns: readonly string[], stored: Iterable<string>): void 
 }
 
 function onAwaitDrain(request: AwaitDrainRequest, call: UnaryCall<DrainResponseIn>): void {
-  checkInstanceName(request);
+  const { namespace, service, sinceMs } = request;
+  checkNamespace(namespace);
+  checkServiceName(service, 'service');
   const revision = checkRevision(request.revision, 'revision');
   const waitMs = checkWait(request.waitMs);
-  call.require(need.service('manage', request.namespace, request.service));
+  call.require(need.service('manage', namespace, service));
   call.readAt(undefined, () => {
     if (revision > call.machine.revision) throw invalidField('revision', 'is in the future');
-    awaitSubscribers(call, drainQuery(call.machine, request, revision), waitMs, (progress) =>
-      drainResponse(call, progress),
-    );
+    const query = withCaches(call.machine, { namespace, service, revision }, sinceMs > 0 ? Date.now() - sinceMs : 0);
+    awaitSubscribers(call, query, waitMs, (progress) => drainResponse(call, progress));
   });
 }

@@ -22,9 +22,14 @@ export function drainQuery(
   const instance = version && instanceFromVersion(version);
   // Other workers keep a shared instance in service, so cached lists stay valid.
   if (instance && isUsable(instance)) return query;
+  return withCaches(machine, query, askedAtMs - (instance?.statusChangedAtMs ?? askedAtMs));
+}
+
+/** Makes a drain also wait for the lists that consumers cached before a change that is `elapsedMs` old. */
+export function withCaches(machine: StateMachine, query: DrainQuery, elapsedMs: number): DrainQuery {
+  const { namespace, service } = query;
   const { minDrainMs = 0 } = settingsFromVersion(namespace, service, current(machine, settingsKey(namespace, service)));
   // A ZooKeeper client reads a service again only when its watch fires.
   const cachedMs = machine.basePaths.some((base) => base.namespace === namespace) ? refreshMarginMs : 0;
-  const elapsedMs = Math.max(0, askedAtMs - (instance?.statusChangedAtMs ?? askedAtMs));
-  return { ...query, caches: { minDrainMs, cachedMs, elapsedMs } };
+  return { ...query, caches: { minDrainMs, cachedMs, elapsedMs: Math.max(0, elapsedMs) } };
 }

@@ -164,7 +164,11 @@ export const nativeOperations: readonly Operation[] = [
   rpc('RegistryService/SetStatus', { ...named, status: 3, reason: 'r', operatorName: 'ann' }, ofInstance),
   rpc('RegionService/GetRegion', { withServices: true }),
   rpc('RegionService/SetEvacuation', { step: 'request', patterns: ['moved/*'], excluded: ['moved/a'], region: 'eu' }),
-  rpc('RegionService/AwaitDrain', { ...named, revision: 1, waitMs: 1 }, ofInstance),
+  rpc(
+    'RegionService/AwaitDrain',
+    { namespace, service: named.service, sinceMs: 1, revision: 1, waitMs: 1 },
+    ofInstance,
+  ),
   rpc('RegistryService/SetWeight', { ...named, weight: 5, operatorName: 'ann' }, ofInstance),
   rpc('RegistryService/Drain', { ...named, waitMs: 10 }, { ...ofInstance, blocks: true }),
   rpc('RegistryService/Deregister', { ...named, lease: '$ownLease' }, ofInstance),

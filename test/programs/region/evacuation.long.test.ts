@@ -1,5 +1,8 @@
 /** Partial failures, a lost sync and evacuations, through the CLI and with authentication enabled. */
 import { describe } from 'vitest';
+import { present } from '../../../src/base/assert.js';
+import { awaitConsumers } from '../../../src/programs/region/region-client.js';
+import { openConnection } from '../../../src/terminal/connect/connect.js';
 import { never, type Side, Sync, test, useRegions } from './fixture.js';
 
 useRegions();
@@ -159,6 +162,17 @@ describe.concurrent('an evacuation', () => {
     await eu.set('a', 'UP');
     await sync.settle();
     expect(await upIn(us)).toEqual(['u']);
+  });
+
+  test('does not restart the wait for caches when a withdrawn instance is gone', async ({ sync, expect }) => {
+    const { us, name } = sync;
+    await Promise.all([us.add('u'), us.registry.putService(us.namespace, 'pay', { minDrainMs: 600_000 })]);
+    const instance = present((await us.registry.listInstances(us.namespace, 'pay'))[0], 'it is registered');
+    await us.registry.deregister(instance);
+    const connection = openConnection(await us.region.account(name, ['service manage *']));
+    const withdrawn = { ...instance, statusChangedAtMs: Date.now() - 599_900 };
+    const drained = awaitConsumers(connection, withdrawn, AbortSignal.timeout(60_000));
+    expect(await drained.finally(() => connection.close())).not.toHaveProperty('remainingMs');
   });
 
   test.for([false, true])('succeeds in at most one of two regions (--always: %s)', async (always, { sync, expect }) => {

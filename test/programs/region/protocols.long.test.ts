@@ -105,7 +105,6 @@ it("keeps Nacos' group, cluster and weight, and the URL of a Dubbo provider", as
 
 it('evacuates the instances of every protocol, whatever their owners report meanwhile', async () => {
   const provider = await Client.open(us.cluster.member('n1').client);
-  onTestFinished(() => void provider.close());
   const register = async (n: number) => {
     const ip = `127.0.1.${n}`;
     const consul = { ID: `c${n}`, Name: 'moved', Address: ip, Port: 81, Check: { TTL: '1h' } };
@@ -123,9 +122,11 @@ it('evacuates the instances of every protocol, whatever their owners report mean
   const statuses = async () =>
     (await us.admin.registry.listInstances('default', 'moved')).flatMap(({ origin, status }) => (origin ? [] : status));
   for (const path of ['/services', '/services/moved']) await provider.code('create', path);
+  // Otherwise the drain would wait for the next poll of the earlier tests' Eureka client.
+  await us.admin.registry.putService('default', 'moved', { minDrainMs: 1_000 });
   await register(1);
   await sync.eu.add('a', { service: 'moved' });
-  expect(await us.quorate('region evacuate --services default/moved')).toMatchObject({ code: 0 });
+  expect(await us.quorate('region evacuate --services default/moved')).toMatchObject({ code: 0, errors: '' });
   for (const n of [1, 2]) await register(n);
   expect(await statuses()).toEqual(Array(8).fill('DRAINING'));
   expect(await us.quorate('region return')).toMatchObject({ code: 0 });

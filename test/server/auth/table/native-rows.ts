@@ -141,7 +141,7 @@ export const nativeRows: readonly Row[] = [
   grpc(registryService.setWeight, manages, { ...instance, weight: 5 }),
   grpc(regionService.getRegion, finds, { withServices: true }, { lists: true }),
   grpc(regionService.setEvacuation, manages, { step: 'request', patterns: ['prod/web'], region: 'eu' }),
-  grpc(regionService.awaitDrain, manages, { ...instance, waitMs: 1 }),
+  grpc(regionService.awaitDrain, manages, { namespace: 'prod', service: 'web', waitMs: 1 }),
   grpc(registryService.drain, registers, instance),
   grpc(registryService.drain, manages, { ...instance, operatorName: 'ann' }),
   grpc(registryService.acknowledge, finds, { subscriber: 's', revision: 1 }, { lists: true }),
