@@ -29,9 +29,9 @@ it('adds a command, flag, setting or route only by decision', () => {
   };
   expect(counts, 'if the addition is needed, update the count in test/surface.test.ts').toEqual({
     topLevelCommands: 46,
-    commands: 165,
+    commands: 167,
     globalFlags: 12,
-    flags: 693,
+    flags: 717,
     settings: 94,
     routes: 121,
   });
