@@ -18,7 +18,7 @@ export function undoCommand(terminal: Terminal): Command {
   );
   return addAuthorOptions(addPreviewOptions(command))
     .option('--whole', 'undo all entries of the same publication, push or apply (the default in a terminal)')
-    .addOption(new Option('--only', 'undo only this entry (the default in scripts)').conflicts('whole'))
+    .addOption(new Option('--only', 'undo only this entry (the default in scripts and with --yes)').conflicts('whole'))
     .option(
       '--force',
       "discard a later change too, and skip the trial of changed health checks and the service's minimum of usable instances",
@@ -38,8 +38,9 @@ Examples:
     )
     .action((id: number, options: Options, self: Command) =>
       withClient(self, terminal, async (session) => {
-        const isWidened =
-          !options.whole && !options.only && isAttended(session, terminal) && (await isPart(id, session));
+        // A script can run in a terminal too, so an undo is widened only if a person will confirm it.
+        const canAsk = !options.yes && isAttended(session, terminal);
+        const isWidened = canAsk && !options.whole && !options.only && (await isPart(id, session));
         if (isWidened) terminal.write(`entry ${id} is part of a larger change; --only undoes just this entry\n`);
         const whole = options.whole || isWidened;
         const flags = { ...options, isWide: isWidened };

@@ -28,6 +28,7 @@ it.each([
   ['a terminal', '', true, 'old'],
   ['a terminal', ' --only', true, 'new'],
   ['a terminal', ' --json', true, 'new'],
+  ['a terminal', ' --yes', true, 'new'],
   ['a script', '', false, 'new'],
   ['a script', ' --whole', false, 'old'],
 ])('undoes documents that were published together in %s%s', async (_where, flags, interactive, user) => {
