@@ -34,7 +34,7 @@ const runners: Readonly<Record<string, readonly string[]>> = {
 
 /** Sections that name a command in passing, or whose commands need the reader's own image. */
 const descriptions: Readonly<Record<string, readonly string[]>> = {
-  'backup-and-repair': ['A member does not start'],
+  'backup-and-repair': ['Redo the lost changes', 'A member does not start'],
   deploy: ['Signals and graceful shutdown'],
   platforms: ['Develop on macOS or Windows'],
   'region-sync': ['Run the region sync'],

@@ -15,6 +15,7 @@ import { nativeRows } from '../server/auth/table/native-rows.js';
 import { grpc, http, type Row, type World } from '../server/auth/table/row.js';
 import { xdsRows } from '../server/auth/table/xds-rows.js';
 import { TestCluster } from '../support/cluster.js';
+import { quorate } from '../support/command.js';
 import { until } from '../support/until.js';
 
 let cluster: TestCluster;
@@ -94,6 +95,12 @@ it('fails every request for data, in every protocol', async () => {
   const rows = [nativeRows, httpRows, etcdRows, consulRows, eurekaRows, nacosRows, apolloRows, xdsRows].flat();
   const forData = rows.filter(({ needs, route }) => needs !== 'nothing' && !local.some((each) => each.test(route)));
   expect(await answered(forData)).toEqual([]);
+});
+
+it('is reported by doctor, and not as an unfinished upgrade', async () => {
+  const { output } = await quorate(cluster, 'doctor');
+  expect(output).toContain('has no data');
+  expect(output).not.toContain('upgrade');
 });
 
 it('fails a read long before its deadline, and serves once the cluster has formed', async () => {

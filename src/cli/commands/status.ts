@@ -228,7 +228,8 @@ export function levelNote(members: readonly MemberView[]): readonly string[] {
   const statuses = members.flatMap(({ status }) => status ?? []);
   const level = Math.max(0, ...statuses.map((status) => status.level));
   const highest = Math.max(0, ...statuses.map((status) => status.knownLevel));
-  if (highest <= level) return [];
+  // A member without data does not know the cluster's level.
+  if (highest <= level || statuses.every(({ appliedIndex }) => appliedIndex === 0)) return [];
   const supporting = statuses.filter(({ knownLevel }) => knownLevel === highest).map(({ name }) => name);
   const known = `The cluster is at feature level ${level}; ${supporting.join(', ')} ${supporting.length === 1 ? 'supports' : 'support'} level ${highest}.`;
   if (supporting.length < members.length)

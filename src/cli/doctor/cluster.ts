@@ -132,6 +132,14 @@ function examineMember({ address, clockOffsetMs }: MemberView, status: MemberSta
       ports,
       'the members must be able to reach each other\'s peer ports, which "quorate cluster members" lists',
     ),
+    status.appliedIndex === 0 &&
+      finding(
+        'members',
+        name,
+        'warning',
+        'has no data, and serves no reads',
+        'unless the cluster is new, a member has lost its disk; it catches up once it reaches a majority that has the data',
+      ),
     syncMeanMs > 0 && checkFsync(name, syncMeanMs),
     status.diskFreeBytes > 0 && checkFreeSpace(status),
     clockOffsetMs !== undefined && checkClock(name, clockOffsetMs),
