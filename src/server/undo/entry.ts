@@ -3,7 +3,8 @@
 import type { Steps } from '../../base/async/steps.js';
 import { QuorateError } from '../../base/errors.js';
 import { type ChangeEntry, isWeightChange } from '../../core/model/change-entry.js';
-import type { DocumentName } from '../../core/model/config-keys.js';
+import { type DocumentName, fullName } from '../../core/model/config-keys.js';
+import { need } from '../../core/model/grant.js';
 import type { Access } from '../call/access.js';
 import { inSteps } from '../call/async-call.js';
 import type { Call } from '../call/call.js';
@@ -23,6 +24,7 @@ export interface EntryOptions extends ServiceOptions, DocumentOptions {
 }
 
 const namedEntries = 5;
+const byId = (a: ChangeEntry, b: ChangeEntry) => a.id - b.id;
 
 /** @throws QuorateError NOT_UNDOABLE */
 export async function planEntry<Res>(call: Call<Res>, entry: ChangeEntry, options: EntryOptions): Promise<Plan & Left> {
@@ -34,9 +36,30 @@ export async function planEntry<Res>(call: Call<Res>, entry: ChangeEntry, option
   const undoable = rest.filter((each) => !obstacleTo(call.machine, each));
   // A dependent returns with its layer, and keeps any later change of its own.
   const follows = undoable.length > 0 && entry.kind === 'document' && hasNoOwnChange(call.machine, entry);
-  const entries = [...undoable, ...(follows ? [] : [entry])].sort((a, b) => a.id - b.id);
+  const entries = [...undoable, ...(follows ? [] : [entry])].sort(byId);
   const left = rest.filter((each) => obstacleTo(call.machine, each));
-  return { ...(await planEntries(call, entries, options)), ...leftOf(call, left) };
+  let plan = await planEntries(call, entries, options);
+  const stranded = strandedDependents(call, entry, plan);
+  // The undo must not succeed without the entry that was asked for, so that one gets its blocked step.
+  if (follows && stranded.some(({ id }) => id === entry.id))
+    plan = await planEntries(call, [...entries, entry].sort(byId), options);
+  const others = stranded.filter(({ id }) => id !== entry.id);
+  const obstacles = new Map(others.map(({ id }) => [id, 'it came from a layer that you may not read']));
+  return { ...plan, ...leftOf(call, [...left, ...others], obstacles) };
+}
+
+/** Returns the dependents in the entry's group that the plan leaves, because the caller cannot see their layer's entry. */
+function strandedDependents({ machine, permissions }: Access, entry: ChangeEntry, { steps }: Plan): ChangeEntry[] {
+  const planned = new Set(
+    steps.filter(({ kind }) => kind === 'document').map(({ namespace, name }) => fullName({ namespace, key: name })),
+  );
+  const isHidden = ({ namespace, key }: DocumentName) => !permissions.allows(need.document('read', namespace, key));
+  const stranded: ChangeEntry[] = [];
+  for (const each of machine.changeLog.groupOf(entry)) {
+    if (each.kind !== 'document' || isHidden(each) || !each.layers?.some(isHidden)) continue;
+    if (!planned.has(fullName(each)) && !machine.changeLog.undoneBy(each)) stranded.push(each);
+  }
+  return stranded;
 }
 
 /** Adds the entries that were published with a document's current version to the plan that rolls it back. */

@@ -28,14 +28,17 @@ export function isEffect(entry: ChangeEntry): boolean {
   return entry.kind === 'outage' || entry.kind === 'failover' || entry.action === 'self_drained';
 }
 
-/** If there are too many, documents and the entries that cannot be undone give way, because they come in thousands. */
-export function leftOf(call: Access, entries: readonly ChangeEntry[]): Left {
+/**
+ * If there are too many, documents and the entries that cannot be undone give way, because they come in thousands.
+ * @param obstacles why this caller cannot undo an entry that others can, by its ID
+ */
+export function leftOf(call: Access, entries: readonly ChangeEntry[], obstacles?: ReadonlyMap<number, string>): Left {
   const isMinor = (entry: ChangeEntry) => entry.kind === 'document' || whyNotUndoable(entry) !== undefined;
   const listed = [...entries.filter((each) => !isMinor(each)), ...entries.filter(isMinor)].slice(0, maxListed);
   const left = listed
     .sort((a, b) => b.id - a.id)
     .map((entry) => {
-      const obstacle = obstacleTo(call.machine, entry);
+      const obstacle = obstacleTo(call.machine, entry) ?? obstacles?.get(entry.id);
       const { id, summary } = describeEntry(entry, call.permissions);
       return { id, summary, undoable: !obstacle, remedy: obstacle ?? `quorate undo ${id}` };
     });

@@ -78,6 +78,24 @@ it("undoes a dependent's entry through its layer, and keeps the dependent's own 
   expect((await config.get('prod/app.json'))?.json()).toEqual({ base: 1, own: 2 });
 });
 
+it('does not claim to undo a dependent whose layer the caller may not read', async () => {
+  const { config, userWith, values, idOf } = await start();
+  await config.put('shared/base.json', { base: 1 });
+  await config.put('prod/app.json', { own: 1 }, { layers: ['shared/base.json'] });
+  await config.put('prod/host', 'old');
+  await config.publish([
+    { name: 'shared/base.json', put: { base: 2 } },
+    { name: 'prod/host', put: 'new' },
+  ]);
+  const [dependent, host] = [await idOf('app.json'), await idOf('host')];
+  const { changes } = userWith('config write prod/*').client;
+  await expect(changes.undo(dependent, { whole: true })).rejects.toMatchObject({ reason: 'UNDO_BLOCKED' });
+  expect(await values()).toMatchObject({ host: 'new' });
+  const plan = await changes.undo(host, { whole: true });
+  expect(plan).toMatchObject({ steps: [{ name: 'host' }], left: [{ id: dependent, undoable: false }] });
+  expect(JSON.stringify(plan)).not.toContain('base.json');
+});
+
 it('undoes a run of apply, with its schema, policies and service settings', async () => {
   const { command, idOf } = await start();
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-'));
