@@ -130,7 +130,7 @@ const tasks = {
       vitest('test/programs/sync/programs/vitest.config.ts'),
     ],
     drills: [
-      'Failed requests of every kind of consumer, including Envoy and Spring, during deployments and crashes, clients after a restore, and the release and discovery drills with the Python, Go and Java libraries; parts: discovery, libraries, restore (7 min; needs Linux, Envoy, Prometheus, Python, Go, Java 17, Maven and a full clone)',
+      'Failed requests of every kind of consumer, including Envoy and Spring, during deployments and crashes, clients after a restore, and the release and discovery drills with the Python, Go and Java libraries; parts: discovery, libraries, outcomes, restore (25 min; needs Linux, Envoy, Prometheus, Python, Go, Java 17, Maven and a full clone)',
       { needs: ['go', 'java', 'python', 'envoy', 'promtool', 'full-clone'], reads: ['src/protocols', 'clients'] },
       vitest('test/drills/vitest.config.ts'),
     ],

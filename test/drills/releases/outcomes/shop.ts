@@ -1,0 +1,124 @@
+/** One cell: three servers and their callers, any jobs, and the backend that records which value each of them uses. */
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer, get } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
+import { freePort } from '../../../../src/testing/index.js';
+import type { Program } from '../../../compat/languages.js';
+import { collect, hasEnded, launch, stop } from '../../../compat/processes.js';
+import type { Site } from '../../site.js';
+
+export interface Query {
+  /** A server's port, or a job's name. */
+  readonly from: string;
+  readonly isNew: boolean;
+  readonly path: string;
+}
+
+/** By default, the backend responds with 200 after 50 ms. */
+export type Behavior = (query: Query) => { readonly status?: number; readonly ms?: number } | false;
+
+export class Shop {
+  readonly document: string;
+  behavior: Behavior = () => false;
+  /** The programs that have used the new value, and those whose latest query did. */
+  readonly reached = new Set<string>();
+  readonly holding = new Set<string>();
+  private readonly processes = new Map<string, ChildProcess>();
+  private readonly timers: NodeJS.Timeout[] = [];
+  private isStopped = false;
+  private readonly backend = createServer({ keepAliveTimeout: 0 }, ({ url = '' }, response) => {
+    const [, from = '', value, path = ''] = url.split('/');
+    const isNew = value === 'new';
+    if (isNew) this.reached.add(from);
+    this.holding[isNew ? 'add' : 'delete'](from);
+    const { status = 200, ms = 50 } = this.behavior({ from, isNew, path }) || {};
+    setTimeout(() => response.writeHead(status, { 'content-length': 0 }).end(), ms).unref();
+  });
+
+  constructor(
+    readonly site: Site,
+    private readonly token: string,
+    private readonly program: Program,
+    private readonly service: string,
+  ) {
+    this.document = `default/${service}/value`;
+  }
+
+  async open(): Promise<void> {
+    await once(this.backend.listen(0, '127.0.0.1'), 'listening');
+    await this.site.admin.config.put(this.document, 'old');
+  }
+
+  async addServers(): Promise<void> {
+    const { registry } = this.site.admin;
+    await registry.putService('default', this.service, {
+      checks: [{ kind: 'http', path: '/health', intervalMs: 2_000, fall: 2 }],
+    });
+    const ports = [await freePort(), await freePort(), await freePort()].map(String);
+    const children = ports.map((port) => this.startServer(port));
+    const logs = children.map(({ stderr }) => collect(stderr));
+    await this.site.until(`${this.service} has started`, async () => {
+      if (children.some(hasEnded)) throw new Error(logs.map((log) => log()).join(''));
+      const instances = await registry.listInstances('default', this.service);
+      return instances.filter(({ health }) => health === 'PASSING').length === ports.length;
+    });
+    for (const port of ports) this.call(port, '/', 4);
+  }
+
+  /** Keeps calling a server. The callers never give up, so the server has to notice by itself that a request hangs. */
+  call(port: string, path: string, perSecond: number): void {
+    const send = () => get(`http://127.0.0.1:${port}${path}`, (response) => response.resume()).on('error', () => {});
+    this.timers.push(setInterval(send, 1_000 / perSecond));
+  }
+
+  async restart(port: string): Promise<void> {
+    const child = this.processes.get(port);
+    if (child) await stop(child);
+    this.startServer(port);
+  }
+
+  /** Runs a job again and again, and resolves after its second run. */
+  async schedule(name: string, everyMs: number): Promise<void> {
+    let runs = 0;
+    const loop = async () => {
+      for (; !this.isStopped; runs++) {
+        const child = this.start(name, { QUORATE_CONSUMER: `${this.service}-${name}` });
+        await Promise.all([once(child, 'exit'), pause(everyMs, undefined, { ref: false })]);
+      }
+    };
+    await Promise.race([loop(), this.site.until(`${name} has run twice`, () => runs >= 2)]);
+    // A release that starts during a run would find the job connected.
+    await pause(everyMs / 2);
+  }
+
+  async stop(): Promise<void> {
+    this.isStopped = true;
+    for (const timer of this.timers) clearInterval(timer);
+    await Promise.all([...this.processes.values()].map((child) => stop(child, 'SIGKILL')));
+    this.backend.close().closeAllConnections();
+  }
+
+  private startServer(port: string): ChildProcess {
+    return this.start(port, { QUORATE_SERVICE: `default/${this.service}`, PORT: port });
+  }
+
+  private start(name: string, variables: NodeJS.ProcessEnv): ChildProcess {
+    const { endpoints, directory } = this.site.cluster;
+    const env = {
+      ...this.program.env,
+      ...variables,
+      PATH: process.env.PATH,
+      HOME: directory,
+      QUORATE_ENDPOINTS: endpoints.join(),
+      QUORATE_TOKEN: this.token,
+      DOCUMENT: this.document,
+      BACKEND: `http://127.0.0.1:${(this.backend.address() as AddressInfo).port}/${name}`,
+    };
+    const child = launch(this.program.command, { env, stdio: ['ignore', 'ignore', 'pipe'] });
+    child.stderr?.resume();
+    this.processes.set(name, child);
+    return child;
+  }
+}
