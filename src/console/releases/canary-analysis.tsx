@@ -8,7 +8,6 @@ import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
 import { HistoryPlots } from './history-plots.js';
-import { RequestComparison } from './request-comparison.js';
 
 type Side = NonNullable<Release['judgement']>['chosen'] & { readonly who: string };
 
@@ -20,12 +19,13 @@ const columns: Column<Side>[] = [
   { title: 'Failing', class: 'num', cell: ({ failing }) => number(failing) },
   { title: 'Rejected', class: 'num', cell: ({ refused }) => number(refused) },
   { title: 'Unchecked', class: 'num opt', cell: ({ unchecked }) => number(unchecked) },
-  {
-    title: 'Errors',
-    class: 'num opt',
-    cell: ({ calls, errors }) => (calls > 0 ? `${number(errors)} in ${count(calls, 'request')}` : 'not reported'),
-  },
 ];
+
+const errorColumn: Column<Side> = {
+  title: 'Errors',
+  class: 'num opt',
+  cell: ({ calls, errors }) => (calls > 0 ? `${number(errors)} in ${count(calls, 'request')}` : 'not reported'),
+};
 
 const healths: Readonly<Record<string, readonly [tone: 'ok' | 'warn' | 'rest', text: string]>> = {
   healthy: ['ok', 'healthy'],
@@ -69,6 +69,7 @@ export function CanaryAnalysis({ of: { judgement, state, steps, step, suspended,
       </Section>
     ) : null;
   const { why, chosen, rest, before, goodMs, atMs, canaries = [], services = [], history = [] } = judgement;
+  const hasRequestTables = services.some(({ outcomes }) => outcomes?.length);
   const verdict = verdictWord(judgement);
   const leftMs = (steps[step - 1]?.forMs ?? 0) - goodMs;
   const outlook = {
@@ -85,12 +86,9 @@ export function CanaryAnalysis({ of: { judgement, state, steps, step, suspended,
       {services.length > 0 && (
         <Table label="Services" columns={serviceColumns} rows={services} keyOf={({ service }) => service} />
       )}
-      {services.map((each) => (
-        <RequestComparison key={each.service} of={each} />
-      ))}
       <Table
         label="Canary analysis counts"
-        columns={columns}
+        columns={hasRequestTables ? columns : [...columns, errorColumn]}
         rows={[
           { ...chosen, who: 'Canaries' },
           before ? { ...before, who: 'Canaries before this step' } : { ...rest, who: 'Control group' },

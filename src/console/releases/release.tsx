@@ -12,6 +12,7 @@ import { Time } from '../ui/time.js';
 import { CanaryAnalysis } from './canary-analysis.js';
 import { Moves } from './moves.js';
 import { documentsOf, isOpen, progressOf } from './release-state.js';
+import { RequestComparison } from './request-comparison.js';
 import { Conditions, Steps } from './steps.js';
 import { useRelease } from './use-release.js';
 
@@ -68,6 +69,9 @@ function Details({ of }: { of: Release }) {
         <Moves of={of} />
       </Section>
       {!of.byHand && <CanaryAnalysis of={of} />}
+      {of.judgement?.services?.map((each) => (
+        <RequestComparison key={each.service} of={each} />
+      ))}
       <ChangeList changes={changes} />
     </>
   );

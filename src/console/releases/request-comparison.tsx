@@ -1,12 +1,12 @@
 import { requestRows, requestTitles } from '../../base/documents/requests-text.js';
 import type { ServiceAnalysis } from '../../wire/http/releases.js';
+import { Section } from '../ui/layout.js';
 import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 
 type Figure = (typeof requestTitles)[number];
 
 const labels: Partial<Record<Figure, string>> = {
-  Requests: 'Requests in 30 s',
   p50: 'Median duration',
   p90: '90th percentile',
 };
@@ -21,13 +21,15 @@ export function RequestComparison({ of: analysis }: { of: ServiceAnalysis }) {
     }),
   );
   if (groups.length === 0) return null;
-  const names: Column<Figure> = { title: analysis.service, names: true, cell: (figure) => labels[figure] ?? figure };
+  const names: Column<Figure> = { title: 'Over 30 s', names: true, cell: (figure) => labels[figure] ?? figure };
   return (
-    <Table
-      label={`Requests of ${analysis.service}`}
-      columns={[names, ...groups]}
-      rows={requestTitles}
-      keyOf={(figure) => figure}
-    />
+    <Section title={`Requests of ${analysis.service}`}>
+      <Table
+        label={`Outcomes in ${analysis.service}`}
+        columns={[names, ...groups]}
+        rows={requestTitles}
+        keyOf={(figure) => figure}
+      />
+    </Section>
   );
 }
