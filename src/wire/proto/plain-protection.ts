@@ -3,11 +3,11 @@ import type { ListProtectionResponse } from './gen/quorate.js';
 
 export interface ProtectionRow {
   /**
-   * `service`, `consumers` (those without a service), `anonymous` (readers without a consumer identity) or `sync` (a
-   * synced ConfigMap or Secret).
+   * `service`, `consumers` (those without a service), `anonymous` (readers without a consumer identity), `sync` (a
+   * synced ConfigMap or Secret), `job`, or `unnamed jobs` (whose name changes with each run).
    */
   readonly kind: string;
-  /** The service as `namespace/service`, the sync's consumer name, or otherwise the namespace of the documents. */
+  /** The service as `namespace/service`, a sync's or job's consumer name, or otherwise the documents' namespace. */
   readonly name: string;
   /** The number of connected readers. */
   readonly readers: number;
@@ -18,8 +18,10 @@ export interface ProtectionRow {
   readonly policies: readonly string[];
   /** The number of documents without a policy. */
   readonly withoutPolicy: number;
-  /** The evidence that canary analysis would have: `requests`, `metrics` and `health check`. */
+  /** The evidence that canary analysis would have: `requests`, `metrics`, `job runs` and `health check`. */
   readonly signals: readonly string[];
+  /** What they report about requests: `failed`, `refused`, `hung` and `duration`. Absent if they report none. */
+  readonly outcomes?: readonly string[];
   /** The most useful improvement. Empty if none is left. */
   readonly nextStep: string;
 }
@@ -37,6 +39,17 @@ export function plainProtection({ rows, silent, truncated }: ListProtectionRespo
 }
 
 function plainRow(row: ProtectionRow): ProtectionRow {
-  const { kind, name, readers, documents, documentCount, policies, withoutPolicy, signals, nextStep } = row;
-  return { kind, name, readers, documents, documentCount, policies, withoutPolicy, signals, nextStep };
+  const { kind, name, readers, documents, documentCount, policies, withoutPolicy, signals, nextStep, outcomes } = row;
+  return {
+    kind,
+    name,
+    readers,
+    documents,
+    documentCount,
+    policies,
+    withoutPolicy,
+    signals,
+    nextStep,
+    ...(outcomes?.length && { outcomes }),
+  };
 }

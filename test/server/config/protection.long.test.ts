@@ -1,10 +1,11 @@
 /** Who gets a release unwatched, and the protection table. */
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { since } from '../../../src/base/levels.js';
 import type { ConnectOptions, QuorateClient } from '../../../src/client/index.js';
 import { bakeOnlyLabel } from '../../../src/core/model/consumer.js';
 import { failure, inEmptyFolder, manifest, startSite, write } from '../../programs/apply/fixture.js';
 import { HttpApi } from '../../support/http-api.js';
+import { PollingProcess } from '../../support/polling-process.js';
 import { until } from '../../support/until.js';
 import { startAnalysisApi } from './analysis-api.js';
 
@@ -116,6 +117,46 @@ it('leads a service from no protection to all of it, one step at a time', async 
   expect((await row())?.nextStep).toContain('--require-traffic');
   await config.policies.put('prod/web/*', { requireRelease: true, requireTraffic: true, bakeMs: 60_000 });
   expect(await row()).toMatchObject({ readers: 1, signals: ['requests', 'health check'], nextStep: '' });
+});
+
+it('advises no health check for an instance without a port', async () => {
+  const { config, client } = await start();
+  await config.policies.put('prod/*', { requireRelease: true });
+  const worker = client();
+  await worker.registry.register({ namespace: 'prod', service: 'mail', id: 'a', address: '127.0.0.1', port: 0 });
+  await follow(worker);
+  expect((await config.policies.protection()).rows[0]?.nextStep).toMatch(/^count its work as requests, or/);
+});
+
+it('lists jobs between their runs, and what each worker reports', async () => {
+  const { config, endpoint, replica, quorate } = await start();
+  await config.policies.put('prod/*', { requireRelease: true });
+  const run = async (consumer: string | object, document: string, report: Parameters<PollingProcess['poll']>[0]) => {
+    const process = new PollingProcess(endpoint, consumer, { documents: [document] });
+    await process.sync();
+    await process.poll(report);
+  };
+  const clock = vi.spyOn(replica.subscribers.all, 'now');
+  for (const pid of [1, 2, 3]) {
+    clock.mockReturnValue(pid * 20_000);
+    await run('report', 'prod/web/limit', { exit: { cause: 'orderly' }, leaving: true });
+    await run('silent', 'prod/web/limit', { leaving: true });
+    await run(`host-${pid}`, 'prod/pay/limit', { exit: { cause: 'orderly' }, leaving: true });
+  }
+  const outcomes = { calls: 1, refused: 0, hung: 0, durations: [1] };
+  for (const [name, report] of Object.entries({ idle: {}, new: { calls: 1, outcomes }, old: { calls: 1 } }))
+    await run({ name, service: `prod/${name}` }, 'prod/web/limit', report);
+  const lines = (await quorate('config', 'protection')).output.trim().split('\n').slice(1);
+  expect(lines).toEqual(
+    [
+      /^prod \(unnamed jobs\) .* prod\/pay\/limit .* nothing +set QUORATE_CONSUMER/,
+      /^prod\/idle .* nothing +count its work/,
+      /^prod\/new .* requests \(failed, refused, hung, duration\) +add --require-traffic/,
+      /^prod\/old .* requests \(only failed\)/,
+      /^report \(job\) +1 +prod\/web\/limit .* job runs/,
+      /^silent \(job\) .* nothing +report how each run ends/,
+    ].map((pattern) => expect.stringMatching(pattern)),
+  );
 });
 
 it('lists every kind of reader, in the CLI and over HTTP', async () => {

@@ -32,7 +32,7 @@ export function onListProtection(
   runAsync(call, async () => {
     await waitForLevel(call, since.canaryRules);
     const mayRead = (each: string, key: string) => call.permissions.allows(need.document('read', each, key));
-    const { readers, silent, truncated } = await clusterReaders(call.replica, { namespace }, mayRead);
+    const { readers, silent, truncated } = await clusterReaders(call.replica, { namespace, withEnded: true }, mayRead);
     const groups = new Groups();
     for (const reader of readers)
       if (reader.kind !== 'consumer')
@@ -49,7 +49,7 @@ export function onListProtection(
     for (const [path, { name, instances }] of (await index.current()).services) {
       const isListed = namespace === '' ? name.namespace !== syncNamespace : name.namespace === namespace;
       if (isListed && instances.size > 0 && call.permissions.allows(need.service('read', name.namespace, name.service)))
-        groups.of('service', path);
+        groups.of('service', path).isPortless = [...instances.values()].every(({ port }) => port === 0);
     }
     const sorted = groups.sorted();
     const rows: ProtectionRow[] = [];
@@ -65,6 +65,7 @@ export function onListProtection(
         documents: [...row.documents],
         policies: [...row.policies],
         signals: [...row.signals],
+        outcomes: row.outcomes?.slice(),
       })),
       silent: [...new Set([...silent, ...examined.flatMap((each) => each.silent)])],
       truncated:
@@ -89,11 +90,17 @@ async function addConsumers(call: Access, groups: Groups, namespace: string, rea
   for (const consumer of await examineAll(call, { id: call.revision + 1 }, followers)) {
     const reader = byName.get(consumer.name);
     if (!reader) continue;
-    const own = consumer.services.map((service) => groups.of('service', service));
+    const own = consumer.job
+      ? [groups.of('job', consumer.name)]
+      : consumer.services.map((service) => groups.of('service', service));
     for (const group of own.length > 0 ? own : [groups.of('consumers', namespace)]) {
       group.readers.push(reader);
       group.consumers.push(consumer);
     }
+  }
+  if (coverage.unnamedJobs?.length) {
+    for (const { name } of followers) byName.delete(name);
+    for (const run of byName.values()) groups.of('unnamed jobs', namespace).readers.push(run);
   }
   return coverage;
 }

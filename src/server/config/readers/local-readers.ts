@@ -17,6 +17,8 @@ export interface ReadersQuery {
   readonly namespace: string;
   /** Default: all documents that exist. */
   readonly keys?: readonly string[] | undefined;
+  /** Includes the consumers that have ended, and may be jobs between their runs. */
+  readonly withEnded?: boolean | undefined;
 }
 
 export interface Reader {
@@ -65,7 +67,11 @@ export async function localReaders(host: Host, pollers: Pollers, query: ReadersQ
     characters += JSON.stringify(row).length;
     readers.push(row);
   };
-  const all = [...subscribed(host, pollers), ...keyWatchers(host, [...documents.keys()])];
+  const all = [
+    ...subscribed(host, pollers),
+    ...keyWatchers(host, [...documents.keys()]),
+    ...(query.withEnded ? ended(host) : []),
+  ];
   await inTurns(all, visit, (reader) => 1 + (isFull() ? 0 : sizeOf(reader) / pairsPerRead));
   return { readers, keyLists, truncated: more || isFull() };
 }
@@ -92,6 +98,14 @@ function* subscribed({ subscribers }: Host, pollers: Pollers): Generator<Followi
   }
   for (const { namespace, selects, consumer } of listedScopes(pollers))
     if (consumer) yield { namespace, selects, ...identityOf(consumer) };
+}
+
+function* ended({ subscribers }: Host): Generator<Following> {
+  for (const { subject } of subscribers.all.exits) {
+    const { namespace, selects, consumer } = subject;
+    const identity = consumer?.instance === '' ? identityOf(consumer) : undefined;
+    if (identity?.kind === 'consumer') yield { namespace, selects, ...identity };
+  }
 }
 
 function identityOf(consumer: Consumer): Omit<Reader, 'namespace'> {

@@ -9,11 +9,13 @@ import type { DocumentReader } from './cluster-readers.js';
 import { hasInstances } from './unwatched.js';
 
 export interface ReaderGroup {
-  readonly kind: 'service' | 'consumers' | 'anonymous' | 'sync';
+  readonly kind: 'service' | 'consumers' | 'anonymous' | 'sync' | 'job' | 'unnamed jobs';
   readonly name: string;
   readonly readers: DocumentReader[];
   /** Empty unless the readers can be canaries. */
   readonly consumers: ExaminedConsumer[];
+  /** True for a service whose instances are all registered without a port. */
+  isPortless?: boolean;
 }
 
 interface Rules {
@@ -36,6 +38,7 @@ export function protectionRow(machine: StateMachine, group: ReaderGroup): Protec
     policies: [...rules.policies.keys()].sort(),
     withoutPolicy: rules.open.length,
     signals,
+    outcomes: outcomesOf(group),
     nextStep: nextStepOf(machine, group, rules, signals) ?? '',
   };
 }
@@ -66,8 +69,16 @@ function signalsOf({ consumers }: ReaderGroup, { open, policies }: Rules): strin
   return [
     consumers.some(({ calls }) => calls > 0) && 'requests',
     open.length === 0 && [...policies.values()].every(({ conditions }) => conditions.length > 0) && 'metrics',
+    consumers.some(({ job }) => job?.hasSignal) && 'job runs',
     consumers.some(({ detectionMs }) => detectionMs > 0) && 'health check',
   ].filter((each) => typeof each === 'string');
+}
+
+/** Any consumer can become the canary, so the one that reports least decides. */
+function outcomesOf({ consumers }: ReaderGroup): string[] {
+  const reporting = consumers.filter(({ calls }) => calls > 0);
+  if (reporting.length === 0) return [];
+  return reporting.every(({ outcomes }) => outcomes) ? ['failed', 'refused', 'hung', 'duration'] : ['failed'];
 }
 
 function nextStepOf(machine: StateMachine, group: ReaderGroup, { open, policies }: Rules, signals: readonly string[]) {
@@ -75,6 +86,8 @@ function nextStepOf(machine: StateMachine, group: ReaderGroup, { open, policies 
   const [reader] = readers;
   if (!reader) return 'if it reads documents, give it a consumer identity';
   if (kind === 'anonymous') return 'give these readers a consumer identity, so that they can be canaries';
+  if (kind === 'unnamed jobs')
+    return 'set QUORATE_CONSUMER to the same name in every run, so that a run can be a canary';
   if (open[0]) return `require releases: quorate config policy put ${open[0].namespace} --require-release`;
   const add = (option: string, hasIt: (policy: ReleasePolicy) => boolean | undefined) => {
     const [name] = [...policies].find(([, policy]) => !hasIt(policy)) ?? [];
@@ -93,12 +106,17 @@ function nextStepOf(machine: StateMachine, group: ReaderGroup, { open, policies 
   );
 }
 
-function signalStep({ kind, name, consumers }: ReaderGroup, signals: readonly string[]): string | undefined {
-  if (kind === 'consumers') return 'name the "service" and "instance" in their consumer identity';
+function signalStep(
+  { kind, name, consumers, isPortless }: ReaderGroup,
+  signals: readonly string[],
+): string | undefined {
+  if (kind === 'job')
+    return signals.length > 0 ? undefined : 'report how each run ends, or start it with quorate run --job';
   if (signals.includes('metrics')) return undefined;
   const blind = consumers.filter(({ hasSignal }) => !hasSignal);
+  if (blind.length > 0 && isPortless) return 'count its work as requests, or add a --condition to the policy';
   if (blind.some(({ instances }) => instances.length === 0))
-    return 'register each consumer as an instance with a health check, or report its requests';
+    return 'count its work as requests or, if it is a server, name its "service" and "instance" in its consumer identity';
   if (blind.length > 0) return `add a health check: quorate service set ${name} --check http/health`;
   return signals.includes('requests') ? undefined : 'report requests and errors, or add a --condition to the policy';
 }

@@ -15,7 +15,8 @@ export function protectionCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-The table covers the programs that watch or poll a document now. It cannot show one that reads only at its start.
+The table covers the programs that watch or poll a document now, and jobs after their second run. It cannot show a
+program that only gets a document once.
 
 Examples:
   quorate config protection
