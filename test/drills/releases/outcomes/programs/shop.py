@@ -9,17 +9,28 @@ from urllib.parse import urlsplit
 import quorate
 
 backend = urlsplit(os.environ["BACKEND"])
+# A new connection for every request would overload the drill.
+idle = []
 
 
 def query(path):
-    connection = HTTPConnection(backend.netloc)
+    try:
+        connection = idle.pop()
+    except IndexError:
+        connection = HTTPConnection(backend.netloc)
     connection.request("GET", f"{backend.path}/{document.value}{path}")
-    return connection.getresponse().status
+    response = connection.getresponse()
+    response.read()
+    idle.append(connection)
+    return response.status
 
 
 class Handler(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
     def do_GET(self):
         self.send_response_only(query(self.path))
+        self.send_header("Content-Length", "0")
         self.end_headers()
 
 
