@@ -49,7 +49,7 @@ function checkService(status: ServiceStatus, { name, active }: SyncStatus): Find
   const warning = (found: string, advice: string) => finding('regions', service, 'warning', found, advice);
   if (suspect > 0 || (active === null && remote > 0)) {
     const found = `${uses}, ${suspect > 0 ? 'SUSPECT and ' : ''}last confirmed ${ageText(status)} ago`;
-    const advice = `${repair}; if the remote instances are unreachable, remove them with "quorate region cleanup"`;
+    const advice = `${repair}; if the remote instances are unreachable, remove them with "quorate region cleanup --name ${name} --services ${service}"`;
     return finding('regions', service, suspect > 0 ? 'failure' : 'warning', found, advice);
   }
   if (state === 'evacuated') {

@@ -73,6 +73,8 @@ export async function evacuate(
   const { region, patterns, excluded } = scope;
   const missing = notStarted(scope, (await getRegion(connection)).evacuations);
   if (missing.length > 0) {
+    for (const each of options.services ?? [])
+      if (missing.includes(patternText(each))) await assertMatches(cluster, each, excluded);
     const fields = { patterns: missing, operatorName, reason };
     const revision = await setEvacuation(connection, 'request', { ...fields, excluded, region });
     try {
@@ -129,6 +131,14 @@ function notStarted(
       );
     return !known;
   });
+}
+
+/** A misspelled pattern must not pass for a finished evacuation. */
+async function assertMatches({ client }: Cluster, given: Pattern, excluded: readonly string[]): Promise<void> {
+  const pattern = patternText(given);
+  const services = await client.registry.listServices(given.namespace);
+  if (!services.some(({ name }) => covers({ pattern, excluded }, `${given.namespace}/${name}`)))
+    throw refusal(`nothing was evacuated, because ${pattern} matches no service here: check --services`);
 }
 
 async function untilReady({ client }: Cluster, name: string, revision: number, signal: AbortSignal): Promise<void> {

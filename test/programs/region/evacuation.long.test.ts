@@ -113,6 +113,7 @@ describe.concurrent('an evacuation', () => {
 
     await first.stop();
     await us.add('v');
+    expect((await us.region.quorate(`service status ${us.namespace}/pay/v UP`)).output).toContain('is evacuated');
     expect(await upIn(us)).toEqual(['a', 'b']);
     await Promise.all([us.add('w', { service: 'pay2' }), eu.add('c', { service: 'pay2' })]);
     await sync.start();
@@ -139,6 +140,7 @@ describe.concurrent('an evacuation', () => {
     const history = await us.history();
     expect(await region(sync, `evacuate --services ${us.namespace}/*`)).toMatchObject(refusal('does not select'));
     expect(await region(sync, 'evacuate')).toMatchObject(refusal('1 of the 2'));
+    expect(await region(sync, `evacuate --services ${us.namespace}/payy`)).toMatchObject(refusal('matches no'));
     await eu.add('b');
     expect(await region(sync, 'evacuate')).toMatchObject(refusal('pay2: it has no healthy instance'));
     expect([history, await upIn(us)]).toEqual([[], ['u']]);

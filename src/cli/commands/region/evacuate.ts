@@ -49,7 +49,7 @@ Examples:
         const left = services.flatMap((each) => problemOf(each) ?? []);
         if (left.length > 0)
           throw new CommandError(
-            `the evacuation is stored, but local instances may still get requests: ${left.join('; ')}`,
+            `the evacuation is stored, but local instances may still get requests: ${left.join('; ')}. Run the command again to keep waiting`,
           );
       }),
     );

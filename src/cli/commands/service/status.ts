@@ -1,11 +1,13 @@
 import { Argument, type Command } from 'commander';
 import { formatDuration } from '../../../base/text/duration.js';
 import type { InstanceStatus, ServiceInfo } from '../../../client/index.js';
+import { covers } from '../../../core/model/evacuation.js';
+import { getRegion } from '../../../programs/region/region-client.js';
 import { callCommand } from '../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { counted, time } from '../../../terminal/output/table.js';
 import { type InstanceName, type ServiceName, serviceOrInstance } from '../../../terminal/parse.js';
-import { withClient } from '../../../terminal/session.js';
+import { type Session, withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { checkText } from '../../check-options.js';
 import { asOperator } from './as-operator.js';
@@ -69,8 +71,11 @@ Examples:
                 }),
               );
             const { revision, status: now = to } = await (to === 'UP' ? set() : warningIfLast(session, name, set));
-            const note =
-              now === to ? '' : `, as reported by the instance; the status override is ${to === 'UP' ? 'cleared' : to}`;
+            const cause =
+              now !== to && now === 'DRAINING' && (await isEvacuated(session, name))
+                ? 'because its service is evacuated until "quorate region return"'
+                : 'as reported by the instance';
+            const note = now === to ? '' : `, ${cause}; the status override is ${to === 'UP' ? 'cleared' : to}`;
             return printResult(
               { ...name, status: now, revision },
               () => `${name.namespace}/${name.service}/${name.id}: ${now}${note}`,
@@ -124,4 +129,9 @@ function counts(by: Readonly<Record<string, number>>): string {
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, count]) => `${count} ${name}`)
     .join(', ');
+}
+
+async function isEvacuated({ connection }: Session, { namespace, service }: InstanceName): Promise<boolean> {
+  const { evacuations } = await getRegion(connection);
+  return evacuations.some((each) => each.started && covers(each, `${namespace}/${service}`));
 }
