@@ -13,7 +13,7 @@ const requests = 150;
 const concurrency = 4;
 const seen = { started: new Set<string>(), effective: new Set<string>(), restored: new Set<string>() };
 
-it.each(seeds)('keeps the promises of the timeline, undo and freezes with seed %i', async (seed) => {
+async function run(seed: number): Promise<void> {
   const random = seededRandom(seed);
   const world = await startWorld();
   const { log, replica } = world;
@@ -60,10 +60,15 @@ it.each(seeds)('keeps the promises of the timeline, undo and freezes with seed %
   const { violations, restored } = await undoAll(world);
   for (const type of restored) seen.restored.add(type);
   expect([...crashes, ...replica.caught, ...found, ...violations]).toEqual([]);
-});
+}
 
-it('has seen every operation take effect, and every undoable subject restored', () => {
-  expect([...seen.started].filter((name) => !seen.effective.has(name))).toEqual([]);
+it.each(seeds)('keeps the promises of the timeline, undo and freezes with seed %i', run);
+
+it('has seen every operation take effect, and every undoable subject restored', async () => {
+  const ineffective = () => [...seen.started].filter((name) => !seen.effective.has(name));
+  // Any change to the product can make a few seeds miss a rare operation.
+  for (let more = 0; more < 3 * themes.length && ineffective().length > 0; more++) await run(seeds.length + more);
+  expect(ineffective()).toEqual([]);
   expect([...seen.restored]).toEqual(expect.arrayContaining(undoableTypes));
 });
 

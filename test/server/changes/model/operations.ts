@@ -24,6 +24,9 @@ const op = (name: string, run: Operation['run'], intent?: Omit<Intent, 'name'>):
   ...intent,
 });
 
+/** For the operations that need others to come first, or to come at the same time. */
+const often = (operation: Operation) => [operation, operation, operation];
+
 /** @param n a number that no earlier operation has used */
 export function operationsOf(theme: Theme | 'freezes' | 'undos', world: World, random: Random, n: number): Operation[] {
   const { root, operator, replica, log, nacos, http, now } = world;
@@ -35,7 +38,7 @@ export function operationsOf(theme: Theme | 'freezes' | 'undos', world: World, r
   switch (theme) {
     case 'freezes':
       return [
-        op('freeze', () => config.policies.freeze(namespace, { reason: `${n}`, until: new Date(now() + 4_000) })),
+        op('freeze', () => config.policies.freeze(namespace, { reason: `${n}`, until: new Date(now() + 2_000) })),
         op('unfreeze', () => config.policies.unfreeze(namespace)),
       ];
     case 'undos': {
@@ -54,7 +57,9 @@ export function operationsOf(theme: Theme | 'freezes' | 'undos', world: World, r
           await bulk.end();
         }),
         op('rollback', () => config.undo({ namespace, key }), passes),
-        op('rollback to a time', () => config.undo({ namespace, to: new Date(now() - 1_000) }), passes),
+        ...often(
+          op('rollback to a time', () => config.undo({ namespace, to: new Date(now() - pick(1, 2_000)) }), passes),
+        ),
         op('override', () => config.proposals.propose([{ name, put }], { override: 'fire' }), passes),
         op('redact', () => config.redact('default/old', 1)),
         op('purge', () => config.purge(namespace, { key: 'old' })),
@@ -69,16 +74,16 @@ export function operationsOf(theme: Theme | 'freezes' | 'undos', world: World, r
         .reduce((last, each) => Math.max(last, each.id), 0);
       const steps = [{ count: 1 }, { percent: 50 }];
       return [
-        op('release', () => config.release(name, put, { byHand: true, steps })),
-        op('advance', () => config.releases[pick('advance', 'promote', 'resume')](release)),
+        ...often(op('release', () => config.release(name, put, { byHand: true, steps }))),
+        ...often(op('advance', () => config.releases[pick('advance', 'advance', 'promote', 'resume')](release))),
         op('stop', () => config.releases[pick('pause', 'abort')](release), passes),
         op('propose', () =>
           config.proposals.propose(
-            [{ name, put }],
+            [{ name: 'default/c.json', put }],
             pick<ProposeOptions>({ approvals: 1 }, { at: new Date(now() + 1) }),
           ),
         ),
-        op('approve', () => operator.config.proposals.approve(proposal)),
+        ...often(op('approve', () => operator.config.proposals.approve(proposal))),
         op('due', () => replica.apply({ kind: 'proposalMove', move: 'due', id: proposal, names: [], nowMs: now() })),
       ];
     }
@@ -131,7 +136,8 @@ export function operationsOf(theme: Theme | 'freezes' | 'undos', world: World, r
       const service = { serviceName: 'web', protectThreshold: `${n / 1_000}` };
       const instance = { serviceName: 'pay', ip: '127.0.0.1', port: '1', ephemeral: 'false' };
       return [
-        op('Nacos threshold', () => nacos('PUT', 'v1/ns/service', service)),
+        ...often(op('Nacos threshold', () => nacos('PUT', 'v1/ns/service', service))),
+        ...operationsOf('freezes', world, random, n),
         op('Nacos service', () => nacos(pick('POST', 'DELETE'), 'v1/ns/service', { ...service, serviceName: 'empty' })),
         op('Nacos document', () =>
           nacos(pick('POST', 'POST', 'DELETE'), 'v1/cs/configs', { dataId: key, group: 'DEFAULT_GROUP', content: put }),
