@@ -9,6 +9,7 @@ export function tolerateOption(): Option {
 }
 
 function parseEffects(text: string, previous: readonly Degradation[] = []): Degradation[] {
+  if (text === 'both') return [...degradations];
   const words = new Set([...previous, ...text.split(',').map((word) => word.trim())]);
   const effects = degradations.filter((each) => words.has(each));
   if (effects.length === words.size) return effects;

@@ -65,9 +65,10 @@ it.for([
 
 function columnsOf(site: Site, token: string): Column<Subject>[] {
   const starts = new Serial();
-  let shops = 100;
+  let shops = 0;
   const cell = async (subject: Subject, event: Event) => {
-    const shop = new Shop(site, token, subject, `shop${shops++}`);
+    // Jobs whose names differ only in digits would count as one.
+    const shop = new Shop(site, token, subject, `shop-${String.fromCharCode(97 + shops++)}`);
     try {
       await shop.open();
       if (!event.withoutServers) await starts.run(() => shop.addServers());
