@@ -123,7 +123,7 @@ export function decide(
     ),
     services: worst(
       [
-        ...services.map(({ result }) => (isSuspended(release) ? withEarlierRequests(result, last) : result)),
+        ...services.map(({ result }) => (isSuspended(release) ? beforeUndo(result, last) : result)),
         ...(obstacles.unnamedJobs ?? []).map(untriedJobs),
       ],
       listedServices,
@@ -140,11 +140,11 @@ function quoted({ verdict, why, detail }: NonNullable<Attribution['finding']>): 
   return { verdict, why: detail === undefined ? verbatim(why) : quoting(verbatim(why), detail) };
 }
 
-/** After an undo, the result keeps showing the requests that led to it. */
-function withEarlierRequests(result: ServiceResult, last: AnalysisResult | undefined): ServiceResult {
-  const { canaryRequests, controlRequests } =
-    last?.services?.find(({ service }) => service === result.service) ?? result;
-  return { ...result, canaryRequests, controlRequests };
+/** After an undo, a service's result keeps showing the canaries and requests that led to it. */
+function beforeUndo(result: ServiceResult, last: AnalysisResult | undefined): ServiceResult {
+  const earlier = last?.services?.find(({ service }) => service === result.service) ?? result;
+  const { health, canaryRequests, controlRequests } = earlier;
+  return health === 'failing' ? earlier : { ...result, canaryRequests, controlRequests };
 }
 
 function untriedJobs(service: string): ServiceResult {

@@ -143,7 +143,7 @@ export class ReleaseAnalysis {
     this.observations.hasHadRival ||= rivals.rivalOf(release.id, names, false) !== undefined;
     rivals.record(release.id, {
       clock,
-      services: new Set(consumers.map(({ cohort }) => cohort)),
+      services: new Set(consumers.flatMap(({ services }) => services)),
       canaries: new Map(canaries.map(({ name, enteredAt = 0 }) => [name, isTried && enteredAt >= memory.attempt])),
     });
   }

@@ -95,10 +95,11 @@ export function jobOf(runs: readonly Run[], watches: readonly WatchRow[], isCana
   const open = watches.filter(({ endedMs }) => endedMs === undefined);
   const isParent = (row: WatchRow) => lifetimeOf(row) > latest.endedMs + latest.lastedMs + handoverMs;
   const isOverlong = (row: WatchRow) => lifetimeOf(row) > hungMs;
-  // A worker that was restarted twice looks like a job at first. Only one that is mostly idle can count as hung.
-  const mayHang = (row: WatchRow) => row.isFromRelease === true && everyMs >= 2 * longestMs;
-  if (open.some((row) => (isParent(row) || isOverlong(row)) && !mayHang(row))) return undefined;
   const usualCauses = new Set(runs.flatMap(({ isUsual, exit }) => (isUsual ? [exit?.cause] : [])));
+  // A worker that has restarted looks like a job at first. Only one that is mostly idle and ends in order can be hung.
+  const mayHang = (row: WatchRow) =>
+    row.isFromRelease === true && everyMs >= 2 * longestMs && usualCauses.has('orderly');
+  if (open.some((row) => (isParent(row) || isOverlong(row)) && !mayHang(row))) return undefined;
   // A broken watch may still be resumed.
   const current = runs.filter(
     ({ isCurrent, exit, endedMs }) => isCurrent && (exit || endedMs >= limits.consumerGoneMs),

@@ -67,13 +67,14 @@ export function withExplanations(suspects: readonly Suspect[], now: Circumstance
   const isUncontrolled = affected.every(({ cohort }) =>
     cohort.control.every(({ name }) => now.rivalOf([name], false) !== undefined),
   );
+  const doubt = elapsedMs <= attributionMs && now.doubt ? `the consumer list may be wrong: ${now.doubt}` : undefined;
   const services = affected.map(({ cohort }) => cohort.name);
   const rival = outage || isUncontrolled ? now.rivalIn(services, suspension.isRepeat) : undefined;
   return {
     ...suspension,
     isShared: suspension.isShared || now.rivalOf(names, false) !== undefined,
     rival: suspension.rival ?? now.rivalOf(names, suspension.isRepeat) ?? rival,
-    others: suspension.others ?? outage ?? ((elapsedMs <= attributionMs && now.doubt) || undefined),
+    others: suspension.others ?? outage ?? doubt,
   };
 }
 
@@ -90,9 +91,7 @@ function outageText(
   const other = compared.find(({ cohort: { control }, requests, metrics, peers }) => {
     const failed = control.filter((each) => now.observations.hasFailedAfter(each, undoneAt - concurrentFailureMs));
     const isComparable = isAFifth(failed.length / control.length, Math.min(1, suspects.length / selected));
-    const isMostlyFailing =
-      2 * control.filter(({ health }) => health.kind === 'failing' && !health.isOld).length > control.length;
-    return isComparable || isMostlyFailing || requests.isControlWorse || peers.isWorse || metrics.isControlViolated;
+    return isComparable || requests.isControlWorse || peers.isWorse || metrics.isControlViolated;
   });
   return other && `consumers of ${other.cohort.name} on the stable version failed too`;
 }

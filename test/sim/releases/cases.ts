@@ -22,6 +22,13 @@ const web: Service = {
 };
 const older: Service = { ...web, outcomes: undefined };
 const worker: Service = { ...web, model: 'worker', check: undefined };
+const plain: Change = {
+  name: 'a',
+  documents: ['a'],
+  atMs: 90_000,
+  steps: [{ count: 1, forMs: 60_000 }],
+  conditions: [],
+};
 const restart = { afterMs: 10_000, downMs: 5_000 };
 
 function cron(job: Partial<Service['job']> = {}): Service {
@@ -86,6 +93,44 @@ const cases: readonly (readonly [string, Change['expected'], Partial<Change & Sc
   ['another degradation is intended', rolledBack(1), { ...harm('slows requests'), tolerate: ['refusals'] }],
   ['a failure comes late', rolledBack(2, 'the retry failed too'), harm('fails checks', late)],
   ['a job crashes', rolledBack(1, 'a run '), { ...harm('crashes', { services: ['cron'] }), services: [web, cron()] }],
+  [
+    'a job hangs',
+    rolledBack(1, 'has not ended'),
+    { ...harm('stops serving', { services: ['cron'] }), services: [cron({ isBrief: true })] },
+  ],
+  [
+    'a job is selected in its first run',
+    promoted(0, 'job runs succeeded'),
+    { services: [cron({ everyMs: 40_000 })], atMs: 5_000 },
+  ],
+  [
+    'a worker that exits every 30 s is not a job',
+    rolledBack(1, 'keeps restarting'),
+    { ...harm('exits'), services: [{ ...worker, restartMs: 30_000 }] },
+  ],
+  [
+    'a sole instance fails',
+    rolledBack(1, 'prod/web failed ('),
+    { ...harm('fails checks'), services: [{ ...web, size: 1 }] },
+  ],
+  [
+    'one of two canaries fails for another reason',
+    promoted(1),
+    { ...trouble('canary trouble', { symptom: 'fails checks' }, 30_000), steps: [{ count: 2, forMs: 60_000 }] },
+  ],
+  [
+    'an outage suspends a fix',
+    promoted(1, 'canaries recovered'),
+    { ...trouble('outage', { symptom: 'fails checks' }, 30_000), heals: { service: 'web', symptom: 'fails requests' } },
+  ],
+  [
+    'another release fails the same canary',
+    promoted(1),
+    {
+      services: [{ ...web, size: 1, documents: ['a', 'b'] }],
+      changes: [{ ...plain, name: 'b', documents: ['b'], ...harm('fails checks') }],
+    },
+  ],
   ['a job works', promoted(0, 'job runs succeeded'), { services: [web, cron()] }],
   ['a job never says why it ends', promoted(0, 'without a known cause'), { services: [cron({ cause: 'unknown' })] }],
   ['a job has no stable name', promoted(0, 'set QUORATE_CONSUMER'), { services: [web, cron({ isNamed: false })] }],
@@ -129,11 +174,12 @@ const cases: readonly (readonly [string, Change['expected'], Partial<Change & Sc
 
 /** Includes the rare scenarios that long runs have found. To add one, give a title to the line that `--seed` prints. */
 export function storedScenarios(): Stored[] {
-  const written = cases.map(([title, expected, { services = [web], noise = [], upgradeAtMs, ...given }]): Stored => {
-    const steps = [{ count: 1, forMs: 60_000 }];
-    const change = { name: 'a', documents: ['a'], atMs: 90_000, steps, conditions: [], expected, ...given };
-    return { title, services, changes: [change], noise, upgradeAtMs, scrapeMs: 15_000, versions: 1, seed: 1 };
-  });
+  const written = cases.map(
+    ([title, expected, { services = [web], noise = [], changes: others = [], upgradeAtMs, ...given }]): Stored => {
+      const changes = [{ ...plain, expected, ...given }, ...others];
+      return { title, services, changes, noise, upgradeAtMs, scrapeMs: 15_000, versions: 1, seed: 1 };
+    },
+  );
   const found = readFileSync('test/sim/releases/regressions.jsonl', 'utf8').trim().split('\n');
   return [...written, ...found.map((line): Stored => JSON.parse(line))];
 }

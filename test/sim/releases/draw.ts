@@ -87,7 +87,12 @@ function drawJob(dice: Dice): Service {
     errorRate: 0,
     restartMs: everyMs,
     keepsNames: true,
-    job: { everyMs, isNamed: dice.chance(0.8), cause: dice.chance(0.7) ? 'orderly' : 'unknown' },
+    job: {
+      everyMs,
+      isNamed: dice.chance(0.8),
+      isBrief: dice.chance(0.6),
+      cause: dice.chance(0.7) ? 'orderly' : 'unknown',
+    },
   };
 }
 

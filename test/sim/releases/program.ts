@@ -106,15 +106,16 @@ export class Program {
     else this.runServer();
   }
 
-  private runJob({ everyMs, isNamed, cause }: NonNullable<Service['job']>): void {
-    if (this.isRunning) {
-      for (const exposure of this.exposures.values()) if (exposure.isFromStart) exposure.served++;
-      this.exit({ cause, reason: '' }, 0);
-    } else if (this.isDue(everyMs)) {
+  private runJob({ everyMs, isNamed, isBrief, cause }: NonNullable<Service['job']>): void {
+    if (!this.isRunning && this.isDue(everyMs)) {
       if (!isNamed) this.consumer = { ...this.consumer, name: `${this.id}-${++this.starts}` };
       this.start();
       if (this.has('crashes')) this.crash();
+      if (!isBrief) return;
     }
+    if (!this.isRunning || this.has('stops serving')) return;
+    for (const exposure of this.exposures.values()) if (exposure.isFromStart) exposure.served++;
+    this.exit({ cause, reason: '' }, 0);
   }
 
   private runServer(): void {

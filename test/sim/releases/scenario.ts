@@ -37,8 +37,8 @@ export interface Service {
   readonly spread?: number;
   /** Set if it replaces all of its processes at short intervals. */
   readonly recycling?: Routine;
-  /** A job without a stable name has another one in each run. */
-  readonly job?: Routine & { readonly isNamed: boolean };
+  /** A job without a stable name has another one in each run. A brief one runs between two analysis rounds. */
+  readonly job?: Routine & { readonly isNamed: boolean; readonly isBrief?: boolean };
 }
 
 interface Routine {

@@ -120,7 +120,10 @@ export class FleetSimulation {
     const result = this.cluster.machine.releases.analysisResultOf(release);
     if (result?.clock !== this.cluster.nowMs || !isOpen(release) || !this.dice.chance(0.3)) return;
     const service = /no canary of prod\/(\w+) has started successfully/.exec(result.why)?.[1];
-    const canary = canaries.find((each) => each.service.name === service);
+    const isFailing = ({ id }: Program) =>
+      result.canaries?.some(({ name, health }) => name.endsWith(id) && health === 'failing');
+    const own = canaries.filter((each) => each.service.name === service);
+    const canary = own.find((each) => !isFailing(each)) ?? own[0];
     if (canary && this.cluster.nowMs - canary.startedAtMs > 360_000) canary.stop(tickMs);
     if (release.awaitsApproval && result.verdict === 'GOOD' && !result.why.includes('no result'))
       await this.cluster.approve(release.id);
