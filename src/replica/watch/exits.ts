@@ -6,7 +6,7 @@ import { FairMap } from '../../base/collections/fair-map.js';
 import { RecentMap } from '../../base/collections/recent-map.js';
 import { limits } from '../../base/limits.js';
 import { consumerName } from '../../core/model/consumer.js';
-import type { Exit } from './reports.js';
+import type { CallCounts, Exit } from './reports.js';
 import type { Documents, Subscription } from './subscriptions.js';
 
 export interface EndedProcess {
@@ -16,6 +16,8 @@ export interface EndedProcess {
   /** The revisions that it started with, and that it was last sent. */
   readonly firstRevision: number;
   readonly lastRevision: number;
+  /** Its last requests, unless a release keeps its whole subscription. */
+  readonly counts: CallCounts | undefined;
   /** Undefined if its watch broke. */
   exit: Exit | undefined;
 }
@@ -49,6 +51,7 @@ export class Exits implements Iterable<ExitHistory> {
       lastedMs,
       firstRevision: reports.firstRevision || position.lastChange,
       lastRevision: position.lastChange,
+      counts: isInRelease ? undefined : reports.countsFrom(0, this.now()),
       exit: reports.exit,
     };
     if (!ended.exit) this.unreported.set(`${name} ${user}`, ended);

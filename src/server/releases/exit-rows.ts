@@ -75,9 +75,10 @@ function rowOf({ subject, address, consumer }: History, keys: readonly string[])
 }
 
 function runOf(
-  { watch, endedAtMs, lastedMs, exit }: EndedProcess,
+  { watch, endedAtMs, lastedMs, exit, counts }: EndedProcess,
   nowMs: number,
   relation: Pick<Run, 'isOld' | 'isUntouched' | 'isUsual' | 'isCurrent'>,
 ): Run {
-  return { watch, endedMs: Math.round(nowMs - endedAtMs), lastedMs, exit, ...relation };
+  const endedMs = Math.round(nowMs - endedAtMs);
+  return { watch, endedMs, lastedMs, exit, before: endedMs < limits.reportedCallsMs ? counts : undefined, ...relation };
 }

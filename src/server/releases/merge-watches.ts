@@ -168,7 +168,7 @@ function mergeConsumer({ watches: all, runs }: Slot, routine: Recycling | undefi
     processes: [...new Set(rows.flatMap(({ processes }) => processes ?? []))],
     refusing: [...new Set(rows.flatMap(({ refusing }) => refusing ?? []))],
     instances: [...new Map(instances.map((each) => [`${each.service}/${each.instance}`, each])).values()],
-    before: sumOfCounts(all.flatMap(({ before }) => before ?? [])),
+    before: sumOfCounts([...all, ...runs].flatMap(({ before }) => before ?? [])),
   };
 }
 

@@ -1,7 +1,7 @@
 /** Interprets the exits of short-lived processes: the runs of a job, and workers that a server replaces routinely. */
 import { limits } from '../../base/limits.js';
 import { formatDuration } from '../../base/text/duration.js';
-import type { Exit } from '../../replica/watch/reports.js';
+import type { CallCounts, Exit } from '../../replica/watch/reports.js';
 import type { WatchRow } from './consumer-list.js';
 
 /** A process that has ended. */
@@ -12,6 +12,8 @@ export interface Run {
   readonly lastedMs: number;
   /** Undefined if its watch broke. */
   readonly exit?: Exit | undefined;
+  /** Its requests, if it ended just before the release. They are part of its consumer's past. */
+  readonly before?: CallCounts | undefined;
   /** True if it ended before the release. */
   readonly isOld: boolean;
   /** Whether it started, and whether it also ended, before its consumer was first selected. */
@@ -96,9 +98,8 @@ export function jobOf(runs: readonly Run[], watches: readonly WatchRow[], isCana
   const isParent = (row: WatchRow) => lifetimeOf(row) > latest.endedMs + latest.lastedMs + handoverMs;
   const isOverlong = (row: WatchRow) => lifetimeOf(row) > hungMs;
   const usualCauses = new Set(runs.flatMap(({ isUsual, exit }) => (isUsual ? [exit?.cause] : [])));
-  // A worker that has restarted looks like a job at first. Only one that is mostly idle and ends in order can be hung.
-  const mayHang = (row: WatchRow) =>
-    row.isFromRelease === true && everyMs >= 2 * longestMs && usualCauses.has('orderly');
+  // A worker that has restarted looks like a job at first. Only one that is mostly idle can count as hung.
+  const mayHang = (row: WatchRow) => row.isFromRelease === true && everyMs >= 2 * longestMs;
   if (open.some((row) => (isParent(row) || isOverlong(row)) && !mayHang(row))) return undefined;
   // A broken watch may still be resumed.
   const current = runs.filter(
