@@ -123,7 +123,7 @@ function summaryOf(entry: ChangeEntry, fields: readonly ChangedField[]): string 
       return `${entry.action === 'schema_set' ? 'Set' : 'Deleted'} the schema ${namespace}/${entry.pattern}`;
     case 'freeze':
       if (entry.untilMs === undefined) return `Ended the freeze of namespace ${namespace}`;
-      return `Froze namespace ${namespace} until ${formatInstant(entry.untilMs)}`;
+      return `Froze namespace ${namespace} until ${formatInstant(entry.untilMs).slice(0, 19).replace('T', ' ')} UTC`;
     case 'instance':
       return `Deregistered ${entry.count > 1 ? `${entry.count} instances of ${service}` : `${service}/${entry.instance}`}`;
     case 'member':
