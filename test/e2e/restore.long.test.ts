@@ -21,6 +21,7 @@ it("a watch does not confuse a restored cluster's revisions with those that it h
   for (const name of ['snapshots_total{outcome="saved"}', 'snapshot_timestamp_seconds', 'snapshot_bytes'])
     expect(metrics).toMatch(new RegExp(`^quorate_${name} [1-9]`, 'm'));
   await client.config.put('prod/lost', 'x');
+  const [lost] = (await client.changes.list()).changes;
   const watch = client.config.watch({ namespace: 'prod' })[Symbol.asyncIterator]();
   expect((await watch.next()).value).toMatchObject({ items: [{ key: 'kept' }, { key: 'lost' }] });
 
@@ -34,6 +35,7 @@ it("a watch does not confuse a restored cluster's revisions with those that it h
   await client.config.put('other/takes-its-revision', 'x');
   await client.config.put('prod/kept', 'y');
   expect((await watch.next()).value).toMatchObject({ kind: 'snapshot', resync: true, items: [{ key: 'kept' }] });
+  await expect(client.changes.get(lost?.id ?? 1)).rejects.toMatchObject({ reason: 'CHANGE_NOT_FOUND' });
   expect((await client.changes.list({ namespace: 'prod', since: new Date(1) })).changes).toMatchObject([
     { kind: 'document' },
     { summary: `Restored the cluster from a backup of revision ${revision}` },

@@ -7,6 +7,7 @@ import type { MemberChange, MembershipNote } from '../../core/model/change-entry
 import type { Membership, MembershipCodec } from '../../core/raft/types.js';
 import * as wire from '../../wire/proto/gen/internal.js';
 import { membershipCodec, membershipRecord } from '../../wire/proto/membership.js';
+import { reading } from '../../wire/proto/reader.js';
 
 export function notingCodec(wallMs: () => number): MembershipCodec {
   return {
@@ -23,7 +24,7 @@ export function notingCodec(wallMs: () => number): MembershipCodec {
 
 export function decodeNote(data: Uint8Array): MembershipNote | undefined {
   const { note } = wire.Membership.decode(data);
-  return note === '' ? undefined : (JSON.parse(note) as MembershipNote);
+  return note === '' ? undefined : reading('membership note', () => JSON.parse(note) as MembershipNote);
 }
 
 /** The bootstrap is no change, and a joint configuration already counts as the final one. */
@@ -36,6 +37,7 @@ function changesBetween(before: Membership, after: Membership): MemberChange[] {
   });
 }
 
+/** A voter never becomes a learner again. */
 function actionOf(id: MemberId, before: Membership, after: Membership): MemberChange['action'] | undefined {
   const roleIn = ({ voters, learners }: Membership) =>
     voters.includes(id) ? 'voter' : learners.includes(id) && 'learner';

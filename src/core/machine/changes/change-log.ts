@@ -146,7 +146,10 @@ export class ChangeLog {
 
   /** For the log entries without commands, which bring their own time. */
   private appendAt(atMs: number, entry: NewEntry): void {
-    if (this.parts.level >= since.fullTimeline) this.entries.append((id) => ({ id, ...this.stamp(), atMs, ...entry }));
+    const { level, timeline } = this.parts;
+    // The abandoned history has used the next IDs, so they skip ahead as versions do.
+    const floor = entry.kind === 'restore' ? timeline.current.versionFloor : 0;
+    if (level >= since.fullTimeline) this.entries.append((id) => ({ id, ...this.stamp(), atMs, ...entry }), floor);
   }
 
   /** A promotion belongs to the change that started the release, and a proposal's publication to the one that made it. */

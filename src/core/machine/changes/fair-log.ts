@@ -88,8 +88,9 @@ export class FairLog<Item extends Stamp & { readonly namespace: string }> {
     return slots.slice(from, to).flatMap(({ item }) => item ?? []);
   }
 
-  append(create: (id: number) => Item): void {
-    const { item, json } = this.store(create((this.slots.at(-1)?.id ?? 0) + 1));
+  /** @param floor a number that the new ID must exceed */
+  append(create: (id: number) => Item, floor = 0): void {
+    const { item, json } = this.store(create(Math.max(this.slots.at(-1)?.id ?? 0, floor) + 1));
     const own = this.add(item, this.retention.weightOf(item, json));
     const capacity = this.retention.capacity();
     const source = this.retention.sourceOf(item);
