@@ -114,7 +114,11 @@ export class ReleaseAnalysis {
       observations,
       doubt,
       isSuspended: isSuspended(release),
-      hasGivenUp: release.state === 'WAITING' && release.byGuard && !release.awaitsApproval,
+      hasGivenUp:
+        host.machine.level >= since.requestOutcomes &&
+        release.state === 'WAITING' &&
+        release.byGuard &&
+        !release.awaitsApproval,
       attemptMs: clock - memory.attemptedAt,
       mayRetry: release.state === 'RUNNING' || release.awaitsApproval === true,
       mayWithdraw: (release.undo?.withdrawn.length ?? 0) < limits.releaseAdmissions,

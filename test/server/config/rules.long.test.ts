@@ -251,6 +251,17 @@ it('a release tolerates what it names, and what the policies of all its document
   expect(replica.machine.rules.policyOfRelease({ namespace: 'prod', versions }).tolerate).toEqual([]);
 });
 
+it('an inconclusive release leaves its canaries, and can still be advanced', async () => {
+  const { config, release, runFor, judge, having } = await fleet({ web: 2 }, () => false);
+  const begun = await release('a', { steps: [{ count: 1 }, { percent: 100 }] });
+  overrideLimit('consumersPerRelease', 1);
+  for (let round = 0; round < 92; round++) await judge(10_000);
+  expect([await runFor(10, begun), having()]).toMatchObject([[{ state: 'WAITING', suspended: true }], []]);
+  await config.releases.advance(begun);
+  expect(await runFor(10, begun)).toMatchObject([{ state: 'RUNNING', step: 2 }]);
+  expect(having()).toHaveLength(2);
+});
+
 it('resuming a paused release starts its step over', async () => {
   const { release, runFor, quorate } = await fleet({ web: 2 }, () => false);
   const begun = await release('a');

@@ -10,7 +10,7 @@ import { failure } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import { checkPromotionQuota } from '../quotas/publication-quota.js';
-import { abort, advance, pause, promote, resume } from '../releases/moves.js';
+import { abort, advance, isGivenUp, pause, promote, resume } from '../releases/moves.js';
 import { permissionsToBypass } from '../releases/policy.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType } from './command-type.js';
@@ -39,7 +39,9 @@ export const releaseMove: CommandType<'releaseMove', ReleaseMoveCommand> = {
   validate(parts, { namespace, id, move, ifStep }) {
     const release = parts.releases.get(namespace, id);
     if (!release) return releaseNotFound(namespace, id);
-    return checkMove(release, move, ifStep) ?? (move === 'FINISH' ? checkPromotionQuota(parts, release) : undefined);
+    return (
+      checkMove(parts, release, move, ifStep) ?? (move === 'FINISH' ? checkPromotionQuota(parts, release) : undefined)
+    );
   },
   scope(parts, command) {
     const { move, override } = command;
@@ -103,13 +105,19 @@ export function missingForMove(
   return first && need.document('write', namespace, first.key);
 }
 
-function checkMove(release: Release, move: ReleaseMoveCommand['move'], ifStep: number): ErrorResult | undefined {
+function checkMove(
+  parts: Parts,
+  release: Release,
+  move: ReleaseMoveCommand['move'],
+  ifStep: number,
+): ErrorResult | undefined {
   const { id, state } = release;
   const step = currentStep(release) + 1;
   const moved = (text: Message) => failure('RELEASE_MOVED', text, { release: String(id), state, step: String(step) });
   if (!isOpen(release)) return moved(message(state === 'FOR_ALL' ? 'alreadyPromoted' : 'alreadyAborted', id));
   // Whoever advances it may not have seen the failure yet.
-  if (move === 'NEXT' && isSuspended(release)) return moved(message('releaseSuspended', id));
+  if (move === 'NEXT' && isSuspended(release) && !isGivenUp(parts, release))
+    return moved(message('releaseSuspended', id));
   if (move === 'RESUME' && state === 'RUNNING' && !isSuspended(release)) return moved(message('releaseRunning', id));
   return ifStep === 0 || ifStep === step ? undefined : moved(message('stepMismatch', id, step, ifStep));
 }

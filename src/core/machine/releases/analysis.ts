@@ -8,6 +8,7 @@ import { type Evidence, evaluate, isRejected, keepBaseline } from '../../model/r
 import { type AnalysisSettings, currentStep, type Release, type Selection } from '../../model/releases/release.js';
 import type { NextStep } from '../../model/releases/rollout.js';
 import { MAX_ANALYSIS_GAP_MS, MAX_BAD_RESULTS, MAX_INCONCLUSIVE_MS } from '../bounds.js';
+import { heldBy } from '../gate.js';
 import type { Parts } from '../parts.js';
 import * as moves from './moves.js';
 
@@ -143,8 +144,8 @@ function timedResult(
   };
 }
 
-function isFrozen({ rules, wallMs }: Parts, { namespace }: Release): boolean {
-  return rules.freezeOf(namespace, wallMs) !== undefined;
+function isFrozen(parts: Parts, release: Release): boolean {
+  return heldBy(parts, [release]) !== undefined;
 }
 
 function byAnalysis({ level }: Parts, reason: string): moves.TransitionCause {

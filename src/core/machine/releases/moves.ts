@@ -21,8 +21,15 @@ export type TransitionCause = Pick<Release, 'movedBy' | 'movedByUser' | 'byGuard
 export function advance(parts: Parts, release: Release, next: NextStep, cause: TransitionCause): void {
   const step = currentStep(release) + 1;
   const steps = next.inserted ? release.steps.toSpliced(step, 0, next.inserted) : release.steps;
-  if (step < steps.length) admit(parts, { ...release, steps }, step, next, cause);
+  const revision = parts.keys.revision + 1;
+  const resumed = isGivenUp(parts, release) && { undo: { withdrawn: [], resumedAt: revision, changedAt: revision } };
+  if (step < steps.length) admit(parts, { ...release, steps, ...resumed }, step, next, cause);
   else promote(parts, release, cause);
+}
+
+/** Returns true if the release was suspended only because the analysis had paused it. Advancing it ends that. */
+export function isGivenUp({ level }: Parts, { state, byGuard, movedAt, undo }: Release): boolean {
+  return level >= since.requestOutcomes && state === 'WAITING' && byGuard && undo?.suspendedAt === movedAt;
 }
 
 /** Changes the canaries of the current step. */
