@@ -13,9 +13,6 @@ import (
 	"time"
 )
 
-// A caller that leaves after this long has timed out. It is just under the common timeout of one second.
-const hungAfter = 900 * time.Millisecond
-
 // Health checks and scrapes say nothing about real requests, and would dilute their error rate.
 var monitor = regexp.MustCompile(`^(quorate-health|kube-probe/|Consul Health Check|ELB-HealthChecker/|GoogleHC/|Envoy/HC|Prometheus/)`)
 
@@ -96,7 +93,8 @@ func (e *exchange) onEnd(hasPanicked bool) {
 
 func (e *exchange) onContextEnd() {
 	// A deadline is the server's own, as with http.TimeoutHandler.
-	hasTimedOut := time.Since(e.arrived) >= hungAfter || errors.Is(e.ctx.Err(), context.DeadlineExceeded)
+	hasTimedOut := time.Since(e.arrived) >= e.client.hangLimit.disconnectThreshold() ||
+		errors.Is(e.ctx.Err(), context.DeadlineExceeded)
 	if status := e.writer.status.Load(); status != 0 {
 		e.count(outcomeOf(int(status)), untimed)
 	} else if hasTimedOut && !e.isLongLived && !e.body.isInProgress() {

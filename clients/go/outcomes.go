@@ -26,6 +26,8 @@ const (
 	initialHangLimit       = 35 * time.Second
 	minHangLimit           = 5 * time.Second
 	minSamples, maxSamples = 20, 1000
+	// The maximum is just under the common timeout of one second.
+	minDisconnect, maxDisconnect = 100 * time.Millisecond, 900 * time.Millisecond
 )
 
 func outcomeOf(status int) outcome {
@@ -92,15 +94,32 @@ func (c *counts) addRequest(result outcome, took time.Duration) {
 
 // A hangLimit learns from a server's recent requests how long one may wait for its response before it counts as hung.
 type hangLimit struct {
-	mu      sync.Mutex
-	recent  [buckets]int
-	learned time.Duration
+	mu         sync.Mutex
+	recent     [buckets]int
+	learned    time.Duration
+	disconnect time.Duration
 }
 
 func (l *hangLimit) get() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return cmp.Or(l.learned, initialHangLimit)
+}
+
+// disconnectThreshold returns the time after which a caller that leaves has timed out.
+func (l *hangLimit) disconnectThreshold() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return cmp.Or(l.disconnect, maxDisconnect)
+}
+
+// percentile returns the upper bound of the percentile's bucket. The caller holds mu.
+func (l *hangLimit) percentile(percent, total int) time.Duration {
+	bucket := 0
+	for seen := l.recent[0]; 100*seen < percent*total; seen += l.recent[bucket] {
+		bucket++
+	}
+	return 4 * time.Millisecond << bucket
 }
 
 // learn also takes a request that succeeds after it was counted as hung, or slow routes would stay hung.
@@ -115,11 +134,9 @@ func (l *hangLimit) learn(took time.Duration) {
 	if total < minSamples {
 		return
 	}
-	percentile99 := buckets
-	for slower := 0; 100*slower <= total; slower += l.recent[percentile99] {
-		percentile99--
-	}
-	l.learned = max(minHangLimit, 4*(4*time.Millisecond<<percentile99))
+	l.learned = max(minHangLimit, 4*l.percentile(99, total))
+	// The 99th percentile would let a few slow requests hide short timeouts.
+	l.disconnect = min(max(minDisconnect, 2*l.percentile(95, total)), maxDisconnect)
 	if total >= maxSamples {
 		for at := range l.recent {
 			l.recent[at] /= 2

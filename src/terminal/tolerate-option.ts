@@ -4,7 +4,7 @@ import { type Degradation, degradations } from '../base/documents/degradation.js
 export function tolerateOption(): Option {
   return new Option(
     '--tolerate <effects>',
-    'intended effects that must not roll a release back: refusals (4xx responses), slowdown, or both',
+    'intended effects that must not roll a release back: a comma-separated list of refusals (4xx) and slowdown',
   ).argParser(parseEffects);
 }
 

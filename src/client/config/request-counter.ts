@@ -30,9 +30,6 @@ const monitorPath = /^\/(actuator\/)?(healthz?|readyz?|livez|metrics)(\/(live|re
 const longPollUrl =
   /\/(long[-_]?)?poll(ing)?(\/|\?|$)|\/watch(\/|\?|$)|[?&](wait|waitMs|watch)(=|&|$)|[?&]transport=polling/i;
 
-/** A caller that leaves after this long has timed out. It is just under the common timeout of one second. */
-const hungAfterMs = 900;
-
 type Exchange = Parameters<RequestCounter>;
 type Count = (request: CountedRequest) => void;
 type HeaderValues = Readonly<Record<string, unknown>>;
@@ -71,7 +68,7 @@ function observe(request: Exchange[0], response: Exchange[1], limit: HangLimit, 
     const owesResponse = request.complete !== false && !mayWait;
     if (owesResponse && wasDestroyed(socket, response)) count({ outcome: 'failed' });
     else if (response.headersSent) count({ outcome, ms: isTimed ? ms : undefined });
-    else if (owesResponse && ms >= hungAfterMs) count({ outcome: 'hung' });
+    else if (owesResponse && ms >= limit.disconnectMs) count({ outcome: 'hung' });
   });
 }
 

@@ -25,6 +25,16 @@ test('the limit for hung requests follows the recent 99th percentile', ({ expect
   expect(after(4_000, 50)).toBe(5_000);
 });
 
+test('the disconnect threshold follows the recent 95th percentile, from 100 to 900 ms', ({ expect }) => {
+  const limit = new HangLimit();
+  const after = (requests: number, ms: number) => {
+    for (let n = 0; n < requests; n++) limit.learn(ms);
+    return limit.disconnectMs;
+  };
+  expect([after(19, 1), after(1, 1), after(75, 50)]).toEqual([900, 100, 128]);
+  expect([after(5, 2_000), after(1, 2_000)]).toEqual([128, 900]);
+});
+
 test.concurrent.for([
   ['a hung request with an unread body is an error', 'whole', timeOut, ['hung']],
   ['an abandoned upload is not counted', 'wh', timeOut, []],

@@ -5,7 +5,7 @@ from typing import Any
 
 from ._client import Client
 from ._disconnects import SocketOutcome
-from ._outcome import HUNG_SECONDS, has_body, is_monitor
+from ._outcome import has_body, is_monitor
 
 # Most requests end before this time, and need no task that listens for a disconnect.
 LISTEN_AFTER_SECONDS = 0.05
@@ -86,7 +86,7 @@ class _Exchange:
             raise
 
     def note_disconnect(self) -> None:
-        self._outcome.abandon(has_waited=self._outcome.seconds >= HUNG_SECONDS)
+        self._outcome.abandon(has_waited=self._outcome.seconds >= self._outcome.disconnect_seconds)
 
     def stop_listening(self) -> None:
         if self._listener:

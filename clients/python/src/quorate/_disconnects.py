@@ -5,8 +5,8 @@ import threading
 from collections.abc import Iterator
 from typing import Any
 
-from ._hang_limit import HangLimit
-from ._outcome import HUNG_SECONDS, Count, Header, Outcome
+from ._hang_limit import MAX_DISCONNECT_SECONDS, HangLimit
+from ._outcome import Count, Header, Outcome
 from ._threads import Task, unpatched
 
 CHECK_SECONDS = 0.25
@@ -47,7 +47,8 @@ class SocketOutcome(Outcome):
             poller.register(self._fd, _PEER_CLOSED)
             if poller.poll(0):
                 # If the first check is long overdue, the whole process has hung.
-                self.abandon(self.seconds > 2 * HUNG_SECONDS if self._was_waiting is None else self._was_waiting)
+                is_stalled = self.seconds > 2 * MAX_DISCONNECT_SECONDS
+                self.abandon(is_stalled if self._was_waiting is None else self._was_waiting)
 
     def _decide(self) -> bool:
         self._waiting.discard(self)
@@ -80,16 +81,20 @@ class Disconnects:
         if self._task:
             self._task.abandon()
 
+    def _max_pause(self) -> float:
+        """A request that arrives during a pause must be checked as soon as it reaches the disconnect threshold."""
+        return min(CHECK_SECONDS, self._limit.disconnect_seconds)
+
     def _run(self) -> None:
-        pause = CHECK_SECONDS
+        pause = self._max_pause()
         while not self._is_closed.wait(pause):
             with self._lock:
                 if not self._waiting:
                     self._task = None
                     return
-            pause = CHECK_SECONDS
+            pause = self._max_pause()
             for outcome in self._waiting.copy():
-                if (remaining := HUNG_SECONDS - outcome.seconds) > 0:
+                if (remaining := outcome.disconnect_seconds - outcome.seconds) > 0:
                     pause = min(pause, max(remaining, 0.01))
                 else:
                     outcome.check()

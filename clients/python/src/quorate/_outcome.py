@@ -8,9 +8,6 @@ from collections.abc import Callable
 from ._counts import FAILED, HUNG, SUCCEEDED, outcome_of
 from ._hang_limit import HangLimit
 
-# A caller that gives up this late has timed out. It is below one second, which is a common timeout.
-HUNG_SECONDS = 0.9
-
 # Health checks and scrapes say nothing about real requests, and would dilute their error rate.
 _MONITOR = re.compile(
     r"quorate-health|kube-probe/|Consul Health Check|ELB-HealthChecker/|GoogleHC/|Envoy/HC|Prometheus/"
@@ -41,6 +38,7 @@ class Outcome:
     def __init__(self, count: Count, limit: HangLimit, target: str, header: Header) -> None:
         self._count, self._target, self._header = count, target, header
         self._limit, self._hung_after = limit, limit.seconds
+        self.disconnect_seconds = limit.disconnect_seconds
         self._is_abandoned = False
         self._arrived_at = time.monotonic()
         self._responded_at = 0.0

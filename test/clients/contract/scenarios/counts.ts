@@ -132,7 +132,7 @@ export const counts: readonly Scenario[] = [
   },
   {
     name: 'requests that hang until their callers time out are errors',
-    covers: ['900 ms or more', 'counted at most once'],
+    covers: ['even if the handler never returns', 'counted at most once'],
     after: { libraries: '0.5.0' },
     except: ['Cannot see disconnects'],
     each: 'servers',
@@ -144,6 +144,23 @@ export const counts: readonly Scenario[] = [
         abandon(program, 1_500, `/?${forever}`, { upgrade: 'h2c' }),
       ]);
       await ifPrompt(() => s.expectCounts(9, 5, 'five of nine requests hang'));
+    },
+  },
+  {
+    name: 'a fast server counts short timeouts as errors, but not early disconnects',
+    covers: ['The *disconnect threshold*'],
+    after: { libraries: '0.5.0' },
+    except: ['Cannot see disconnects'],
+    each: 'servers',
+    async run(s) {
+      const program = await s.serving();
+      // Durations from 128 to 256 ms give a threshold of 512 ms, which leaves a busy host room on both sides.
+      for (let n = 0; n < 11; n++) await Promise.all([program.request('/?ms=135'), program.request('/?ms=135')]);
+      const hanging = [`/?${forever}`, `/?mode=wait&${forever}`, '/?ms=2000'];
+      await Promise.all(hanging.map((path) => abandon(program, 0, path)));
+      await ifPrompt(() => s.expectCounts(22, 0, 'successes and early disconnects'));
+      await Promise.all([...hanging, `/poll?${forever}`].map((path) => abandon(program, 700, path)));
+      await ifPrompt(() => s.expectCounts(3, 3, 'short timeouts and an abandoned long poll'));
     },
   },
   {

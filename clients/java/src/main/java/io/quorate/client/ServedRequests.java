@@ -16,8 +16,6 @@ import java.util.regex.Pattern;
  * caller has left until a write fails, so a thread looks for requests that hang.
  */
 final class ServedRequests {
-  // A caller that leaves sooner has not timed out.
-  private static final int PATIENCE_MS = 900;
   private static final int SAMPLE_MS = 200;
   // Health checks and scrapes say nothing about real requests, and would dilute their error rate.
   private static final Pattern MONITOR = Pattern.compile(
@@ -109,6 +107,8 @@ final class ServedRequests {
     /** The last time at which the caller was seen waiting for the response to start. */
     private Deadline waiting = arrived;
     private boolean isSampled = true;
+    /** Whether a sample found no response at the disconnect threshold. A stream that starts promptly is not late. */
+    private boolean wasSeenLate;
     private boolean isHung;
 
     private Served(boolean isLongLived, int limitMs, BooleanSupplier hasStarted) {
@@ -134,8 +134,8 @@ final class ServedRequests {
         counts.addServed(outcome, ms);
       } else if (!Failures.isInUpload(failure)) {
         // If the first writes of a late response fail, the caller has given up waiting for it.
-        boolean hasTimedOut = arrived.plus(PATIENCE_MS).hasPassed() && !waiting.plus(2 * SAMPLE_MS).hasPassed()
-            && !isLongLived;
+        boolean isLate = wasSeenLate || arrived.plus(HangLimit.MAX_DISCONNECT_MS).hasPassed();
+        boolean hasTimedOut = isLate && !waiting.plus(2 * SAMPLE_MS).hasPassed() && !isLongLived;
         counts.addServed(hasTimedOut ? Outcome.HUNG : Outcome.of(status), Counts.UNTIMED);
       }
     }
@@ -146,6 +146,7 @@ final class ServedRequests {
         return;
       }
       waiting = Deadline.in(0);
+      wasSeenLate = arrived.plus(limit.disconnectMs()).hasPassed();
       if (arrived.plus(limitMs).hasPassed()) {
         isSampled = false;
         isHung = !isLongLived;
