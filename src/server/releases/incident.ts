@@ -15,6 +15,7 @@ import { verdictOf } from './decision-table.js';
 import {
   allowsRetry,
   type Circumstances,
+  disconnectedSuspects,
   hasFailedAtStart,
   hasOutlasted,
   hasStarted,
@@ -191,9 +192,13 @@ function suspend(earlier: Incident, harmed: readonly Assessment[], isRepeat: boo
   // A suspension interrupts the other canaries too. Their failure may have been about to show, so the retry must cover it.
   const canaries = now.services.flatMap(({ cohort }) => cohort.canaries);
   const starting = now.services.filter((service) => isStarting(service, now));
+  const known = new Set(earlier.suspects.map(({ name }) => name));
+  const disconnected = now.services
+    .flatMap((each) => disconnectedSuspects(each, now))
+    .filter(({ name }) => !known.has(name));
   const incident: Incident = {
     ...earlier,
-    suspects: earlier.suspects.slice(0, maxSuspects),
+    suspects: union(earlier.suspects, disconnected),
     repeats: earlier.repeats + Number(isRepeat),
     leastMs: Math.max(earlier.leastMs, retryMs(canaries, now)),
     needsStart: union(

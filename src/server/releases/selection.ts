@@ -25,6 +25,8 @@ export interface Group {
   readonly isBusy: boolean;
   /** A job gives its result late, so other services go first. */
   readonly isJob: boolean;
+  /** True if it is still listed, although its instances are gone. Its replacement may be listed already. */
+  readonly isLeaving: boolean;
 }
 
 export interface Rules {
@@ -43,7 +45,7 @@ const maxPinnedShare = 100;
 export function groupsOf(consumers: readonly ExaminedConsumer[], { by }: Pick<Step, 'by'>): Group[] {
   const groups = new Map<number, Group>();
   for (const consumer of consumers) {
-    const { place, enteredAt, isWithheld = false, live, health, hasSignal, calls } = consumer;
+    const { place, enteredAt, isWithheld = false, live, health, hasSignal, calls, isLinked, instances } = consumer;
     const admitted = enteredAt !== undefined || isWithheld;
     if (place === undefined || !(live || admitted)) continue;
     const known = groups.get(place);
@@ -57,6 +59,7 @@ export function groupsOf(consumers: readonly ExaminedConsumer[], { by }: Pick<St
       hasSignal: known?.hasSignal || hasSignal,
       isBusy: known?.isBusy || calls > 0,
       isJob: consumer.job !== undefined,
+      isLeaving: (known?.isLeaving ?? true) && !admitted && isLinked && instances.length === 0,
     });
   }
   return [...groups.values()];
@@ -72,10 +75,10 @@ export function select(step: Step, groups: readonly Group[], slots: Slots, rules
   const present = new Set(groups.map(({ place }) => place));
   const absent = [...pinned].filter((hash) => !present.has(hash));
   const unseen = rules.isComplete ? 0 : absent.length;
-  const seats = seatsOf(groups, slots, rules);
+  const seats = seatsOf(step, groups, slots, rules);
   const size = step.remainingServices
     ? seats.filter(({ isHeld, share }) => isHeld || share === 0).length
-    : Math.max(0, sizeOf(step, groups.length + unseen) - unseen);
+    : Math.max(0, sizeOf(step, audienceSize(step, groups) + unseen) - unseen);
   const [chosen, others] = [seats.slice(0, size), seats.slice(size)];
   const isLarge = size > maxPinnedShare;
   // A limit could give a small service more than its share by chance, so the analysis adds canaries instead.
@@ -98,6 +101,12 @@ export function select(step: Step, groups: readonly Group[], slots: Slots, rules
   return { limit, pins: { added, removed, ...(gone.length > 0 && { vacated: gone }) } };
 }
 
+/** A percentage must not count both a consumer and its replacement, because a step does not shrink again. */
+function audienceSize({ percent }: Step, groups: readonly Group[]): number {
+  const staying = groups.filter(({ isLeaving }) => !isLeaving).length;
+  return percent > 0 && staying > 0 ? staying : groups.length;
+}
+
 /** Removes the substitutes of canaries that have returned. It selects nobody new, and absent canaries keep their slots. */
 export function withoutSubstitutes(step: Step, groups: readonly Group[], slots: Slots, rules: Rules): Pins | undefined {
   const returned = new Set(
@@ -117,7 +126,7 @@ export function isWorthRefill(step: Step, groups: readonly Group[], { pins }: Se
     pins.removed.length > 0 ||
     pins.vacated !== undefined ||
     groups.some(({ place, service }) => added.has(place) && (!tried.has(service) || vacated.has(place))) ||
-    (!step.remainingServices && 10 * admitted.length < 9 * sizeOf(step, groups.length))
+    (!step.remainingServices && 10 * admitted.length < 9 * sizeOf(step, audienceSize(step, groups)))
   );
 }
 
@@ -138,13 +147,17 @@ interface Seat extends Group {
  * Orders the groups by their claim to be a canary. Each service gets one before any gets a second, and then the one with
  * the lowest share gets the next (Adams' method of apportionment), so no service exceeds a percentage by a whole seat.
  */
-function seatsOf(groups: readonly Group[], { vacated }: Slots, { isAnalyzed }: Rules): Seat[] {
+function seatsOf({ percent }: Step, groups: readonly Group[], { vacated }: Slots, { isAnalyzed }: Rules): Seat[] {
   const seats = [...byService(groups).values()].flatMap((own) => {
     const held = new Set(heldOf(own, isAnalyzed));
     const claim = (group: Group) => (held.has(group) ? -1 - Number(vacated.has(group.place)) : fitnessOf(group, own));
+    // A substitute gives up a seat beyond its service's percentage, even if the step as a whole has room for it.
+    const hasReturned = [...held].some(({ place }) => vacated.has(place));
+    const quota = hasReturned && percent > 0 ? (percent * own.length) / 100 : own.length;
+    const isHeld = (group: Group, at: number) => held.has(group) && (at < quota || vacated.has(group.place));
     return own
       .toSorted((a, b) => claim(a) - claim(b) || a.place - b.place)
-      .map((group, at) => ({ isHeld: held.has(group), share: at / own.length, serviceSize: own.length, ...group }));
+      .map((group, at) => ({ isHeld: isHeld(group, at), share: at / own.length, serviceSize: own.length, ...group }));
   });
   return seats.sort(
     (a, b) =>

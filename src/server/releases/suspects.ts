@@ -53,7 +53,7 @@ const undoMs = 2_000;
 
 export function suspectsOf(
   { cohort, wasBroken, metrics }: Assessment,
-  failures: readonly Failure[],
+  failures: readonly Omit<Failure, 'why' | 'isCertain'>[],
   now: Circumstances,
 ): Suspect[] {
   const size = cohort.consumers.filter(({ live, has }) => live || has).length;
@@ -69,6 +69,16 @@ export function suspectsOf(
     wasBroken: wasBroken || metrics.wasViolated || consumer.wasDown,
     size: size + deadPeers,
   }));
+}
+
+/** A silent crash counts only after the time to reconnect. An undo within that time must not make it go unnoticed. */
+export function disconnectedSuspects(service: Assessment, now: Circumstances): Suspect[] {
+  const lost = service.cohort.canaries.filter(({ live, health }) => !live && health.kind === 'unknown');
+  return suspectsOf(
+    service,
+    lost.map((consumer) => ({ consumer, seenIn: 'health' })),
+    now,
+  );
 }
 
 export function isCleared(suspect: Suspect, now: Circumstances): boolean {
