@@ -30,7 +30,7 @@ const errorColumn: Column<Side> = {
 const healths: Readonly<Record<string, readonly [tone: 'ok' | 'warn' | 'rest', text: string]>> = {
   healthy: ['ok', 'healthy'],
   unverified: ['warn', 'unverified'],
-  unknown: ['rest', 'no result yet'],
+  unknown: ['rest', 'no result'],
   untried: ['rest', 'no canary'],
 };
 

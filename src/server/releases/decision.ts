@@ -123,7 +123,7 @@ export function decide(
     ),
     services: worst(
       [
-        ...services.map(({ result }) => (isSuspended(release) ? beforeUndo(result, last) : result)),
+        ...services.map((each) => (isSuspended(release) ? beforeUndo(each.result, last) : resultOf(each, isRejected))),
         ...(obstacles.unnamedJobs ?? []).map(untriedJobs),
       ],
       listedServices,
@@ -138,6 +138,12 @@ export function decide(
 
 function quoted({ verdict, why, detail }: NonNullable<Attribution['finding']>): Finding {
   return { verdict, why: detail === undefined ? verbatim(why) : quoting(verbatim(why), detail) };
+}
+
+/** A service also fails if its control group is harmed, or if its rejections end the release. */
+function resultOf({ result, peers, canaries }: Assessment, isRejected: boolean): ServiceResult {
+  const hasFailed = peers.failures.length > 0 || (isRejected && canaries.some(({ health }) => health === 'rejected'));
+  return hasFailed ? { ...result, health: 'failing' } : result;
 }
 
 /** After an undo, a service's result keeps showing the canaries and requests that led to it. */

@@ -57,9 +57,14 @@ const ending =
 const [rolledBack, promoted, paused] = [ending('TAKEN_BACK'), ending('FOR_ALL'), ending('WAITING')];
 const late = { onset: 'late', delayMs: 35_000 } as const;
 const slow = { symptom: 'slows requests', share: 0.5, factor: 20 } as const;
+const onlyMetrics = {
+  services: [{ ...web, reportsCounts: false, isScraped: true }],
+  conditions: ['sum(rate(errors_total{id=~$canary_ids}[1m])) / sum(rate(requests_total{id=~$canary_ids}[1m])) < 0.1'],
+};
 
 const cases: readonly (readonly [string, Change['expected'], Partial<Change & Scenario>])[] = [
   ['30% of the requests hang', rolledBack(1, 'hung'), harm('hangs requests', { share: 0.3 })],
+  ['the canary rejects the value', rolledBack(0, 'rejected'), harm('rejects')],
   ['all requests hang', rolledBack(1, 'requests hung'), harm('hangs requests')],
   [
     'requests hang in an older library',
@@ -158,6 +163,11 @@ const cases: readonly (readonly [string, Change['expected'], Partial<Change & Sc
     { restart, services: [{ ...web, outcomes: { ...outcomes, coldMs: 60_000 } }] },
   ],
   ['a shared outage passes', promoted(1), trouble('outage', { symptom: 'fails requests' }, 30_000)],
+  [
+    'a shared outage shows only in metrics',
+    promoted(1),
+    { ...onlyMetrics, ...trouble('outage', { symptom: 'fails requests' }, 180_000) },
+  ],
   ['a shared slowdown stays', promoted(1), trouble('outage', slow)],
   [
     'a policy demands traffic in vain',

@@ -321,7 +321,11 @@ async function failsToo(evaluation: Evaluation, control: Consumers, own: Consume
   if (control.length === 0) return false;
   if (!control.some(({ name }) => ages.has(name))) return true;
   const ageMs = own.reduce((most, each) => Math.max(most, cleanMs(each, evaluation)), 0);
-  return isViolated(evaluation, within(evaluation.condition, ageMs), control, []);
+  const { source, condition } = evaluation;
+  const [recent] = queriesFor(within(condition, ageMs), control, []);
+  const kind = recent && outcomeOf(condition, await source.query(recent.query)).kind;
+  // Targets are scraped at different times, so the shortened range may hold enough samples of the canaries only.
+  return kind === 'inconclusive' ? isViolated(evaluation, condition, control, []) : kind === 'violated';
 }
 
 function outcomeOf(condition: MetricCondition, result: QueryResult): Outcome {
