@@ -73,7 +73,7 @@ function mayHaveControl({ plan, chosen, of }: Planned): boolean {
 /** @param mayName false if the caller may not learn which services consume the documents */
 export function adviceFor(unverified: readonly ExaminedConsumer[], mayName: boolean): string[] {
   const linked = unverified.filter(({ instances }) => instances.length > 0);
-  const unlinked = unverified.filter(({ instances }) => instances.length === 0);
+  const unlinked = unverified.filter(({ instances, job }) => instances.length === 0 && !job);
   const services = mayName ? [...new Set(linked.flatMap((each) => each.services))].sort() : [];
   const commands = (mayName ? services.slice(0, listedServices) : ['SERVICE']).map(
     (service) => `"quorate service set ${service} --check http/health"`,
@@ -91,6 +91,10 @@ export function adviceFor(unverified: readonly ExaminedConsumer[], mayName: bool
     [
       unlinked.filter(({ isPassive }) => isPassive),
       'no registered instance: register the program with a health check, at its own address and under its application name',
+    ],
+    [
+      unverified.filter(({ job }) => job),
+      'runs that end without a known cause: report how each run ends, or start the job with "quorate run --job"',
     ],
   ];
   return causes.flatMap(([{ length }, text]) =>

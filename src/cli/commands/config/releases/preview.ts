@@ -42,7 +42,7 @@ export function warningsOf(preview: ReleasePreview): string[] {
   const blind = Math.max(unverified, unmonitored);
   if (blind > 0)
     warnings.push(
-      `the release is unverified for ${counted(blind, 'consumer')} without a health signal: it advances on time, unless one rejects it, crashes or reports DOWN. Add a health check or a --condition`,
+      `the release is unverified for ${counted(blind, 'consumer')} without a health signal: it advances on time, unless one rejects it, crashes or reports DOWN. Add a signal or a --condition`,
     );
   warnings.push(...missingSignals, ...preview.unwatched.map(unwatchedText));
   return warnings.map((text) => `warning: ${escapeControls(text)}`);
