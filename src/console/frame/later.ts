@@ -9,6 +9,7 @@ export { Timeline } from '../changes/timeline.js';
 export { ServiceCandidates, Trend } from '../changes/trend.js';
 export { Compare } from '../compare/compare.js';
 export { DraftsView } from '../documents/drafts-view.js';
+export { History } from '../documents/history.js';
 export { Hosts } from '../hosts/hosts.js';
 export { Keys } from '../keys/keys.js';
 export { Layers } from '../layers/layers.js';

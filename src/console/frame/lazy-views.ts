@@ -15,6 +15,7 @@ export const SchemaView = lazy(async () => (await later()).SchemaView);
 export const NamespaceRules = lazy(async () => (await later()).NamespaceRules);
 export const MasterKeys = lazy(async () => (await later()).MasterKeys);
 export const RedactDialog = lazy(async () => (await later()).RedactDialog);
+export const History = lazy(async () => (await later()).History);
 export const Layers = lazy(async () => (await later()).Layers);
 export const DraftsView = lazy(async () => (await later()).DraftsView);
 export const Access = lazy(async () => (await later()).Access);
