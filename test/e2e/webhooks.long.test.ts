@@ -99,7 +99,7 @@ it('delivers every event in order through a killed leader, a restarted receiver 
     const { changes } = await until(`${name} serves`, () =>
       cluster
         .client(name)
-        .changes.list()
+        .changes.list({ kinds: ['document'] })
         .catch(() => undefined),
     );
     expect(changes.map(({ reason }) => reason).reverse()).toEqual(distinct.map(({ data }) => data.comment));

@@ -12,7 +12,7 @@ import { Users } from '../../../support/users.js';
 const [document, service] = ['prod/app', 'prod/web'];
 const web = { namespace: 'prod', service: 'web' };
 const held = { waitMs: 600_000 };
-const nothing = { documents: [], services: [] };
+const nothing = { acceptsOutcomes: true, documents: [], services: [] };
 
 async function start() {
   const api = await startAnalysisApi();
