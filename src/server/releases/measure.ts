@@ -14,7 +14,7 @@ import { carriedOver, type Incident } from './incident.js';
 import { checkMetrics, noMetrics } from './metrics/check.js';
 import type { MetricSource } from './metrics/prometheus.js';
 import type { Observations } from './observations.js';
-import { harmedPeers, unharmedPeers } from './peers.js';
+import { harmedPeers } from './peers.js';
 import { healthWithErrors, judgeRequests, mostlyFails, type RequestMemory, tally } from './requests.js';
 import { serviceDetectionMs, trendOf } from './service-trend.js';
 
@@ -101,13 +101,13 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
     const before = sumOfCounts(working.flatMap((each) => observations.beforeOf(each) ?? []));
     const peers = cohort.control.filter(({ name }) => !setAside.has(name));
     const comparison = { cohort: { ...cohort, control: peers }, memory: counted, tolerated, observations };
-    // The control group of a fix is expected to fail.
     const isFix = healed > 0 || cohort.canaries.some(({ wasDown }) => wasDown);
+    const isRetry = memory.incident?.retried.includes(cohort.name) === true;
     const measurements = {
       cohort,
       baseline: own.baseline,
       degraded: degradedCanaries(comparison),
-      peers: isFix ? unharmedPeers : harmedPeers(comparison, memory.deliveredAt),
+      peers: harmedPeers(comparison, { deliveredAt: memory.deliveredAt, isRetry, isFix }),
       requests: judgeRequests(working, control, before, counted, tolerated.includes('refusals')),
       metrics: metrics.byService.get(cohort.name) ?? noMetrics,
       unlinked: await unlinkedOf(host, cohort, memory.attempt),

@@ -8,23 +8,35 @@ import type { Failure } from './assessment.js';
 import { degradationOf, errorMargin, errorsText, exceeds, rateOf, staysWorse, type Worsening } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 import type { Comparison, Findings } from './degradations.js';
+import { mostlyServes } from './requests.js';
 
 export interface PeerFindings extends Findings {
   /** True if the control group's requests are worse than before the step, however briefly. */
   readonly isWorse: boolean;
 }
 
-export const unharmedPeers: PeerFindings = { failures: [], awaited: '', isWorse: false };
+const unharmedPeers: PeerFindings = { failures: [], awaited: '', isWorse: false };
 
-/** @param deliveredAt when the canaries got the release, on the cluster clock */
+const { degradationMs, warmupMs } = limits.incidents;
+
+interface Attempt {
+  /** When the canaries got the release, on the cluster clock. */
+  readonly deliveredAt: number;
+  /** True if the service got worse before. The harmed peers may have been replaced, so new ones count too. */
+  readonly isRetry: boolean;
+  /** The control group of a fix is expected to fail. Only its requests count, and only if it served them before the step. */
+  readonly isFix: boolean;
+}
+
 export function harmedPeers(
   { cohort, memory, tolerated, observations }: Comparison,
-  deliveredAt: number,
+  { deliveredAt, isRetry, isFix }: Attempt,
 ): PeerFindings {
   const { name } = cohort;
-  const control = cohort.control.filter((each) => !observations.hasNeverWorked(each));
+  const control = cohort.control.filter((each) => isRetry || !observations.hasNeverWorked(each));
   const isAThird = ({ length }: readonly unknown[]) => length > 0 && 3 * length >= control.length;
   const reference = { counts: memory.controlBefore?.calls ? memory.controlBefore : memory.baseline, isOwnPast: true };
+  if (isFix && !mostlyServes(reference.counts)) return unharmedPeers;
   const counts = sumOfCounts(control);
   const found = moreErrors(counts, reference.counts) ?? degradationOf(counts, reference, tolerated);
   const worse = found ? control.filter((each) => each.calls > 0 && staysWorse(found.outcome, each, reference)) : [];
@@ -35,11 +47,16 @@ export function harmedPeers(
     if (!observations.hasFailedAfter(consumer, deliveredAt - 1)) return [];
     return [{ consumer, why: `${consumer.name}: ${health.why}`, isCertain: true, seenIn: 'peers' }];
   });
-  if (isAThird(failed)) return { failures: failed, awaited: '', isWorse };
+  if (!isFix && isAThird(failed)) return { failures: failed, awaited: '', isWorse };
   if (!found || !isWorse) return unharmedPeers;
   const { outcome, why } = found;
   const lastedMs = observations.noteDegraded(`control group of ${name}`);
-  if (outcome !== 'errors' && lastedMs < limits.incidents.degradationMs)
+  const isWarm = (peer: ExaminedConsumer) => {
+    const { ms, isExact } = observations.versionAge(peer.name);
+    return !isExact || ms >= warmupMs;
+  };
+  const isCold = outcome === 'slowdown' && !worse.some(isWarm);
+  if (outcome !== 'errors' && lastedMs < (isCold ? warmupMs : degradationMs))
     return {
       failures: [],
       awaited: `waiting to see whether this lasts: ${name} on the stable version: ${why}`,
