@@ -150,7 +150,13 @@ export const canaryRuleBugs: readonly Mutant[] = [
     name: 'policy-ignored-in-steps',
     plants: 'A step ends without the evidence that the release policy requires.',
     why: 'docs/reference/canary-analysis.md: healthy names its evidence.',
-    edits: [{ file: `${canary}/decision.ts`, find: '= rules.policyOfRelease(release);', replace: '= {};' }],
+    edits: [
+      {
+        file: `${canary}/decision.ts`,
+        find: '= rules.policyOfRelease(release);',
+        replace: '= { requireSignal: false, requireTraffic: false };',
+      },
+    ],
     seeds: 1500,
     fleet: true,
   },
