@@ -27,6 +27,7 @@ export class Driver {
   /** The cluster's feature level, effective from the next batch. */
   level: number | undefined;
   partitioned: true | undefined;
+  overload: Batch['overload'];
   /** How long cluster time has stood still, as it does without a quorum. */
   outageMs = 0;
   /** The effects of the last batch. */
@@ -63,6 +64,7 @@ export class Driver {
       wallMs: WALL + this.clock + this.outageMs,
       level: this.level,
       partitioned: this.partitioned,
+      overload: this.overload,
       runs: requests.length > 0 ? [run] : [],
     });
     assert(applied.outcomes.length === requests.length, 'every request of this member has an outcome');

@@ -180,18 +180,13 @@ class Expiry {
       counts.set(service, (counts.get(service) ?? 0) + 1);
     }
     const fates = new Map<string, Fate>();
+    // While their silence has another explanation, they are held. releaseUnrenewed decides once that has ended.
+    const mayBeReplaced = !this.isExplained && isUnrenewed(this.parts, lease);
     for (const [service, count] of counts) {
       const fate = fateOf(services.of(service), count, this.isPartitioned);
-      fates.set(
-        service,
-        fate !== 'forgotten' && this.isUnrenewed(lease) && this.hasRenewed(service) ? 'replaced' : fate,
-      );
+      fates.set(service, fate !== 'forgotten' && mayBeReplaced && this.hasRenewed(service) ? 'replaced' : fate);
     }
     return fates;
-  }
-
-  private isUnrenewed(lease: Lease): boolean {
-    return !this.isExplained && isUnrenewed(this.parts, lease);
   }
 
   private hasRenewed(service: string): boolean {
@@ -213,7 +208,7 @@ class Expiry {
     // The reason is stored in replicated state and must stay byte for byte.
     const reason = `its lease of ${lease.ttlMs} ms was not renewed, as those of most of its service`;
     const json = suspected(keys.newest(entry).value, lease.id, reason, wallMs, this.parts.level);
-    const unrenewed = this.isUnrenewed(lease);
+    const unrenewed = isUnrenewed(this.parts, lease);
     // If the revision is full, store only a self-preservation record. Still list one instance per service as suspect,
     // because that makes later revisions relist the rest.
     if (fate === 'suspect' && (this.suspectsLeft > 0 || state.suspects === 0)) {

@@ -72,26 +72,36 @@ test('instances that were kept before the outage get 10 s to register again', ()
 });
 
 test.each([
-  ['a partition explains their silence', { partitioned: true }],
+  ['a partition', { partitioned: true }],
+  ['a reconnect storm', { overload: { lastAt: 0, steady: [] } }],
+])('they are kept only as long as %s explains their silence', (_title, cause) => {
+  const { driver, deploy, pass, listed } = start();
+  Object.assign(driver, { outageMs: 60_000, ...cause });
+  deploy('x');
+  pass(30_000);
+  expect(listed()).toEqual([...allHeld, 'x PASSING']);
+  Object.assign(driver, { partitioned: undefined, overload: undefined });
+  pass(2_000);
+  expect(listed()).toEqual(['x PASSING']);
+});
+
+test.each([
   ['the outage was only an election', { outageMs: 1_500 }],
   ['they have renewed since the outage', { renews: true }],
   ['the feature level is lower', { level: since.resumption - 1 }],
 ])('they are kept if %s', (_title, options) => {
-  const { level, outageMs, partitioned, renews } = {
+  const { level, outageMs, renews } = {
     level: undefined,
     outageMs: 60_000,
-    partitioned: false,
     renews: false,
     ...options,
   };
   const { driver, deploy, pass, listed, leases } = start(level);
-  Object.assign(driver, { outageMs, partitioned: partitioned || undefined });
+  driver.outageMs = outageMs;
   deploy('x');
   pass(2_000);
   if (renews) driver.run(keepAlive(...leases));
-  pass(6_000);
-  driver.partitioned = undefined;
-  pass(20_000);
+  pass(26_000);
   expect(listed()).toEqual([...allHeld, 'x PASSING']);
 });
 
