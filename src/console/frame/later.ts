@@ -23,7 +23,6 @@ export { SchemaView } from '../rules/schema.js';
 export { Schemas } from '../rules/schemas.js';
 export { ContentSearch } from '../search/content-search.js';
 export { MasterKeys } from '../secrets/master-keys.js';
-export { RedactDialog } from '../secrets/redact.js';
 export { SettingsTab } from '../services/settings.js';
 export { WeightDialog } from '../services/weight-dialog.js';
 export { Usage } from '../usage/usage.js';

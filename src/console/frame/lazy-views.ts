@@ -14,7 +14,6 @@ export const Schemas = lazy(async () => (await later()).Schemas);
 export const SchemaView = lazy(async () => (await later()).SchemaView);
 export const NamespaceRules = lazy(async () => (await later()).NamespaceRules);
 export const MasterKeys = lazy(async () => (await later()).MasterKeys);
-export const RedactDialog = lazy(async () => (await later()).RedactDialog);
 export const History = lazy(async () => (await later()).History);
 export const Layers = lazy(async () => (await later()).Layers);
 export const DraftsView = lazy(async () => (await later()).DraftsView);
