@@ -203,7 +203,7 @@ export interface MemberChange {
   readonly name: string;
 }
 
-/** What the leader writes into a membership entry for the change log. */
+/** The note that the leader writes into a membership entry for the change log. */
 export interface MembershipNote {
   readonly atMs: number;
   readonly changes: readonly (MemberChange & Authorship)[];

@@ -20,7 +20,7 @@ export interface ProtectionRow {
   readonly withoutPolicy: number;
   /** The evidence that canary analysis would have: `requests`, `metrics`, `job runs` and `health check`. */
   readonly signals: readonly string[];
-  /** What they report about requests: `failed`, `refused`, `hung` and `duration`. Absent if they report none. */
+  /** The outcomes that they report: `failed`, `refused`, `hung` and `duration`. Absent if they report none. */
   readonly outcomes?: readonly string[];
   /** The most useful improvement. Empty if none is left. */
   readonly nextStep: string;

@@ -58,7 +58,7 @@ export interface CommandType<K extends Kind, C> {
   complete?(parts: Parts, command: C): C;
   /** Rejects an invalid command, and changes nothing. Its errors take precedence over those of `scope`. */
   validate?(parts: Parts, command: C): ErrorResult | undefined;
-  /** What a valid command touches. From this, gate.ts decides whether a freeze or a release policy stops it. */
+  /** The scope of a valid command. From it, gate.ts decides whether a freeze or a release policy stops it. */
   readonly scope: Scope | ((parts: Parts, command: C) => Scope);
   readonly timeline: TimelineRule<C>;
   /** Applies to the entries of the kinds that `timeline` names. */
