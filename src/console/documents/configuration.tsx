@@ -1,23 +1,21 @@
 import { useMemo } from 'preact/hooks';
 import type { DocumentSummary } from '../../wire/http/documents.js';
-import {
-  Compare,
-  ContentSearch,
-  DraftsView,
-  MasterKeys,
-  NamespaceRules,
-  Proposals,
-  ProposalView,
-  Releases,
-  ReleaseView,
-  Schemas,
-  SchemaView,
-} from '../frame/lazy-views.js';
+import { Compare } from '../compare/compare.js';
 import { useLocation } from '../frame/router.js';
+import { ProposalView } from '../proposals/proposal.js';
+import { Proposals } from '../proposals/proposals.js';
+import { ReleaseView } from '../releases/release.js';
+import { Releases } from '../releases/releases.js';
+import { NamespaceRules } from '../rules/namespace-rules.js';
+import { SchemaView } from '../rules/schema.js';
+import { Schemas } from '../rules/schemas.js';
+import { ContentSearch } from '../search/content-search.js';
+import { MasterKeys } from '../secrets/master-keys.js';
 import { matcher, useParameter } from '../ui/filters.js';
 import { DocumentView } from './document.js';
 import { useDocuments } from './document-list.js';
 import { Documents } from './documents.js';
+import { DraftsView } from './drafts-view.js';
 import { fullName } from './names.js';
 import { Tree } from './tree.js';
 

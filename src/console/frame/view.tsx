@@ -1,5 +1,4 @@
 import { useErrorBoundary, useLayoutEffect } from 'preact/hooks';
-import { Configuration } from '../documents/configuration.js';
 import { Members } from '../members/members.js';
 import { Overview } from '../overview/overview.js';
 import { InstanceView } from '../services/instance.js';
@@ -10,6 +9,7 @@ import { Head } from '../ui/layout.js';
 import {
   Access,
   ChangeView,
+  Configuration,
   Hosts,
   Keys,
   ProposalView,
