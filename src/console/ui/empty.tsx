@@ -1,11 +1,26 @@
 import type { ComponentChildren } from 'preact';
 import { Button } from './button.js';
 import { Command } from './command.js';
+import { Icon, type IconName } from './icon.js';
 
-/** The placeholder for an empty list: a short message and, optionally, a command that creates the first item. */
-export function Empty({ command, children }: { command?: readonly string[] | undefined; children: ComponentChildren }) {
+interface Props {
+  readonly icon?: IconName;
+  readonly title?: string;
+  /** Creates the first item. It must work unedited on an empty cluster. */
+  readonly command?: readonly string[] | undefined;
+  readonly children: ComponentChildren;
+}
+
+/** The placeholder for an empty list, which explains the items that belong there. */
+export function Empty({ icon, title, command, children }: Props) {
   return (
-    <div class="empty">
+    <div class="empty card">
+      {icon && (
+        <span class="tile ok">
+          <Icon name={icon} />
+        </span>
+      )}
+      {title && <h2>{title}</h2>}
       <p>{children}</p>
       {command && <Command words={command} />}
     </div>
@@ -15,7 +30,7 @@ export function Empty({ command, children }: { command?: readonly string[] | und
 /** @param props.what A singular noun, such as "instance". */
 export function NoMatch({ what, onClear }: { what: string; onClear: () => void }) {
   return (
-    <div class="empty actions">
+    <div class="empty card">
       <p>No {what} matches</p>
       <Button onClick={onClear}>Clear filter</Button>
     </div>
