@@ -21,6 +21,26 @@ it('a version number is told apart from similar numbers', () => {
   expect(lines.filter((line) => version.test(line))).toEqual(lines.slice(0, 2));
 });
 
+/** The pages about upgrades, the internals, and the API references, whose fields say since when they work. */
+const mayNameLevels =
+  /^docs\/(?:operations\/upgrade\.md|reference\/(?:upgrade-notes|feature-levels|grpc|client)\.md|internals\/(?!guarantees))/;
+
+/** Searches a page's text without its links' targets and line breaks, either of which can split a phrase. */
+function mentions({ file, text }: Page, phrase: RegExp): string[] {
+  const prose = text.replace(/\]\([^)]*\)/g, '').replace(/\s+/g, ' ');
+  return (prose.match(phrase) ?? []).map((found) => `${file}: ${found}`);
+}
+
+it('only the pages about upgrades say which feature level something needs', () => {
+  const pages = allPages().filter(({ file }) => !mayNameLevels.test(file));
+  expect(pages.flatMap((page) => mentions(page, /\blevels? \d+/gi))).toEqual([]);
+});
+
+it('no guide mentions feature levels', () => {
+  const guides = allPages().filter(({ file }) => /^docs\/(?:start|guides|compatibility)\//.test(file));
+  expect(guides.flatMap((page) => mentions(page, /feature levels?/gi))).toEqual([]);
+});
+
 it('each section of the changelog opens with its highlights', () => {
   expect(versions.filter((_, i) => !/^.*\n\n\*\*Highlights\.\*\* /.test(sections[i] ?? ''))).toEqual([]);
 });
