@@ -207,6 +207,8 @@ export const since = {
   regions: 19,
   /** Canary analysis compares refusals and durations, which releases and policies can tolerate, and tries jobs. */
   requestOutcomes: 20,
+  /** An analysis result has outside error text only in its quote, so the rest is shown in full to every reader. */
+  separateQuotes: 20,
   /**
    * The change log has groups, earlier schemas, and entries for deregistrations and administrative changes. Commands can
    * name the state that they were decided from. A freeze stops more writes, and service settings can override it.

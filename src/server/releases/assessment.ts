@@ -9,6 +9,7 @@ import { type Cohort, isAFifth, thatWorked, wasFailing } from './cohort.js';
 import type { Reference, Worsening } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 import type { Findings } from './degradations.js';
+import { type Explanation, firstOf, joined } from './explanation.js';
 import type { ServiceMetrics } from './metrics/check.js';
 import type { Observations } from './observations.js';
 import type { PeerFindings } from './peers.js';
@@ -52,10 +53,10 @@ export interface Assessment extends Measurements {
   readonly failures: readonly Failure[];
   readonly canaries: readonly Canary[];
   readonly result: ServiceResult;
-  /** Why the step's timer must stop, or empty. */
-  readonly hold: string;
-  /** Why the step cannot end yet, or empty. */
-  readonly awaited: string;
+  /** Why the step's timer must stop. */
+  readonly hold: Explanation | undefined;
+  /** Why the step cannot end yet. */
+  readonly awaited: Explanation | undefined;
 }
 
 export interface StepContext {
@@ -74,11 +75,12 @@ export function assess(measured: Measurements, step: StepContext): Assessment {
   });
   const having = (wanted: Canary['health']) =>
     judged.flatMap(({ consumer, health }) => (health === wanted ? consumer : []));
-  const awaited = measured.degraded.awaited || measured.peers.awaited || awaitedText(having('unknown'), measured, step);
+  const awaited =
+    firstOf([measured.degraded.awaited, measured.peers.awaited]) ?? awaitedOf(having('unknown'), measured, step);
   const evidence = evidenceOf(having('healthy'), measured);
   const selected = cohort.consumers.length - cohort.control.length;
   const isBlind = having('unverified').length > 0 || evidence.length === 0;
-  const isPending = awaited !== '' || cohort.canaries.length === 0;
+  const isPending = awaited !== undefined || cohort.canaries.length === 0;
   const health = serviceHealthOf({ isUntried: selected === 0, isFailing: failed.size > 0, isPending, isBlind });
   return {
     failures,
@@ -93,7 +95,7 @@ export function assess(measured: Measurements, step: StepContext): Assessment {
       jobs: cohort.consumers.filter(({ job }) => job).length || undefined,
       ...summariesOf(cohort, measured.baseline),
     },
-    hold: selected === 0 ? '' : holdText(measured),
+    hold: selected === 0 ? undefined : holdOf(measured),
     awaited,
   };
 }
@@ -116,7 +118,7 @@ function failuresOf({ cohort, requests, metrics, unlinked, degraded }: Measureme
         : [{ consumer, why: `${name}: ${health.why}`, isCertain: true, seenIn: health.seenIn ?? 'health' }];
     const metric = metrics.byConsumer.get(name);
     if (metric?.kind !== 'violated' && metric?.kind !== 'vanished') return [];
-    return [{ consumer, why: metric.why, isCertain: metric.kind === 'violated', seenIn: 'metrics' }];
+    return [{ consumer, why: joined(metric), isCertain: metric.kind === 'violated', seenIn: 'metrics' }];
   });
   if (own.length > 0) return own;
   const working = thatWorked(cohort.canaries);
@@ -166,11 +168,11 @@ function evidenceOf(healthy: readonly ExaminedConsumer[], { requests, metrics }:
   return (Object.keys(shown) as Signal[]).filter((signal) => shown[signal]);
 }
 
-function awaitedText(
+function awaitedOf(
   unknown: readonly ExaminedConsumer[],
   { cohort, requests, metrics }: Measurements,
   { observations }: StepContext,
-): string {
+): Explanation | undefined {
   const undelivered = cohort.consumers.filter(({ has, enteredAt }) => !has && enteredAt !== undefined).length;
   const [missing, selected] = [unknown.length + undelivered, cohort.canaries.length + undelivered];
   const metricOf = ({ name }: ExaminedConsumer) => metrics.byConsumer.get(name);
@@ -179,20 +181,23 @@ function awaitedText(
     metricOf(each)?.kind === 'missing' ||
     (observations.startedMs(each) !== undefined && observations.wasUnsettledEarly(each.name));
   if (!isAFifth(missing, selected) && !unknown.some(isNeeded))
-    return requests.awaited && `${cohort.name}: ${requests.awaited}`;
+    return requests.awaited ? { why: `${cohort.name}: ${requests.awaited}` } : undefined;
   const idle = unknown.find(({ job }) => job?.result === 'none');
-  if (idle) return `waiting for a run of the job ${idle.name}`;
+  if (idle) return { why: `waiting for a run of the job ${idle.name}` };
   const unexplained = unknown.find(({ unexplainedExits }) => unexplainedExits);
-  const cause = unexplained
-    ? `a process of ${unexplained.name} has ended for an unknown reason`
-    : (unknown.map(metricOf).find((each) => each && each.kind !== 'met')?.why ?? requests.awaited);
-  return `no result from ${missing} of ${selected} canaries of ${cohort.name} yet${cause && `: ${cause}`}`;
+  const cause = firstOf([
+    unexplained && `a process of ${unexplained.name} has ended for an unknown reason`,
+    unknown.map(metricOf).find((each) => each && each.kind !== 'met'),
+    requests.awaited,
+  ]);
+  const why = `no result from ${missing} of ${selected} canaries of ${cohort.name} yet`;
+  return cause ? { why: `${why}: ${cause.why}`, detail: cause.detail } : { why };
 }
 
-function holdText({ cohort, metrics, unlinked }: Measurements): string {
+function holdOf({ cohort, metrics, unlinked }: Measurements): Explanation | undefined {
   const unready = cohort.canaries.find(({ awaited }) => awaited !== '');
-  if (unready) return `${unready.name} ${unready.awaited}`;
-  if (unlinked && unlinked.worse + unlinked.unsettled > 0) return trendText(unlinked);
+  if (unready) return { why: `${unready.name} ${unready.awaited}` };
+  if (unlinked && unlinked.worse + unlinked.unsettled > 0) return { why: trendText(unlinked) };
   return metrics.hold;
 }
 

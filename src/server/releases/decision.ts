@@ -1,7 +1,7 @@
 /** Turns the assessments of a release's services into the result of one analysis round. */
 import { limits } from '../../base/limits.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import { message, quoting, verbatim } from '../../core/model/messages/message.js';
+import { message, quoting } from '../../core/model/messages/message.js';
 import type {
   Action,
   AnalysisResult,
@@ -20,19 +20,20 @@ import type { Assessment } from './assessment.js';
 import { type Cohort, cohortOf, needsCanary, wasFailing } from './cohort.js';
 import { minCalls, noCalls } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
+import { type Explanation, firstOf, joined, storedForm } from './explanation.js';
 import type { Attribution } from './incident.js';
 import type { Measured } from './measure.js';
 import type { Observations } from './observations.js';
 import { rankOfName } from './rank.js';
 
-/** Reasons other than failures why a step cannot end. Each text is empty if it does not apply. */
+/** Reasons other than failures why a step cannot end. */
 export interface Obstacles {
-  /** The consumer list may be wrong. */
+  /** Why the consumer list may be wrong, or empty. */
   readonly doubt: string;
   /** The step's timer must stop. */
-  readonly hold: string;
+  readonly hold?: Explanation | undefined;
   /** The timer runs, but the step cannot end. */
-  readonly awaited: string;
+  readonly awaited?: Explanation | undefined;
   /** True if no reader can be a canary, but some will get the release during the bake time. */
   readonly onlyBakes?: boolean;
   /** See ConsumerList. */
@@ -50,14 +51,13 @@ export function obstaclesOf(
   doubt: string,
 ): Obstacles {
   const { services } = measured;
-  const first = (texts: readonly string[]) => texts.find(Boolean) ?? '';
   const absence = observations.awaitedAbsences().find(({ isEarly }) => isEarly);
   return {
     doubt:
       doubt ||
       (observations.losesCanaries ? 'canaries keep shutting down, while consumers on the stable version do not' : ''),
-    hold: first([...services.map(({ hold }) => hold), ...services.map((each) => policyText(machine, release, each))]),
-    awaited: first([
+    hold: firstOf([...services.map(({ hold }) => hold), ...services.map((each) => policyText(machine, release, each))]),
+    awaited: firstOf([
       ...services.map(({ awaited }) => awaited),
       absence ? `${absence.name ?? 'a canary'} has stopped, and may be restarting` : '',
       untriedText(machine, release, measured),
@@ -104,12 +104,12 @@ export function decide(
   const { chosen, rest, refusal, leastMs: checksMs } = summaryOf(machine, release, all);
   const leastMs = Math.max(checksMs, attribution.incident?.leastMs ?? 0);
   const isRejected = chosen.refused > (release.guard?.acceptRefusals ?? 0);
-  const awaited = attribution.awaited ?? obstacles.awaited;
+  const awaited = firstOf([attribution.awaited, obstacles.awaited]);
   const finding: Finding = isRejected
     ? { verdict: 'BAD', why: quoting(message('canariesRejected', chosen.refused, chosen.consumers), refusal) }
     : attribution.finding
-      ? quoted(attribution.finding)
-      : findingOf(all, services, { ...obstacles, awaited }, isOverdue(release, last, leastMs));
+      ? { verdict: attribution.finding.verdict, why: storedForm(machine.level, attribution.finding) }
+      : findingOf(machine, all, services, { ...obstacles, awaited }, isOverdue(release, last, leastMs));
   const { calls, errors } = sumOfCounts(memory.services.map(({ baseline }) => baseline));
   const alreadyFailing = { chosenFailing: processesOf(all.canaries.filter(wasFailing)), restFailing: 0 };
   return {
@@ -136,10 +136,6 @@ export function decide(
   };
 }
 
-function quoted({ verdict, why, detail }: NonNullable<Attribution['finding']>): Finding {
-  return { verdict, why: detail === undefined ? verbatim(why) : quoting(verbatim(why), detail) };
-}
-
 /** A service also fails if its control group is harmed, or if its rejections end the release. */
 function resultOf({ result, peers, canaries }: Assessment, isRejected: boolean): ServiceResult {
   const hasFailed = peers.failures.length > 0 || (isRejected && canaries.some(({ health }) => health === 'rejected'));
@@ -163,6 +159,7 @@ export function isOverdue(release: Release, last: AnalysisResult | undefined, le
 }
 
 function findingOf(
+  { level }: StateMachine,
   { canaries }: Cohort,
   services: readonly Assessment[],
   obstacles: Obstacles,
@@ -172,24 +169,28 @@ function findingOf(
   const untried = unnamed
     ? `no run of the ${unnamed} can be a canary, because each has another name: set QUORATE_CONSUMER`
     : '';
-  const unsure = (why: string): Finding => ({ verdict: 'UNSURE', why });
-  if (doubt !== '') return unsure(verbatim(doubt));
-  if (obstacles.onlyBakes && awaited === '')
-    return {
-      verdict: 'GOOD',
-      why: verbatim('unverified: consumers receive this release only during bake time'),
-      unverified: true,
-    };
-  if (canaries.length === 0) return unsure(awaited || untried ? verbatim(awaited || untried) : message('noCanaries'));
-  if (hold !== '' || (isLate && awaited !== '')) return unsure(verbatim(hold || awaited));
-  if (canaries.every(({ health }) => health.kind === 'unknown')) return unsure(message('healthUnknown'));
-  if (awaited !== '') return { verdict: 'GOOD', why: verbatim(`unverified: ${awaited}`), unverified: true };
+  const unsure = (reason: Explanation): Finding => ({ verdict: 'UNSURE', why: storedForm(level, reason) });
+  const unverified = ({ why, detail }: Explanation): Finding => ({
+    verdict: 'GOOD',
+    why: storedForm(level, { why: `unverified: ${why}`, detail }),
+    unverified: true,
+  });
+  if (doubt !== '') return unsure({ why: doubt });
+  if (obstacles.onlyBakes && !awaited)
+    return unverified({ why: 'consumers receive this release only during bake time' });
+  if (canaries.length === 0) {
+    const reason = firstOf([awaited, untried]);
+    return reason ? unsure(reason) : { verdict: 'UNSURE', why: message('noCanaries') };
+  }
+  if (hold) return unsure(hold);
+  if (awaited && isLate) return unsure(awaited);
+  if (canaries.every(({ health }) => health.kind === 'unknown'))
+    return { verdict: 'UNSURE', why: message('healthUnknown') };
+  if (awaited) return unverified(awaited);
   const why = evidenceText(services) + (untried && `; ${untried}`);
   const isVerified =
     untried === '' && services.every(({ result }) => result.health === 'healthy' || result.canaries === 0);
-  return isVerified
-    ? { verdict: 'GOOD', why: verbatim(why) }
-    : { verdict: 'GOOD', why: verbatim(`unverified: ${why}`), unverified: true };
+  return isVerified ? { verdict: 'GOOD', why: storedForm(level, { why }) } : unverified({ why });
 }
 
 /** Such as "only health checks passed in prod/pay; requests served in prod/web". */
@@ -258,8 +259,8 @@ export function legacyEvidence(
     },
     signals: {
       fault: fault?.why ?? '',
-      hold: failures[0] ? `a canary is failing (${failures[0].why})` : hold || (isLate ? awaited : ''),
-      unverified: awaited || (isBlind ? evidenceText(services) : ''),
+      hold: failures[0] ? `a canary is failing (${failures[0].why})` : joined(hold ?? (isLate ? awaited : undefined)),
+      unverified: joined(awaited) || (isBlind ? evidenceText(services) : ''),
       canaries: worst(
         services.flatMap((each) => each.canaries),
         listedCanaries,

@@ -12,6 +12,7 @@ import type { Action } from '../../core/model/releases/analysis.js';
 import type { Assessment, Failure } from './assessment.js';
 import { isAFifth } from './cohort.js';
 import { verdictOf } from './decision-table.js';
+import { separated } from './explanation.js';
 import {
   allowsRetry,
   type Circumstances,
@@ -309,7 +310,8 @@ function union<Item>(some: readonly Item[], more: readonly Item[]): Item[] {
   return [...new Set([...some, ...more])].slice(0, maxSuspects);
 }
 
-function findingOf(verdict: 'BAD' | 'UNSURE', prefix: string, { why, detail }: Incident): Attribution['finding'] {
+function findingOf(verdict: 'BAD' | 'UNSURE', prefix: string, incident: Incident): Attribution['finding'] {
+  const { why, detail } = separated(incident);
   return { verdict, why: prefix + why, detail };
 }
 

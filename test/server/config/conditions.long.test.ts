@@ -52,6 +52,14 @@ it.each<[string, RequestListener]>([
   expect(result).toEqual({ kind: 'failed', why: expect.stringContaining(reason) });
 });
 
+it("a hold has Prometheus' error text in a field of its own", async () => {
+  const error = 'store (eu) is down';
+  const url = await serve(answer({ status: 'error', error }));
+  const { release } = await pollingFleet({ releases: { prometheus: { url } } });
+  const { judgement } = await (await release({ conditions: ['up > 0'] })).analyzeFor(20);
+  expect(judgement).toMatchObject({ why: `metric condition 1 is inconclusive (${error})`, detail: error });
+});
+
 it('sends the current credentials', async () => {
   const seen: string[] = [];
   const base = await serve(({ url, headers }, response) =>
@@ -169,8 +177,11 @@ describe('with samples from only one of two canaries', () => {
 
   it('a condition without a label for its variable vouches for neither, but can fail', async () => {
     const query = 'sum(label_replace(errors, "canary", "yes", "pod", $canary_ids))';
-    const unknown = { kind: 'inconclusive', why: expect.stringContaining('no label is matched against $canary_ids') };
-    expect(await outcomesOf(`${query} < 2`)).toEqual([unknown, unknown]);
+    const unknown = {
+      kind: 'inconclusive',
+      detail: expect.stringContaining('no label is matched against $canary_ids'),
+    };
+    expect(await outcomesOf(`${query} < 2`)).toMatchObject([unknown, unknown]);
     expect(await outcomesOf('sum(errors{pod!~$canary_ids}) < 2')).toEqual([undefined, undefined]);
     for (const each of [query, 'sum(errors{pod!~$canary_ids})'])
       expect(await outcomesOf(`${each} < 1`)).toMatchObject([{ kind: 'violated' }, { kind: 'violated' }]);

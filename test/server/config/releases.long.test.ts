@@ -223,7 +223,7 @@ async function decisionOf(driver: ReleaseDriver, release: Release, consumer: Rel
   const consumers = await examineAll(driver, release, [consumer]);
   const round = { release, consumers, knownRanks: undefined, observations: new Observations(), prometheus: undefined };
   const measured = await measure(driver, round, undefined);
-  return decide(driver.machine, release, measured, { doubt: '', hold: '', awaited: '' }, { incident: undefined });
+  return decide(driver.machine, release, measured, { doubt: '' }, { incident: undefined });
 }
 
 const registered = (status: string) => register('w', { namespace: 'prod', service: 'web', id: 'w', status }, '');

@@ -9,7 +9,9 @@ import { clockText } from '../../../base/text/instant.js';
 export const catalog = {
   /** Text that a member or a user wrote. */
   verbatim: (text: string) => text,
-  /** An explanation, followed by the error of a consumer or a health check. */
+  /** A result of canary analysis that contains no outside error text. */
+  finding: (text: string) => text,
+  /** An explanation, followed by the error of a consumer, a health check or Prometheus. */
   quoting: (explanation: string, quote: string) => `${explanation} (${quote})`,
 
   // Users, roles, tokens and permissions

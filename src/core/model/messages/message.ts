@@ -28,7 +28,7 @@ export function verbatim(text: string): Message {
   return message('verbatim', text);
 }
 
-/** Adds a consumer's error text to an explanation. */
+/** Adds outside error text to an explanation. */
 export function quoting(explanation: Message, quote: string): Message {
   return message('quoting', nested(explanation), quote);
 }
@@ -72,6 +72,7 @@ function unquoted(parameter: Parameter): Parameter {
   if (typeof parameter === 'string') return beforeQuote(parameter);
   if (!isTree(parameter)) return parameter;
   const [id, ...parameters] = parameter;
+  if (id === 'finding') return parameter;
   return id === 'quoting' ? unquoted(parameters[0] ?? '') : [id, ...parameters.map(unquoted)];
 }
 
@@ -79,6 +80,7 @@ function isTree(parameter: Parameter): parameter is Tree {
   return Array.isArray(parameter);
 }
 
+/** Below feature level `separateQuotes`, a quote can be part of the text. */
 function beforeQuote(text: string): string {
   return text.replace(/ \(.*/s, '');
 }

@@ -8,6 +8,7 @@ import { invalidField } from '../../../core/model/validate.js';
 import { expand, type MetricCondition, parseCondition, within } from '../../../validation/metric-condition.js';
 import { type Cohort, wasFailing } from '../cohort.js';
 import type { ExaminedConsumer } from '../consumer-health.js';
+import { type Explanation, joined } from '../explanation.js';
 import type { Observations } from '../observations.js';
 import type { MetricSource, QueryResult } from './prometheus.js';
 import { attributeOf, ownersOf, queriesFor, sampleAges } from './queries.js';
@@ -21,17 +22,16 @@ import { attributeOf, ownersOf, queriesFor, sampleAges } from './queries.js';
  */
 const kinds = ['violated', 'vanished', 'inconclusive', 'missing', 'pending', 'met'] as const;
 
-interface Outcome {
+interface Outcome extends Explanation {
   readonly kind: (typeof kinds)[number];
-  readonly why: string;
   readonly value?: number | undefined;
 }
 
 export interface ServiceMetrics {
   /** Has the canaries and the withheld consumers to which a condition applies. */
   readonly byConsumer: ReadonlyMap<string, Outcome>;
-  /** Describes an inconclusive condition, or is empty. */
-  readonly hold: string;
+  /** Describes an inconclusive condition. */
+  readonly hold?: Explanation | undefined;
   /** True if the control group violates a condition that the canaries do. */
   readonly isControlViolated: boolean;
   /** True if the canaries violated such a condition before the release too. */
@@ -42,7 +42,6 @@ export interface ServiceMetrics {
 
 export const noMetrics: ServiceMetrics = {
   byConsumer: new Map(),
-  hold: '',
   isControlViolated: false,
   wasViolated: false,
   delayMs: 0,
@@ -97,7 +96,7 @@ export async function checkMetrics(
     const hold = cohort.canaries.map(({ name }) => byConsumer.get(name)).find((each) => each?.kind === 'inconclusive');
     const isControlViolated = results.some(({ violatedControls }) => violatedControls.has(cohort.name));
     const wasViolated = results.some(({ violatedBefore }) => violatedBefore.has(cohort.name));
-    return { byConsumer, hold: hold?.why ?? '', isControlViolated, wasViolated, delayMs };
+    return { byConsumer, hold, isControlViolated, wasViolated, delayMs };
   };
   return {
     byService: new Map(cohorts.map((cohort) => [cohort.name, summarize(cohort)])),
@@ -121,7 +120,7 @@ export async function describeConditions(
   const describe = async (text: string, at: number) => {
     const evaluation = { source: forOneRound(source), condition: parseCondition(text), timing, beganAtMs: Date.now() };
     const [worst] = [...(await evaluate(evaluation, cohorts)).outcomes.values()].sort((a, b) => rankOf(a) - rankOf(b));
-    return worst && worst.kind !== 'met' ? described(worst, at).why : [];
+    return worst && worst.kind !== 'met' ? joined(described(worst, at)) : [];
   };
   return (await Promise.all(conditions.map(describe))).flat();
 }
@@ -355,7 +354,7 @@ function closestOf({ holds }: MetricCondition, values: readonly number[]): numbe
 
 function described(outcome: Outcome, at: number): Outcome {
   const state = outcome.kind === 'violated' ? 'violated' : 'inconclusive';
-  return { ...outcome, why: `metric condition ${at + 1} is ${state} (${outcome.why})` };
+  return { ...outcome, why: `metric condition ${at + 1} is ${state}`, detail: outcome.why };
 }
 
 function rankOf({ kind }: Outcome): number {
