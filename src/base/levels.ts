@@ -136,8 +136,8 @@ export const since = {
   quotaCeilings: 17,
   /** A compaction records the deletions that it removes, for Consul's index. */
   graveyard: 17,
-  /** Each history of a cluster has a random ID, which salts its lease IDs. A restore skips revisions and versions. */
-  timelines: 17,
+  /** Each era of a cluster has a random ID, which salts its lease IDs. A restore skips revisions and versions. */
+  eras: 17,
   /** OpenID Connect issuers, the rules that map their JWTs to users, and the tokens that JWTs are exchanged for. */
   issuers: 17,
   /** Single sign-on creates users, whose roles follow their issuer's group map. */
@@ -170,7 +170,7 @@ export const since = {
    */
   canaryRules: 18,
   /**
-   * A restored cluster has an ID that keeps out the members of other timelines. A fork pauses open releases, and new
+   * A restored cluster has an ID that keeps out the members of other eras. A fork pauses open releases, and new
    * documents and service settings start at version 1 after it.
    */
   restoreInPlace: 18,

@@ -1,8 +1,8 @@
 /**
- * A lineage is a cluster's first timeline and all of its forks. Caches use it to recognize their cluster: the cluster ID
- * is only a hash of the name, and the timeline ID changes with every restore.
+ * A lineage is a cluster's first era and all of its forks. Caches use it to recognize their cluster: the cluster ID
+ * is only a hash of the name, and the era ID changes with every restore.
  *
- * It is the upper half of the 48-bit timeline ID. The leader chooses that ID, so this needs no feature level.
+ * It is the upper half of the 48-bit era ID. The leader chooses that ID, so this needs no feature level.
  */
 import type { Random } from './random.js';
 
@@ -11,22 +11,22 @@ export const lineageHeader = 'quorate-cluster';
 
 interface Ids {
   readonly clusterId: number;
-  readonly timelineId: number;
+  readonly eraId: number;
 }
 
 const half = 2 ** 24;
 
-/** @param parentId the timeline that the new one forks from, or 0 to start a lineage */
-export function newTimelineId(parentId: number, random: Random): number {
+/** @param parentId the era that the new one forks from, or 0 to start a lineage */
+export function newEraId(parentId: number, random: Random): number {
   if (parentId === 0) return 1 + Math.floor(random() * (half * half - 1));
   const lower = 1 + Math.floor(random() * (half - 2));
   return parentId - (parentId % half) + (lower === parentId % half ? half - 1 : lower);
 }
 
-/** Returns undefined if the cluster has no timeline yet. A copy under another name is another lineage. */
+/** Returns undefined if the cluster has no era yet. A copy under another name is another lineage. */
 export function lineageOf(ids: Ids): string | undefined {
-  if (!ids.timelineId) return undefined;
-  return `${ids.clusterId.toString(16)}-${Math.floor(ids.timelineId / half).toString(16)}`;
+  if (!ids.eraId) return undefined;
+  return `${ids.clusterId.toString(16)}-${Math.floor(ids.eraId / half).toString(16)}`;
 }
 
 export function lineageHeaders(ids: Ids): Record<string, string> {

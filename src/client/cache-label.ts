@@ -4,7 +4,7 @@ import { type Log, silentLog } from '../base/log.js';
 export interface CacheOrigin {
   /** The cluster's lineage (base/lineage.ts), if it is known. */
   readonly cluster?: string | undefined;
-  /** Changes when that cluster is restored. */
+  /** The ID of that cluster's era, which changes with a restore. The field name is part of the file format. */
   readonly timeline?: number | undefined;
   /** The configured endpoints. Missing in a file that 0.5.0 or a person wrote. */
   readonly endpoints?: readonly string[] | undefined;

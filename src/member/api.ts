@@ -155,7 +155,7 @@ export function assembleApi(options: ApiOptions): Api {
   const issuers = new Issuers({ replica, keyring, access: options.issuers, alarms: options.alarms });
   const authenticator = new Authenticator(replica, options.hasher, issuers);
   const singleSignOn = new SingleSignOn(replica, issuers, authenticator);
-  const isDrill = () => replica.machine.timeline.isDrill === true;
+  const isDrill = () => replica.machine.era.isDrill === true;
   const calls = new Calls({
     replica,
     version: options.version,

@@ -170,11 +170,11 @@ async function openReplica(
     lastRun: lastRunOf(stored),
     onOutdated: (witness) => fail(markOutdated(self.dataDirectory, witness)),
     restore: {
-      storedId: () => replica.machine.timeline.restoreId,
+      storedId: () => replica.machine.era.restoreId,
       isUndecided: () => !replica.bootstrapped && replica.status().leader === undefined,
     },
     onSuperseded: (peers) => {
-      // Such a member can never have a quorum again, and would serve stale reads from an abandoned timeline.
+      // Such a member can never have a quorum again, and would serve stale reads from an abandoned era.
       const voters = replica.members.filter(({ learner }) => !learner);
       if (2 * voters.filter(({ id }) => peers.has(id)).length > voters.length)
         fail(notRestoredError(self.dataDirectory));

@@ -7,7 +7,7 @@ import type { Index, MemberId, Revision } from '../base/ids.js';
 import { KNOWN_LEVEL } from '../base/levels.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import type { StateMachineMeta } from '../core/machine/types.js';
-import { forkRevision } from '../core/model/timeline.js';
+import { forkRevision } from '../core/model/era.js';
 import type { ZnodeEvent } from '../core/model/znode.js';
 import type { Entry, HardState, SnapshotMeta } from '../core/raft/types.js';
 import { replicaBounds } from './bounds.js';
@@ -113,7 +113,7 @@ export class Applier {
     const machine = this.machine;
     const startedAt = scheduler.now();
     const compacted = machine.compactedRevision;
-    const forkedAt = forkRevision(machine.timeline);
+    const forkedAt = forkRevision(machine.era);
     const authRevision = machine.auth.revision;
     peers.onEntry(entry);
     const batch = decodeBatch(entry);
@@ -124,7 +124,7 @@ export class Applier {
     diskSpace.writtenBytes += entry.data.length;
     if (entry.kind === 'membership') peers.propagate();
     if (machine.auth.revision !== authRevision) this.onPermissionsChanged();
-    if (forkRevision(machine.timeline) !== forkedAt) this.hub.reset(machine.revision, machine.compactedRevision);
+    if (forkRevision(machine.era) !== forkedAt) this.hub.reset(machine.revision, machine.compactedRevision);
     else if (applied.changes.length > 0) this.hub.publish(applied.changes, machine.revision);
     if (machine.compactedRevision !== compacted) this.hub.compacted(machine.compactedRevision);
     for (const listener of this.znodeListeners) this.publishZnodeEvents(listener, applied.znodeEvents);

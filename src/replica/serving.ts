@@ -272,8 +272,8 @@ export abstract class ServingReplica implements Replica {
     return this.peers.list;
   }
 
-  get timelineId(): number {
-    return this.machine.timeline.id;
+  get eraId(): number {
+    return this.machine.era.id;
   }
 
   get membersHash(): number {

@@ -157,8 +157,8 @@ export interface Replica {
   readonly members: readonly MemberInfo[];
   /** A nonzero hash of the member list. It also changes when a member is started for the first time. */
   readonly membersHash: number;
-  /** The ID of the cluster's timeline, or 0 if it has none yet. */
-  readonly timelineId: number;
+  /** The ID of the cluster's era, or 0 if it has none yet. */
+  readonly eraId: number;
   /** Set by server/balance while this member has more than its share of the clients. Response headers report it. */
   hasExcessClients?: boolean;
   /** Set by server/call/freshness while this member is stale: when it last was current, in performance.now() time. */

@@ -105,7 +105,8 @@ async function clusterLabel(client: QuorateClient, { endpoints, context }: CallS
 }
 
 /**
- * Returns the cluster's ID, name and timeline. All are empty if reading them requires a login, as anonymous writes may still
+ * Returns the cluster's ID, name and era ID, which saved plans and folders store as `timeline`.
+ * All are empty if reading them requires a login, as anonymous writes may still
  * work.
  */
 export async function clusterIdentity(

@@ -103,7 +103,7 @@ export class FakeReplica implements Replica {
   }));
   /** Zero, so that clients keep the endpoints they were given. */
   readonly membersHash: number = 0;
-  readonly timelineId: number = 0;
+  readonly eraId: number = 0;
   isBehind = false;
   /** All requested membership changes. `onChange` decides their outcome. */
   readonly changes: MemberChange[] = [];

@@ -10,7 +10,7 @@
  * - `consistent_hash` sends all requests with the same key to one instance, unless that instance is overloaded
  * (Mirrokni, Thorup and Zadimoghaddam, "Consistent Hashing with Bounded Loads", 2018).
  */
-export const policyNames = [
+export const balancingPolicyNames = [
   'pick_first',
   'round_robin',
   'weighted_round_robin',
@@ -18,13 +18,13 @@ export const policyNames = [
   'consistent_hash',
 ] as const;
 /** The name of a load balancing policy. */
-export type PolicyName = (typeof policyNames)[number];
+export type PolicyName = (typeof balancingPolicyNames)[number];
 
 /** The policy for services whose settings do not specify one. */
-export const defaultPolicy: PolicyName = 'weighted_round_robin';
+export const defaultBalancingPolicy: PolicyName = 'weighted_round_robin';
 
-const names: ReadonlySet<string> = new Set(policyNames);
+const names: ReadonlySet<string> = new Set(balancingPolicyNames);
 
-export function isPolicyName(name: string): name is PolicyName {
+export function isBalancingPolicyName(name: string): name is PolicyName {
   return names.has(name);
 }

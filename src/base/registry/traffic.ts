@@ -10,7 +10,7 @@
  * `trafficShares` combines steps 3 and 4 for clients that only take a weight per instance. `trafficPlan` runs all steps,
  * for the console and the CLI.
  */
-import { defaultPolicy, isPolicyName, type PolicyName } from './balancing-policy.js';
+import { defaultBalancingPolicy, isBalancingPolicyName, type PolicyName } from './balancing-policy.js';
 import { conditionOf, isInService, type Vitals } from './condition.js';
 import { type HasOrigin, isRemote } from './origin.js';
 
@@ -263,7 +263,11 @@ export function trafficPlan<T extends Candidate>(
   // If no instance has a main port, consumers must be using named ports.
   const groups = splitByVersion(newest.size > 0 ? [...newest.values()] : chosen, routing?.split ?? []);
   const allotments = new Map<T, Allotment<T>>();
-  for (const { instance, share } of trafficShares(groups, '', isPolicyName(policy) ? policy : defaultPolicy))
+  for (const { instance, share } of trafficShares(
+    groups,
+    '',
+    isBalancingPolicyName(policy) ? policy : defaultBalancingPolicy,
+  ))
     allotments.set(instance, { share });
   for (const instance of chosen) {
     if (allotments.has(instance)) continue;

@@ -13,7 +13,7 @@ import { hint, type Terminal } from '../../terminal/terminal.js';
 import type { ClusterOptions } from '../../testing/cluster.js';
 import { consoleAddress } from '../console-address.js';
 import { defaultSettings, settingsText, writeSettings } from '../initial-settings.js';
-import { Fleet } from '../up/fleet.js';
+import { MemberProcesses } from '../up/member-processes.js';
 import { type Ready, ready } from '../up/readiness.js';
 import { assertAddressesFree } from '../up/taken-address.js';
 
@@ -67,26 +67,26 @@ async function up(named: string | undefined, terminal: Terminal): Promise<void> 
   const settings = loadSettings(file);
   await assertAddressesFree(settings.members);
   if (interrupted.aborted) return;
-  const fleet = new Fleet(settings, terminal);
+  const processes = new MemberProcesses(settings, terminal);
   const stopped = new AbortController();
   const watching = ready(
     settings.members.map((member) => member.clientAddress),
-    fleet,
+    processes,
     AbortSignal.any([interrupted, stopped.signal]),
   ).then((seen) => {
-    fleet.markReady();
+    processes.markReady();
     if (seen) announce(seen, settings, terminal);
   });
-  await Promise.race([fleet.finished, aborted(interrupted)]);
+  await Promise.race([processes.finished, aborted(interrupted)]);
   stopped.abort();
   await watching;
   if (interrupted.aborted) {
     terminal.writeError('stopping');
-    await fleet.stop(graceMs);
+    await processes.stop(graceMs);
     return;
   }
-  await fleet.stop(graceMs);
-  const { failure } = fleet;
+  await processes.stop(graceMs);
+  const { failure } = processes;
   throw new CommandError(
     failure?.errorMessage ?? 'all members have stopped',
     failure?.code === undefined || failure.code === 0 ? CommandExit.FAILED : failure.code,

@@ -10,9 +10,9 @@ import { NAMESPACE_ROOT } from '../../core/model/namespace-settings.js';
 import { PROPOSAL_ROOT } from '../../core/model/proposal.js';
 import {
   EVACUATION_ROOT,
-  OVERRIDE_ROOT,
   REGISTRY_ROOT,
   SERVICE_ROOT,
+  STATUS_OVERRIDE_ROOT,
   WEIGHT_ROOT,
 } from '../../core/model/registry-keys.js';
 import { RELEASE_ROOT } from '../../core/model/releases/release.js';
@@ -89,7 +89,7 @@ function* kindsOf(
   if (!isFullExport) return;
   yield ['service instances', under(REGISTRY_ROOT)];
   yield ['service settings', under(SERVICE_ROOT)];
-  yield ['status overrides', under(OVERRIDE_ROOT)];
+  yield ['status overrides', under(STATUS_OVERRIDE_ROOT)];
   yield ['weight overrides', under(WEIGHT_ROOT)];
   yield ['evacuations', under(EVACUATION_ROOT)];
   yield ['Consul nodes', under(nodeRoot)];

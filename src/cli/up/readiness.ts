@@ -1,7 +1,7 @@
 /** Waits until a cluster is ready to serve requests. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ReadyResponse } from '../../base/system/parent-channel.js';
-import type { Fleet } from './fleet.js';
+import type { MemberProcesses } from './member-processes.js';
 
 export interface Ready {
   readonly leader: string;
@@ -17,19 +17,19 @@ const stragglersMs = 2_000;
  * Resolves when a majority of the members agrees on a leader and a linearizable read succeeds. Resolves with undefined
  * if aborted first.
  *
- * @param addresses client addresses of the fleet's members, in the same order
+ * @param addresses client addresses of the members, in the same order
  */
 export async function ready(
   addresses: readonly string[],
-  fleet: Fleet,
+  processes: MemberProcesses,
   signal: AbortSignal,
 ): Promise<Ready | undefined> {
   let majoritySince: number | undefined;
   while (!signal.aborted) {
-    const seen = agreed(addresses, fleet.poll());
+    const seen = agreed(addresses, processes.poll());
     if (seen && seen.endpoints.length > addresses.length / 2) {
       majoritySince ??= performance.now();
-      if (seen.endpoints.length >= fleet.running || performance.now() - majoritySince > stragglersMs) return seen;
+      if (seen.endpoints.length >= processes.running || performance.now() - majoritySince > stragglersMs) return seen;
     }
     await pause(pollMs, undefined, { signal }).catch(() => undefined);
   }

@@ -5,7 +5,7 @@
 
 import { hashText, mix } from '../../base/hash.js';
 import type { Random } from '../../base/random.js';
-import { defaultPolicy, type PolicyName } from '../../base/registry/balancing-policy.js';
+import { defaultBalancingPolicy, type PolicyName } from '../../base/registry/balancing-policy.js';
 import { groupAt, splitByVersion, splitByZone, type VersionShare, weightUnder } from '../../base/registry/traffic.js';
 import { Pool } from './pool.js';
 import { type Avoid, Slot } from './slot.js';
@@ -72,7 +72,7 @@ export class Balancer<T> {
   private readonly now: () => number;
 
   constructor(options: BalancerOptions = {}) {
-    this.policy = options.policy ?? defaultPolicy;
+    this.policy = options.policy ?? defaultBalancingPolicy;
     this.zone = options.zone ?? '';
     this.slowStartMs = options.slowStartMs ?? defaultSlowStartMs;
     this.random = options.random ?? Math.random;

@@ -3,7 +3,7 @@
 import { backoffMs } from '../../base/async/backoff.js';
 import { setLongTimeout, type Timer } from '../../base/async/timers.js';
 import { QuorateError } from '../../base/errors.js';
-import { isPolicyName, type PolicyName, policyNames } from '../../base/registry/balancing-policy.js';
+import { balancingPolicyNames, isBalancingPolicyName, type PolicyName } from '../../base/registry/balancing-policy.js';
 import { invalidArgument, milliseconds, numberAtLeast, text } from '../checks.js';
 import type { Instance } from '../registry/instance.js';
 import type { RetryPolicy } from '../registry/routing.js';
@@ -120,8 +120,8 @@ export class ServicePicker {
 
 function checkedOptions(options: ServicePickerOptions): ServicePickerOptions {
   const { namespace, policy, port, zone, slowStartMs, loadFactor } = options;
-  if (policy != null && !isPolicyName(policy))
-    throw invalidArgument('policy', `one of ${policyNames.join(', ')}`, policy);
+  if (policy != null && !isBalancingPolicyName(policy))
+    throw invalidArgument('policy', `one of ${balancingPolicyNames.join(', ')}`, policy);
   return {
     ...options,
     namespace: text(namespace, 'namespace'),

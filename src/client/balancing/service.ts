@@ -2,7 +2,11 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { QuorateError } from '../../base/errors.js';
-import { defaultPolicy, isPolicyName, type PolicyName } from '../../base/registry/balancing-policy.js';
+import {
+  defaultBalancingPolicy,
+  isBalancingPolicyName,
+  type PolicyName,
+} from '../../base/registry/balancing-policy.js';
 import { preferred } from '../../base/registry/traffic.js';
 import type { CountedRequest } from '../config/request-tally.js';
 import type { ReadOptions } from '../options.js';
@@ -34,7 +38,7 @@ const noRouting: ResolvedRouting = { split: [] };
 export class WatchedService {
   private readonly view: RegistryView;
   private readonly listeners = new Set<() => void>();
-  private settings: BalancingSettings = { policy: defaultPolicy };
+  private settings: BalancingSettings = { policy: defaultBalancingPolicy };
   private onFirstSettings: () => void = () => {};
   private isReady = false;
   private timer: NodeJS.Timeout | undefined;
@@ -68,7 +72,7 @@ export class WatchedService {
   /** The load balancing policy from the service's settings. */
   get policy(): PolicyName {
     // Fall back to the default if a newer server returns an unknown policy.
-    return isPolicyName(this.settings.policy) ? this.settings.policy : defaultPolicy;
+    return isBalancingPolicyName(this.settings.policy) ? this.settings.policy : defaultBalancingPolicy;
   }
 
   /** The traffic split, retry policy and hash header from the service's settings. */

@@ -262,7 +262,7 @@ export class ConfigBinding<Value> {
     const stored = await this.file?.load();
     const { ring, startup } = this.connection;
     this.label = stored?.label;
-    this.lost.timeline = this.label?.timeline;
+    this.lost.era = this.label?.timeline;
     if (stored && !mismatchOf(this.label ?? {}, ring.origin)) this.source.inherit?.(stored.holds);
     this.stable = stored && lastGoodOf(stored);
     if (this.stable) await this.prepareFallback(this.stable);

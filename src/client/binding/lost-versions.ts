@@ -12,21 +12,17 @@ export interface Loss {
 const maxNamed = 5;
 
 export class LostVersions {
-  /** The timeline of the previous snapshot or of the cache, if it is known. */
-  timeline: number | undefined;
+  /** The era of the previous snapshot or of the cache, if it is known. */
+  era: number | undefined;
   private reported: number | undefined;
 
   /**
    * Compares a snapshot with the consumer's stable documents. Each loss is returned once.
-   * @param timeline the snapshot's. A missing document was lost only if that has changed, and was deleted otherwise.
+   * @param era the snapshot's. A missing document was lost only if that has changed, and was deleted otherwise.
    */
-  check(
-    stable: Documents | undefined,
-    snapshot: readonly ConfigDocument[],
-    timeline: number | undefined,
-  ): Loss | undefined {
-    const isFork = this.timeline !== undefined && timeline !== this.timeline;
-    this.timeline = timeline;
+  check(stable: Documents | undefined, snapshot: readonly ConfigDocument[], era: number | undefined): Loss | undefined {
+    const isFork = this.era !== undefined && era !== this.era;
+    this.era = era;
     const byKey = new Map(snapshot.map((document) => [document.key, document]));
     const lost = [...(stable?.values() ?? [])].filter((held) => {
       const now = byKey.get(held.key);

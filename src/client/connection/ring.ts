@@ -60,7 +60,9 @@ export class Ring {
   /** Identifies the cluster in cache files. */
   get origin(): CacheOrigin {
     const endpoints = [...this.configured].map((address) => address.toLowerCase());
-    return { cluster: this.lastHeader && lineageOf(this.lastHeader), timeline: this.lastHeader?.timelineId, endpoints };
+    const header = this.lastHeader;
+    const cluster = header && lineageOf({ clusterId: header.clusterId, eraId: header.timelineId });
+    return { cluster, timeline: header?.timelineId, endpoints };
   }
 
   /** Returns true if every endpoint has failed, and no response has hinted at further members. */

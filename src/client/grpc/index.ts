@@ -4,7 +4,7 @@
  */
 import '../bundler-support.js';
 import { experimental } from '@grpc/grpc-js';
-import { policyNames } from '../../base/registry/balancing-policy.js';
+import { balancingPolicyNames } from '../../base/registry/balancing-policy.js';
 import { BalancerConfig, lbName } from './balancer-config.js';
 import { ServiceLoadBalancer } from './load-balancer.js';
 import { QuorateResolver } from './resolver.js';
@@ -23,7 +23,7 @@ export interface GrpcModule {
  */
 export function register(grpc: GrpcModule): void {
   grpc.experimental.registerResolver(scheme, QuorateResolver);
-  for (const policy of policyNames) {
+  for (const policy of balancingPolicyNames) {
     class PolicyLoadBalancer extends ServiceLoadBalancer {
       constructor(channel: experimental.ChannelControlHelper) {
         super(policy, channel);

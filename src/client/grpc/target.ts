@@ -1,6 +1,6 @@
 /** Parses gRPC targets such as `quorate:///compute?namespace=prod&zone=a`. */
 import type { experimental } from '@grpc/grpc-js';
-import { isPolicyName, type PolicyName, policyNames } from '../../base/registry/balancing-policy.js';
+import { balancingPolicyNames, isBalancingPolicyName, type PolicyName } from '../../base/registry/balancing-policy.js';
 
 export const scheme = 'quorate';
 
@@ -62,7 +62,8 @@ export function parseTarget(uri: experimental.GrpcUri): Target {
   if (names.length > 2 || !service) throw invalid('the path must name a service');
   if (!namespace) throw invalid("the service's namespace is missing: add '?namespace=…'");
   const policy = text('policy');
-  if (policy !== undefined && !isPolicyName(policy)) throw invalid(`policy must be one of ${policyNames.join(', ')}`);
+  if (policy !== undefined && !isBalancingPolicyName(policy))
+    throw invalid(`policy must be one of ${balancingPolicyNames.join(', ')}`);
   const isOn = (name: string, fallback: 'on' | 'off') => {
     const value = text(name) ?? fallback;
     if (value !== 'on' && value !== 'off') throw invalid(`'${name}' must be on or off`);

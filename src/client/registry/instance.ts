@@ -227,7 +227,7 @@ export function instanceOf(message: InstanceMessage): Instance {
     statusReason: message.statusReason,
     statusChangedAtMs: message.statusChangedAtMs,
     ...(message.neverPassed && { neverPassed: true }),
-    ...(message.mark && { mark: overrideOf(message.mark) }),
+    ...(message.mark && { mark: statusOverrideOf(message.mark) }),
     ...(message.mark && message.ownStatus !== 0 && { ownStatus: statusOf(message.ownStatus) }),
     ...(message.origin && { origin: originOf(message.origin) }),
     ...(message.protocolFields && { protocolFields: { ...message.protocolFields } }),
@@ -243,7 +243,7 @@ function originOf({ kind, name, id, replaces }: NonNullable<InstanceMessage['ori
   return { kind, name, id, ...(replaces ? { replaces } : {}) };
 }
 
-function overrideOf({ status, reason, operatorName, setAtMs }: StatusOverrideMessage): StatusMark {
+function statusOverrideOf({ status, reason, operatorName, setAtMs }: StatusOverrideMessage): StatusMark {
   return { status: statusOf(status), reason, operator: operatorName, setAtMs };
 }
 

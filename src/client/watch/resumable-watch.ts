@@ -131,7 +131,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   /** The items of a snapshot whose last chunk has not arrived yet. */
   private parts: Item[] | undefined;
   private partsRevision = 0;
-  /** The cluster and timeline that `revision` belongs to, and whether the current stream has confirmed them. */
+  /** The cluster and era that `revision` belongs to, and whether the current stream has confirmed them. */
   private origin: Checkpoint['origin'];
   private isOriginConfirmed = false;
   /** The age of the member's state in its last response, or 0 if it was current. */
@@ -305,11 +305,11 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     this.connection.ring.hear(response);
     this.staleMs = response.header?.staleMs ?? 0;
     if (response.header && this.staleMs > 0 && this.isFromElsewhere(response.header)) {
-      this.failOver('the member has no quorum, and belongs to another cluster or timeline', true);
+      this.failOver('the member has no quorum, and belongs to another cluster or era', true);
       return;
     }
     this.protocol.onResponse?.(response);
-    if ((response.header && this.isOtherTimeline(response.header)) || (response.progress && this.hasFresherStart)) {
+    if ((response.header && this.isOtherEra(response.header)) || (response.progress && this.hasFresherStart)) {
       this.askForSnapshot();
       return;
     }
@@ -333,9 +333,9 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
 
   /**
    * Detects that the stream has resumed on a cluster that was restored or re-created, where the revision may mean
-   * something else. Within one stream, the timeline changes only when the cluster first gets one.
+   * something else. Within one stream, the era changes only when the cluster first gets one.
    */
-  private isOtherTimeline(header: ResponseHeader): boolean {
+  private isOtherEra(header: ResponseHeader): boolean {
     const isOther = this.isFromElsewhere(header);
     this.origin = { clusterId: header.clusterId, timelineId: header.timelineId };
     this.isOriginConfirmed = true;

@@ -130,7 +130,7 @@ function notesOf(direction: Direction, of: ComparedDocument): string[] {
     differences.includes('type') && `Content type: ${both((side) => side?.contentType)}`,
     showsLayers && `Layers: ${both((side) => list(side?.layers ?? [], 16))}`,
     showsLayers && layerEffect(direction, of),
-    showsOverrides(direction, of) && 'The diff shows the overrides.',
+    showsOwnValues(direction, of) && 'The diff shows the overrides.',
   ].filter((note) => note !== false);
 }
 
@@ -140,13 +140,13 @@ function layerEffect({ layers = 'keep', target }: Direction, of: ComparedDocumen
 }
 
 /** True if a copy writes the overrides. If both sides have equal overrides, the merged values explain more. */
-function showsOverrides({ layers }: Direction, of: ComparedDocument): boolean {
+function showsOwnValues({ layers }: Direction, of: ComparedDocument): boolean {
   return partToCopy(of, layers) !== 'value' && (!of.target?.layers.length || of.differences.includes('overrides'));
 }
 
 function Contents({ direction, of }: Pick<Props, 'direction' | 'of'>) {
   const { key } = of;
-  const overrides = showsOverrides(direction, of);
+  const overrides = showsOwnValues(direction, of);
   const contentAt = (namespace: string, stored: ComparedDocument['source']) =>
     readContent({ namespace, key }, stored, overrides);
   const read = useLive(

@@ -2,7 +2,7 @@
 
 import type { ClusterTime, Index, MemberId, Principal, Term } from '../../base/ids.js';
 import type { MembershipNote } from '../model/change-entry.js';
-import type { TimelineStart } from '../model/timeline.js';
+import type { EraStart } from '../model/era.js';
 import type { Command } from './commands/all.js';
 
 /** A decoded command with its client-chosen request id ('' = none). */
@@ -50,6 +50,6 @@ export interface Batch {
   readonly partitioned?: true | undefined;
   /** Raises the cluster's feature level from this entry on. A lower level is ignored. */
   readonly level?: number;
-  readonly timeline?: TimelineStart | undefined;
+  readonly era?: EraStart | undefined;
   readonly membership?: MembershipNote | undefined;
 }

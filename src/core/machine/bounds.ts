@@ -53,7 +53,7 @@ export const boundsAt: BoundsAt = () => first;
 // src/core/model/instance-status.ts. So far they are the same at every feature level.
 
 /** How long a status override is kept after its instance is removed. */
-export const OVERRIDE_RETENTION_MS = 86_400_000;
+export const INSTANCE_OVERRIDE_RETENTION_MS = 86_400_000;
 /** How many superseded registrations an instance remembers. An older registration can take the instance over again. */
 export const MAX_FORMER_LEASES = 16;
 /**

@@ -9,6 +9,7 @@ import type { DocumentVersions } from './config/document-versions.js';
 import type { ProposalTable } from './config/proposal-table.js';
 import type { ConfigRules } from './config/rules.js';
 import type { SecretView } from './config/secret-view.js';
+import type { EraTable } from './era.js';
 import type { Compaction } from './kv/compaction.js';
 import type { KeySpace } from './kv/key-space.js';
 import type { LeaseTable } from './leases/leases.js';
@@ -17,7 +18,6 @@ import type { QuotaTable } from './quotas/table.js';
 import type { InstanceStates } from './registry/instance-states.js';
 import type { ServiceTable } from './registry/services.js';
 import type { ReleaseTable } from './releases/table.js';
-import type { TimelineTable } from './timeline.js';
 import type { WebhookTable } from './webhooks/table.js';
 import type { DiscoveryView } from './znodes/discovery/types.js';
 import type { ZnodeTree } from './znodes/tree.js';
@@ -39,7 +39,7 @@ export interface Parts {
   readonly quotas: QuotaTable;
   readonly webhooks: WebhookTable;
   readonly resumption: ResumptionTable;
-  readonly timeline: TimelineTable;
+  readonly era: EraTable;
   /** The cluster's feature level as of the current batch (base/levels.ts), and the limits for that level. */
   level: number;
   readonly bounds: Bounds;

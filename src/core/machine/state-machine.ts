@@ -21,13 +21,13 @@ import {
 } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { type ConfigVersion, configKey } from '../model/config-keys.js';
+import type { Era } from '../model/era.js';
 import type { Evacuation } from '../model/evacuation.js';
 import type { RequiredPermission } from '../model/grant.js';
 import type { KeyVersion } from '../model/key-version.js';
 import { message } from '../model/messages/message.js';
 import { Permissions } from '../model/permissions.js';
 import type { Publication } from '../model/publication.js';
-import type { Timeline } from '../model/timeline.js';
 import { isForeignLease } from './auth/lease-permissions.js';
 import { authorize, scopeToUser } from './auth/permission.js';
 import { AuthTable } from './auth/table.js';
@@ -51,6 +51,7 @@ import { checkPublication } from './config/publication.js';
 import { ConfigRules } from './config/rules.js';
 import { SecretView } from './config/secret-view.js';
 import { RequestDeduplication } from './deduplication.js';
+import { EraTable } from './era.js';
 import { asError, failure, forStorage } from './failure.js';
 import { type Contents, historyOf, memoryOf } from './footprint.js';
 import { checkScope, scopes } from './gate.js';
@@ -79,7 +80,6 @@ import { checkRelease } from './releases/releasing.js';
 import { pauseRevivedReleases } from './releases/revived.js';
 import { ReleaseTable } from './releases/table.js';
 import { deriveEvents } from './revision-events.js';
-import { TimelineTable } from './timeline.js';
 import type {
   Applied,
   ErrorResult,
@@ -143,8 +143,8 @@ export class StateMachine {
     this.keys = new KeySpace(options.reader, options.cacheBytes, leases, services, this.journal);
     this.compaction = new Compaction(this.keys, this.journal, bounds, () => this.parts.level);
     this.bulk = new BulkStreams(this.keys, this.journal, bounds, isFair);
-    const timeline = new TimelineTable(this.journal);
-    const documents = new DocumentVersions(this.keys, timeline, () => this.parts.level);
+    const era = new EraTable(this.journal);
+    const documents = new DocumentVersions(this.keys, era, () => this.parts.level);
     const proposals = new ProposalTable(this.keys, documents, () => this.parts.level);
     this.parts = {
       keys: this.keys,
@@ -162,7 +162,7 @@ export class StateMachine {
       quotas: new QuotaTable(this.journal, this.auth, this.keys.usage, leases, proposals),
       webhooks: new WebhookTable(this.journal, bounds, () => this.parts),
       resumption: new ResumptionTable(this.journal),
-      timeline,
+      era,
       rules: new ConfigRules(this.keys),
       principal: ANONYMOUS,
       command: undefined,
@@ -197,8 +197,8 @@ export class StateMachine {
   get level(): number {
     return this.parts.level;
   }
-  get timeline(): Timeline {
-    return this.parts.timeline.current;
+  get era(): Era {
+    return this.parts.era.current;
   }
   /** The end of the last restore or time without a quorum that instances have been through. */
   get resumption(): Resumption | undefined {
@@ -306,7 +306,7 @@ export class StateMachine {
         this.parts.webhooks.load(record.name, record.json);
         this.log.load(record.name, record.json);
         this.parts.resumption.load(record.name, record.json);
-        this.parts.timeline.load(record.name, record.json);
+        this.parts.era.load(record.name, record.json);
         return;
       case 'bulk':
         if (record.state !== undefined) this.bulk.load(record.stream, record.state);
@@ -352,10 +352,10 @@ export class StateMachine {
     this.appliedTerm = batch.term;
     this.remembered = 0;
     if (batch.level !== undefined && batch.level > parts.level) this.raiseLevel(batch.level);
-    if (batch.timeline && parts.level >= since.timelines && parts.timeline.start(parts, batch.timeline, batch.term)) {
-      this.log.onFork(batch.timeline);
-      pauseRevivedReleases(parts, batch.timeline.atMs);
-      parts.resumption.observe(parts, batch.timeline.atMs, true);
+    if (batch.era && parts.level >= since.eras && parts.era.start(parts, batch.era, batch.term)) {
+      this.log.onFork(batch.era);
+      pauseRevivedReleases(parts, batch.era.atMs);
+      parts.resumption.observe(parts, batch.era.atMs, true);
     }
     if (batch.membership) this.log.onMembership(batch.membership);
     const previousClock = parts.clock;

@@ -47,7 +47,7 @@ export interface ConfigVersion extends Provenance {
   /** The id of the open or aborted release that contains this version. Undefined if the version is or was stable. */
   readonly release?: number | undefined;
   readonly deleted: boolean;
-  /** The layers and overrides, if this is a layered document. */
+  /** The layers and own values, if this is a layered document. */
   readonly source?: Source | undefined;
 }
 
@@ -108,7 +108,7 @@ export interface HistoryHead extends Provenance {
   readonly comment: string;
   readonly publishedAtMs: number;
   readonly deleted: boolean;
-  /** The layers and overrides, if this is a layered document. */
+  /** The layers and own values, if this is a layered document. */
   readonly source?: Source | undefined;
 }
 

@@ -197,7 +197,7 @@ function instanceOf(version: KeyVersion, json: InstanceJson): Instance {
     healthChangedAtMs: Number(json.healthChangedAtMs ?? json.registeredAtMs ?? 0),
     statusReason: json.statusReason ?? '',
     statusChangedAtMs: Number(json.statusChangedAtMs ?? json.registeredAtMs ?? 0),
-    mark: json.mark === undefined ? null : overrideFromJson(json.mark),
+    mark: json.mark === undefined ? null : statusOverrideFromJson(json.mark),
     ownStatus: json.ownStatus === undefined ? InstanceStatus.STATUS_UNSPECIFIED : statusOfName(json.ownStatus),
     ownStatusReason: json.ownStatusReason ?? '',
     neverPassed: json.neverPassed === true,
@@ -213,7 +213,7 @@ function weightOverrideOf({ weightOverride }: InstanceJson): Instance['weightOve
   return { ownWeight, operatorName, setAtMs: Number(setAtMs) };
 }
 
-function overrideFromJson({
+function statusOverrideFromJson({
   status,
   reason = '',
   operatorName,

@@ -1,5 +1,5 @@
 /**
- * Layered documents. Each version stores its layers and overrides in its history record. The stable version's layers
+ * Layered documents. Each version stores its layers and own values in its history record. The stable version's layers
  * are also stored at `/quorate/layers/{namespace}/{key}`, from which members build the dependency index.
  */
 
@@ -19,7 +19,7 @@ export interface Layer {
 export interface Source {
   /** The layers, lowest precedence first. */
   readonly layers: readonly Layer[];
-  /** The document's overrides, verbatim. */
+  /** The document's own values, verbatim. */
   readonly own: string;
   /** The merge mode. Absent for `patch`, which keeps those records identical to the ones older versions write. */
   readonly merge?: MergeRules | undefined;

@@ -7,7 +7,7 @@ export interface ConfigContent {
   readonly value: Uint8Array;
   readonly contentType: string;
   readonly sha256: string;
-  /** For a layered document, the layers and overrides that the value was merged from. */
+  /** For a layered document, the layers and own values that the value was merged from. */
   readonly source?: Source | undefined;
 }
 

@@ -17,11 +17,11 @@ export const SELF_PRESERVATION_ROOT = '/quorate/guard/';
 export const SERVICE_ROOT = '/quorate/service/';
 export const NACOS_SERVICE_ROOT = '/quorate/nacos-service/';
 export const PASSING_ROOT = '/quorate/passing/';
-export const OVERRIDE_ROOT = '/quorate/mark/';
+export const STATUS_OVERRIDE_ROOT = '/quorate/mark/';
 export const WEIGHT_ROOT = '/quorate/weight/';
 export const EVACUATION_ROOT = '/quorate/evacuation/';
 /** The roots of the operators' overrides, which outlive their instances. */
-export const overrideRoots = [OVERRIDE_ROOT, WEIGHT_ROOT] as const;
+export const instanceOverrideRoots = [STATUS_OVERRIDE_ROOT, WEIGHT_ROOT] as const;
 
 export { syncNamespace } from '../../base/registry/origin.js';
 
@@ -48,8 +48,8 @@ export function selfPreservationKey(instance: Key): Key {
 }
 
 /** Returns the key of an instance's status override. */
-export function overrideKey(instance: Key): Key {
-  return `${OVERRIDE_ROOT}${instance.slice(REGISTRY_ROOT.length)}` as Key;
+export function statusOverrideKey(instance: Key): Key {
+  return `${STATUS_OVERRIDE_ROOT}${instance.slice(REGISTRY_ROOT.length)}` as Key;
 }
 
 /** Returns the key of an instance's weight override. */

@@ -4,7 +4,7 @@ import { AssertionFailure } from '../../base/assert.js';
 import { decodeJson } from '../../base/bytes.js';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import { isPolicyName, policyNames } from '../../base/registry/balancing-policy.js';
+import { balancingPolicyNames, isBalancingPolicyName } from '../../base/registry/balancing-policy.js';
 import type { Routing, ServiceSettings } from '../../wire/proto/gen/quorate.js';
 import { checkHealthChecks, type HealthCheckJson, healthCheckFromJson, healthCheckJson } from './health-check.js';
 import type { KeyVersion } from './key-version.js';
@@ -15,7 +15,7 @@ import { checkNamespace, checkRange, checkServiceName, shown } from './validate.
  * Defaults for a service without settings. The state machine depends on them, so changing a value requires a feature
  * level (src/base/levels.ts).
  */
-const defaultPolicy = 'weighted_round_robin';
+const defaultBalancingPolicy = 'weighted_round_robin';
 export const selfPreservationDefaults = {
   off: false,
   percent: 50,
@@ -66,10 +66,10 @@ export function checkSettings(settings: ServiceSettings): void {
       limits.maxSelfPreservationHoldMs,
     );
   }
-  if (policy !== '' && !isPolicyName(policy))
+  if (policy !== '' && !isBalancingPolicyName(policy))
     throw new QuorateError(
       'INVALID_FIELD',
-      `settings.policy ${shown(policy)} must be one of ${policyNames.join(', ')}`,
+      `settings.policy ${shown(policy)} must be one of ${balancingPolicyNames.join(', ')}`,
       {
         field: 'settings.policy',
       },
@@ -95,7 +95,7 @@ export function settingsJson(settings: ServiceSettings): Buffer {
       windowMs: String(selfPreservation?.windowMs || selfPreservationDefaults.windowMs),
       holdMs: String(selfPreservation?.holdMs || selfPreservationDefaults.holdMs),
     },
-    policy: settings.policy || defaultPolicy,
+    policy: settings.policy || defaultBalancingPolicy,
     checks: settings.checks.length > 0 ? settings.checks.map(healthCheckJson) : undefined,
     routing: settings.routing ? routingJson(settings.routing) : undefined,
     minDrainMs: settings.minDrainMs,
@@ -122,7 +122,7 @@ export function settingsFromVersion(
       windowMs: Number(selfPreservation?.windowMs ?? selfPreservationDefaults.windowMs),
       holdMs: Number(selfPreservation?.holdMs ?? selfPreservationDefaults.holdMs),
     },
-    policy: json?.policy ?? defaultPolicy,
+    policy: json?.policy ?? defaultBalancingPolicy,
     checks: json?.checks?.map(healthCheckFromJson) ?? [],
     version: version?.version ?? 0,
     routing: routingFromJson(json?.routing),

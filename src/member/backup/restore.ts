@@ -4,7 +4,7 @@
  * members out (replica/transport/handshake.ts).
  *
  * Hosts may restore separately, so the state must not depend on a clock. The first leader chooses the new
- * timeline's ID and skips the revisions (core/machine/timeline.ts).
+ * era's ID and skips the revisions (core/machine/era.ts).
  */
 
 import { createHash, randomBytes } from 'node:crypto';
@@ -17,7 +17,7 @@ import { renamePath } from '../../base/system/platform.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
 import { uniqueSuffix } from '../../base/system/unique-suffix.js';
 import { AUDIT_HEAD_RECORDS } from '../../core/model/audit-head.js';
-import { noTimeline, restoredTimeline, TIMELINE_RECORD, type Timeline } from '../../core/model/timeline.js';
+import { ERA_RECORD, type Era, noEra, restoredEra } from '../../core/model/era.js';
 import type { HardState, Membership, SnapshotMeta } from '../../core/raft/types.js';
 import { encodeStoredMeta, type StoredMeta } from '../../storage/records.js';
 import { Kind } from '../../storage/schema.js';
@@ -60,7 +60,7 @@ export interface Restored {
 /** The parts of the state that the new cluster does not take from the backup. */
 interface Start {
   readonly state: StoredMeta;
-  readonly timeline: Timeline;
+  readonly era: Era;
 }
 
 /**
@@ -88,11 +88,11 @@ export async function restoreSnapshot({
   for (const { directory } of targets) await assertEmpty(directory);
   const survey = new OutboundSurvey();
   const revived = new RevivedSurvey();
-  let timeline = noTimeline;
+  let era = noEra;
   const summary = await inspectSnapshot(file, (record) => {
     survey.add(record);
     revived.add(record);
-    if (record.kind === 'named' && record.name === TIMELINE_RECORD && record.json) timeline = JSON.parse(record.json);
+    if (record.kind === 'named' && record.name === ERA_RECORD && record.json) era = JSON.parse(record.json);
   });
   if (isDrill) assertNewClusterName(file, summary, settings);
   if (summary.memoryBytes > maxBytes) throw tooLargeError(file, summary.memoryBytes, maxBytes);
@@ -102,7 +102,7 @@ export async function restoreSnapshot({
     selected.length < settings.members.length ? `${summary.sha256}/${attempt}` : randomBytes(16).toString('hex');
   const start = {
     state: { ...summary.state, level, membership: initialMembership(settings) },
-    timeline: restoredTimeline(timeline, restoreIdOf(seed), isDrill),
+    era: restoredEra(era, restoreIdOf(seed), isDrill),
   };
   const created: string[] = [];
   try {
@@ -198,14 +198,10 @@ async function writeDataDirectory(
 }
 
 /** Writes a backup's records into an empty store. */
-export async function restoreInto(
-  store: Store,
-  chunks: AsyncIterable<Buffer>,
-  { state, timeline }: Start,
-): Promise<void> {
+export async function restoreInto(store: Store, chunks: AsyncIterable<Buffer>, { state, era }: Start): Promise<void> {
   const staged = await store.stageSnapshot();
   const hash = createHash('sha256');
-  for await (const records of withRecord(snapshotRecords(chunks), timelineRecord(timeline))) {
+  for await (const records of withRecord(snapshotRecords(chunks), eraRecord(era))) {
     const bytes = Buffer.concat(records.flatMap((record) => rewriteRecord(record, state)));
     hash.update(bytes);
     await staged.write(bytes);
@@ -222,9 +218,9 @@ export async function restoreInto(
   await store.clearReplaced();
 }
 
-function timelineRecord(timeline: Timeline): RawRecord {
-  const key = Buffer.concat([Buffer.of(Kind.named), Buffer.from(TIMELINE_RECORD)]);
-  return { key, value: Buffer.from(JSON.stringify(timeline)) };
+function eraRecord(era: Era): RawRecord {
+  const key = Buffer.concat([Buffer.of(Kind.named), Buffer.from(ERA_RECORD)]);
+  return { key, value: Buffer.from(JSON.stringify(era)) };
 }
 
 /**

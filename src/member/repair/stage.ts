@@ -1,9 +1,9 @@
 /** Copies the readable state machine records into an empty store and makes them consistent. */
 import { createHash } from 'node:crypto';
 import { clusterTime, index, type LeaseId, revision, term } from '../../base/ids.js';
-import { OVERRIDE_RETENTION_MS } from '../../core/machine/bounds.js';
+import { INSTANCE_OVERRIDE_RETENTION_MS } from '../../core/machine/bounds.js';
 import type { LeaseState } from '../../core/machine/types.js';
-import { overrideRoots, REGISTRY_ROOT } from '../../core/model/registry-keys.js';
+import { instanceOverrideRoots, REGISTRY_ROOT } from '../../core/model/registry-keys.js';
 import type { SnapshotMeta } from '../../core/raft/types.js';
 import { EMPTY_CHAIN } from '../../storage/chain.js';
 import { RecordBuffer } from '../../storage/record-buffer.js';
@@ -84,8 +84,8 @@ function leasesOf(
       if (lease.deadline <= clock) leases.set(id, { ...lease, ...renewed(lease.ttlMs) });
     for (const [id, keys] of machine.lostLeases) {
       const ofRegistration = keys.every((key) => key.startsWith(REGISTRY_ROOT));
-      const ofMachine = keys.every((key) => overrideRoots.some((root) => key.startsWith(root)));
-      const ttlMs = ofRegistration ? INSTANCE_TTL_MS : ofMachine ? OVERRIDE_RETENTION_MS : OTHER_TTL_MS;
+      const ofMachine = keys.every((key) => instanceOverrideRoots.some((root) => key.startsWith(root)));
+      const ttlMs = ofRegistration ? INSTANCE_TTL_MS : ofMachine ? INSTANCE_OVERRIDE_RETENTION_MS : OTHER_TTL_MS;
       leases.set(id, { ...renewed(ttlMs), ofRegistration, ofMachine });
     }
   }

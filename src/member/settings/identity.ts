@@ -12,7 +12,7 @@ export function memberIdOf(clusterName: string, memberName: string): MemberId {
   return digest48(`member\0${clusterName}\0${memberName}`) as MemberId;
 }
 
-/** The ID of a restore (core/model/timeline.ts). */
+/** The ID of a restore (core/model/era.ts). */
 export function restoreIdOf(seed: string): number {
   return digest48(`restore\0${seed}`);
 }

@@ -33,7 +33,7 @@ export class RegistryMirror {
   /** The cluster that the copy is from, in hex. */
   clusterId = '';
   /** Identifies that cluster until it is rebuilt or restored. */
-  timeline = '';
+  era = '';
   private readonly services = new Map<string, Map<string, Instance>>();
   private readonly waiters = new Map<() => void, number>();
   private follower: RegistryFollower;
@@ -113,7 +113,7 @@ export class RegistryMirror {
     this.revision = event.revision;
     const { clusterId = 0, timelineId = 0 } = this.follower.checkpoint.origin ?? {};
     this.clusterId = clusterId.toString(16);
-    this.timeline = `${this.clusterId}-${timelineId.toString(16)}`;
+    this.era = `${this.clusterId}-${timelineId.toString(16)}`;
     this.confirmedAt = performance.now() - (event.kind === 'progress' ? event.leaderContactAgeMs : 0);
     if (event.kind === 'snapshot') {
       this.services.clear();

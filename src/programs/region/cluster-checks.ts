@@ -19,14 +19,14 @@ export interface Cluster {
 export interface ClusterState {
   readonly id: string;
   /** Tells apart clusters with the same name, which have the same ID. */
-  readonly timelineId: number;
+  readonly eraId: number;
   /** A message for each permission that the sync lacks. */
   readonly denials: readonly string[];
 }
 
 /** Resolves only if the cluster has a quorum. */
 export async function inspect({ client, name, needs }: Cluster, options: CallOptions): Promise<ClusterState> {
-  const [caller, { id, timelineId = 0 }] = await Promise.all([
+  const [caller, { id, timelineId: eraId = 0 }] = await Promise.all([
     client.auth.whoAmI(options),
     client.cluster.identity(options),
   ]);
@@ -36,7 +36,7 @@ export async function inspect({ client, name, needs }: Cluster, options: CallOpt
   const denials = needs
     .filter((grant) => !permissions.allows(grant))
     .map((grant) => `${who} lacks the permission "${grantText(grant)}" in ${name}`);
-  return { id: id.toString(16), timelineId, denials };
+  return { id: id.toString(16), eraId, denials };
 }
 
 /** @throws Error that names the cluster, if it is unreachable or unfit for the sync */

@@ -182,7 +182,7 @@ export class ServiceFailover {
     if (!source?.isLoaded || performance.now() - source.confirmedAt >= context.timing.confirmationMs) return false;
     if (!this.sourceSettings.isLoaded) return false;
     // Another cluster may have taken over the source's addresses.
-    return source.clusterId === context.origin.id && source.timeline !== local.timeline;
+    return source.clusterId === context.origin.id && source.era !== local.era;
   }
 
   /** The source's own instances, by the IDs of their copies. Copying its copies would make a two-way sync loop. */
@@ -210,7 +210,7 @@ export class ServiceFailover {
     const replaces = always ? 0 : this.state.size;
     let wanted = this.copyByOriginal.get(original);
     if (wanted?.weight !== weight || wanted.origin?.replaces !== replaces) {
-      wanted = copyOf(original, { ...origin, id: this.source?.timeline ?? '', replaces }, weight);
+      wanted = copyOf(original, { ...origin, id: this.source?.era ?? '', replaces }, weight);
       this.copyByOriginal.set(original, wanted);
     }
     return wanted;
@@ -350,7 +350,7 @@ export class ServiceFailover {
       if (copy && isUp(copy)) wanted.set(copy.id, asListed(copy));
     }
     const missing = used.filter(({ id }) => !originals.has(id));
-    const fromBefore = missing.filter((copy) => copy.origin?.id !== source.timeline);
+    const fromBefore = missing.filter((copy) => copy.origin?.id !== source.era);
     this.rebuildNoticedAt = fromBefore.length > 0 ? (this.rebuildNoticedAt ?? performance.now()) : undefined;
     const isRebuilding = performance.now() - (this.rebuildNoticedAt ?? -Infinity) < context.timing.rebuildMs;
     // The previous replica may have copied an instance that this one's watch has yet to show.

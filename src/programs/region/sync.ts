@@ -134,7 +134,7 @@ class RegionReplica {
       untilAvailable('local', () => checkCluster(this.local, call), scope),
       untilAvailable('source', () => checkCluster(this.source, call), scope),
     ]);
-    if (local.id === source.id && local.timelineId === source.timelineId)
+    if (local.id === source.id && local.eraId === source.eraId)
       throw new CommandError(
         `${this.source.name} is the local cluster itself: select the other region with --source-context, and this one with --context or --endpoints`,
         CommandExit.PRECONDITION,

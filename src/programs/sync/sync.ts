@@ -153,7 +153,7 @@ export class Sync {
     const { directory, connectMs } = this.options;
     const { stored, changed } = (await directory?.recover()) ?? {};
     this.earlier = stored;
-    this.lost.timeline = stored?.label?.timeline;
+    this.lost.era = stored?.label?.timeline;
     // Files from other endpoints are left alone until the cluster turns out to be theirs.
     if (stored && !this.mismatch) {
       this.source.inherit(stored.holds);

@@ -37,7 +37,7 @@ export const consolePaths = [
  * The Content Security Policy: same-origin resources only, no inline code and no framing. Trusted Types keep text from
  * becoming markup even if the console has a bug.
  */
-const pagePolicy = [
+const pageCsp = [
   "default-src 'none'",
   "script-src 'self'",
   "style-src 'self'",
@@ -50,7 +50,7 @@ const pagePolicy = [
   'trusted-types stream-worker',
 ].join('; ');
 /** The SVG icon uses inline styles for its colors. */
-const imagePolicy = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'";
+const imageCsp = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'";
 
 export function serveConsole(http: HttpServer, log: Log, directory = packageFile('dist/console')): void {
   // Loaded lazily on the first request.
@@ -82,7 +82,7 @@ function send(request: IncomingMessage, response: ServerResponse, file: ConsoleF
     'cache-control': caching,
     etag: file.etag,
     vary: 'accept-encoding',
-    'content-security-policy': file.type.startsWith('image/') ? imagePolicy : pagePolicy,
+    'content-security-policy': file.type.startsWith('image/') ? imageCsp : pageCsp,
     'cross-origin-resource-policy': 'same-origin',
     'referrer-policy': 'same-origin',
     'x-content-type-options': 'nosniff',

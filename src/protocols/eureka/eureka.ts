@@ -23,7 +23,7 @@ import { PeerLink } from './peers/peer-link.js';
 import { onInstance, onInstanceById, onList } from './reads.js';
 import { dialect, EurekaRequest, heartbeatDialect, tooLarge } from './request.js';
 import { VipPolicy } from './vip-policy.js';
-import { onCancel, onEndOverride, onHeartbeat, onMetadata, onOverride, onRegister } from './writes.js';
+import { onCancel, onEndStatusOverride, onHeartbeat, onMetadata, onRegister, onStatusOverride } from './writes.js';
 
 export interface EurekaSettings {
   readonly namespace: string;
@@ -43,8 +43,8 @@ export const eurekaEndpoints: readonly Endpoint[] = [
   ['GET', '/eureka/apps/{app}/{id}', onInstance],
   ['DELETE', '/eureka/apps/{app}/{id}', onCancel],
   ['POST', '/eureka/apps/{app}', onRegister, limits.eurekaBodyBytes],
-  ['PUT', '/eureka/apps/{app}/{id}/status', onOverride],
-  ['DELETE', '/eureka/apps/{app}/{id}/status', onEndOverride],
+  ['PUT', '/eureka/apps/{app}/{id}/status', onStatusOverride],
+  ['DELETE', '/eureka/apps/{app}/{id}/status', onEndStatusOverride],
   ['PUT', '/eureka/apps/{app}/{id}/metadata', onMetadata],
   ['GET', '/eureka/apps', (request, context) => onList('all', request, context)],
   // `/eureka/apps/delta` is served by this route too, because a dedicated route would prevent an application named

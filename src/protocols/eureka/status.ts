@@ -25,7 +25,7 @@ export function readStatus(text: string): Status {
 /**
  * Returns the effective override, if any. In Eureka UNKNOWN means no override, and an override of UP restricts nothing.
  */
-export function overrideOf(overriddenStatus: Status | undefined): Status | undefined {
+export function statusOverrideOf(overriddenStatus: Status | undefined): Status | undefined {
   return overriddenStatus === 'UNKNOWN' || overriddenStatus === 'UP' ? undefined : overriddenStatus;
 }
 

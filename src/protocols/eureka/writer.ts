@@ -14,7 +14,7 @@ import { type InstanceName, Registrar, type Submit } from '../../server/registry
 import type { Context } from './context.js';
 import { type Details, type Entry, findEntry, type Name, type Source, serviceOfApp } from './entry.js';
 import type { Registration } from './registration.js';
-import { overrideOf, type Status, toNative } from './status.js';
+import { type Status, statusOverrideOf, toNative } from './status.js';
 import { type Stored, storedJson } from './stored.js';
 
 type Update = (details: Details) => Details;
@@ -32,7 +32,7 @@ export function isRenewable({ source, details }: Pick<Entry, 'source' | 'details
   return source !== undefined && details.status !== 'UNKNOWN' && dirtyAtMs <= details.lastDirtyTimestamp;
 }
 
-export function hasPeersOverride(entry: Entry): boolean {
+export function hasPeersStatusOverride(entry: Entry): boolean {
   return entry.instance.mark?.operatorName === operators.peer;
 }
 
@@ -65,11 +65,11 @@ export class EurekaWriter {
     if (known && this.isProtected(known)) return;
     const isAlive = known?.source !== undefined && (await this.registrar.renew(known.lease));
     if (isAlive && known.details.lastDirtyTimestamp > details.lastDirtyTimestamp) return;
-    const override = source === 'peer' ? overrideOf(overriddenStatus) : undefined;
+    const override = source === 'peer' ? statusOverrideOf(overriddenStatus) : undefined;
     const instanceName = known
       ? known.instance
       : { namespace: this.namespace, service: serviceOfApp(details.app), id: sanitizeName(details.id) };
-    if (!known) await this.registrar.dropLeftoverOverride(instanceName, Object.values(operators));
+    if (!known) await this.registrar.dropLeftoverStatusOverride(instanceName, Object.values(operators));
     // A Eureka peer sends only the effective status, so an override hides the status that the instance reported. Assume
     // that it is UP, but only if an override is already in effect here, so that the instance does not briefly receive
     // traffic.
@@ -81,7 +81,7 @@ export class EurekaWriter {
       { ipAddr, metadata, details: { ...details, status }, source },
       isAlive ? known : undefined,
     );
-    if (source === 'peer') await this.followOverride(details, override, isCovered);
+    if (source === 'peer') await this.followStatusOverride(details, override, isCovered);
   }
 
   /**
@@ -105,17 +105,17 @@ export class EurekaWriter {
     return this.registrar.leave(entry.instance, NO_LEASE);
   }
 
-  async override(name: Name, status: Status): Promise<boolean> {
+  async overrideStatus(name: Name, status: Status): Promise<boolean> {
     const entry = this.find(name);
     if (!entry) return false;
-    return status === 'UP' ? this.release(entry, status) : this.setOverride(entry.instance, status);
+    return status === 'UP' ? this.release(entry, status) : this.setStatusOverride(entry.instance, status);
   }
 
   /**
    * Removes an instance's status override.
    * @param status the instance's new status, if it was registered through the Eureka API
    */
-  async endOverride(name: Name, status: Status): Promise<boolean> {
+  async endStatusOverride(name: Name, status: Status): Promise<boolean> {
     const entry = this.find(name);
     return entry?.override ? this.release(entry, status) : entry !== undefined;
   }
@@ -150,24 +150,24 @@ export class EurekaWriter {
   private async release(entry: Entry, status: Status): Promise<boolean> {
     if (status !== entry.details.status) await this.amend(entry.details, (details) => ({ ...details, status }));
     if (!entry.override) return true;
-    if (this.source === 'peer') await this.setOverride(entry.instance, entry.override, endedByPeer);
-    return this.setOverride(entry.instance, 'UP');
+    if (this.source === 'peer') await this.setStatusOverride(entry.instance, entry.override, endedByPeer);
+    return this.setStatusOverride(entry.instance, 'UP');
   }
 
   /** Applies the override from a peer's registration, unless an override was set on this cluster. */
-  private async followOverride(name: Name, override: Status | undefined, isCovered: boolean): Promise<void> {
+  private async followStatusOverride(name: Name, override: Status | undefined, isCovered: boolean): Promise<void> {
     const entry = this.find(name);
     if (!entry) return;
-    if (lacksOverride(entry, override))
-      await (override ? this.setOverride(entry.instance, override) : this.release(entry, entry.details.status));
+    if (lacksStatusOverride(entry, override))
+      await (override ? this.setStatusOverride(entry.instance, override) : this.release(entry, entry.details.status));
     if (isCovered) await this.amend(name, (details) => ({ ...details, status: 'UP' }));
   }
 
-  private async setOverride(instanceName: InstanceName, status: Status, reason = ''): Promise<boolean> {
+  private async setStatusOverride(instanceName: InstanceName, status: Status, reason = ''): Promise<boolean> {
     if (this.replica.machine.level < since.statusOverrides) throw featureLevelError();
     // A peer's override is in effect there already, so rejecting it would only make the registries disagree.
     const force = this.source === 'peer';
-    return this.registrar.override(instanceName, toNative(status), operators[this.source], reason, force);
+    return this.registrar.overrideStatus(instanceName, toNative(status), operators[this.source], reason, force);
   }
 
   private async write(instanceName: InstanceName, stored: Stored, lease: LeaseId, atMs: number): Promise<boolean> {
@@ -180,8 +180,8 @@ export class EurekaWriter {
  * Whether the local override differs from the peer's and should follow it. An override set on this cluster takes
  * precedence.
  */
-export function lacksOverride(entry: Entry, ofPeer: Status | undefined): boolean {
-  return entry.override !== ofPeer && (!entry.override || hasPeersOverride(entry));
+export function lacksStatusOverride(entry: Entry, ofPeer: Status | undefined): boolean {
+  return entry.override !== ofPeer && (!entry.override || hasPeersStatusOverride(entry));
 }
 
 /**

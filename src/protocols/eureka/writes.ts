@@ -97,20 +97,20 @@ export function onCancel(request: EurekaRequest, context: Context): void {
   write(request, context, (writer) => writer.cancel(request.name).then(doneIf));
 }
 
-export function onOverride(request: EurekaRequest, context: Context): void {
+export function onStatusOverride(request: EurekaRequest, context: Context): void {
   const { call } = request;
   call.require(needFor('manage', request, context.namespace));
   const status = readStatus(call.query.get('value') ?? '');
   atLevel(call, since.statusOverrides, () =>
-    write(request, context, (writer) => writer.override(request.name, status).then(doneIf)),
+    write(request, context, (writer) => writer.overrideStatus(request.name, status).then(doneIf)),
   );
 }
 
-export function onEndOverride(request: EurekaRequest, context: Context): void {
+export function onEndStatusOverride(request: EurekaRequest, context: Context): void {
   const { call } = request;
   call.require(needFor('manage', request, context.namespace));
   const status = readStatus(call.query.get('value') ?? 'UNKNOWN');
-  write(request, context, (writer) => writer.endOverride(request.name, status).then(doneIf));
+  write(request, context, (writer) => writer.endStatusOverride(request.name, status).then(doneIf));
 }
 
 /** Updates metadata in a txn, so that concurrent updates do not lose each other's keys. */

@@ -94,7 +94,7 @@ async function statusOf(call: Access, hashed: SharedWork<StateHash> | undefined)
     keys,
     leases,
     exposedZnodes: machine.auth.enabled ? 0 : machine.znodes.records.restricted,
-    drill: machine.timeline.isDrill === true,
+    drill: machine.era.isDrill === true,
     watchers: replica.hub.size,
     memoryBytes: process.memoryUsage.rss(),
     diskBytes,

@@ -1,7 +1,7 @@
 /** One service's instances and settings, and the endpoints that were last published to its streams. */
 import type { LookupFunction } from 'node:net';
 import { limits } from '../../base/limits.js';
-import { defaultPolicy, isPolicyName } from '../../base/registry/balancing-policy.js';
+import { defaultBalancingPolicy, isBalancingPolicyName } from '../../base/registry/balancing-policy.js';
 import type { Host } from '../../base/registry/host.js';
 import { balancingZoneOf, preferred } from '../../base/registry/traffic.js';
 import type { ThrottledLog } from '../../base/throttled-log.js';
@@ -131,6 +131,6 @@ export class Service {
 
   private balancingOf(version: KeyVersion | undefined): Balancing {
     const { policy, routing } = settingsFromVersion(this.namespace, this.name, version);
-    return { policy: isPolicyName(policy) ? policy : defaultPolicy, routing };
+    return { policy: isBalancingPolicyName(policy) ? policy : defaultBalancingPolicy, routing };
   }
 }

@@ -13,7 +13,7 @@ import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import { sharedLookup } from '../../base/system/host-lookup.js';
 import { ThrottledLog } from '../../base/throttled-log.js';
-import { DRILL_MESSAGE } from '../../core/model/timeline.js';
+import { DRILL_MESSAGE } from '../../core/model/era.js';
 import type { Connections } from '../../net/connections/connections.js';
 import type { GrpcServer } from '../../net/grpc/server.js';
 import type { MetricsPage } from '../../net/http/metrics-page.js';
@@ -80,7 +80,7 @@ export class XdsPort {
       boundary,
       lookup: (host, wanted, done) => {
         const guarded = boundary.wrap('a lookup', done);
-        if (replica.machine.timeline.isDrill) setImmediate(() => guarded(new Error(DRILL_MESSAGE), []));
+        if (replica.machine.era.isDrill) setImmediate(() => guarded(new Error(DRILL_MESSAGE), []));
         else sharedLookup(host, wanted, guarded);
       },
       requestRound: () => this.scheduler.requestRound(),

@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
-import { isAbandonedRevision } from '../../core/model/timeline.js';
+import { isAbandonedRevision } from '../../core/model/era.js';
 import type { JuteReader } from '../../foreign/zookeeper/reader.js';
 import { PASSWORD_BYTES } from '../../foreign/zookeeper/records.js';
 import type { JuteWriter } from '../../foreign/zookeeper/writer.js';
@@ -75,8 +75,8 @@ export async function openSession(
   }
   // The client has seen writes that the cluster has lost, as in a restore from backup. Expire its session; ZooKeeper
   // would instead reject the client forever.
-  const { revision, timeline } = replica.machine;
-  if (seenZxid > revision || isAbandonedRevision(timeline, seenZxid)) return undefined;
+  const { revision, era } = replica.machine;
+  if (seenZxid > revision || isAbandonedRevision(era, seenZxid)) return undefined;
   const session = new Session(replica, renewals, timeoutMs, id, password);
   return (await session.takeOver()) ? session : undefined;
 }

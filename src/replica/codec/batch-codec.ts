@@ -78,7 +78,7 @@ export function decodeBatch(entry: Entry): Batch {
   const { index, term, data } = entry;
   if (entry.kind === 'level') {
     const { level, timelineId: id, wallMs: atMs, followsLoss } = Level.decode(data);
-    return { ...noCommands, index, term, level, ...(id !== 0 && { timeline: { id, atMs, followsLoss } }) };
+    return { ...noCommands, index, term, level, ...(id !== 0 && { era: { id, atMs, followsLoss } }) };
   }
   if (entry.kind === 'membership') return { ...noCommands, index, term, membership: decodeNote(data) };
   if (entry.kind !== 'commands') return { ...noCommands, index, term };

@@ -1,11 +1,11 @@
 /**
  * Raises the cluster's feature level (base/levels.ts) once all members, including learners, support a higher one. The
- * same log entry starts the cluster's timeline, so a new or restored cluster has one before its first write.
+ * same log entry starts the cluster's era, so a new or restored cluster has one before its first write.
  */
 
 import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL, since } from '../../base/levels.js';
-import { newTimelineId } from '../../base/lineage.js';
+import { newEraId } from '../../base/lineage.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { wasLossAccepted } from '../../core/raft/accepted-loss.js';
 import { allMembers } from '../../core/raft/membership.js';
@@ -30,10 +30,10 @@ export class Upgrade {
   private readonly seen = new Map<MemberId, Seen>();
   /** On the leader, the highest feature level in its log, whether committed or not. */
   private inLog = 0;
-  /** On the leader, true if its log has started a timeline, and no data has been lost since. */
-  private isTimelineInLog = false;
+  /** On the leader, true if its log has started an era, and no data has been lost since. */
+  private isEraInLog = false;
   private followsLoss = false;
-  /** On the leader, the timeline that a new one would fork from, or 0. */
+  /** On the leader, the era that a new one would fork from, or 0. */
   private parentId = 0;
   /** The feature level that the transport announces to peers. */
   private announced = 0;
@@ -50,8 +50,8 @@ export class Upgrade {
   /** Called on becoming leader. A previous leader may have raised the level in an entry that is not applied yet. */
   begin(raft: Raft, machine: StateMachine): void {
     this.inLog = machine.level;
-    this.parentId = machine.timeline.parentId ?? machine.timeline.id;
-    let startedIn = machine.timeline.id === 0 ? undefined : machine.timeline.term;
+    this.parentId = machine.era.parentId ?? machine.era.id;
+    let startedIn = machine.era.id === 0 ? undefined : machine.era.term;
     for (const { kind, data, term } of raft.tailAfter(machine.appliedIndex)) {
       if (kind !== 'level') continue;
       const { level, timelineId } = Level.decode(data);
@@ -61,7 +61,7 @@ export class Upgrade {
       this.parentId = timelineId;
     }
     this.followsLoss = wasLossAccepted(startedIn ?? 0, raft.status().term);
-    this.isTimelineInLog = startedIn !== undefined && !this.followsLoss;
+    this.isEraInLog = startedIn !== undefined && !this.followsLoss;
     this.announce(machine);
   }
 
@@ -86,7 +86,7 @@ export class Upgrade {
 
   /** Checks whether the level can be raised. Called on ticks and when a peer connects. */
   run(raft: Raft, machine: StateMachine, now: number): void {
-    if (this.needsTimeline(this.inLog)) this.append(raft, this.inLog);
+    if (this.needsEra(this.inLog)) this.append(raft, this.inLog);
     if (machine.level >= this.ownLevel) return;
     const members = allMembers(raft.status().membership);
     for (const id of members) this.observe(id, now);
@@ -126,19 +126,19 @@ export class Upgrade {
     return index;
   }
 
-  private needsTimeline(level: number): boolean {
-    return level >= since.timelines && !this.isTimelineInLog;
+  private needsEra(level: number): boolean {
+    return level >= since.eras && !this.isEraInLog;
   }
 
   private append(raft: Raft, level: number): number | undefined {
     const { random, scheduler } = this.options;
-    const timeline = this.needsTimeline(level) && {
-      timelineId: newTimelineId(this.parentId, random),
+    const era = this.needsEra(level) && {
+      timelineId: newEraId(this.parentId, random),
       wallMs: Math.floor(scheduler.wall()),
       followsLoss: this.followsLoss,
     };
-    const index = raft.propose([Level.encode({ level, ...timeline })], 'level');
-    if (timeline && index !== undefined) this.isTimelineInLog = true;
+    const index = raft.propose([Level.encode({ level, ...era })], 'level');
+    if (era && index !== undefined) this.isEraInLog = true;
     return index;
   }
 

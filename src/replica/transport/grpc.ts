@@ -66,7 +66,7 @@ export class GrpcTransport implements Transport {
 
   constructor(private readonly options: GrpcTransportOptions) {
     this.restore = new RestoreFence(options.restore, () => {
-      this.server?.dropAll('this member now follows another timeline');
+      this.server?.dropAll('this member now follows another era');
       for (const link of this.links.values()) link.reconnect();
     });
   }

@@ -9,7 +9,7 @@ export interface Handshake extends PeerStatus {
   /** The cluster's feature level as the sender knows it. Version 0.1.0 rejects any value other than 1. */
   readonly level: number;
   readonly clusterId: ClusterId;
-  /** Set in a cluster that was restored from a backup. See Timeline.restoreId. */
+  /** Set in a cluster that was restored from a backup. See Era.restoreId. */
   readonly restoreId?: number | undefined;
   readonly from: MemberId;
   readonly to: MemberId;
@@ -151,7 +151,7 @@ export function hasDuplicateFlag(metadata: Metadata): boolean {
   return metadata.get(DUPLICATE)[0] === '1';
 }
 
-/** Sent by a restored member when rejecting one that has the data of another timeline. */
+/** Sent by a restored member when rejecting one that has the data of another era. */
 export const supersededMetadata = { [SUPERSEDED]: Buffer.from('1') };
 
 export function hasSupersededFlag(metadata: Metadata): boolean {

@@ -47,7 +47,7 @@ export interface LinkEvents {
   /** Called once when the stream breaks, and again with `refused` if the peer's process is later found to be gone. */
   onDisconnected(peer: MemberId, refused: boolean): void;
   onRemoved?(): void;
-  /** Called if the peer was restored from a backup, and this member has the data of another timeline. */
+  /** Called if the peer was restored from a backup, and this member has the data of another era. */
   onSuperseded?(): void;
   /**
    * Called when the peer first accepts this member's handshake. Returns false to abandon the connection.

@@ -275,7 +275,7 @@ export class PeerServer {
       restore.onAccepted(handshake);
       return handshake;
     }
-    if (handshake && rejection?.cause === 'restore') this.rejectOtherTimeline(call, handshake, rejection.message);
+    if (handshake && rejection?.cause === 'restore') this.rejectOtherEra(call, handshake, rejection.message);
     else if (handshake && rejection?.cause === 'removed') {
       call.end({ code: FAILED_PRECONDITION, details: rejection.message, metadata: removedMetadata });
       this.handlers.onDisconnected(handshake.from, true);
@@ -284,7 +284,7 @@ export class PeerServer {
     return undefined;
   }
 
-  private rejectOtherTimeline(call: StreamCall, { bootstrapped }: Handshake, message: string): void {
+  private rejectOtherEra(call: StreamCall, { bootstrapped }: Handshake, message: string): void {
     const flag = this.options.restore.id === undefined ? {} : supersededMetadata;
     if (bootstrapped) this.reject(call, 'restore', { caller: call.caller }, message, flag);
     // An empty member learns the restore ID when this member connects to it, and then calls again.

@@ -14,7 +14,7 @@ export interface RestoreState {
 export class RestoreFence {
   private adoptedId: number | undefined;
 
-  /** @param onChange must end all streams, because they belong to the other timeline */
+  /** @param onChange must end all streams, because they belong to the other era */
   constructor(
     private readonly state: RestoreState | undefined,
     private readonly onChange: () => void,

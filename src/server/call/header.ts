@@ -12,7 +12,7 @@ export function headerOf(replica: Member, revision: Revision): ResponseHeaderIn 
     revision,
     membersHash: replica.membersHash,
     rebalance: replica.hasExcessClients,
-    timelineId: replica.timelineId,
+    timelineId: replica.eraId,
     staleMs: staleMsOf(replica) || undefined,
   };
 }

@@ -27,7 +27,7 @@ import { withNodeFault } from '../../core/machine/registry/reported-health.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Compare, InstanceWrite, NodeFault, Operation, TxnCommand } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
-import { overrideKey } from '../../core/model/registry-keys.js';
+import { statusOverrideKey } from '../../core/model/registry-keys.js';
 import type { Replica } from '../../replica/types.js';
 import type { KeyRange } from '../../replica/watch/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
@@ -134,10 +134,10 @@ export class RecordTxn {
   /** Registers an instance that has no lease. @param json from `instanceJson` */
   register(key: Key, json: Uint8Array): void {
     this.get(key);
-    this.get(overrideKey(key));
+    this.get(statusOverrideKey(key));
     // Cancel any buffered write of the instance's status override. The state machine applies the registration first and
     // copies the stored override into the instance, so the override record must not change afterward.
-    this.writes.delete(overrideKey(key));
+    this.writes.delete(statusOverrideKey(key));
     this.instances.set(key, { action: 'register', key, json, atMs: 0 });
   }
 

@@ -138,7 +138,7 @@ class Plan {
     this.versions.set(name, machine.documents.nextVersion(namespace, key));
     this.candidates.set(name, {
       ...job.document(change, content),
-      // Overrides without a content type keep the merged document's current format.
+      // Own values without a content type keep the merged document's current format.
       contentType: content.contentType || (isLayered ? (machine.config(namespace, key)?.contentType ?? '') : ''),
       layers: isLayered ? layers.map(fullName) : undefined,
       merge: isLayered ? rulesOf(machine, change, content) : undefined,

@@ -12,7 +12,7 @@ export interface RequestedContent extends ConfigContent {
   /** If true, the value is encrypted after validation, and error messages must not quote it. */
   readonly secret?: boolean | undefined;
   /**
-   * For a layered document: `own` means the value holds its overrides; `whole` replaces the document and removes its
+   * For a layered document: `own` means the value holds its own values; `whole` replaces the document and removes its
    * layers.
    */
   readonly part?: 'own' | 'whole' | undefined;
@@ -34,7 +34,7 @@ export interface PublishRequest extends Publication {
 }
 
 /**
- * Converts stored content back to a request. A layered document's overrides will be merged with its layers' current
+ * Converts stored content back to a request. A layered document's own values will be merged with its layers' current
  * versions.
  */
 export function asRequested({ value, contentType, sha256, source }: ConfigContent): RequestedContent {

@@ -69,8 +69,8 @@ export class Issuers {
 
   /** Starts the fetches that are due. */
   tick(): void {
-    const { auth, timeline } = this.options.replica.machine;
-    if (auth.issuers.size + this.states.size === 0 || timeline.isDrill) return;
+    const { auth, era } = this.options.replica.machine;
+    if (auth.issuers.size + this.states.size === 0 || era.isDrill) return;
     const issuers = auth.issuers.all(({ staticKeys }) => staticKeys.length === 0);
     for (const id of this.states.keys()) if (!issuers.some((issuer) => issuer.id === id)) this.states.delete(id);
     for (const issuer of issuers) if (this.stateOf(issuer).dueAt <= this.now()) void this.refresh(issuer);
@@ -124,7 +124,7 @@ export class Issuers {
 
   private requests(): Promise<IssuerRequests> {
     const { access, replica } = this.options;
-    const isDrill = (): boolean => replica.machine.timeline.isDrill === true;
+    const isDrill = (): boolean => replica.machine.era.isDrill === true;
     this.loading ??= import('./requests.js').then(({ IssuerRequests }) => new IssuerRequests(access, isDrill));
     return this.loading;
   }

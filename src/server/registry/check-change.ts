@@ -44,13 +44,13 @@ export function tryChangedChecks<Res>(
     return;
   }
   const minimum = settings.minUsable ?? settingsFromVersion(namespace, name, stored).minUsable;
-  const fleet = new Fleet(checks);
+  const local = new LocalInstances(checks);
   scan(
     call,
     servicePrefix(namespace, name),
-    (version) => void fleet.add(version),
+    (version) => void local.add(version),
     () => {
-      const { subjects, serving, unaffected } = fleet;
+      const { subjects, serving, unaffected } = local;
       // A service that is below its minimum already must only not get worse.
       const required = Math.min(minimum || 1, serving.size);
       if (unaffected.size >= required) return accepted();
@@ -77,7 +77,7 @@ function probeOf(check: HealthCheck): string {
 }
 
 /** A service's local instances by endpoint, because a restarted process is registered twice for a while. */
-class Fleet {
+class LocalInstances {
   readonly serving = new Set<string>();
   /** Serving instances that the service's checks do not apply to. */
   readonly unaffected = new Set<string>();

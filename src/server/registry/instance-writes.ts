@@ -4,12 +4,12 @@ import type { Key } from '../../base/ids.js';
 import { type JsonObject, objectBytes, parseObject } from '../../base/json/json-object.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import { registered, withResults } from '../../core/machine/registry/instance-json.js';
-import { parseOverride } from '../../core/machine/registry/instance-status-json.js';
+import { parseStatusOverride } from '../../core/machine/registry/instance-status-json.js';
 import { parseWeightOverride } from '../../core/machine/registry/instance-weight-json.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { InstanceWrite } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
-import { overrideKey, parseInstanceKey, weightKey } from '../../core/model/registry-keys.js';
+import { parseInstanceKey, statusOverrideKey, weightKey } from '../../core/model/registry-keys.js';
 
 /**
  * Returns the record that the state machine would store for this write, computed with the state machine's own
@@ -27,11 +27,11 @@ export function resultOfWrite(
   const instance = parseObject(json);
   if (action === 'update') return withResults(instance ?? {}, known, context, atMs);
   if (!instance) return json;
-  const overrideRecord = current(machine, overrideKey(key));
+  const overrideRecord = current(machine, statusOverrideKey(key));
   const weight = current(machine, weightKey(key));
   return registered(instance, known, {
     ...context,
-    mark: overrideRecord && parseOverride(overrideRecord.value),
+    mark: overrideRecord && parseStatusOverride(overrideRecord.value),
     weightOverride: weight && parseWeightOverride(weight.value),
     formerLeases: [],
   });

@@ -8,7 +8,7 @@ import { formerLeases } from '../../core/machine/registry/instance-json.js';
 import { isRestoredInstance } from '../../core/machine/registry/restored.js';
 import { otherSharers } from '../../core/machine/registry/sharing.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import { forkRevision } from '../../core/model/timeline.js';
+import { forkRevision } from '../../core/model/era.js';
 
 export interface LeaseClaim {
   /** `own` includes a lease that shares the instance, and an expired one whose instance self-preservation retains. */
@@ -32,8 +32,8 @@ export function claimOf(machine: StateMachine, key: Key, lease: LeaseId): LeaseC
 
 /** After a restore, only the owner knows an instance's latest data. A superseded registration stays superseded. */
 function mustRegisterAgain(machine: StateMachine, key: Key, lease: LeaseId): boolean {
-  const { timeline } = machine;
-  const version = forkRevision(timeline) > 0 ? current(machine, key) : undefined;
-  if (!version || !isRestoredInstance(timeline, version, wallNow())) return false;
+  const { era } = machine;
+  const version = forkRevision(era) > 0 ? current(machine, key) : undefined;
+  if (!version || !isRestoredInstance(era, version, wallNow())) return false;
   return !formerLeases(parseObject(version.value)).includes(lease);
 }

@@ -6,12 +6,12 @@ import type { SingleCommand } from '../../core/machine/commands/all.js';
 import type { SetStatusCommand } from '../../core/machine/commands/set-status.js';
 import { asError } from '../../core/machine/failure.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import { parseOverride } from '../../core/machine/registry/instance-status-json.js';
+import { parseStatusOverride } from '../../core/machine/registry/instance-status-json.js';
 import { instanceNotFound } from '../../core/machine/registry/ownership.js';
 import type { Result } from '../../core/machine/types.js';
 import { need } from '../../core/model/grant.js';
 import type { StatusName } from '../../core/model/instance-status.js';
-import { instanceKey, overrideKey } from '../../core/model/registry-keys.js';
+import { instanceKey, statusOverrideKey } from '../../core/model/registry-keys.js';
 import type { OutcomeCallback, Replica } from '../../replica/types.js';
 import { type Call, staleRead } from '../call/call.js';
 import type { KeepAliveBatcher } from '../grpc/keep-alive.js';
@@ -81,7 +81,13 @@ export class Registrar {
   }
 
   /** Sets an operator's status override. UP clears it. */
-  override(name: InstanceName, status: StatusName, operatorName: string, reason = '', force = false): Promise<boolean> {
+  overrideStatus(
+    name: InstanceName,
+    status: StatusName,
+    operatorName: string,
+    reason = '',
+    force = false,
+  ): Promise<boolean> {
     return this.succeeds(instanceCommands.setStatus(name, status, reason, { operatorName, ...(force && { force }) }));
   }
 
@@ -91,13 +97,14 @@ export class Registrar {
    * @param goneForMs the minimum time since the instance left. It is accurate only after a write, which advances the
    * cluster clock.
    */
-  async dropLeftoverOverride(name: InstanceName, operators: readonly string[], goneForMs = 0): Promise<void> {
+  async dropLeftoverStatusOverride(name: InstanceName, operators: readonly string[], goneForMs = 0): Promise<void> {
     const { machine } = this.replica;
-    const left = current(machine, overrideKey(keyOf(name)));
-    const operator = left && parseOverride(left.value)?.operatorName;
+    const left = current(machine, statusOverrideKey(keyOf(name)));
+    const operator = left && parseStatusOverride(left.value)?.operatorName;
     if (!left || !operator || !operators.includes(operator)) return;
     const { ttlMs = 0, remainingMs = 0 } = machine.leaseTimes(left.lease) ?? {};
-    if (Math.max(0, ttlMs - remainingMs) >= goneForMs) await new Registrar(this.replica).override(name, 'UP', operator);
+    if (Math.max(0, ttlMs - remainingMs) >= goneForMs)
+      await new Registrar(this.replica).overrideStatus(name, 'UP', operator);
   }
 
   remove(name: InstanceName, lease = NO_LEASE): Promise<boolean> {

@@ -1,13 +1,13 @@
 /** Plans the undo of changes to the status or the weight of an instance. */
 import { parseObject } from '../../base/json/json-object.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import { directStatusOf, isWorse, parseOverride } from '../../core/machine/registry/instance-status-json.js';
+import { directStatusOf, isWorse, parseStatusOverride } from '../../core/machine/registry/instance-status-json.js';
 import { parseWeightOverride } from '../../core/machine/registry/instance-weight-json.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ChangeEntry, StatusChange, WeightChange } from '../../core/model/change-entry.js';
 import { need } from '../../core/model/grant.js';
 import type { VersionLabel } from '../../core/model/publication.js';
-import { instanceKey, overrideKey, selfPreservationKey, weightKey } from '../../core/model/registry-keys.js';
+import { instanceKey, selfPreservationKey, statusOverrideKey, weightKey } from '../../core/model/registry-keys.js';
 import type { Access } from '../call/access.js';
 import type { Call } from '../call/call.js';
 import { type Entries, noPlan, type Plan, planOf, requiring, type Step, undoing } from './plan.js';
@@ -19,8 +19,8 @@ export function planStatus<Res>(call: Call<Res>, entries: Entries<StatusChange>,
   const [first] = entries;
   const { namespace, service, instance, before, directBefore: direct } = first;
   const { after, directAfter, revision, reason } = entries.at(-1) ?? first;
-  const record = current(call.machine, overrideKey(instanceKey(namespace, service, instance)));
-  const override = record && parseOverride(record.value);
+  const record = current(call.machine, statusOverrideKey(instanceKey(namespace, service, instance)));
+  const override = record && parseStatusOverride(record.value);
   // Entries from before feature level 20 lack `direct`, but an override always names its operator.
   const isDirect = first.direct ?? !first.author;
   const registration = registrationOf(call.machine, first);
@@ -29,7 +29,8 @@ export function planStatus<Res>(call: Call<Res>, entries: Entries<StatusChange>,
   const restoresReason = before?.status === after?.status && override?.reason !== before?.reason;
   if (override?.status === before?.status && !restoresReason) return alreadyUndone(call.machine, first);
   // Another operator may have set the same status for another reason.
-  const isSameOverride = !record || (!isDirect && (record.modRevision === revision || override?.reason === reason));
+  const isSameStatusOverride =
+    !record || (!isDirect && (record.modRevision === revision || override?.reason === reason));
   const cleared = override?.status === 'DRAINING' ? 'end the drain' : 'clear the status override';
   const now = override ? `${override.operatorName} has set it to ${override.status}` : 'its override has been cleared';
   const otherStatus =
@@ -38,7 +39,7 @@ export function planStatus<Res>(call: Call<Res>, entries: Entries<StatusChange>,
     kind: 'status',
     summary:
       (before ? `set the status override to ${before.status}` : cleared) + (direct ? `, and return to ${direct}` : ''),
-    changedSince: override?.status === after?.status && isSameOverride ? otherStatus : now,
+    changedSince: override?.status === after?.status && isSameStatusOverride ? otherStatus : now,
     replaces: record?.modRevision,
   });
   const ifRevision = registration.revision;
@@ -101,7 +102,7 @@ function registrationOf(machine: StateMachine, { namespace, service, instance }:
     status: String(status),
     isOwn: ownStatus === status,
     direct: record && directStatusOf(record.value),
-    revision: (record ?? current(machine, overrideKey(key)))?.modRevision ?? 0,
+    revision: (record ?? current(machine, statusOverrideKey(key)))?.modRevision ?? 0,
   };
 }
 

@@ -10,9 +10,9 @@ export interface Base {
   /** The cluster that the directory was synced with. Its ID or name is empty if unknown. */
   readonly cluster: { readonly id: string; readonly name: string };
   readonly prefix: string;
-  /** True if the files of layered documents hold their overrides instead of their merged values. */
+  /** True if the files of layered documents hold their own values instead of their merged values. */
   readonly overrides?: boolean | undefined;
-  /** The cluster's timeline at the last sync, if it was known. */
+  /** The ID of the cluster's era at the last sync, if it was known. */
   timeline?: string | undefined;
   /** A revision that the cluster had reached at the last sync. */
   revision: number;

@@ -41,7 +41,7 @@ export interface CompareOptions {
   readonly verbatim?: boolean;
   /** Files that are not UTF-8 are converted from this encoding. */
   readonly encoding?: string;
-  /** Compares the overrides of layered documents instead of their merged values. */
+  /** Compares the own values of layered documents instead of their merged values. */
   readonly overrides?: boolean;
 }
 
@@ -57,10 +57,10 @@ export async function compare(
   const { base, isForeign } = baseOf(directory, cluster, given, options);
   const folder = new Folder(directory, base.prefix);
   const { documents, revision } = await documentsUnder(client.config, base.prefix);
-  if (base.overrides) await useOverrides(client.config, documents);
-  const isOtherTimeline = timeline !== '' && timeline !== (base.timeline ?? timeline);
+  if (base.overrides) await useOwnValues(client.config, documents);
+  const isOtherEra = timeline !== '' && timeline !== (base.timeline ?? timeline);
   if (
-    isOtherTimeline ||
+    isOtherEra ||
     (revision ?? base.revision) < base.revision ||
     (await hasLostHistory(client.config, base, documents))
   ) {
@@ -139,8 +139,8 @@ function baseOf(
   );
 }
 
-/** Replaces the value of each layered document with its overrides. */
-async function useOverrides(config: ConfigClient, documents: Map<string, ConfigDocument>): Promise<void> {
+/** Replaces the value of each layered document with its own values. */
+async function useOwnValues(config: ConfigClient, documents: Map<string, ConfigDocument>): Promise<void> {
   const layered = [...documents.values()].filter(({ layers }) => layers);
   await concurrently(layered, async (document) => {
     const value = Buffer.from((await config.source(document.name, { version: document.version })).own);

@@ -1,7 +1,7 @@
 import type { ConfigDocument } from '../../client/config/document.js';
 import type { Session } from '../session.js';
 
-/** Returns the editable content of a document. For a layered document, that is its overrides. */
+/** Returns the editable content of a document. For a layered document, that is its own values. */
 export async function editableContent(
   document: ConfigDocument | undefined,
   { client }: Session,

@@ -14,7 +14,7 @@ export async function withGitBase(differing: readonly Differing[], head: GitHead
   for (const each of differing) {
     const { commit: hash = '', publishedAtMs: timeMs = 0 } = each.document ?? {};
     // A missing file proves nothing: another directory of the repository may have published the document.
-    // Nor does the commit of a layered document, which may be that of a layer and hide an edit to the overrides.
+    // Nor does the commit of a layered document, which may be that of a layer and hide an edit to the own values.
     const isCandidate =
       head &&
       !each.document?.layers &&

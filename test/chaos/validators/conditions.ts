@@ -3,10 +3,10 @@
  * revision. If one was rejected, a condition failed at some revision at which it could have run.
  */
 import type { Call, Precondition } from '../history.js';
-import type { Timeline } from './timeline.js';
+import type { RevisionLog } from './revision-log.js';
 
 /** Returns how many publications with conditions were checked. */
-export function checkConditions(calls: readonly Call[], timeline: Timeline, violations: string[]): number {
+export function checkConditions(calls: readonly Call[], revisionLog: RevisionLog, violations: string[]): number {
   const revisionsAround = acknowledgedAround(calls);
   let checked = 0;
   for (const call of calls) {
@@ -16,18 +16,18 @@ export function checkConditions(calls: readonly Call[], timeline: Timeline, viol
     for (const { key, ifVersion } of request.changes)
       if (ifVersion !== undefined) conditions.push({ key, version: ifVersion });
     const unmetAt = (revision: number) =>
-      conditions.find(({ key, version }) => timeline.currentVersion(key, revision) !== version);
+      conditions.find(({ key, version }) => revisionLog.currentVersion(key, revision) !== version);
     if (outcome === 'ok' && answer?.revision !== undefined) {
       if (conditions.length > 0) checked++;
       const unmet = unmetAt(answer.revision - 1);
       if (unmet)
         violations.push(
-          `revision ${answer.revision} was published by ${caller} on the condition that ${unmet.key} has version ${unmet.version}, but it had ${timeline.currentVersion(unmet.key, answer.revision - 1)}`,
+          `revision ${answer.revision} was published by ${caller} on the condition that ${unmet.key} has version ${unmet.version}, but it had ${revisionLog.currentVersion(unmet.key, answer.revision - 1)}`,
         );
     } else if (outcome === 'refused' && reason === 'VERSION_MISMATCH') {
       checked++;
       const [from, to] = revisionsAround(call);
-      const tried = [from, ...timeline.between(from, to).map(({ revision }) => revision)];
+      const tried = [from, ...revisionLog.between(from, to).map(({ revision }) => revision)];
       if (tried.every((revision) => unmetAt(revision) === undefined))
         violations.push(
           `a publication of ${caller} was rejected although its conditions held from revision ${from} to ${to}: ${JSON.stringify(conditions)}`,

@@ -5,10 +5,10 @@ import { checkHistory } from '../linearizability/checker.js';
 import { configDocument } from '../linearizability/config-document.js';
 import type { DocumentOperation } from '../linearizability/histories.js';
 import type { Finding } from './finding.js';
-import type { Timeline } from './timeline.js';
+import type { RevisionLog } from './revision-log.js';
 
 /** Checks the calls on each document, with or without linearizable reads. */
-export function checkDocuments(history: History, timeline: Timeline, reads: boolean): Finding {
+export function checkDocuments(history: History, revisionLog: RevisionLog, reads: boolean): Finding {
   const finding: Finding = { violations: [], checked: { operations: 0, documents: 0 } };
   const histories = new Map<string, DocumentOperation[]>();
   const add = (key: string, operation: DocumentOperation | undefined) => {
@@ -19,12 +19,12 @@ export function checkDocuments(history: History, timeline: Timeline, reads: bool
   };
   for (const call of history.calls) {
     const { request } = call;
-    if (request.kind === 'put' || request.kind === 'delete') add(request.key, writeOf(call, request, 0, timeline));
-    else if (request.kind === 'rollback') add(request.key, rollbackOf(call, request, timeline));
+    if (request.kind === 'put' || request.kind === 'delete') add(request.key, writeOf(call, request, 0, revisionLog));
+    else if (request.kind === 'rollback') add(request.key, rollbackOf(call, request, revisionLog));
     // The error does not say which condition failed, so skip rejected publications.
     else if (request.kind === 'publish' && call.outcome !== 'refused')
       request.changes.forEach((change, i) => {
-        add(change.key, writeOf(call, change, i, timeline));
+        add(change.key, writeOf(call, change, i, revisionLog));
       });
     else if (request.kind === 'get' && reads && !request.serializable) add(request.key, readOf(call));
   }
@@ -44,7 +44,7 @@ export function checkDocuments(history: History, timeline: Timeline, reads: bool
  * The outcome of an unacknowledged put is looked up by its unique value in the final versions, so only deletions stay
  * unknown. The versions themselves are validated separately.
  */
-function writeOf(call: Call, change: Change, i: number, timeline: Timeline): DocumentOperation | undefined {
+function writeOf(call: Call, change: Change, i: number, revisionLog: RevisionLog): DocumentOperation | undefined {
   const { value, ifVersion } = change;
   const input =
     value === undefined ? ({ kind: 'delete', ifVersion } as const) : ({ kind: 'put', value, ifVersion } as const);
@@ -56,23 +56,23 @@ function writeOf(call: Call, change: Change, i: number, timeline: Timeline): Doc
     return { input, output: { kind }, call: call.begin, return: call.end };
   }
   if (value === undefined) return { input, output: undefined, call: call.begin, return: call.end };
-  return seenLater(call, change.key, value, input, timeline);
+  return seenLater(call, change.key, value, input, revisionLog);
 }
 
 /**
  * Treats a rollback as a put of the older version's value. Rollbacks to a missing or deleted version are validated
  * separately.
  */
-function rollbackOf(call: Call, request: Rollback, timeline: Timeline): DocumentOperation | undefined {
+function rollbackOf(call: Call, request: Rollback, revisionLog: RevisionLog): DocumentOperation | undefined {
   const { key, toVersion, ifVersion, mark } = request;
-  const value = timeline.version(key, toVersion)?.value;
+  const value = revisionLog.version(key, toVersion)?.value;
   if (value === undefined || call.reason === 'VERSION_NOT_FOUND') return undefined;
   const input = { kind: 'put', value, ifVersion } as const;
   const version = call.answer?.versions?.[0];
   if (call.outcome === 'ok' && version !== undefined)
     return { input, output: { kind: 'written', version }, call: call.begin, return: call.end };
   if (call.outcome === 'refused') return { input, output: { kind: 'mismatch' }, call: call.begin, return: call.end };
-  return seenLater(call, key, mark, input, timeline);
+  return seenLater(call, key, mark, input, revisionLog);
 }
 
 /** If an unacknowledged write's version exists, the write took effect at some time after its call. */
@@ -81,9 +81,9 @@ function seenLater(
   key: string,
   sign: string,
   input: DocumentOperation['input'],
-  timeline: Timeline,
+  revisionLog: RevisionLog,
 ): DocumentOperation | undefined {
-  const made = timeline.byMarker.get(sign)?.find((version) => version.key === key);
+  const made = revisionLog.byMarker.get(sign)?.find((version) => version.key === key);
   if (!made) return undefined;
   return {
     input,

@@ -5,12 +5,12 @@
  */
 import type { RawCall, RawEvent, RawFinal, RawWatched } from '../etcd-history.js';
 import type { History } from '../history.js';
-import { RawTimeline, told } from './etcd-timeline.js';
+import { RawRevisionLog, told } from './etcd-revision-log.js';
 import type { Finding } from './finding.js';
 
 export function validateEtcd({ etcdCalls, etcdWatched, etcdFinals }: History): Finding {
-  const timeline = new RawTimeline(etcdCalls, etcdWatched);
-  const violations = [...timeline.conflicts];
+  const revisionLog = new RawRevisionLog(etcdCalls, etcdWatched);
+  const violations = [...revisionLog.conflicts];
   const watches = new Map<string, RawWatch>();
   const acknowledged = etcdCalls.filter(({ outcome }) => outcome === 'ok').length;
   const checked = {
@@ -33,10 +33,10 @@ export function validateEtcd({ etcdCalls, etcdWatched, etcdFinals }: History): F
   }
   checked.watches = watches.size;
   for (const watch of watches.values()) {
-    watch.mustHaveAll(timeline);
+    watch.mustHaveAll(revisionLog);
     watch.mustEndAs(etcdFinals);
   }
-  checkOrigins(etcdCalls, timeline, violations);
+  checkOrigins(etcdCalls, revisionLog, violations);
   return { violations, checked };
 }
 
@@ -140,12 +140,12 @@ class RawWatch {
   }
 
   /** Reliable, resumable and atomic: the watch must have delivered every known change up to its claimed revision. */
-  mustHaveAll(timeline: RawTimeline): void {
-    const { revisions } = timeline;
+  mustHaveAll(revisionLog: RawRevisionLog): void {
+    const { revisions } = revisionLog;
     for (const revision of revisions) {
       if (revision < this.first) continue;
       if (this.gaps.some(([from, to]) => from <= revision && revision <= to)) continue;
-      for (const change of timeline.of(revision, this.prefix)) {
+      for (const change of revisionLog.of(revision, this.prefix)) {
         if (this.seen.get(revision)?.has(change.key)) continue;
         const missed = `${change.key} (${told(change)}, revision ${revision})`;
         if (revision <= this.upTo) this.report(`missed ${missed}`);
@@ -172,7 +172,7 @@ class RawWatch {
 }
 
 /** Checks that every change comes from a call that could have made it, and that a call's changes share one revision. */
-function checkOrigins(calls: readonly RawCall[], timeline: RawTimeline, violations: string[]): void {
+function checkOrigins(calls: readonly RawCall[], revisionLog: RawRevisionLog, violations: string[]): void {
   const makers = new Map<string, RawCall>();
   const deletes = { keys: new Set<string>(), prefixes: new Set<string>() };
   for (const call of calls) {
@@ -183,8 +183,8 @@ function checkOrigins(calls: readonly RawCall[], timeline: RawTimeline, violatio
   }
   const revisionOf = new Map<RawCall, number>();
   const prefixes = [...deletes.prefixes];
-  for (const revision of timeline.revisions)
-    for (const { key, value } of timeline.of(revision)) {
+  for (const revision of revisionLog.revisions)
+    for (const { key, value } of revisionLog.of(revision)) {
       if (value === undefined) {
         if (!deletes.keys.has(key) && !prefixes.some((prefix) => key.startsWith(prefix)))
           violations.push(`${key} was deleted in revision ${revision} without a request`);
@@ -204,7 +204,7 @@ function checkOrigins(calls: readonly RawCall[], timeline: RawTimeline, violatio
         violations.push(`a call of ${maker.caller} changed ${key} in revision ${revision}, and others in ${known}`);
     }
   for (const [maker, revision] of revisionOf) {
-    const made = new Map(timeline.of(revision).map((change) => [change.key, change.value]));
+    const made = new Map(revisionLog.of(revision).map((change) => [change.key, change.value]));
     for (const { key, value } of maker.changes)
       if (value !== undefined && made.get(key) !== value)
         violations.push(

@@ -5,11 +5,11 @@
 import type { Call, History, Version } from '../history.js';
 import { checkDocuments } from './document-histories.js';
 import type { Finding } from './finding.js';
-import { markerOf, nameOf, Timeline } from './timeline.js';
+import { markerOf, nameOf, RevisionLog } from './revision-log.js';
 
 export function validateReads(history: History): Finding {
-  const timeline = new Timeline(history.versions);
-  const finding = checkDocuments(history, timeline, true);
+  const revisionLog = new RevisionLog(history.versions);
+  const finding = checkDocuments(history, revisionLog, true);
   const { violations, checked } = finding;
   const begins = beginsOf(history.calls);
   const acknowledged = acknowledgedRevisions(history.calls);
@@ -19,10 +19,10 @@ export function validateReads(history: History): Finding {
     if (call.outcome !== 'ok') continue;
     if (call.request.kind === 'get') {
       if (call.request.serializable) checked.serializable++;
-      for (const problem of problemsOfGet(call, timeline, begins)) violations.push(problem);
+      for (const problem of problemsOfGet(call, revisionLog, begins)) violations.push(problem);
     } else if (call.request.kind === 'list') {
       checked.lists++;
-      for (const problem of problemsOfList(call, timeline, acknowledged(call.begin))) violations.push(problem);
+      for (const problem of problemsOfList(call, revisionLog, acknowledged(call.begin))) violations.push(problem);
     }
   }
   return finding;
@@ -68,45 +68,45 @@ function acknowledgedRevisions(calls: readonly Call[]): (before: number) => numb
 /** Checks any single-document read. The linearizability checker covers the freshness of linearizable ones. */
 function problemsOfGet(
   { request, answer, end, caller }: Call,
-  timeline: Timeline,
+  revisionLog: RevisionLog,
   begins: ReadonlyMap<string, number>,
 ): string[] {
   if (request.kind !== 'get') return [];
   const { key, minRevision } = request;
   const [read] = answer?.documents ?? [];
   if (!read) {
-    const least = minRevision === undefined ? undefined : timeline.at(key, minRevision);
-    const absentLater = timeline.ofKey
+    const least = minRevision === undefined ? undefined : revisionLog.at(key, minRevision);
+    const absentLater = revisionLog.ofKey
       .get(key)
       ?.some(({ deleted, revision }) => deleted && revision >= (least?.revision ?? 0));
     return least === undefined || absentLater === true
       ? []
       : [`${caller} asked for revision ${minRevision} and did not find ${nameOf(least)}`];
   }
-  if (!isThere(read, timeline)) return [`${caller} read ${nameOf(read)}, which never existed`];
+  if (!isThere(read, revisionLog)) return [`${caller} read ${nameOf(read)}, which never existed`];
   const begin = begins.get(markerOf(read));
   if (begin === undefined || begin > end) return [`${caller} read ${nameOf(read)} before it was written`];
-  const least = minRevision === undefined ? undefined : timeline.at(key, minRevision);
+  const least = minRevision === undefined ? undefined : revisionLog.at(key, minRevision);
   return least && least.version > read.version
     ? [`${caller} asked for revision ${minRevision} and read ${nameOf(read)}, older than ${nameOf(least)}`]
     : [];
 }
 
-function isThere(read: Version, timeline: Timeline): boolean {
-  const kept = timeline.version(read.key, read.version);
+function isThere(read: Version, revisionLog: RevisionLog): boolean {
+  const kept = revisionLog.version(read.key, read.version);
   return kept !== undefined && !kept.deleted && kept.value === read.value && kept.revision === read.revision;
 }
 
 /** Checks that all pages together show one revision, which is no older than any earlier acknowledged write. */
-function problemsOfList({ request, answer, caller }: Call, timeline: Timeline, least: number): string[] {
+function problemsOfList({ request, answer, caller }: Call, revisionLog: RevisionLog, least: number): string[] {
   if (request.kind !== 'list') return [];
   const revision = answer?.revision ?? 0;
   const problems =
     revision < least ? [`${caller} listed revision ${revision} after revision ${least} was acknowledged`] : [];
   const listed = new Map((answer?.documents ?? []).map((document) => [document.key, document]));
-  for (const key of timeline.ofKey.keys()) {
+  for (const key of revisionLog.ofKey.keys()) {
     if (!key.startsWith(request.prefix)) continue;
-    const expected = timeline.at(key, revision);
+    const expected = revisionLog.at(key, revision);
     const found = listed.get(key);
     listed.delete(key);
     const isLive = expected !== undefined && !expected.deleted;

@@ -2,18 +2,18 @@
  * Validates that a rollback publishes the older version's value, or is rejected only if that version does not exist.
  */
 import type { Call } from '../history.js';
-import { nameOf, type Timeline } from './timeline.js';
+import { nameOf, type RevisionLog } from './revision-log.js';
 
 /** Returns the number of rollbacks checked. */
-export function checkRollbacks(calls: readonly Call[], timeline: Timeline, violations: string[]): number {
+export function checkRollbacks(calls: readonly Call[], revisionLog: RevisionLog, violations: string[]): number {
   const acknowledged = acknowledgedAt(calls);
   let checked = 0;
   for (const { request, outcome, reason, caller, begin } of calls) {
     if (request.kind !== 'rollback') continue;
     checked++;
     const { key, toVersion, mark } = request;
-    const target = timeline.version(key, toVersion);
-    for (const made of timeline.byMarker.get(mark) ?? [])
+    const target = revisionLog.version(key, toVersion);
+    for (const made of revisionLog.byMarker.get(mark) ?? [])
       if (!target || target.deleted || target.value !== made.value || target.version >= made.version)
         violations.push(
           `${caller} rolled ${key} back to version ${toVersion} and made ${nameOf(made)} of ${target ? nameOf(target) : 'nothing'}`,

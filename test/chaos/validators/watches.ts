@@ -4,15 +4,15 @@
  */
 import type { History, Version, Watched } from '../history.js';
 import type { Finding } from './finding.js';
-import { nameOf, Timeline } from './timeline.js';
+import { nameOf, RevisionLog } from './revision-log.js';
 
 export function validateWatches(history: History): Finding {
-  const timeline = new Timeline(history.versions);
+  const revisionLog = new RevisionLog(history.versions);
   const watchers = new Map<string, Watcher>();
   const violations: string[] = [];
   const checked = { watchers: 0, events: 0, resumed: 0, resyncs: 0, conflated: 0 };
   for (const event of history.watched) {
-    const watcher = watchers.get(event.watcher) ?? new Watcher(event.watcher, timeline, violations);
+    const watcher = watchers.get(event.watcher) ?? new Watcher(event.watcher, revisionLog, violations);
     watchers.set(event.watcher, watcher);
     watcher.onEvent(event);
     checked.events++;
@@ -32,7 +32,7 @@ class Watcher {
 
   constructor(
     private readonly name: string,
-    private readonly timeline: Timeline,
+    private readonly revisionLog: RevisionLog,
     private readonly violations: string[],
   ) {}
 
@@ -55,7 +55,7 @@ class Watcher {
   }
 
   onEnd(): void {
-    const last = this.timeline.lastRevision;
+    const last = this.revisionLog.lastRevision;
     if (!this.givenUp && (this.revision ?? 0) < last)
       this.report(`ended at revision ${this.revision}, before the last one, ${last}`);
   }
@@ -64,8 +64,8 @@ class Watcher {
     if (this.revision !== undefined && !resync)
       this.report(`a second snapshot, at revision ${revision}, is not marked as resync`);
     const expected = new Map<string, Version>();
-    for (const key of this.timeline.ofKey.keys()) {
-      const version = this.timeline.at(key, revision);
+    for (const key of this.revisionLog.ofKey.keys()) {
+      const version = this.revisionLog.at(key, revision);
       if (version && !version.deleted) expected.set(key, version);
     }
     this.compare(`the snapshot at revision ${revision}`, items, expected);
@@ -74,13 +74,13 @@ class Watcher {
   private onChanges({ revision, items, conflated }: Watched, after: number): void {
     if (!conflated) this.mustBeNothing(after, revision - 1, `the changes of revision ${revision}`);
     const expected = new Map<string, Version>();
-    for (const { versions } of this.timeline.between(conflated ? after : revision - 1, revision))
+    for (const { versions } of this.revisionLog.between(conflated ? after : revision - 1, revision))
       for (const version of versions) expected.set(version.key, version);
     this.compare(`the changes of revision ${revision}`, items, expected);
   }
 
   private mustBeNothing(after: number, upTo: number, before: string): void {
-    for (const { versions } of this.timeline.between(after, upTo))
+    for (const { versions } of this.revisionLog.between(after, upTo))
       this.report(`missed ${versions.map(nameOf).join(', ')} before ${before}`);
   }
 

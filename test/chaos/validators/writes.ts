@@ -6,14 +6,14 @@ import type { Call, Change, History, Version } from '../history.js';
 import { checkConditions } from './conditions.js';
 import { checkDocuments } from './document-histories.js';
 import type { Finding } from './finding.js';
+import { markerOf, nameOf, RevisionLog } from './revision-log.js';
 import { checkRollbacks } from './rollbacks.js';
-import { markerOf, nameOf, Timeline } from './timeline.js';
 
 export function validateWrites(history: History): Finding {
-  const timeline = new Timeline(history.versions);
-  const finding = checkDocuments(history, timeline, false);
+  const revisionLog = new RevisionLog(history.versions);
+  const finding = checkDocuments(history, revisionLog, false);
   const { violations, checked } = finding;
-  checkVersions(timeline, violations);
+  checkVersions(revisionLog, violations);
   const writes = history.calls.flatMap((call): Write[] => {
     const { request } = call;
     if (request.kind === 'put' || request.kind === 'delete') return [{ call, changes: [request] }];
@@ -23,11 +23,11 @@ export function validateWrites(history: History): Finding {
   });
   checked.writes = writes.length;
   checked.acknowledged = writes.filter(({ call }) => call.outcome === 'ok').length;
-  checkAcknowledged(writes, timeline, violations);
-  checkOrigins(writes, timeline, violations);
-  checkAtomic(writes, timeline, violations);
-  checked.rollbacks = checkRollbacks(history.calls, timeline, violations);
-  checked.conditions = checkConditions(history.calls, timeline, violations);
+  checkAcknowledged(writes, revisionLog, violations);
+  checkOrigins(writes, revisionLog, violations);
+  checkAtomic(writes, revisionLog, violations);
+  checked.rollbacks = checkRollbacks(history.calls, revisionLog, violations);
+  checked.conditions = checkConditions(history.calls, revisionLog, violations);
   checkOrder(history.calls, violations);
   return finding;
 }
@@ -38,8 +38,8 @@ interface Write {
 }
 
 /** Checks that a document's versions count from 1 without gaps, at increasing revisions. */
-function checkVersions(timeline: Timeline, violations: string[]): void {
-  for (const versions of timeline.ofKey.values()) {
+function checkVersions(revisionLog: RevisionLog, violations: string[]): void {
+  for (const versions of revisionLog.ofKey.values()) {
     versions.forEach((version, i) => {
       if (version.version !== i + 1) violations.push(`${nameOf(version)} is number ${i + 1} in the order of revisions`);
       if (version.revision === versions[i - 1]?.revision)
@@ -49,12 +49,12 @@ function checkVersions(timeline: Timeline, violations: string[]): void {
 }
 
 /** Checks that every acknowledged write is present with its acknowledged version, revision and value. */
-function checkAcknowledged(writes: readonly Write[], timeline: Timeline, violations: string[]): void {
+function checkAcknowledged(writes: readonly Write[], revisionLog: RevisionLog, violations: string[]): void {
   for (const { call, changes } of writes) {
     if (call.outcome !== 'ok') continue;
     changes.forEach(({ key, value }, i) => {
       const version = call.answer?.versions?.[i] ?? 0;
-      const found = timeline.version(key, version);
+      const found = revisionLog.version(key, version);
       const told = `${key} version ${version} (${value ?? 'deleted'}, revision ${call.answer?.revision})`;
       if (!found) violations.push(`${told} was acknowledged to ${call.caller} and is lost`);
       else if (
@@ -68,7 +68,7 @@ function checkAcknowledged(writes: readonly Write[], timeline: Timeline, violati
 }
 
 /** Checks that every version comes from a call that could have made it, and that no call was applied twice. */
-function checkOrigins(writes: readonly Write[], timeline: Timeline, violations: string[]): void {
+function checkOrigins(writes: readonly Write[], revisionLog: RevisionLog, violations: string[]): void {
   const called = new Set<string>();
   const rejected = new Set<string>();
   const deletions = new Map<string, number>();
@@ -79,7 +79,7 @@ function checkOrigins(writes: readonly Write[], timeline: Timeline, violations: 
       } else (call.outcome === 'refused' ? rejected : called).add(`${key} ${value}`);
     }
   }
-  for (const [value, versions] of timeline.byMarker) {
+  for (const [value, versions] of revisionLog.byMarker) {
     if (versions.length > 1) violations.push(`applied more than once: ${versions.map(nameOf).join(', ')}`);
     for (const version of versions) {
       const origin = `${version.key} ${value}`;
@@ -87,7 +87,7 @@ function checkOrigins(writes: readonly Write[], timeline: Timeline, violations: 
       else if (!called.has(origin)) violations.push(`${nameOf(version)} was never written by any call`);
     }
   }
-  for (const [key, versions] of timeline.ofKey) {
+  for (const [key, versions] of revisionLog.ofKey) {
     const deleted = versions.filter((version) => version.deleted).length;
     const most = deletions.get(key) ?? 0;
     if (deleted > most) violations.push(`${key} was deleted ${deleted} times by ${most} calls`);
@@ -98,19 +98,19 @@ function checkOrigins(writes: readonly Write[], timeline: Timeline, violations: 
  * Checks that a publication is applied in one revision or not at all, and that a revision has the changes of only one
  * call.
  */
-function checkAtomic(writes: readonly Write[], timeline: Timeline, violations: string[]): void {
+function checkAtomic(writes: readonly Write[], revisionLog: RevisionLog, violations: string[]): void {
   const makers = new Map<string, Write>();
   for (const write of writes) {
     const { call, changes } = write;
     for (const { value } of changes) if (value !== undefined) makers.set(value, write);
     if (call.request.kind !== 'publish') continue;
     const signed = changes.map(({ key, value }) =>
-      value === undefined ? undefined : timeline.byMarker.get(value)?.find((version) => version.key === key),
+      value === undefined ? undefined : revisionLog.byMarker.get(value)?.find((version) => version.key === key),
     );
     const revision = signed.find((version) => version !== undefined)?.revision;
     const made = changes.map(({ key, value }, i) =>
       value === undefined
-        ? timeline.ofRevision.get(revision ?? 0)?.find((version) => version.key === key && version.deleted)
+        ? revisionLog.ofRevision.get(revision ?? 0)?.find((version) => version.key === key && version.deleted)
         : signed[i],
     );
     if (revision !== undefined && made.some((version) => version?.revision !== revision))
@@ -118,7 +118,7 @@ function checkAtomic(writes: readonly Write[], timeline: Timeline, violations: s
         `a publication of ${call.caller} is torn: ${made.map((version) => (version ? nameOf(version) : 'nothing')).join(', ')}`,
       );
   }
-  for (const { revision, versions } of timeline.revisions) {
+  for (const { revision, versions } of revisionLog.revisions) {
     if (versions.length === 1) continue;
     const signed = versions.find(({ deleted }) => !deleted);
     const maker = signed && makers.get(markerOf(signed));

@@ -80,7 +80,7 @@ test('a view does not take the start of a replay for the current list', async ()
   expect([idsOf(view), view.staleMs]).toEqual(['new', 0]);
 });
 
-test('a view ignores a stale member of another timeline', async () => {
+test('a view ignores a stale member of another era', async () => {
   await start(2);
   const view = cluster.client({}, tuning).registry.view('prod', 'web');
   const { stream } = await watch(1);

@@ -92,7 +92,7 @@ test('no feature is added to a released level, or moved from one', () => {
     '14: logout webhooks sasl importedZxids releaseTargets lockoutCheck zookeeperDiscovery',
     '15: instanceConditions sharedInstances minDrainTime agentLeave protectedZnodes',
     '16: releaseEvidence',
-    '17: requestFingerprints messageIds tenantHistory quotaCeilings graveyard timelines issuers ssoUsers directories leaseExtension stepAside fairEviction tokenExpiry provenance origins weightOverrides proposalRejection chatBots nacosServices',
+    '17: requestFingerprints messageIds tenantHistory quotaCeilings graveyard eras issuers ssoUsers directories leaseExtension stepAside fairEviction tokenExpiry provenance origins weightOverrides proposalRejection chatBots nacosServices',
     '18: canaryRules restoreInPlace leasedItems loginSettings namesakes nestedRules customSubjects partitionHolds',
     '19: minUsable exportExpiry changeLog protocolFields freezes undo bulkContentTypes regions',
   ]);

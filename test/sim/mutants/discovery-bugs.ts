@@ -127,8 +127,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/commands/register.ts',
-        find: 'mark: level >= since.statusOverrides && (overrideOf(parts, key) ?? evacuation),',
-        replace: 'mark: level < since.statusOverrides && (overrideOf(parts, key) ?? evacuation),',
+        find: 'mark: level >= since.statusOverrides && (statusOverrideOf(parts, key) ?? evacuation),',
+        replace: 'mark: level < since.statusOverrides && (statusOverrideOf(parts, key) ?? evacuation),',
       },
     ],
     seeds: 100,

@@ -14,7 +14,7 @@ export const detectionMs = 15_000;
 export class Violation extends Error {}
 
 export class Callers {
-  /** The highest revision that each member has served on each timeline. */
+  /** The highest revision that each member has served in each era. */
   private readonly served = new Map<string, number>();
   /** Each zone's list when its members last knew of a live instance. */
   private readonly lastKnown = new Map<number, { list: Process[]; at: number; restores: number }>();

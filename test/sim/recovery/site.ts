@@ -6,7 +6,7 @@ import type { Vitals } from '../../../src/base/registry/condition.js';
 import type { HasOrigin } from '../../../src/base/registry/origin.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import type { Result } from '../../../src/core/machine/types.js';
-import { restoredTimeline, type Timeline } from '../../../src/core/model/timeline.js';
+import { type Era, restoredEra } from '../../../src/core/model/era.js';
 import { restoreInto } from '../../../src/member/backup/restore.js';
 import { snapshotRecords } from '../../../src/member/backup/snapshot-records.js';
 import { decodeStoredMeta, type StoredMeta } from '../../../src/storage/records.js';
@@ -25,7 +25,7 @@ export interface Listed extends Vitals, HasOrigin {
 interface Backup {
   readonly bytes: Buffer;
   readonly state: StoredMeta;
-  readonly timeline: Timeline;
+  readonly era: Era;
 }
 
 export const zones = [1, 2, 3];
@@ -92,14 +92,13 @@ export class Site {
     await snapshot.close();
     for await (const records of snapshotRecords(Readable.from([bytes])))
       for (const { key, value } of records)
-        if (key[0] === Kind.state)
-          this.backup = { bytes, state: decodeStoredMeta(value), timeline: replica.machine.timeline };
+        if (key[0] === Kind.state) this.backup = { bytes, state: decodeStoredMeta(value), era: replica.machine.era };
   }
 
   async restore(): Promise<void> {
     const { cluster } = this;
-    const { bytes, state, timeline } = present(this.backup, 'there is a backup');
-    const start = { state, timeline: restoredTimeline(timeline, ++this.restores, false) };
+    const { bytes, state, era } = present(this.backup, 'there is a backup');
+    const start = { state, era: restoredEra(era, ++this.restores, false) };
     for (const member of cluster.members) {
       await member.crash();
       member.loseData();

@@ -25,7 +25,7 @@ export interface ContentOptions {
 export interface GivenContent extends Pick<ContentOptions, 'secret' | 'contentType' | 'part' | 'strict'> {
   readonly put: Uint8Array;
   /** True for `'' --part own`. An empty file or pipe is more likely the output of a command that failed. */
-  readonly clearsOverrides?: boolean;
+  readonly clearsOwnValues?: boolean;
 }
 
 export function addContentOptions(command: Command): Command {
@@ -72,7 +72,7 @@ export async function givenContent(
     terminal.writeError(`warning: the value is also valid UTF-8; if it is not ${encoding}, omit --encoding`);
   if (secret && /^[^\n]+\n$/.test(Buffer.from(put).toString()))
     terminal.writeError('warning: the trailing newline is part of the secret; echo adds one, printf does not');
-  return { put, secret, contentType, part, strict, clearsOverrides: part === 'own' && value === '' };
+  return { put, secret, contentType, part, strict, clearsOwnValues: part === 'own' && value === '' };
 }
 
 /** Checks the value against the content type that the document will have. Without content, the change is a deletion. */
@@ -90,7 +90,7 @@ export async function changeOf(
 
 export async function checkedChange(
   name: DocumentName,
-  { strict, clearsOverrides, ...content }: GivenContent,
+  { strict, clearsOwnValues, ...content }: GivenContent,
   stable: ConfigDocument | undefined,
   terminal: Terminal,
   risks?: Risks,
@@ -99,7 +99,7 @@ export async function checkedChange(
   const defaultContentType = stable?.contentType ?? contentTypeFor(name.key);
   const contentType = content.contentType ?? defaultContentType;
   const value = { name: fullName(name), bytes: content.put, contentType, secret: content.secret || stable?.secret };
-  if (!clearsOverrides) {
+  if (!clearsOwnValues) {
     if (await checkValues([value], strict, terminal)) risks?.note();
     // Other formats may be empty.
     if (content.part === 'own' && Buffer.from(content.put).toString().trim() === '')

@@ -1,6 +1,6 @@
 import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
 import { limits } from '../../../base/limits.js';
-import { policyNames } from '../../../base/registry/balancing-policy.js';
+import { balancingPolicyNames } from '../../../base/registry/balancing-policy.js';
 import type {
   BalancingPolicy,
   GuardSettings,
@@ -43,7 +43,11 @@ export function setCommand(terminal: Terminal): Command {
     "configure a service's load balancing, routing, health checks and self-preservation",
   )
     .addArgument(new Argument('<service>', 'service name (namespace/service)').argParser(serviceName))
-    .option('--policy <policy>', `default load-balancing policy for consumers: ${policyNames.join(', ')}`, policy)
+    .option(
+      '--policy <policy>',
+      `default load-balancing policy for consumers: ${balancingPolicyNames.join(', ')}`,
+      policy,
+    )
     .option('--comment <text>', 'reason for the change, shown by "quorate changes"')
     .addOption(overrideOption('change the settings during a freeze'))
     .option(
@@ -192,8 +196,8 @@ function changedChecks(before: readonly HealthCheck[], options: Options): readon
 }
 
 function policy(text: string): BalancingPolicy {
-  const found = policyNames.find((each) => each === text);
-  if (!found) throw new InvalidArgumentError(`Expected one of ${policyNames.join(', ')}.`);
+  const found = balancingPolicyNames.find((each) => each === text);
+  if (!found) throw new InvalidArgumentError(`Expected one of ${balancingPolicyNames.join(', ')}.`);
   return found;
 }
 

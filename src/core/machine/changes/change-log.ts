@@ -6,7 +6,7 @@
 import { since } from '../../../base/levels.js';
 import { type ChangeGroup, groupIn } from '../../model/change-context.js';
 import type { ChangeEntry, InstanceCounts, MembershipNote, NewEntry, UsablePoint } from '../../model/change-entry.js';
-import type { TimelineStart } from '../../model/timeline.js';
+import type { EraStart } from '../../model/era.js';
 import type { Journal } from '../kv/journal.js';
 import type { Parts } from '../parts.js';
 import { type InstanceTransition, isEvacuation, type ServiceTransition } from '../registry/instance-states.js';
@@ -119,8 +119,8 @@ export class ChangeLog {
   }
 
   /** Call this after a restore or accepted data loss has started a new history. */
-  onFork({ atMs, followsLoss }: TimelineStart): void {
-    const fromRevision = this.parts.timeline.current.gaps.at(-1)?.after ?? 0;
+  onFork({ atMs, followsLoss }: EraStart): void {
+    const fromRevision = this.parts.era.current.gaps.at(-1)?.after ?? 0;
     this.appendAt(atMs, {
       kind: 'restore',
       action: followsLoss ? 'loss_accepted' : 'restored',
@@ -146,9 +146,9 @@ export class ChangeLog {
 
   /** For the log entries without commands, which bring their own time. */
   private appendAt(atMs: number, entry: NewEntry): void {
-    const { level, timeline } = this.parts;
+    const { level, era } = this.parts;
     // The abandoned history has used the next IDs, so they skip ahead as versions do.
-    const floor = entry.kind === 'restore' ? timeline.current.versionFloor : 0;
+    const floor = entry.kind === 'restore' ? era.current.versionFloor : 0;
     if (level >= since.fullTimeline) this.entries.append((id) => ({ id, ...this.stamp(), atMs, ...entry }), floor);
   }
 

@@ -3,10 +3,10 @@ import { asBuffer } from '../../../base/bytes.js';
 import { MEMBER } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import type { NewEntry, StatusChange } from '../../model/change-entry.js';
-import { OVERRIDE_ROOT, REGISTRY_ROOT, SERVICE_ROOT, WEIGHT_ROOT } from '../../model/registry-keys.js';
+import { REGISTRY_ROOT, SERVICE_ROOT, STATUS_OVERRIDE_ROOT, WEIGHT_ROOT } from '../../model/registry-keys.js';
 import type { Parts } from '../parts.js';
 import type { ServiceTransition } from '../registry/instance-states.js';
-import { directStatusOf, parseOverride } from '../registry/instance-status-json.js';
+import { directStatusOf, parseStatusOverride } from '../registry/instance-status-json.js';
 import { parseWeightOverride } from '../registry/instance-weight-json.js';
 import type { Change } from '../types.js';
 import { authorshipOfCaller, authorshipOfCommand, textBefore } from './revision.js';
@@ -15,7 +15,7 @@ import { authorshipOfCaller, authorshipOfCommand, textBefore } from './revision.
 export function operatorEntry(parts: Parts, change: Change, all: readonly Change[]): NewEntry | undefined {
   const { key } = change.current;
   if (key.startsWith(SERVICE_ROOT)) return settingsEntry(parts, change);
-  if (key.startsWith(OVERRIDE_ROOT)) return statusEntry(parts, change, all);
+  if (key.startsWith(STATUS_OVERRIDE_ROOT)) return statusEntry(parts, change, all);
   return key.startsWith(WEIGHT_ROOT) ? weightEntry(parts, change) : undefined;
 }
 
@@ -69,14 +69,14 @@ function settingsEntry(parts: Parts, change: Change): NewEntry | undefined {
 }
 
 function statusEntry(parts: Parts, change: Change, all: readonly Change[]): NewEntry | undefined {
-  const [before, after] = bothOf(parts, change, parseOverride);
+  const [before, after] = bothOf(parts, change, parseStatusOverride);
   if (before?.status === after?.status && before?.reason === after?.reason) return undefined;
   const isSet = parts.command?.kind === 'setStatus' && parts.level >= since.fullTimeline;
   const instance = isSet && all.find(({ current }) => current.key.startsWith(REGISTRY_ROOT));
   const [directBefore, directAfter] = instance ? bothOf(parts, instance, directStatusOf) : [];
   return {
     ...statusAction(before?.status, after?.status),
-    ...instanceOf(change, OVERRIDE_ROOT),
+    ...instanceOf(change, STATUS_OVERRIDE_ROOT),
     before: before && { status: before.status, reason: before.reason },
     after: after && { status: after.status },
     directBefore,

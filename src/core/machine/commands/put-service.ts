@@ -4,10 +4,10 @@ import { asBuffer } from '../../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
+import { floorOfNextVersion } from '../../model/era.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import { SELF_PRESERVATION_ROOT, settingsKey } from '../../model/registry-keys.js';
-import { floorOfNextVersion } from '../../model/timeline.js';
 import { failure } from '../failure.js';
 import { scopes } from '../gate.js';
 import { growthOfPut } from '../growth.js';
@@ -97,7 +97,7 @@ function putSettings(parts: Parts, command: PutServiceCommand): Result {
       ? withKeptSettings(command.json, keys.newest(entry).value, parts.level)
       : command.json;
   const createdAt = entry?.live ? entry.createRevision : undefined;
-  const versionFloor = floorOfNextVersion(parts.timeline.current, parts.level, createdAt);
+  const versionFloor = floorOfNextVersion(parts.era.current, parts.level, createdAt);
   keys.put(key, json, NO_LEASE, versionFloor);
   const state = services.of(name);
   if (state.settings.checked) cancelHealthReset(parts, name);

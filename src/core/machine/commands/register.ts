@@ -13,11 +13,11 @@ import { growthOfPut } from '../growth.js';
 import { grant, leaseNotFound } from '../leases/grant.js';
 import type { Parts } from '../parts.js';
 import { checkPutQuota, checkReplacementQuota, checkUserQuota } from '../quotas/demand.js';
-import { evacuationOverride } from '../registry/evacuating.js';
+import { evacuationStatusOverride } from '../registry/evacuating.js';
 import { formerLeases, regionOfJson, registered } from '../registry/instance-json.js';
 import { leaseMismatch, removeIfIdle } from '../registry/ownership.js';
 import { joinShared, otherSharers, sharersJoinedBy } from '../registry/sharing.js';
-import { overrideOf, weightOverrideOf } from '../registry/status-overrides.js';
+import { statusOverrideOf, weightOverrideOf } from '../registry/status-overrides.js';
 import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 
@@ -124,12 +124,13 @@ export function storeRegistration(
   const joined = new Set([lease, ...sharers.map((each) => each.lease)]);
   const service = serviceOf(key, REGISTRY_ROOT.length);
   const instance = parseObject(registration);
-  const evacuation = instance && regionOfJson(instance) === undefined ? evacuationOverride(parts, service) : undefined;
+  const evacuation =
+    instance && regionOfJson(instance) === undefined ? evacuationStatusOverride(parts, service) : undefined;
   if (instance && evacuation) Object.assign(instance, { evacuated: true });
   const context = {
     level,
     serviceChecks: services.get(service)?.settings.checked ?? false,
-    mark: level >= since.statusOverrides && (overrideOf(parts, key) ?? evacuation),
+    mark: level >= since.statusOverrides && (statusOverrideOf(parts, key) ?? evacuation),
     weightOverride: weightOverrideOf(parts, key),
     formerLeases: older.filter((each) => !joined.has(each)).slice(0, MAX_FORMER_LEASES),
   };

@@ -2,20 +2,20 @@ import { type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
-import { instanceKey, overrideKey, selfPreservationKey } from '../../model/registry-keys.js';
+import { instanceKey, selfPreservationKey, statusOverrideKey } from '../../model/registry-keys.js';
 import { undoOfInstance } from '../changes/undo-rules.js';
 import { checkUnchanged } from '../config/staleness.js';
 import { failure } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
-import { evacuationOverride } from '../registry/evacuating.js';
+import { evacuationStatusOverride } from '../registry/evacuating.js';
 import { withStatus } from '../registry/instance-json.js';
-import { withOverride, withReportedStatus } from '../registry/instance-status-json.js';
+import { withReportedStatus, withStatusOverride } from '../registry/instance-status-json.js';
 import { checkMinUsable } from '../registry/min-usable.js';
 import { checkOwner, instanceNotFound } from '../registry/ownership.js';
 import { isRestoredInstance } from '../registry/restored.js';
 import { setSharerStatus } from '../registry/sharing.js';
-import { overrideOf, setOverride } from '../registry/status-overrides.js';
+import { setStatusOverride, statusOverrideOf } from '../registry/status-overrides.js';
 import type { Result } from '../types.js';
 import type { CommandType } from './command-type.js';
 import { isLive } from './command-type.js';
@@ -72,7 +72,7 @@ export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
   validate(parts, { namespace, service, instance, ifRevision }) {
     if (ifRevision === undefined) return undefined;
     const key = instanceKey(namespace, service, instance);
-    return checkUnchanged(parts, isLive(parts.keys, key) ? key : overrideKey(key), ifRevision);
+    return checkUnchanged(parts, isLive(parts.keys, key) ? key : statusOverrideKey(key), ifRevision);
   },
   scope: scopes.instances,
   timeline: { entries: ['drain', 'override'], omits: ['registrations'] },
@@ -84,8 +84,9 @@ export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
     const isGuarded = command.status !== 'UP' && !command.lease && !command.force;
     const tooFew = isGuarded ? checkMinUsable(parts, command) : undefined;
     if (tooFew) return tooFew;
-    const supportsOverrides = parts.level >= since.statusOverrides;
-    if (supportsOverrides && command.operatorName) return applyOverride(parts, command, command.operatorName);
+    const supportsStatusOverrides = parts.level >= since.statusOverrides;
+    if (supportsStatusOverrides && command.operatorName)
+      return applyStatusOverride(parts, command, command.operatorName);
     const key = instanceKey(command.namespace, command.service, command.instance);
     const entry = keys.index.get(key);
     if (!entry?.live) return instanceNotFound(command);
@@ -94,15 +95,15 @@ export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
       keys.commit();
       return { kind: 'setStatus' };
     }
-    const error = supportsOverrides ? checkOwner(parts, entry, lease) : undefined;
+    const error = supportsStatusOverrides ? checkOwner(parts, entry, lease) : undefined;
     const stored = keys.newest(entry);
     if (error !== undefined) {
       // If a restore has lost the caller's lease, the caller must register again rather than give way.
-      const isLost = !parts.leases.has(lease) && isRestoredInstance(parts.timeline.current, stored, parts.wallMs);
+      const isLost = !parts.leases.has(lease) && isRestoredInstance(parts.era.current, stored, parts.wallMs);
       return isLost ? instanceNotFound(command) : error;
     }
     const { value } = stored;
-    const json = supportsOverrides
+    const json = supportsStatusOverrides
       ? withReportedStatus(value, lease === NO_LEASE ? 'anybody' : 'owner', status, reason, atMs)
       : withStatus(value, status, reason, atMs);
     if (json === undefined) return failure('INVALID_FIELD', message('invalidInstance'));
@@ -119,22 +120,22 @@ export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
  * Sets an operator's status override, or clears it if the status is UP. Also works for an expired instance that has a
  * self-preservation record or an existing override.
  */
-function applyOverride(parts: Parts, command: SetStatusCommand, operatorName: string): Result {
+function applyStatusOverride(parts: Parts, command: SetStatusCommand, operatorName: string): Result {
   const { keys } = parts;
   const { status, reason, atMs } = command;
   const listed = instanceKey(command.namespace, command.service, command.instance);
   const key = keys.index.get(listed)?.live ? listed : selfPreservationKey(listed);
   const entry = keys.index.get(key);
-  if (!entry?.live && overrideOf(parts, listed) === undefined) return instanceNotFound(command);
+  if (!entry?.live && statusOverrideOf(parts, listed) === undefined) return instanceNotFound(command);
   const override =
     status === 'UP' ? undefined : { status, reason: reason || undefined, operatorName, setAtMs: String(atMs) };
-  setOverride(parts, listed, override);
+  setStatusOverride(parts, listed, override);
   if (entry?.live) {
     const service = `${command.namespace}/${command.service}`;
     const evacuation = parts.services.regions.isEvacuated(service, key)
-      ? evacuationOverride(parts, service)
+      ? evacuationStatusOverride(parts, service)
       : undefined;
-    const overridden = withOverride(keys.newest(entry).value, override ?? evacuation, atMs);
+    const overridden = withStatusOverride(keys.newest(entry).value, override ?? evacuation, atMs);
     const direct = parts.level >= since.fullTimeline && command.direct;
     const json = overridden && direct ? withReportedStatus(overridden, 'anybody', direct, '', atMs) : overridden;
     if (json !== undefined) keys.put(key, json, entry.lease);

@@ -14,8 +14,8 @@ import {
   purgedKey,
   splitNamespace,
 } from '../../model/config-keys.js';
+import { type Era, floorOfNextVersion, versionFloorAt } from '../../model/era.js';
 import type { KeyVersion } from '../../model/key-version.js';
-import { floorOfNextVersion, type Timeline, versionFloorAt } from '../../model/timeline.js';
 import type { KeySpace } from '../kv/key-space.js';
 
 interface Versions {
@@ -40,7 +40,7 @@ export class DocumentVersions {
 
   constructor(
     private readonly keys: KeySpace,
-    private readonly timeline: { readonly current: Timeline },
+    private readonly era: { readonly current: Era },
     private readonly level: () => number,
   ) {}
 
@@ -53,22 +53,22 @@ export class DocumentVersions {
   nextVersion(namespace: string, key: string): number {
     const { last = 0, kept = none } = this.find(namespace, key) ?? {};
     const writtenAt = last === 0 ? undefined : this.revisionOf(namespace, key, kept.at(-1) ?? 0);
-    const floor = floorOfNextVersion(this.timeline.current, this.level(), writtenAt);
+    const floor = floorOfNextVersion(this.era.current, this.level(), writtenAt);
     return Math.max(last, kept.length > 0 ? 0 : this.highestPurged(namespace), floor) + 1;
   }
 
   /**
-   * Returns a number for a version that no other timeline uses, for ETags. It is the version itself, unless the document
-   * was created after a fork: an abandoned timeline may have had one with the same name and version numbers.
+   * Returns a number for a version that no other era uses, for ETags. It is the version itself, unless the document
+   * was created after a fork: an abandoned era may have had one with the same name and version numbers.
    */
   tagOf(namespace: string, key: string, version: number): number {
-    const floor = versionFloorAt(this.timeline.current, this.revisionOf(namespace, key, version));
+    const floor = versionFloorAt(this.era.current, this.revisionOf(namespace, key, version));
     return version > floor ? version : floor + version;
   }
 
-  /** The inverse of tagOf. Returns undefined for the tag that a version had on an abandoned timeline. */
+  /** The inverse of tagOf. Returns undefined for the tag that a version had in an abandoned era. */
   versionOfTag(namespace: string, key: string, tag: number): number | undefined {
-    const { gaps, versionFloor } = this.timeline.current;
+    const { gaps, versionFloor } = this.era.current;
     const floors = [versionFloor, ...gaps.map((gap) => gap.versionFloor ?? 0), 0];
     return floors
       .map((floor) => tag - floor)
@@ -137,7 +137,7 @@ export class DocumentVersions {
     }
     // After a purge or a restore, a version missing from the index may be a skipped number rather than an old one.
     // Binary search cannot tell, so fall back to a scan.
-    const maySkip = low > 0 && low <= Math.max(purged, this.timeline.current.versionFloor);
+    const maySkip = low > 0 && low <= Math.max(purged, this.era.current.versionFloor);
     return maySkip && !entryOf(low) ? this.scanForVersion(namespace, key, low, revision) : low;
   }
 

@@ -122,7 +122,7 @@ export class ProposalTable {
   }
 
   /**
-   * Returns the temporary proposal that set the overrides in this version of the document, ignoring proposals that
+   * Returns the temporary proposal that set the own values in this version of the document, ignoring proposals that
    * changed only its layers.
    */
   temporaryOrigin(
@@ -254,7 +254,7 @@ export class ProposalTable {
   }
 }
 
-/** Versions with identical layers do not count: someone deliberately republished the same overrides. */
+/** Versions with identical layers do not count: someone deliberately republished the same own values. */
 export function differsOnlyByLayers({ source: before }: ConfigVersion, { source: after }: ConfigVersion): boolean {
   if (!before || !after) return false;
   const withoutVersions = (source: Source) => JSON.stringify({ ...source, layers: source.layers.map(fullName) });

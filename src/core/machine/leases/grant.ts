@@ -43,19 +43,19 @@ function creatorOf({ quotas, principal, level }: Parts): Principal | undefined {
 
 function freeId(parts: Parts): LeaseId {
   for (;;) {
-    const id = leaseIdAt(parts.batchIndex, parts.chosenIds++, parts.timeline.current.id);
+    const id = leaseIdAt(parts.batchIndex, parts.chosenIds++, parts.era.current.id);
     if (!parts.leases.has(id)) return id;
   }
 }
 
 /**
  * Derives a nonzero lease id of at most 63 bits from the log index and a counter. It is the same on every member and
- * unlikely to collide with an id that a client chose. The timeline's id is a salt, because a restored or re-created
+ * unlikely to collide with an id that a client chose. The era's id is a salt, because a restored or re-created
  * cluster repeats log indexes.
  */
-function leaseIdAt(index: Index, counter: number, timeline: number): LeaseId {
-  const low = (index ^ timeline) >>> 0;
-  const high = (Math.floor(index / 4_294_967_296) ^ Math.floor(timeline / 4_294_967_296)) >>> 0;
+function leaseIdAt(index: Index, counter: number, era: number): LeaseId {
+  const low = (index ^ era) >>> 0;
+  const high = (Math.floor(index / 4_294_967_296) ^ Math.floor(era / 4_294_967_296)) >>> 0;
   const first = mix(low ^ mix(high ^ mix(counter + 0x9e3779b9)));
   const second = mix(first ^ mix(low + 0x7f4a7c15) ^ counter);
   const top = first & 0x7fffffff;

@@ -18,11 +18,11 @@ import { splitQuotaName } from '../../model/quota.js';
 import {
   EVACUATION_ROOT,
   NACOS_SERVICE_ROOT,
-  OVERRIDE_ROOT,
   PASSING_ROOT,
   REGISTRY_ROOT,
   SELF_PRESERVATION_ROOT,
   SERVICE_ROOT,
+  STATUS_OVERRIDE_ROOT,
   WEIGHT_ROOT,
 } from '../../model/registry-keys.js';
 import { ANALYSIS_ROOT } from '../../model/releases/analysis.js';
@@ -68,7 +68,7 @@ const namedRoots = new Map<string, KeyKind>([
   [REGISTRY_ROOT, 'instance'],
   [SERVICE_ROOT, 'service'],
   [SELF_PRESERVATION_ROOT, 'service'],
-  [OVERRIDE_ROOT, 'service'],
+  [STATUS_OVERRIDE_ROOT, 'service'],
   [WEIGHT_ROOT, 'service'],
   [EVACUATION_ROOT, 'service'],
   [PASSING_ROOT, 'service'],

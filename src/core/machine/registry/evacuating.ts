@@ -9,13 +9,13 @@ import type { KeyEntry } from '../kv/key-index.js';
 import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
 import { type StatusOverride, withEvacuation } from './instance-status-json.js';
-import { overrideOf } from './status-overrides.js';
+import { statusOverrideOf } from './status-overrides.js';
 
 /**
  * Returns the override of a service's local instances that have none of their own.
  * @param service `{namespace}/{name}`
  */
-export function evacuationOverride({ services }: Parts, service: string): StatusOverride | undefined {
+export function evacuationStatusOverride({ services }: Parts, service: string): StatusOverride | undefined {
   const state = services.get(service);
   const evacuation = state && services.regions.inEffect(state);
   if (!evacuation) return undefined;
@@ -36,7 +36,7 @@ export function settleEvacuations(parts: Parts): void {
 function settleBatch(parts: Parts, service: string): number {
   const { keys, services, bounds, wallMs } = parts;
   const state = services.of(service);
-  const override = evacuationOverride(parts, service);
+  const override = evacuationStatusOverride(parts, service);
   const isEvacuated = override !== undefined;
   const prefix = `${REGISTRY_ROOT}${service}/` as Key;
   const found: { readonly key: Key; readonly entry: KeyEntry }[] = [];
@@ -46,7 +46,12 @@ function settleBatch(parts: Parts, service: string): number {
     return found.length < bounds.instancesPerRevision;
   });
   for (const { key, entry } of found) {
-    const json = withEvacuation(keys.newest(entry).value, isEvacuated, overrideOf(parts, key) ?? override, wallMs);
+    const json = withEvacuation(
+      keys.newest(entry).value,
+      isEvacuated,
+      statusOverrideOf(parts, key) ?? override,
+      wallMs,
+    );
     if (json) keys.put(key, json, entry.lease);
   }
   keys.commit();

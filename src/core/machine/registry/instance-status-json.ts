@@ -57,14 +57,14 @@ export function withReportedStatus(
   const reported = { status, reason: reason || undefined };
   // The end of an evacuation must not undo a status that was set during it.
   const own = by === 'owner' || instance.evacuated ? reported : UP;
-  return objectBytes(instance, resolveStatus(instance, reported, own, overrideIn(instance), String(atMs)));
+  return objectBytes(instance, resolveStatus(instance, reported, own, statusOverrideIn(instance), String(atMs)));
 }
 
 /**
  * Sets or clears the override. Clearing it restores the owner's status. Returns undefined if `json` is not a JSON
  * object.
  */
-export function withOverride(
+export function withStatusOverride(
   json: Uint8Array,
   override: StatusOverride | undefined,
   atMs: number,
@@ -75,7 +75,7 @@ export function withOverride(
   return objectBytes(instance, resolveStatus(instance, own, own, override, String(atMs)));
 }
 
-/** Like `withOverride`, but flags the instance, and remembers its status whoever has set it. */
+/** Like `withStatusOverride`, but flags the instance, and remembers its status whoever has set it. */
 export function withEvacuation(
   json: Uint8Array,
   isEvacuated: boolean,
@@ -85,7 +85,7 @@ export function withEvacuation(
   const instance = parseObject(json);
   if (instance === undefined) return undefined;
   const { status = UP.status, statusReason: reason } = instance;
-  const own = status === overrideIn(instance)?.status ? ownIn(instance) : { status, reason };
+  const own = status === statusOverrideIn(instance)?.status ? ownIn(instance) : { status, reason };
   const fields = resolveStatus(instance, own, own, override, String(atMs));
   return objectBytes(instance, fields, { evacuated: isEvacuated || undefined });
 }
@@ -102,20 +102,20 @@ export function isWorse(status: unknown, than: unknown): boolean {
 export function directStatusOf(json: Uint8Array): string | undefined {
   const instance = parseObject(json) ?? {};
   const { status = UP.status, ownStatus = UP.status } = instance;
-  const isDirect = status !== ownStatus && status !== overrideIn(instance)?.status;
+  const isDirect = status !== ownStatus && status !== statusOverrideIn(instance)?.status;
   return isDirect && typeof status === 'string' ? status : undefined;
 }
 
 /** Serializes the override for its own record, which outlives the instance. */
-export function overrideJson(override: StatusOverride): Uint8Array {
+export function statusOverrideJson(override: StatusOverride): Uint8Array {
   return Buffer.from(JSON.stringify(override));
 }
 
-export function parseOverride(json: Uint8Array): StatusOverride | undefined {
-  return overrideIn({ mark: parseObject(json) });
+export function parseStatusOverride(json: Uint8Array): StatusOverride | undefined {
+  return statusOverrideIn({ mark: parseObject(json) });
 }
 
-function overrideIn({ mark: override }: JsonObject): StatusOverride | undefined {
+function statusOverrideIn({ mark: override }: JsonObject): StatusOverride | undefined {
   return override as StatusOverride | undefined;
 }
 

@@ -6,24 +6,24 @@
 import { assert } from '../../../base/assert.js';
 import { type Key, NO_LEASE } from '../../../base/ids.js';
 import { objectBytes } from '../../../base/json/json-object.js';
-import { overrideKey, overrideRoots, REGISTRY_ROOT, weightKey } from '../../model/registry-keys.js';
-import { OVERRIDE_RETENTION_MS } from '../bounds.js';
+import { instanceOverrideRoots, REGISTRY_ROOT, statusOverrideKey, weightKey } from '../../model/registry-keys.js';
+import { INSTANCE_OVERRIDE_RETENTION_MS } from '../bounds.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import { grant } from '../leases/grant.js';
 import type { Lease } from '../leases/leases.js';
 import type { Parts } from '../parts.js';
-import { overrideJson, parseOverride, type StatusOverride } from './instance-status-json.js';
+import { parseStatusOverride, type StatusOverride, statusOverrideJson } from './instance-status-json.js';
 import { parseWeightOverride, type WeightOverride } from './instance-weight-json.js';
 
 /** @param instance the instance's registry key */
-export function overrideOf({ keys }: Parts, instance: Key): StatusOverride | undefined {
-  const entry = keys.index.get(overrideKey(instance));
-  return entry?.live ? parseOverride(keys.newest(entry).value) : undefined;
+export function statusOverrideOf({ keys }: Parts, instance: Key): StatusOverride | undefined {
+  const entry = keys.index.get(statusOverrideKey(instance));
+  return entry?.live ? parseStatusOverride(keys.newest(entry).value) : undefined;
 }
 
 /** Sets the override in the open revision, or clears it if `override` is undefined. */
-export function setOverride(parts: Parts, instance: Key, override: StatusOverride | undefined): void {
-  writeRecord(parts, overrideKey(instance), override && overrideJson(override));
+export function setStatusOverride(parts: Parts, instance: Key, override: StatusOverride | undefined): void {
+  writeRecord(parts, statusOverrideKey(instance), override && statusOverrideJson(override));
 }
 
 export function weightOverrideOf({ keys }: Parts, instance: Key): WeightOverride | undefined {
@@ -48,7 +48,7 @@ function writeRecord(parts: Parts, key: Key, json: Uint8Array | undefined): void
 }
 
 function createOverrideLease(parts: Parts): Lease {
-  const granted = grant(parts, NO_LEASE, OVERRIDE_RETENTION_MS, 'machine');
+  const granted = grant(parts, NO_LEASE, INSTANCE_OVERRIDE_RETENTION_MS, 'machine');
   assert(granted.kind === 'granted', 'the override retention time must be positive');
   return granted.lease;
 }
@@ -59,7 +59,7 @@ function createOverrideLease(parts: Parts): Lease {
 export function deleteLeased(parts: Parts, key: Key, entry: KeyEntry): void {
   parts.keys.delete(key, entry);
   if (!key.startsWith(REGISTRY_ROOT)) return;
-  renewOverride(parts, overrideKey(key));
+  renewOverride(parts, statusOverrideKey(key));
   renewOverride(parts, weightKey(key));
 }
 
@@ -74,7 +74,7 @@ function renewOverride({ keys, leases, clock }: Parts, key: Key): void {
  */
 export function renewIfListed(parts: Parts, lease: Lease): boolean {
   const [key] = lease.keys;
-  const root = overrideRoots.find((each) => key?.startsWith(each));
+  const root = instanceOverrideRoots.find((each) => key?.startsWith(each));
   if (!key || !root) return false;
   if (!parts.keys.index.get(`${REGISTRY_ROOT}${key.slice(root.length)}` as Key)?.live) return false;
   renewOverride(parts, key);

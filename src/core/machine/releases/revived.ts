@@ -5,10 +5,10 @@ import { pause } from './moves.js';
 /** Stored in the release, so changing it needs a feature level. */
 const why = 'the cluster went back to an earlier state, so this release may have been aborted since';
 
-/** Pauses the running releases after a fork. The abandoned timeline may have found that they do harm. */
+/** Pauses the running releases after a fork. The abandoned era may have found that they do harm. */
 export function pauseRevivedReleases(parts: Parts, atMs: number): void {
   if (parts.level < since.restoreInPlace) return;
-  // The entry that starts a timeline has no time of its own.
+  // The entry that starts an era has no time of its own.
   parts.wallMs = atMs;
   for (const release of parts.releases.open()) {
     if (release.state === 'WAITING') continue;

@@ -97,7 +97,7 @@ async function split(context: DocumentContext, changes: readonly DocumentChange[
   return parts;
 }
 
-/** Counts the dependents that the cluster merges again, and the overrides that it stores beside each merged value. */
+/** Counts the dependents that the cluster merges again, and the own values that it stores beside each merged value. */
 async function weightOf({ graph, results }: DocumentContext, changes: readonly DocumentChange[]): Promise<Weight> {
   const affected = graph.withDependents(changes.map(({ name }) => name));
   let bytes = 0;

@@ -13,7 +13,7 @@ import { documentSection } from '../manifest-schema.js';
 import { layersOf, type StoredDocuments } from './stored.js';
 
 export interface DesiredDocument {
-  /** The value, or the overrides if there are layers. Undefined for a secret that the plan skips. */
+  /** The value, or the own values if there are layers. Undefined for a secret that the plan skips. */
   readonly value: Uint8Array | undefined;
   readonly contentType: string;
   readonly secret: boolean;
@@ -83,11 +83,11 @@ export async function differencesOf(
   const { value, layers, merge, verbatim } = desired;
   const source = version.layers && (await stored.source(version));
   const digest = value && (source ? sha256(Buffer.from(source.own)) : await digestOf(stored, version));
-  // The cluster stores overrides as text, without a byte order mark.
+  // The cluster stores own values as text, without a byte order mark.
   const file = value && layers.length > 0 && verbatim ? Buffer.from(decodeTextFile(value).text) : value;
   const digests = file ? digestsOfFile(file, verbatim) : [];
   const wanted = digests.find((each) => each === digest) ?? digests[0];
-  // The value of a layered document follows from its layers, so only its overrides are compared.
+  // The value of a layered document follows from its layers, so only its own values are compared.
   const side = (own = '', all: readonly string[], rules: MergeRules | undefined) =>
     all.length > 0 ? { digest: undefined, source: { own, layers: all, merge: rules } } : { digest: own || undefined };
   return differencesBetween(
@@ -101,7 +101,7 @@ async function digestOf(stored: StoredDocuments, version: ConfigDocument): Promi
   return version.secret ? sha256(await stored.value(version)) : version.sha256;
 }
 
-/** Returns what the file of a stored document holds: its overrides if it has layers, and otherwise its value. */
+/** Returns what the file of a stored document holds: its own values if it has layers, and otherwise its value. */
 export async function ownContent(stored: StoredDocuments, version: ConfigDocument): Promise<Uint8Array> {
   return version.layers ? Buffer.from((await stored.source(version)).own) : stored.value(version);
 }

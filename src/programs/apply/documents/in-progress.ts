@@ -114,7 +114,7 @@ async function addProposal(context: DocumentContext, listed: Proposal, found: In
   }
 }
 
-/** A proposal does not show its overrides, so layered documents are compared by their merged values. */
+/** A proposal does not show its own values, so layered documents are compared by their merged values. */
 async function isProposed({ graph, results, undeclared }: DocumentContext, { changes }: Proposal): Promise<boolean> {
   for (const { namespace, key, deleted, document } of changes.filter(({ derived }) => !derived)) {
     const name = `${namespace}/${key}`;

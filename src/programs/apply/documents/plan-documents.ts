@@ -163,7 +163,7 @@ function conversionNotes({ directory }: DocumentContext, { name, desired }: Docu
   if (!declared || !desired?.value) return [];
   const { file, spec } = declared;
   const saved = file?.bytes ?? (spec.secret && directory.secret(spec.secret, true).bytes());
-  // The cluster stores overrides as text, without a byte order mark, even if they are verbatim.
+  // The cluster stores own values as text, without a byte order mark, even if they are verbatim.
   const published = desired.layers.length > 0 ? Buffer.from(decodeTextFile(desired.value).text) : desired.value;
   return saved ? conversionsOf(saved, published) : [];
 }

@@ -95,7 +95,7 @@ export class Results {
     return found;
   }
 
-  /** Returns the overrides of a document that is merged again, and the value of any other. */
+  /** Returns the own values of a document that is merged again, and the value of any other. */
   private async ownPart(name: string): Promise<Result | undefined> {
     const named = { name, key: name.slice(namespaceOf(name).length + 1) };
     const change = this.graph.changes.get(name);

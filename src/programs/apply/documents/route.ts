@@ -113,7 +113,7 @@ function isGradual({ requireRelease, requireSignal, requireTraffic, steps, condi
   return Boolean(requireRelease || requireSignal || requireTraffic || steps || conditions || bake);
 }
 
-/** False if only the overrides or layers change, and not the merged value. */
+/** False if only the own values or layers change, and not the merged value. */
 async function reachesReaders({ graph, results }: DocumentContext, name: string): Promise<boolean> {
   const [current, result] = [graph.current(name), await results.of(name)];
   if (!current || !result || result.confidential) return true;

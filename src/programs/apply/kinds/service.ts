@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { present } from '../../../base/assert.js';
 import { concurrently } from '../../../base/async/concurrently.js';
-import { defaultPolicy, policyNames } from '../../../base/registry/balancing-policy.js';
+import { balancingPolicyNames, defaultBalancingPolicy } from '../../../base/registry/balancing-policy.js';
 import { retryCodes } from '../../../base/registry/traffic.js';
 import type { ServiceInfo, ServiceSettings } from '../../../client/index.js';
 import { settingsMessage } from '../../../client/registry/service.js';
@@ -15,7 +15,7 @@ import { type Check, checkRequest, checkSpec, currentCheck, desiredCheck, hasAll
 import { namespaceOf } from './names.js';
 
 const spec = z.strictObject({
-  policy: z.enum(policyNames).optional().describe('The load balancing policy.'),
+  policy: z.enum(balancingPolicyNames).optional().describe('The load balancing policy.'),
   checks: z.array(checkSpec).optional().describe('The health checks of instances that define none.'),
   hashHeader: z.string().optional(),
   retry: z.strictObject({ maxAttempts: positive.optional(), codes: z.array(z.enum(retryCodes)).optional() }).optional(),
@@ -98,7 +98,7 @@ function canonical({
       minUsable,
       selfPreservation: withoutDefaults(selfPreservation, selfPreservationOf(selfPreservationDefaults)),
     },
-    { policy: defaultPolicy },
+    { policy: defaultBalancingPolicy },
   );
 }
 
@@ -115,7 +115,7 @@ function currentService({
   guard: selfPreservation,
 }: ServiceInfo): Service {
   return canonical({
-    policy: policyNames.find((each) => each === policy),
+    policy: balancingPolicyNames.find((each) => each === policy),
     checks: checks.map(currentCheck),
     hashHeader: routing?.hashHeader,
     retry: routing?.retry && { ...routing.retry, codes: [...routing.retry.codes] },

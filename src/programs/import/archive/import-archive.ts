@@ -18,7 +18,7 @@ import { readArchive } from './read-archive.js';
 
 interface Planned extends Exported, Change {
   readonly ifVersion: number;
-  /** Set if the document has gained layers since an earlier import, so that only its overrides are replaced. */
+  /** Set if the document has gained layers since an earlier import, so that only its own values are replaced. */
   readonly part: 'own' | undefined;
 }
 

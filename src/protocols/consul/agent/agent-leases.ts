@@ -5,9 +5,9 @@ import type { LeaseId } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { current } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
+import { forkRevision } from '../../../core/model/era.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import { StoredFields } from '../../../core/model/stored-fields.js';
-import { forkRevision } from '../../../core/model/timeline.js';
 import { consulError } from '../../../foreign/consul/error.js';
 import type { RecordTxn } from '../../../server/call/record-txn.js';
 import type { HttpCall } from '../../../server/http/http-call.js';
@@ -44,7 +44,7 @@ export function leaseHeldWith(machine: StateMachine, node: string, key: string):
 
 /** Returns true if the node's agent last joined before a restore. Its definitions may have changed since the backup. */
 export function joinedBeforeRestore(machine: StateMachine, node: string): boolean {
-  return (current(machine, agentKey(node))?.modRevision ?? 0) < forkRevision(machine.timeline);
+  return (current(machine, agentKey(node))?.modRevision ?? 0) < forkRevision(machine.era);
 }
 
 /** Returns the agent that forwarded a request, `unknown` if its key is not valid, or undefined for a direct request. */

@@ -3,8 +3,8 @@
  */
 import type { Key } from '../../../base/ids.js';
 import { current } from '../../../core/machine/kv/range-query.js';
-import { parseOverride } from '../../../core/machine/registry/instance-status-json.js';
-import { overrideKey } from '../../../core/model/registry-keys.js';
+import { parseStatusOverride } from '../../../core/machine/registry/instance-status-json.js';
+import { statusOverrideKey } from '../../../core/model/registry-keys.js';
 import type { RecordTxn } from '../../../server/call/record-txn.js';
 
 /** The operator name recorded in status overrides that `agent/service/maintenance` sets. */
@@ -17,8 +17,10 @@ export const maintenanceOperator = 'consul';
 export function isInMaintenance(txn: RecordTxn, instance: Key): boolean {
   // Read the status override outside the txn. Each read inside it adds a comparison, and deleting a large node would
   // need one per service.
-  const overrideRecord = current(txn.machine, overrideKey(instance));
-  return overrideRecord !== undefined && parseOverride(overrideRecord.value)?.operatorName === maintenanceOperator;
+  const overrideRecord = current(txn.machine, statusOverrideKey(instance));
+  return (
+    overrideRecord !== undefined && parseStatusOverride(overrideRecord.value)?.operatorName === maintenanceOperator
+  );
 }
 
 /**
@@ -29,5 +31,5 @@ export function deregisterAndEndMaintenance(txn: RecordTxn, instance: Key): void
   txn.deregister(instance);
   // Read the status override through the txn before deleting it, so that the txn retries if the override is replaced
   // concurrently.
-  if (isInMaintenance(txn, instance) && txn.get(overrideKey(instance))) txn.delete(overrideKey(instance));
+  if (isInMaintenance(txn, instance) && txn.get(statusOverrideKey(instance))) txn.delete(statusOverrideKey(instance));
 }

@@ -3,8 +3,8 @@ import { jsonList } from '../../../base/json/json-pieces.js';
 import { current } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { isUint64 } from '../../../core/model/consul-item.js';
+import { isAbandonedRevision } from '../../../core/model/era.js';
 import { need, type RequiredPermission } from '../../../core/model/grant.js';
-import { isAbandonedRevision } from '../../../core/model/timeline.js';
 import { consulError } from '../../../foreign/consul/error.js';
 import { type RecordTxn, transact } from '../../../server/call/record-txn.js';
 import type { ConsulRequest } from '../http/request.js';
@@ -167,10 +167,10 @@ function onDelete(request: ConsulRequest): void {
  * key's modify index, but a compaction may have forgotten that release. An index between the key's modify index and the
  * graveyard's horizon is therefore accepted too, unless it belongs to a write that a restore has discarded.
  */
-export function matchesCas({ graveyard, timeline }: StateMachine, item: Item | undefined, index: number): boolean {
+export function matchesCas({ graveyard, era }: StateMachine, item: Item | undefined, index: number): boolean {
   if (!item) return index === 0;
   // A key written earlier in this txn has no index yet.
-  if (index === 0 || item.modifyIndex === 0 || isAbandonedRevision(timeline, index)) return false;
+  if (index === 0 || item.modifyIndex === 0 || isAbandonedRevision(era, index)) return false;
   return item.modifyIndex === index || (index > item.modifyIndex && index < graveyard.horizon);
 }
 

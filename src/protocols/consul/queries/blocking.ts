@@ -6,8 +6,8 @@
 
 import type { Revision } from '../../../base/ids.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
+import { forkRevision, isAbandonedRevision } from '../../../core/model/era.js';
 import { Permissions } from '../../../core/model/permissions.js';
-import { forkRevision, isAbandonedRevision } from '../../../core/model/timeline.js';
 import { parseGoDuration } from '../../../foreign/consul/duration.js';
 import { consulError } from '../../../foreign/consul/error.js';
 import type { KeyRange } from '../../../replica/watch/types.js';
@@ -206,9 +206,9 @@ class BlockingQuery extends LongPoll implements Requester, QueryWaiter {
   private correctionOf(found: QueryResult): QueryResult | undefined {
     const { known } = this;
     if (typeof known !== 'number' || found.isHash) return undefined;
-    const { timeline } = this.call.machine;
-    if (!isAbandonedRevision(timeline, known)) return undefined;
-    return { ...found, index: Math.max(found.index, forkRevision(timeline)) };
+    const { era } = this.call.machine;
+    if (!isAbandonedRevision(era, known)) return undefined;
+    return { ...found, index: Math.max(found.index, forkRevision(era)) };
   }
 
   /** Returns true if the client's index is in the future. A stale read may just be on a member that lags. */

@@ -8,7 +8,7 @@ import type { Context } from '../context.js';
 import type { Listing } from '../directory.js';
 import type { Entry, Name } from '../entry.js';
 import { instanceInfo } from '../instance-info.js';
-import { endedByPeer, hasPeersOverride } from '../writer.js';
+import { endedByPeer, hasPeersStatusOverride } from '../writer.js';
 import type { Task } from './batch.js';
 
 type Topic = 'registration' | 'override' | 'heartbeat';
@@ -35,7 +35,7 @@ export class Backlog {
     // Ignore no-op writes. A peer replicates to every member, so two members may write the same status override.
     if (actionType === 'MODIFIED' && before && contentOf(now) === contentOf(before)) return;
     const overrideChanged = JSON.stringify(instance.mark) !== JSON.stringify(before?.instance.mark ?? null);
-    const isFromPeer = instance.mark ? hasPeersOverride(now) : before?.instance.mark?.reason === endedByPeer;
+    const isFromPeer = instance.mark ? hasPeersStatusOverride(now) : before?.instance.mark?.reason === endedByPeer;
     if (overrideChanged && !isFromPeer) this.add(key, details, 'override');
     if (now.source !== 'peer' && !(overrideChanged && before)) this.add(key, details, 'registration');
     if (actionType !== 'DELETED') return;
@@ -52,7 +52,7 @@ export class Backlog {
   addEverything(): void {
     for (const entry of this.context.directory.all) {
       if (entry.source !== 'peer') this.add(entry.key, entry.details, 'registration');
-      if (entry.override && !hasPeersOverride(entry)) this.add(entry.key, entry.details, 'override');
+      if (entry.override && !hasPeersStatusOverride(entry)) this.add(entry.key, entry.details, 'override');
     }
   }
 
@@ -106,7 +106,7 @@ export class Backlog {
     // of UP, which would hide that status.
     const sendsOverride = topics.has('override') || (registers && entry.status === 'OUT_OF_SERVICE');
     const tasks: Task[] = [];
-    if (sendsOverride && !hasPeersOverride(entry))
+    if (sendsOverride && !hasPeersStatusOverride(entry))
       tasks.push(
         entry.override
           ? { ...taskOf('StatusUpdate', entry), status: entry.override }

@@ -9,8 +9,8 @@ import { json } from '../formats.js';
 import { type InstanceInfo, instanceInfo } from '../instance-info.js';
 import { anyStatus, type Registration, readRegistration, timestamp } from '../registration.js';
 import type { EurekaRequest } from '../request.js';
-import { overrideOf } from '../status.js';
-import { type EurekaWriter, lacksOverride } from '../writer.js';
+import { statusOverrideOf } from '../status.js';
+import { type EurekaWriter, lacksStatusOverride } from '../writer.js';
 import { peerNeed, write } from '../writes.js';
 
 const task = z.object({
@@ -92,14 +92,17 @@ async function run(task: Task, writer: EurekaWriter, context: Context): Promise<
       const entry = outcome === true ? writer.find(name) : undefined;
       // If the peer's status override differs from ours, a change was lost. Respond with 404, which makes the peer
       // resend the full instance.
-      return responseOf(entry ? !lacksOverride(entry, overrideOf(task.overriddenStatus)) : outcome, context);
+      return responseOf(
+        entry ? !lacksStatusOverride(entry, statusOverrideOf(task.overriddenStatus)) : outcome,
+        context,
+      );
     }
     case 'Cancel':
       return responseOf(await writer.cancel(name), context);
     case 'StatusUpdate':
-      return task.status ? responseOf(await writer.override(name, task.status), context) : { statusCode: 400 };
+      return task.status ? responseOf(await writer.overrideStatus(name, task.status), context) : { statusCode: 400 };
     case 'DeleteStatusOverride':
-      return responseOf(await writer.endOverride(name, task.status ?? 'UNKNOWN'), context);
+      return responseOf(await writer.endStatusOverride(name, task.status ?? 'UNKNOWN'), context);
   }
 }
 

@@ -67,7 +67,7 @@ export class PeerLink {
   /** Only the leader replicates, and a drill's copy never does. */
   private get isReplicating(): boolean {
     const { replica } = this.context.calls;
-    return !this.isStopped && !replica.machine.timeline.isDrill && replica.status().role === 'leader';
+    return !this.isStopped && !replica.machine.era.isDrill && replica.status().role === 'leader';
   }
 
   private schedule(ms: number): void {

@@ -13,7 +13,7 @@ import { findEntry, type Owner, storedJson } from './stored.js';
 /** The operator name in the status overrides that `PUT instance` sets. */
 export const operatorName = 'nacos';
 /** Nacos forgets an operator's changes once the instance has been gone for this long. */
-const overrideRetentionMs = 60_000;
+const statusOverrideRetentionMs = 60_000;
 
 /** An instance that has been validated and is ready to be stored. */
 export interface Prepared {
@@ -61,7 +61,7 @@ export class NacosWriter {
     const { service, id, json } = prepared;
     const isNew = this.replica.machine.leaseOf(prepared.key) === undefined;
     const result = await this.registrar.register({ ...service, id }, json, lease, ttlMs);
-    if (isNew) await this.dropOldOverride(prepared);
+    if (isNew) await this.dropOldStatusOverride(prepared);
     // A newer connection has registered the same instance, which stays listed.
     return result.lost === 'replaced' ? lease : result.lease;
   }
@@ -70,10 +70,10 @@ export class NacosWriter {
   async registerPersistent<Res>(call: Call<Res>, prepared: Prepared): Promise<void> {
     const isNew = this.replica.machine.leaseOf(prepared.key) === undefined;
     await new Promise<void>((resolve) => transact(call, (txn) => txn.register(prepared.key, prepared.json), resolve));
-    if (isNew) await this.dropOldOverride(prepared);
+    if (isNew) await this.dropOldStatusOverride(prepared);
   }
 
-  private dropOldOverride({ service, id }: Prepared): Promise<void> {
-    return this.registrar.dropLeftoverOverride({ ...service, id }, [operatorName], overrideRetentionMs);
+  private dropOldStatusOverride({ service, id }: Prepared): Promise<void> {
+    return this.registrar.dropLeftoverStatusOverride({ ...service, id }, [operatorName], statusOverrideRetentionMs);
   }
 }

@@ -5,7 +5,7 @@ import { NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { need } from '../../../core/model/grant.js';
-import { overrideKey } from '../../../core/model/registry-keys.js';
+import { statusOverrideKey } from '../../../core/model/registry-keys.js';
 import { checkAtMost, shown } from '../../../core/model/validate.js';
 import type { Call } from '../../../server/call/call.js';
 import { atLevel } from '../../../server/call/level.js';
@@ -127,7 +127,7 @@ export function update<Res>(
     const setEnabled = ({ instance }: Entry) =>
       enabled === undefined || (enabled && !instance.mark)
         ? []
-        : registrar.override(instance, enabled ? 'UP' : 'DRAINING', operatorName);
+        : registrar.overrideStatus(instance, enabled ? 'UP' : 'DRAINING', operatorName);
     const finish = () => call.settle(Promise.all(entries.flatMap(setEnabled)).then(() => response));
     if (changes.weight === undefined && changes.metadata === undefined) finish();
     else transact(call, (txn) => entries.map((entry) => updateRecord(txn, service, entry, changes)), finish);
@@ -186,7 +186,7 @@ function updateRecord(txn: RecordTxn, service: ServiceRef, { key }: Entry, chang
   };
   const registration = registrationOf(instance, record);
   const json = storedJson(service, instance.id, registration, { ...record, update }, instance.registeredAtMs);
-  txn.get(overrideKey(key));
+  txn.get(statusOverrideKey(key));
   const value = resultOfWrite(txn.machine, { action: 'register', key, json, atMs: 0 });
   txn.put(key, present(value, 'a registration yields a record'), version.lease);
 }

@@ -1,4 +1,4 @@
-/** The GetSource RPC: returns a document's layers, overrides and dependents. */
+/** The GetSource RPC: returns a document's layers, own values and dependents. */
 
 import { fullName } from '../../../core/model/config-keys.js';
 import { need } from '../../../core/model/grant.js';

@@ -1,5 +1,5 @@
 /** Computes load balancing for HTTP clients, so that they need not implement the rules of base/registry/traffic.ts. */
-import { defaultPolicy, isPolicyName } from '../../../base/registry/balancing-policy.js';
+import { defaultBalancingPolicy, isBalancingPolicyName } from '../../../base/registry/balancing-policy.js';
 import {
   balancingZoneOf,
   mainAddressOf,
@@ -31,6 +31,6 @@ export function* balancedList(
   );
   const newest = newestPerAddress(chosen, mainAddressOf);
   const groups = splitByVersion([...newest.values()], routing?.split ?? []);
-  const shares = trafficShares(groups, zone, isPolicyName(policy) ? policy : defaultPolicy);
+  const shares = trafficShares(groups, zone, isBalancingPolicyName(policy) ? policy : defaultBalancingPolicy);
   for (const { instance: row, share, standby } of shares) yield { ...endpointOf(row.instance), share, standby };
 }

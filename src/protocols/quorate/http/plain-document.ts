@@ -83,7 +83,7 @@ function tagOf({ machine }: HttpCall, { namespace, key }: DocumentName, version:
   return String(machine.documents.tagOf(namespace, key, version));
 }
 
-/** Converts the ETags in a poll to versions. One from an abandoned timeline confirms and rejects nothing. */
+/** Converts the ETags in a poll to versions. One from an abandoned era confirms and rejects nothing. */
 function withVersions({ machine }: HttpCall, key: string, poll: PollRequest): PollRequest {
   const { namespace, cursor, rejection } = poll;
   if (!cursor || !('version' in cursor)) return poll;

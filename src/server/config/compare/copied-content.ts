@@ -66,9 +66,9 @@ export function copiedContent(
   const part = copiedPart(direction, from, to);
   if (!source || part === 'value') return { value, contentType, sha256, part: 'whole' };
   const own = Buffer.from(source.own);
-  const overrides = { value: own, contentType, sha256: hash('sha256', own), part: 'own' } as const;
-  if (part === 'overrides') return overrides;
-  return { ...overrides, layers: movedLayers(direction, from), merge: source.merge ?? 'patch' };
+  const ownValues = { value: own, contentType, sha256: hash('sha256', own), part: 'own' } as const;
+  if (part === 'overrides') return ownValues;
+  return { ...ownValues, layers: movedLayers(direction, from), merge: source.merge ?? 'patch' };
 }
 
 /** @param from the source document, if it is known and exists */

@@ -10,8 +10,8 @@ import type { Log } from '../../../base/log.js';
 import { ThrottledLog } from '../../../base/throttled-log.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { type Consumer, type ConsumerInstance, consumerName } from '../../../core/model/consumer.js';
+import { isAbandonedRevision } from '../../../core/model/era.js';
 import type { Release } from '../../../core/model/releases/release.js';
-import { isAbandonedRevision } from '../../../core/model/timeline.js';
 import { FormerReaders, servicesOf } from '../../../replica/watch/former-readers.js';
 import { concerns, type DocumentReadScope } from '../../releases/served-version.js';
 
@@ -170,7 +170,7 @@ export class Pollers implements Iterable<Poller> {
 
   /** A revision that a restore has discarded says nothing about the documents that the consumer has. */
   private knownCursor(cursor: Cursor | undefined): Cursor | undefined {
-    return cursor && 'revision' in cursor && isAbandonedRevision(this.host.machine.timeline, cursor.revision)
+    return cursor && 'revision' in cursor && isAbandonedRevision(this.host.machine.era, cursor.revision)
       ? undefined
       : cursor;
   }

@@ -167,7 +167,7 @@ export class WorkAssignments {
   private alive(): readonly Owner[] {
     const { replica, isConnected, isCurrentReplica, clock } = this.options;
     // The instances in a drill's copy belong to the original cluster.
-    if (replica.machine.timeline.isDrill) return [];
+    if (replica.machine.era.isDrill) return [];
     const { leader, recovering } = replica.status();
     const now = clock.now();
     if (leader === undefined) return now - this.leaderSeenAt < leaderlessMs ? this.live : [];

@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { parseObject } from '../../../base/json/json-object.js';
 import { limits } from '../../../base/limits.js';
 import { decodeTextFile } from '../../../base/system/text-file.js';
-import { DRILL_MESSAGE } from '../../../core/model/timeline.js';
+import { DRILL_MESSAGE } from '../../../core/model/era.js';
 import { requestOfUrl } from '../../../probes/http-request.js';
 import { TargetPolicy } from '../../../probes/target-policy.js';
 import { causeOf, extraCaAdvice } from '../../outbound/delivery-error.js';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { Server, ServerCredentials, type sendUnaryData, status } from '@grpc/grpc-js';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, onTestFinished, test } from 'vitest';
-import { policyNames } from '../../../../src/base/registry/balancing-policy.js';
+import { balancingPolicyNames } from '../../../../src/base/registry/balancing-policy.js';
 import type { Provider } from '../../../client/grpc/providers.js';
 import { runOrThrow } from '../../../compat/processes.js';
 import { Page } from '../../../docs/page.js';
@@ -155,7 +155,7 @@ function scenario(language: Language, secure: boolean): void {
     await Promise.all([web.add('a'), web.add('b')]);
     await reaches(['a', 'b']);
     const counts = await driver.during(web.target, async () => {
-      for (const policy of [...policyNames, 'weighted_round_robin'] as const) {
+      for (const policy of [...balancingPolicyNames, 'weighted_round_robin'] as const) {
         await web.configure({ policy, routing: { hashHeader: 'x-user' } });
         expect(failuresIn(await driver.count(web.target, 200))).toEqual([]);
       }

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { parse } from 'yaml';
-import { policyNames } from '../../../../src/base/registry/balancing-policy.js';
+import { balancingPolicyNames } from '../../../../src/base/registry/balancing-policy.js';
 import { type ResourceType, resourceOf, resourceTypes } from '../../../../src/protocols/xds/resources.js';
 import { Cluster } from '../../../../src/wire/proto/gen/xds.js';
 import { runOrThrow } from '../../../compat/processes.js';
@@ -29,7 +29,7 @@ try {
     await registry.grant({ namespace: 'prod', service: 'web', id: `${n}`, port: 80, ...instance }, { ttlMs: 600_000 });
   const routing = { hashHeader: 'x-user', retry: { maxAttempts: 4 }, split: [{ version: 'v2', percent: 0.01 }] };
   const names = ['web.prod', '_admin._tcp.web.prod', 'empty.prod'];
-  for (const policy of policyNames) {
+  for (const policy of balancingPolicyNames) {
     await registry.putService('prod', 'web', { policy, routing });
     for (const agent of ['envoy', 'gRPC Go', 'gRPC Java']) {
       for (const type of resourceTypes) {

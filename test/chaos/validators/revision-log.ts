@@ -1,7 +1,7 @@
 /** All versions of all documents in revision order, as read from the cluster at the end of the run. */
 import type { Version } from '../history.js';
 
-export class Timeline {
+export class RevisionLog {
   /** By key, in the order of versions. */
   readonly ofKey = new Map<string, Version[]>();
   /** All versions of one revision, in the order of revisions. */

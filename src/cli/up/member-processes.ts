@@ -10,7 +10,7 @@ import { type Exit, MemberProcess, memberCommandLine } from '../../testing/membe
 import { errorMessageOf } from '../../testing/output.js';
 import { prefixOf, prettyPrinter } from './output.js';
 
-export class Fleet {
+export class MemberProcesses {
   /** Resolves when all members have exited, or when one fails to start for a reason that the operator must fix. */
   readonly finished: Promise<void>;
   private readonly members: readonly MemberProcess[];

@@ -1,7 +1,7 @@
 /** All changes of raw keys that appeared in any response or watch event, by revision. */
 import type { RawCall, RawChange, RawWatched } from '../etcd-history.js';
 
-export class RawTimeline {
+export class RawRevisionLog {
   /** By revision, then by key. */
   private readonly changes = new Map<number, Map<string, RawChange>>();
   readonly conflicts: string[] = [];

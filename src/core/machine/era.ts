@@ -1,15 +1,15 @@
 /**
- * Starts timelines (core/model/timeline.ts).
+ * Starts eras (core/model/era.ts).
  *
- * A fork must skip every number that an abandoned timeline has used, but knows nothing about them: the same backup may
+ * A fork must skip every number that an abandoned era has used, but knows nothing about them: the same backup may
  * have been restored before, or another one. Only time orders them all, so the counters jump to values that grow with
  * the wall clock, faster than a cluster uses them up.
  */
 
 import { revision as revisionOf } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
+import { ERA_RECORD, type Era, type EraStart, noEra } from '../model/era.js';
 import { SKIPPED_REVISIONS_RECORD } from '../model/skipped-revisions.js';
-import { noTimeline, TIMELINE_RECORD, type Timeline, type TimelineStart } from '../model/timeline.js';
 import { RecordMap } from './auth/record-map.js';
 import type { DocumentVersions } from './config/document-versions.js';
 import type { Compaction } from './kv/compaction.js';
@@ -41,21 +41,21 @@ const revisions: Counter = { perSecond: 10_000, max: 2 ** 43 - 2 ** 37, margin: 
 const versions: Counter = { perSecond: 10, max: 9_000_000_000, margin: 1_000_000 };
 const MAX_GAPS = 32;
 
-export class TimelineTable {
-  current = noTimeline;
-  private readonly records: RecordMap<Timeline>;
+export class EraTable {
+  current = noEra;
+  private readonly records: RecordMap<Era>;
 
   constructor(journal: Journal) {
-    this.records = new RecordMap<Timeline>(journal, TIMELINE_RECORD, (_before, after = noTimeline) => {
+    this.records = new RecordMap<Era>(journal, ERA_RECORD, (_before, after = noEra) => {
       this.current = after;
     });
   }
 
   /**
-   * A cluster's first timeline keeps its numbers. Any other is a fork, after a restore or accepted data loss.
+   * A cluster's first era keeps its numbers. Any other is a fork, after a restore or accepted data loss.
    * @returns true for a fork
    */
-  start(parts: Forked, { id, atMs, followsLoss }: TimelineStart, term: number): boolean {
+  start(parts: Forked, { id, atMs, followsLoss }: EraStart, term: number): boolean {
     const { current } = this;
     const isFork = current.isRestored || followsLoss;
     const { gaps, versionFloor } = isFork ? fork(parts, current, atMs) : current;
@@ -71,7 +71,7 @@ export class TimelineTable {
 }
 
 /** Skips ahead and compacts, so that every watch that resumes from before the fork resyncs or fails. */
-function fork({ keys, compaction, documents, level }: Forked, from: Timeline, atMs: number) {
+function fork({ keys, compaction, documents, level }: Forked, from: Era, atMs: number) {
   const after = keys.revision;
   // An import from ZooKeeper may have moved the revision far ahead of the clock.
   const imported = keys.index.get(SKIPPED_REVISIONS_RECORD)?.modRevision ?? 0;

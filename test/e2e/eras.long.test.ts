@@ -34,7 +34,7 @@ describe('a backup that is restored twice', () => {
   const poll = (etag = '', key = 'mode') =>
     fetch(`http://${address}/api/v1/config/prod/${key}?consumer=poller`, { headers: { 'if-none-match': etag } });
 
-  /** Makes the same writes on each timeline, so that plain counters would repeat. */
+  /** Makes the same writes in each era, so that plain counters would repeat. */
   async function write(value: string) {
     const { version } = await client.config.put('prod/mode', value);
     const lease = (await etcd.leaseClient.leaseGrant({ TTL: 600 })).ID;

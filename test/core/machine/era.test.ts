@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { index, revision, term } from '../../../src/base/ids.js';
 import { since } from '../../../src/base/levels.js';
-import { isAbandonedRevision } from '../../../src/core/model/timeline.js';
+import { isAbandonedRevision } from '../../../src/core/model/era.js';
 import { Driver } from './driver.js';
 import { begin, move } from './release-builders.js';
 
 const today = Date.UTC(2027, 0, 1);
 
-/** A cluster on its first timeline, with two versions of one document. */
+/** A cluster in its first era, with two versions of one document. */
 function original(): Driver {
   const driver = new Driver();
   start(driver, today - 60_000, false);
@@ -19,7 +19,7 @@ function original(): Driver {
 function start(driver: Driver, atMs: number, followsLoss = true, level: number = since.restoreInPlace): void {
   const { appliedIndex, clock } = driver.machine;
   const entry = { index: index(appliedIndex + 1), term: term(1), clock, wallMs: 0, runs: [] };
-  driver.apply({ ...entry, level, timeline: { id: atMs + 1, atMs, followsLoss } });
+  driver.apply({ ...entry, level, era: { id: atMs + 1, atMs, followsLoss } });
 }
 
 function publish(driver: Driver, key = 'a'): number {
@@ -29,7 +29,7 @@ function publish(driver: Driver, key = 'a'): number {
   return driver.ok({ kind: 'configPublish', changes, preconditions: [], ...label }, 'configPublish').versions[0] ?? 0;
 }
 
-test('the first timeline skips nothing', () => {
+test('the first era skips nothing', () => {
   const driver = original();
   expect([publish(driver), driver.machine.revision, driver.machine.compactedRevision]).toEqual([3, 4, 0]);
 });
@@ -42,7 +42,7 @@ test('a later fork is ahead of an earlier one, even if it forks from an older st
   start(older, today + 1_000);
   expect(publish(older)).toBeGreaterThan(used.version);
   const seen = [3, 4, used.revision, older.machine.revision];
-  expect(seen.map((each) => isAbandonedRevision(older.machine.timeline, each))).toEqual([false, true, true, false]);
+  expect(seen.map((each) => isAbandonedRevision(older.machine.era, each))).toEqual([false, true, true, false]);
 });
 
 test.each([
@@ -71,7 +71,7 @@ test('a read at a past revision finds the version from before the gap', () => {
   expect([forkedAt, forkedAt + 1, forkedAt + 2].map(versionAt)).toEqual([2, version, version + 1]);
 });
 
-test('a document that is created after a fork counts from 1, under tags that no other timeline uses', () => {
+test('a document that is created after a fork counts from 1, under tags that no other era uses', () => {
   const [lost, driver] = [original(), original()];
   start(driver, today);
   expect([publish(lost, 'new'), publish(driver, 'new'), publish(driver, 'new')]).toEqual([1, 1, 2]);
@@ -90,7 +90,7 @@ test('a document that is created after a fork counts from 1, under tags that no 
 
 test('at the feature level of 0.4.0, a new document skips ahead too', () => {
   const driver = new Driver();
-  start(driver, today, true, since.timelines);
+  start(driver, today, true, since.eras);
   expect(publish(driver)).toBeGreaterThan(1_000_000);
 });
 
