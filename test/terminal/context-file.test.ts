@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { readContexts } from '../../src/terminal/contexts/context-file.js';
-import type { Terminal } from '../../src/terminal/terminal.js';
+import { FakeTerminal } from '../cli/fake-terminal.js';
 
 it.each([
   ['\n\n{"current": "a",\n}', 4],
@@ -14,6 +14,7 @@ it.each([
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const file = path.join(directory, 'contexts.json');
   writeFileSync(file, text, { mode: 0o600 });
-  const terminal = { environment: { QUORATE_CONTEXTS_FILE: file } } as unknown as Terminal;
+  const terminal = new FakeTerminal();
+  terminal.environment.QUORATE_CONTEXTS_FILE = file;
   expect(() => readContexts(terminal)).toThrow(new RegExp(`it is not valid JSON at line ${line}$`));
 });

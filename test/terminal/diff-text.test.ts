@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { hunksOf } from '../../src/programs/apply/change.js';
 import { difference, diffText } from '../../src/terminal/output/diff-text.js';
-import type { Terminal } from '../../src/terminal/terminal.js';
+import { FakeTerminal } from '../cli/fake-terminal.js';
 
 const original = Array.from({ length: 60 }, (_, at) => `key${at}=1\n`).join('');
 const edited = original.replace('key30=1', 'key30=2');
@@ -9,8 +9,12 @@ const crlf = (text: string) => text.replaceAll('\n', '\r\n');
 const edit = ['-key30=1', '+key30=2'];
 const toCrlf = '(line endings changed from LF to CRLF)';
 const changed = (lines: string[]) => lines.filter((line) => /^[-+(]/.test(line));
-const shown = (before: string, after: string, interactive: boolean) =>
-  changed(diffText(difference(Buffer.from(before), Buffer.from(after)), { interactive } as Terminal).split('\n'));
+
+function shown(before: string, after: string, interactive: boolean): string[] {
+  const terminal = new FakeTerminal();
+  terminal.interactive = interactive;
+  return changed(diffText(difference(Buffer.from(before), Buffer.from(after)), terminal).split('\n'));
+}
 
 it.each([
   ['an edit on Windows', original, crlf(edited), [...edit, toCrlf]],
