@@ -59,12 +59,12 @@ function rowsOf(entries: readonly [Change, ...Change[]]): Cell[][] {
 
 export function degradationText(degradation: Degradation): string {
   const { namespace, service, sinceMs, usableBefore, usable, instances, candidates } = degradation;
-  const state = `${namespace}/${service} got worse at ${time(sinceMs)}: ${usable} of ${instances} instances are usable, ${usableBefore} before.`;
+  const state = `${namespace}/${service} has been degraded since ${time(sinceMs)}: ${usable} of ${instances} instances are usable (${usableBefore} before).`;
   if (candidates.length === 0)
-    return `${state}\nNo change to it or to the documents that it reads is known from shortly before.`;
+    return `${state}\nNo possible cause found: no recent change to the service or its configuration is recorded.`;
   const rows = candidates.map(({ relation, change }) => {
-    const summary = relation === 'name' ? `${change.summary} (named after the service)` : change.summary;
+    const summary = relation === 'name' ? `${change.summary} (probably used by this service)` : change.summary;
     return { ...change, summary };
   });
-  return `${state}\nCandidates, which changed shortly before ("quorate changes ID" shows one):\n${changeTable(rows)}`;
+  return `${state}\nPossible causes (changes made shortly before; "quorate changes ID" shows one):\n${changeTable(rows)}`;
 }

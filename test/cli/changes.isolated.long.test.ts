@@ -107,7 +107,7 @@ it('shows callers only what they may read, and no credentials of a check', async
   await expect(http.call('GET /change-log', {})).rejects.toMatchObject({ status: 401 });
 });
 
-it('names the documents that a failed service read as candidates, also after its programs have gone', async () => {
+it('names the documents that a failed service read as possible causes, also after its programs have gone', async () => {
   const { http, publish, register } = setUp();
   for (const id of ['i1', 'i2']) await register(id, 'UP');
   await publish('shared/db.txt', 'good');
@@ -141,7 +141,7 @@ it('names the documents that a failed service read as candidates, also after its
   const health = await quorate('service health prod/web');
   expect(health).toMatchObject({
     code: 4,
-    output: expect.stringMatching(/Candidates.*\n.*\n.*db.txt version 2 +new pool/),
+    output: expect.stringMatching(/Possible causes.*\n.*\n.*db.txt version 2 +new pool/),
   });
 });
 

@@ -1,11 +1,11 @@
-/** Limits on the change log and on the candidates that it yields. */
+/** Limits on the change log and on the possible causes that it yields. */
 import { MiB } from './units.js';
 
 export const changeLogLimits = {
   /** The state machine enforces these two. An entry counts once for every 400 characters of its record. */
   changeLogEntries: 100_000,
   usablePoints: 50_000,
-  /** How long before a service gets worse a change is still a candidate, and how many candidates are named. */
+  /** How far back to look for the possible causes of a degraded service, and how many to list. */
   candidateWindowMs: 1_800_000,
   candidateChanges: 5,
   /** How long a member remembers which documents a service has read, and the memory for that. */

@@ -102,7 +102,7 @@ export class ChangesClient {
     return undoChange(this.connection, id, options);
   }
 
-  /** Lists up to 20 services that have got worse, the worst first, each with the changes that preceded it. */
+  /** Lists up to 20 degraded services, the worst first, each with the changes that preceded it. */
   async degradations(query: Pick<ChangeQuery, 'namespace' | 'service'> & ReadOptions = {}): Promise<Degradations> {
     const request = { namespace: query.namespace, service: query.service, read: readMessage(query) };
     return this.connection.unary({ method: changeService.listDegradations, convert: degradationsOf }, request, query);

@@ -1,4 +1,4 @@
-/** Names the changes that came shortly before a service got worse. Nothing here shows that they are the cause. */
+/** Finds the possible causes of a degraded service: the changes made shortly before. They may be unrelated. */
 import { limits } from '../../base/limits.js';
 import type { ChangeEntry } from '../../core/model/change-entry.js';
 import type { CandidateChange } from '../../wire/proto/plain-change.js';

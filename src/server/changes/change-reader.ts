@@ -99,7 +99,7 @@ export class ChangeReader {
     );
   }
 
-  /** Returns the services that have got worse, the worst first. */
+  /** Returns the degraded services, the worst first. */
   async degradations(viewer: Viewer, filter: ServiceName): Promise<{ degradations: Degradation[]; silent: string[] }> {
     const { changeLog } = this.replica.machine;
     const nowMs = Date.now();

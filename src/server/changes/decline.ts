@@ -1,4 +1,4 @@
-/** Decides from a service's series whether it has got worse, and since when. */
+/** Decides from a service's series whether it is degraded, and since when. */
 import type { UsablePoint } from '../../core/model/change-entry.js';
 
 /** Falls that follow each other within this time are one decline, unless the service recovers in between. */
@@ -8,12 +8,12 @@ const SETTLED_MS = 3_600_000;
 
 export interface Decline {
   readonly sinceMs: number;
-  /** The revision of the last fall. Later changes are reactions, not candidates. */
+  /** The revision of the last fall. Later changes are reactions, not causes. */
   readonly revision: number;
   readonly usableBefore: number;
 }
 
-/** Returns false if no earlier point could make the service count as worse. */
+/** Returns false if no earlier point could make the service count as degraded. */
 export function mayHaveDeclined(current: UsablePoint, nowMs: number, sinceMs = current.atMs): boolean {
   return current.failing > 0 || (current.usable === 0 && current.instances > 0) || nowMs - sinceMs < SETTLED_MS;
 }

@@ -75,7 +75,7 @@ function candidateSummary(candidates: readonly CandidateData[]): Span[] {
   return candidates
     .slice(0, namedCandidates)
     .flatMap((each, at) => [
-      at === 0 ? '. Candidates, which changed shortly before: ' : '; ',
+      at === 0 ? '. Possible causes: ' : '; ',
       { quoted: each.summary },
       ...optional(' by ', byline(each)),
     ]);

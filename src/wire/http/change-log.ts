@@ -65,7 +65,7 @@ export const CandidateChange = z
 export type CandidateChange = z.infer<typeof CandidateChange>;
 
 export const Degradation = ServiceName.extend({
-  sinceMs: time.describe('When the service started to get worse.'),
+  sinceMs: time.describe('When the service became degraded.'),
   usableBefore: count,
   usable: count,
   instances: count,
@@ -92,7 +92,7 @@ export const ServiceTrend = z
         'Oldest first. Each holds until the next. The first may precede `sinceMs`, and the last is the present.',
       ),
     changes: z.array(ChangeEntry).describe('Up to 100 entries of the service and its documents, newest first.'),
-    degradation: Degradation.optional().describe('Present while the service is worse than it was.'),
+    degradation: Degradation.optional().describe('Present while the service is degraded.'),
     silent,
   })
   .meta({ id: 'ServiceTrend' });

@@ -147,7 +147,7 @@ export const routes = {
   ),
   'GET /change-log/{id}': route('Get an entry of the timeline', readParams, ChangeEntry),
   'GET /degradations': route(
-    'List up to 20 services that have got worse, each with the changes that preceded it',
+    'List up to 20 degraded services, each with the changes that preceded it',
     { namespace: text, ...readParams },
     z.object({ revision, degradations: z.array(Degradation), silent }),
   ),

@@ -65,7 +65,7 @@ export interface Change {
   readonly schema?: { readonly before: string; readonly after: string } | undefined;
 }
 
-/** A change that came shortly before a service got worse. It is not necessarily the cause. */
+/** A possible cause: a change made shortly before a service became degraded. It may be unrelated. */
 export interface CandidateChange {
   /**
    * `service` (the service itself changed), `reads` (it reads the document), `name` (the document is named after it),
@@ -75,7 +75,7 @@ export interface CandidateChange {
   readonly change: Change;
 }
 
-/** A service that has got worse. Usable instances are UP and PASSING. */
+/** A degraded service. Usable instances are UP and PASSING. */
 export interface Degradation {
   readonly namespace: string;
   readonly service: string;

@@ -21,7 +21,7 @@ export function healthCommand(terminal: Terminal): Command {
       'after',
       `
 The exit code is 0 if at least one local instance is usable (UP, and PASSING or SUSPECT), and 4 if none is.
-If the service has got worse, the changes that came shortly before are listed as candidates.
+If the service is degraded, the changes made shortly before are listed as possible causes.
 
 Example:
   quorate service health prod/compute`,
@@ -73,7 +73,8 @@ async function degradationOf(
 ): Promise<Degradation | undefined> {
   try {
     const { degradations, silent } = await client.changes.degradations(name);
-    if (silent.length > 0) terminal.writeError(`${silent.join(', ')} did not respond, so candidates may be missing`);
+    if (silent.length > 0)
+      terminal.writeError(`${silent.join(', ')} did not respond, so some possible causes may be missing`);
     return degradations[0];
   } catch (error) {
     if (error instanceof QuorateError) return undefined;
