@@ -1,3 +1,4 @@
+import { mergeWarnings } from '../../base/documents/merge-warnings.js';
 import type { Merged } from '../../wire/http/common.js';
 import { api } from '../data/api.js';
 import { changesNamespace } from '../data/in-progress.js';
@@ -39,24 +40,11 @@ export function MergeEffects({ name, merged }: { name: DocumentName; merged: Ret
 export function MergeWarnings({ merged }: { merged: readonly Merged[] }) {
   return (
     <>
-      {merged.map(
-        ({ name, quotedKeys }) =>
-          quotedKeys && (
-            <p key={name} class="hint breaks">
-              Warning: merging turns these YAML keys of {name} into strings: {list(quotedKeys)}. Check that programs
-              look them up as strings, and then quote them.
-            </p>
-          ),
-      )}
-      {merged.map(
-        ({ name, springDiffers }) =>
-          springDiffers && (
-            <p key={name} class="hint breaks">
-              Warning: Spring would read {list(springDiffers)} differently from the separate files. To merge as Spring
-              does, change the merge rules of {name}.
-            </p>
-          ),
-      )}
+      {merged.flatMap(mergeWarnings).map((warning) => (
+        <p key={warning} class="hint breaks">
+          Warning: {warning}.
+        </p>
+      ))}
     </>
   );
 }

@@ -2,10 +2,10 @@
 
 import { Option } from 'commander';
 import { mergeRules } from '../../../base/documents/merge-rules.js';
+import { mergeWarnings } from '../../../base/documents/merge-warnings.js';
 import { QuorateError } from '../../../base/errors.js';
 import type { ConfigDocument, Layer, Merged, PublishChange } from '../../../client/index.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
-import { mergeWarnings } from '../../../terminal/output/merge-warnings.js';
 import { writeContent } from '../../../terminal/output/printable.js';
 import { escapeControls, table } from '../../../terminal/output/table.js';
 import type { DocumentName } from '../../../terminal/parse.js';

@@ -5,12 +5,12 @@
 import { present } from '../../../base/assert.js';
 import { memoized } from '../../../base/async/concurrently.js';
 import { covers } from '../../../base/documents/key-pattern.js';
+import { mergeWarnings } from '../../../base/documents/merge-warnings.js';
 import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import type { Candidate, JobDocument, JobSchema } from '../../../content/jobs.js';
 import { runJob } from '../../../content/work.js';
 import { CommandError } from '../../../terminal/exit-codes.js';
-import { mergeWarnings } from '../../../terminal/output/merge-warnings.js';
 import { documentName } from '../../../terminal/parse.js';
 import { namespaceOf } from '../kinds/names.js';
 import { namespaceKind } from '../kinds/namespace.js';

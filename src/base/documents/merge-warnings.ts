@@ -1,7 +1,11 @@
-import type { Merged } from '../../client/config/layers.js';
+interface MergeFindings {
+  readonly name: string;
+  readonly springDiffers?: readonly string[] | undefined;
+  readonly quotedKeys?: readonly string[] | undefined;
+}
 
 /** Describes how a program may read a merged document differently from its parts. */
-export function mergeWarnings({ name, springDiffers = [], quotedKeys = [] }: Merged): string[] {
+export function mergeWarnings({ name, springDiffers = [], quotedKeys = [] }: MergeFindings): string[] {
   const warnings: string[] = [];
   if (quotedKeys.length > 0)
     warnings.push(
