@@ -3,7 +3,7 @@ import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect } from 'vitest';
 import { axeFindings, launchBrowser, missingBrowser, Visitor } from './browser.js';
 
-export { confirm, editorText, follow, logIn, press, review, sees, setEditorText } from './user-actions.js';
+export { confirm, editorText, follow, loaded, logIn, press, review, sees, setEditorText } from './user-actions.js';
 
 /** Creates a fresh browser context whose pages may request these hosts. It is closed after the test. */
 export type Visit = (hosts: readonly string[], options?: BrowserContextOptions) => Promise<Visitor>;

@@ -45,3 +45,8 @@ export async function logIn(page: Page, user: string, password = `password of ${
   await page.getByLabel('Password').fill(password);
   await page.keyboard.press('Enter');
 }
+
+/** Waits until the view has its heading and nothing in it is loading. */
+export function loaded(page: Page): Promise<void> {
+  return page.locator('main:has(h1):not(:has([aria-busy=true]))').waitFor();
+}

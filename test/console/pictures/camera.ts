@@ -6,8 +6,7 @@ import { axeFindings } from '../browser.js';
 /** The viewport sizes. The tour continues in the last one. */
 const windows = [
   { width: 390, height: 844 },
-  { width: 1920, height: 1080 },
-  { width: 1280, height: 800 },
+  { width: 1360, height: 860 },
 ];
 const themes = ['dark', 'light'] as const;
 const finishAnimations = `for (const animation of document.getAnimations())

@@ -1,21 +1,28 @@
 /**
- * `npm run verify -- console`: takes screenshots of every console view on the demo's broken shop, and runs axe on each.
- * With `--readme`, it regenerates docs/console.png instead.
+ * `npm run verify -- console`: takes screenshots of the console with an empty cluster, the demo's broken shop and 10,000
+ * instances, and runs axe on each. With `--readme`, it regenerates docs/console.png instead.
  */
 import { mkdir, mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
+import type { Page } from 'playwright-core';
+import { breakShop } from '../../../demo/shop/faults.js';
 import { Shop } from '../../../demo/shop/shop.js';
-import { packageFile } from '../../../src/base/package.js';
 import { TestCluster } from '../../support/cluster.js';
 import { launchBrowser, missingBrowser, Visitor } from '../browser.js';
 import { Camera } from './camera.js';
-import { photographRollback } from './rollback.js';
+import { fillCluster, photographEveryPage } from './every-page.js';
+import { photographOverview } from './readme.js';
 import { Tour } from './tour.js';
 
 const { values } = parseArgs({
-  options: { to: { type: 'string' }, only: { type: 'string' }, readme: { type: 'boolean' } },
+  options: {
+    to: { type: 'string' },
+    only: { type: 'string' },
+    scenes: { type: 'string', default: 'empty,shop,large' },
+    readme: { type: 'boolean' },
+  },
 });
 if (missingBrowser !== undefined) {
   console.error(missingBrowser);
@@ -26,21 +33,49 @@ await mkdir(directory, { recursive: true });
 const only = values.only?.split(',') ?? [];
 const camera = new Camera(directory, only);
 
+type Scene = (page: Page, cluster: TestCluster) => Promise<void>;
+
+const scenes: Readonly<Record<string, Scene>> = {
+  empty: (page) => photographEveryPage(page, camera, 'empty'),
+  async shop(page, cluster) {
+    const shop = new Shop(cluster.endpoints);
+    try {
+      await shop.open();
+      await breakShop(shop);
+      await (values.readme ? photographOverview(page) : new Tour(page, cluster, shop, camera).run());
+    } finally {
+      await shop.close();
+    }
+  },
+  async large(page, cluster) {
+    await fillCluster(cluster);
+    await photographEveryPage(page, camera, 'large');
+  },
+};
+
 const browser = await launchBrowser();
-const cluster = await TestCluster.start({ cluster: 'shop', timers: 'default', settings: 'audit: { mode: always }' });
-const shop = new Shop(cluster.endpoints);
 try {
-  const visitor = await Visitor.of(browser, cluster.endpoints);
-  const page = await visitor.open('/');
-  if (values.readme) await photographRollback(page, cluster, packageFile('docs/console.png'));
-  else await new Tour(page, cluster, shop, camera).run();
-  const unknown = only.filter((view) => !camera.taken.has(view)).map((view) => `there is no view ${view}`);
-  for (const finding of [...visitor.faults, ...unknown]) camera.report(finding);
-  if (!values.readme)
-    console.log(`${camera.taken.size} views, ${camera.findings} findings: ${await camera.writeIndex()}`);
-  process.exitCode = camera.findings > 0 ? 1 : 0;
+  for (const name of values.readme ? ['shop'] : values.scenes.split(',')) {
+    const scene = scenes[name];
+    if (scene) await play(scene);
+    else camera.report(`there is no scene ${name}`);
+  }
 } finally {
   await browser.close();
-  await shop.close();
-  await cluster.stop();
+}
+for (const view of only) if (!camera.taken.has(view)) camera.report(`there is no view ${view}`);
+if (!values.readme)
+  console.log(`${camera.taken.size} views, ${camera.findings} findings: ${await camera.writeIndex()}`);
+process.exitCode = camera.findings > 0 ? 1 : 0;
+
+async function play(scene: Scene): Promise<void> {
+  const cluster = await TestCluster.start({ cluster: 'shop', timers: 'default', settings: 'audit: { mode: always }' });
+  try {
+    const visitor = await Visitor.of(browser, cluster.endpoints);
+    await scene(await visitor.context.newPage(), cluster);
+    await visitor.context.close();
+    for (const fault of visitor.faults) camera.report(fault);
+  } finally {
+    await cluster.stop();
+  }
 }

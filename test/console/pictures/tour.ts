@@ -1,14 +1,13 @@
-/** Visits every view and its states. */
+/** Visits every view and its states, starting from the broken shop. */
 import type { Page } from 'playwright-core';
 import { z } from 'zod';
 import { json } from '../../../demo/shop/documents.js';
-import { breakShop } from '../../../demo/shop/faults.js';
 import type { Shop } from '../../../demo/shop/shop.js';
 import { connect } from '../../../src/client/index.js';
 import type { TestCluster } from '../../support/cluster.js';
 import { giveMasterKey } from '../master-key.js';
 import { putKey } from '../put-key.js';
-import { confirm, editorText, follow, logIn, press, review, sees, setEditorText } from '../user-actions.js';
+import { confirm, editorText, follow, loaded, logIn, press, review, sees, setEditorText } from '../user-actions.js';
 import type { Camera } from './camera.js';
 
 const database = 'prod/checkout/database.json';
@@ -22,10 +21,6 @@ export class Tour {
   ) {}
 
   async run(): Promise<void> {
-    await this.show('empty', 'quorate config put');
-    await this.open('config-empty', '/config', 'No documents yet');
-    await this.shop.open();
-    await breakShop(this.shop);
     await this.changes();
     await this.services();
     await this.documents();
@@ -35,6 +30,7 @@ export class Tour {
     await this.rules();
     await this.proposalsAndSecrets();
     await this.keys();
+    await this.administration();
     await this.users();
     await this.reviews();
     await this.members();
@@ -173,6 +169,7 @@ export class Tour {
       await confirm(page, 'Pause');
       await sees(page, 'is paused');
       await this.open('who-has-it', `/config/${name}?view=subscribers`, '1 has version 3');
+      await this.open('protection', '/releases', 'prod/checkout');
       await this.open('releases', '/config/prod?view=releases', 'rolled back');
     } finally {
       await Promise.all(clients.map((client) => client.close()));
@@ -243,6 +240,8 @@ export class Tour {
     await this.show('schemas', 'Applies to');
     await follow(page, 'Settings');
     await this.show('namespace', 'need no approval');
+    await this.open('compare', '/config/base?view=compare&with=prod', 'db.eu');
+    await this.open('content-search', '/config?view=search&text=host', 'db.eu');
     await this.open('layers', '/config/prod/web/app.yaml?view=layers', 'base/eu.yaml@1');
     await follow(page, /^Document/);
     await review(page, 'timeout: 600\n');
@@ -278,6 +277,13 @@ export class Tour {
     await this.dialog('search', 'features.yaml');
   }
 
+  private async administration(): Promise<void> {
+    await this.open('usage', '/usage', 'prod');
+    await this.open('webhooks', '/webhooks', 'New webhook');
+    await press(this.page, 'New webhook');
+    await this.dialog('new-webhook', 'URL');
+  }
+
   private async users(): Promise<void> {
     const { page } = this;
     await this.shop.close();
@@ -293,6 +299,8 @@ export class Tour {
     await this.show('access', 'enabled authentication');
     await press(page, 'New user');
     await this.dialog('new-user', 'Add user');
+    await this.open('roles', '/access?view=roles', 'orders');
+    await this.open('issuers', '/access?view=issuers', 'No issuers');
     await this.open('user', '/access?user=ben', 'Set password');
   }
 
@@ -337,7 +345,7 @@ export class Tour {
   /** Takes the screenshots once the page shows `text` and has finished loading. */
   private async show(view: string, text: string): Promise<void> {
     await sees(this.page, text);
-    await this.page.locator('[aria-busy=true]').first().waitFor({ state: 'detached' });
+    await loaded(this.page);
     await this.camera.take(this.page, view);
   }
 }
