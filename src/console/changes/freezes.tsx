@@ -1,9 +1,7 @@
 import { useState } from 'preact/hooks';
 import { api } from '../data/api.js';
-import { inProgress } from '../data/in-progress.js';
-import { now } from '../data/live.js';
+import { useFreezes } from '../data/in-progress.js';
 import { useSession } from '../data/session.js';
-import { useStore } from '../data/store.js';
 import { quoted } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Notice } from '../ui/notice.js';
@@ -13,15 +11,11 @@ import { WriteDialog } from '../ui/write-dialog.js';
 /** Shows the freeze of one namespace or, without `namespace`, all freezes. */
 export function FreezeNotices({ namespace }: { namespace?: string | undefined }) {
   const { admin } = useSession().may;
-  const nowMs = useStore(now);
-  // No event reports that a freeze has expired.
-  const freezes = useStore(inProgress).freezes.filter(
-    (each) => each.untilMs > nowMs && (!namespace || each.namespace === namespace),
-  );
+  const freezes = useFreezes().filter((each) => !namespace || each.namespace === namespace);
   return (
     <>
       {freezes.map((freeze) => (
-        <Notice key={freeze.namespace} tone="warn" actions={admin && <UnfreezeButton namespace={freeze.namespace} />}>
+        <Notice key={freeze.namespace} tone="freeze" actions={admin && <UnfreezeButton namespace={freeze.namespace} />}>
           <strong>
             {freeze.namespace} is frozen until <Time at={freeze.untilMs} as="clock" />
           </strong>

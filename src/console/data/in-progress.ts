@@ -1,11 +1,13 @@
 /** Tracks open releases and proposals, and freezes. */
 
+import type { Session } from '../../wire/http/access.js';
 import type { Proposal } from '../../wire/http/proposals.js';
 import type { OpenRelease } from '../../wire/http/releases.js';
 import type { Output } from '../../wire/http/routes.js';
 import { fullName } from '../documents/names.js';
 import { ApiError, api } from './api.js';
-import { Store } from './store.js';
+import { now } from './live.js';
+import { Store, useStore } from './store.js';
 import type { StreamEvent } from './stream-messages.js';
 import { LiveRead } from './use-live.js';
 
@@ -21,34 +23,52 @@ export interface InProgress {
 const nothing: InProgress = { releases: [], proposals: [], freezes: [] };
 export const inProgress = new Store(nothing);
 
-/** Keeps the open releases and proposals up to date. Returns a function that stops it. */
-export function followInProgress(mayRead: boolean): () => void {
-  if (!mayRead) return () => {};
-  const live = new LiveRead(
-    async () => {
-      const [{ releases }, { proposals }, freezes] = await Promise.all([
-        api('GET /releases', { stale: true }),
-        api('GET /proposals', { limit: 1000, stale: true }),
-        readFreezes(),
-      ]);
-      return { releases, proposals, freezes };
-    },
-    { backsOff: true },
-  );
-  const unsubscribe = live.state.subscribe(({ data }) => inProgress.set(data ?? nothing));
-  const stop = live.start((event) => changesNamespace(event) || outdatesProposal(event, inProgress.value.proposals));
+/** Keeps the open releases, proposals and freezes up to date. Returns a function that stops it. */
+export function followInProgress({ readDocuments, readServices }: Session['may']): () => void {
+  // Only the readers of a namespace's documents get its events, but a freeze also concerns those of its services.
+  const pollsFreezes = readServices.length > 0 && !readDocuments.includes('*');
+  const stops = [
+    readDocuments.length > 0 && follow(readOpen, (event) => outdatesProposal(event, inProgress.value.proposals)),
+    (readDocuments.length > 0 || pollsFreezes) &&
+      follow(readFreezes, ({ name }) => pollsFreezes && name === 'heartbeat'),
+  ];
   return () => {
-    unsubscribe();
-    stop();
+    for (const stop of stops) if (stop) stop();
     inProgress.set(nothing);
   };
 }
 
-async function readFreezes(): Promise<Freeze[]> {
+/** Reads a part of `inProgress` whenever a namespace changes or `isOutdated` returns true. */
+function follow(read: () => Promise<Partial<InProgress>>, isOutdated: (event: StreamEvent) => boolean): () => void {
+  const live = new LiveRead(read, { backsOff: true });
+  const unsubscribe = live.state.subscribe(({ data }) => inProgress.set({ ...inProgress.value, ...data }));
+  const stop = live.start((event) => changesNamespace(event) || isOutdated(event));
+  return () => {
+    unsubscribe();
+    stop();
+  };
+}
+
+/** Returns the freezes in effect. It checks the time, because no event reports that a freeze has expired. */
+export function useFreezes(): Freeze[] {
+  const nowMs = useStore(now);
+  return useStore(inProgress).freezes.filter(({ untilMs }) => untilMs > nowMs);
+}
+
+async function readOpen() {
+  const [{ releases }, { proposals }] = await Promise.all([
+    api('GET /releases', { stale: true }),
+    api('GET /proposals', { limit: 1000, stale: true }),
+  ]);
+  return { releases, proposals };
+}
+
+async function readFreezes() {
   try {
-    return (await api('GET /freezes', { stale: true })).freezes;
+    const { freezes } = await api('GET /freezes', { stale: true });
+    return { freezes };
   } catch (thrown) {
-    if (ApiError.of(thrown).isUnsupported) return [];
+    if (ApiError.of(thrown).isUnsupported) return { freezes: [] };
     throw thrown;
   }
 }

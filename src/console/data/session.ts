@@ -27,12 +27,7 @@ export function startSession(): void {
     followedAs = caller;
     for (const end of ends) end();
     ends = data?.may.status
-      ? [
-          followServices(data.may.readServices.length > 0),
-          followCluster(),
-          followInProgress(data.may.readDocuments.length > 0),
-          followStream(),
-        ]
+      ? [followServices(data.may.readServices.length > 0), followCluster(), followInProgress(data.may), followStream()]
       : [];
   });
   session.start(() => false);

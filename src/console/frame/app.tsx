@@ -1,17 +1,16 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { cluster } from '../data/cluster.js';
 import { paused, useNotLive } from '../data/live.js';
 import { SessionContext, session, useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
 import { Login } from '../login/login.js';
 import { LogoutWarning } from '../login/logout.js';
 import { Search } from '../search/search.js';
-import { number } from '../text/words.js';
 import { Loading } from '../ui/loading.js';
 import { ReadFailure } from '../ui/notice.js';
 import { Bar } from './bar.js';
 import { KeyboardHelp, overlay } from './keyboard.js';
+import { Navigation } from './navigation.js';
 import { useArea, useLocation } from './router.js';
 import { StaleBanner } from './stale-banner.js';
 import { View } from './view.js';
@@ -47,10 +46,10 @@ function Frame() {
       <a class="skip" href="#main">
         Skip to content
       </a>
+      <Navigation />
       <Bar />
       <StaleBanner />
       <Main />
-      <Foot />
       <Overlay />
     </>
   );
@@ -71,21 +70,6 @@ function Main() {
       <LogoutWarning />
       <View key={segments[0]} />
     </main>
-  );
-}
-
-function Foot() {
-  const known = useStore(cluster);
-  return (
-    <footer class="foot">
-      <span>Quorate {known?.members.find(({ name }) => name === known.servedBy)?.report?.version}</span>
-      {known && (
-        <span>
-          revision <span class="mono">{number(known.revision)}</span>
-        </span>
-      )}
-      <a href="/api/v1/openapi.json">HTTP API (OpenAPI)</a>
-    </footer>
   );
 }
 

@@ -2,16 +2,18 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { useStore } from '../data/store.js';
 import { type Issue, issues } from '../overview/issues.js';
 import { count, list } from '../text/words.js';
-import { Icon } from '../ui/icon.js';
+import type { Area } from './areas.js';
 
-/** A navigation badge for an area that needs attention. */
-export function AttentionBadge({ area }: { area: string }) {
-  const own = useStore(issues)?.filter((need) => need.area === area) ?? [];
+/** Counts the issues in some areas of the navigation. */
+export function AttentionBadge({ areas }: { areas: readonly Area[] }) {
+  const own = useStore(issues)?.filter(({ area }) => areas.some(({ name }) => name === area)) ?? [];
   const [worst] = own;
   if (!worst) return null;
   return (
     <>
-      <Icon name={worst.tone} class={`dot-${worst.tone}`} />
+      <span class={`badge ${worst.tone}`} aria-hidden="true">
+        {own.length > 99 ? '99+' : own.length}
+      </span>
       <span class="hidden">, {count(own.length, 'issue needs', 'issues need')} attention</span>
     </>
   );

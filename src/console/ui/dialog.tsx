@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
+import { ClusterLabel } from './cluster-label.js';
 import { recoverFocus } from './focus.js';
 
 /** Returns a ref for a native modal dialog that is open while it is rendered. Focus is restored when it closes. */
@@ -35,6 +36,7 @@ export function Dialog({ title, onClose, onSubmit, actions, children }: Props) {
   };
   return (
     <dialog ref={useModal()} aria-labelledby={id} onCancel={onClose}>
+      <ClusterLabel />
       <form onSubmit={submit}>
         <h2 id={id}>{title}</h2>
         {children}

@@ -7,7 +7,7 @@ import { Icon } from './icon.js';
 import { LoginLink } from './login-link.js';
 
 interface Props {
-  readonly tone?: 'calm' | 'warn' | 'bad';
+  readonly tone?: 'calm' | 'freeze' | 'warn' | 'bad';
   readonly title?: ComponentChildren;
   /** The error reason (see docs/reference/errors.md). */
   readonly reason?: string | undefined;

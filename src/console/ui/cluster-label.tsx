@@ -1,0 +1,29 @@
+import { useFreezes } from '../data/in-progress.js';
+import { useSession } from '../data/session.js';
+import { quoted } from '../text/words.js';
+import { Icon } from './icon.js';
+
+/** Names the cluster and its frozen namespaces, so that nobody changes the wrong cluster or overlooks a freeze. */
+export function ClusterLabel({ freezeHref }: { freezeHref?: string }) {
+  const { cluster } = useSession();
+  const freezes = useFreezes();
+  const [first, ...others] = freezes;
+  const Badge = freezeHref ? 'a' : 'span';
+  return (
+    <div class="cluster">
+      <Icon name="q" />
+      <span class="kind">Cluster </span>
+      <b title={cluster}>{cluster}</b>
+      {first && (
+        <Badge
+          class="badge info"
+          href={freezeHref}
+          title={freezes.map(({ namespace, reason }) => namespace + quoted(reason)).join('\n')}
+        >
+          <Icon name="freeze" />
+          <span>{first.namespace}</span> {others.length > 0 && `+${others.length} `}frozen
+        </Badge>
+      )}
+    </div>
+  );
+}
