@@ -35,10 +35,7 @@ describeInBrowser('services in the console', (visit) => {
     await once(program, 'listening');
 
     const page = await open('/');
-    await sees(
-      page,
-      `quorate config put prod/greeting hello --comment 'first version' --endpoints ${cluster.endpoints}`,
-    );
+    await sees(page, `config put prod/greeting hello --comment 'first version' --endpoints ${cluster.endpoints}`);
     await expectAccessible(page);
 
     const checks = [{ kind: 'http', port, path: '/ready', intervalMs: 500, rise: 1, fall: 1 } as const];
@@ -342,10 +339,10 @@ describeInBrowser('services in the console', (visit) => {
     const page = await ann.open('/services/prod/theirs/x-1');
     await sees(page, 'x-1 is receiving traffic');
     expect(await page.locator('main button').count()).toBe(0);
-    expect(await page.locator('.areas a').allInnerTexts()).toEqual([
+    expect(await page.locator('.areas li a').allInnerTexts()).toEqual([
       'Overview',
-      'Changes',
       'Services',
+      'Changes',
       'Hosts',
       'Members',
       'Usage',

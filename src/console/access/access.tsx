@@ -41,24 +41,22 @@ function Tab({ view }: { view: string }) {
   );
   const dialog = { adding, onAdded: () => setAdding(false) };
   const warning = !usersOn && (
-    <Empty command={quorate('auth', 'enable')}>
-      Authentication is disabled: anyone who can connect has full access.
+    <Empty title="Authentication is disabled" command={quorate('auth', 'enable', '--dry-run')}>
+      Anyone who can connect has full access. This command lists the clients that would need a login. Without{' '}
+      <code class="nowrap">--dry-run</code>, it enables authentication.
     </Empty>
   );
   return (
     <>
       <Head title={tab.text} actions={add} />
       {open.length > 1 && <Tabs label="Access" tabs={open} />}
-      {tab.value !== '' && warning}
+      {warning}
       {tab.value === 'roles' && <Roles {...dialog} />}
       {tab.value === 'tokens' && <Tokens {...dialog} />}
       {tab.value === 'issuers' && <Issuers {...dialog} />}
       {tab.value === '' && (
         <div class={may.admin ? 'columns' : undefined}>
-          <div>
-            {warning}
-            <Audit />
-          </div>
+          <Audit />
           {may.admin && <Users {...dialog} />}
         </div>
       )}

@@ -65,7 +65,7 @@ export function Audit() {
   const empty = searches ? (
     <NoMatch what="entry" onClear={() => navigate('/access')} />
   ) : (
-    <Empty>No audit entries.</Empty>
+    <Empty>No audit entries. The audit log records who changed what, by default while authentication is enabled.</Empty>
   );
   return (
     <Section

@@ -48,7 +48,11 @@ export function Issuers({ adding, onAdded }: { adding: boolean; onAdded: () => v
           columns={columns}
           rows={live.data?.issuers}
           keyOf={({ name }) => name}
-          empty={<Empty>No issuers yet. An issuer lets pods, CI jobs and people log in without a stored secret.</Empty>}
+          empty={
+            <Empty title="No issuers yet">
+              An issuer lets pods, CI jobs and people log in without a stored secret.
+            </Empty>
+          }
         />
       )}
       {adding && <IssuerDialog onClose={onAdded} />}

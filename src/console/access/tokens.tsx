@@ -65,7 +65,7 @@ export function Tokens({ adding, onAdded }: { adding: boolean; onAdded: () => vo
   const empty = typed ? (
     <NoMatch what="token" onClear={() => setQuery({ q: undefined })} />
   ) : (
-    <Empty>No tokens yet. A token lets a program authenticate without a password.</Empty>
+    <Empty title="No tokens yet">A token lets a program authenticate without a password.</Empty>
   );
   return (
     <>

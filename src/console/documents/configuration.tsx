@@ -31,10 +31,11 @@ export function Configuration({ path: [namespace, ...parts] }: { path: readonly 
   }, [all.data, filter, only]);
   const { query } = useLocation();
   const leaf = name ? <DocumentView name={name} /> : viewOf(namespace, query, all.data);
+  const hasTree = all.data?.length !== 0;
   const asked = `${only} ${filter}`;
   return (
-    <div class={leaf ? 'split leaf' : 'split'}>
-      <Tree documents={matching} asked={asked} current={name && fullName(name)} />
+    <div class={hasTree ? `split ${leaf ? 'leaf' : ''}` : undefined}>
+      {hasTree && <Tree documents={matching} asked={asked} current={name && fullName(name)} />}
       <div key={name ? fullName(name) : namespace}>
         {leaf ?? <Documents namespace={namespace} all={all} matching={matching} asked={asked} />}
       </div>

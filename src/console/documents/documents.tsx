@@ -49,7 +49,14 @@ export function Documents({ namespace, all, matching, asked }: Props) {
   const empty = all.data?.length ? (
     <NoMatch what="document" onClear={() => navigate('/config')} />
   ) : (
-    <Empty command={quorate('config', 'put', 'prod/greeting', 'hello')}>No documents yet.</Empty>
+    <Empty
+      icon="config"
+      title="No documents yet"
+      command={quorate('config', 'put', `${namespace ?? 'prod'}/greeting`, 'hello')}
+    >
+      A document is a versioned piece of configuration, such as a YAML file. Programs that watch it receive every
+      change.
+    </Empty>
   );
   const actions = (
     <>

@@ -78,12 +78,14 @@ function HostList() {
     q || isTroubleOnly ? (
       <NoMatch what="host" onClear={() => setQuery({ q: '', state: '' })} />
     ) : (
-      <Empty command={quorate('service', 'register', 'prod/web', '127.0.0.1:80')}>No instances are registered.</Empty>
+      <Empty icon="hosts" title="No hosts yet" command={quorate('service', 'register', 'prod/web', '127.0.0.1:80')}>
+        A host appears when an instance registers at its address. This command registers one until you press Ctrl-C.
+      </Empty>
     );
   return (
     <>
       <Head title="Hosts">The addresses at which instances are registered, with their agents.</Head>
-      <div class="filters">
+      <div class="filters" hidden={data?.count === 0 && !q && !isTroubleOnly}>
         <TextFilter label="Filter by address, node, service or zone" placeholder="Address, node, service or zone" />
         <Chips
           name="state"

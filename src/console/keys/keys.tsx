@@ -119,7 +119,7 @@ function KeyList({ chosen }: { chosen: Bytes | undefined }) {
           ))}
         </nav>
       )}
-      <div class="split right">
+      <div class={chosen || rows?.length !== 0 ? 'split right' : undefined}>
         {(rows || !pages.error) && (
           <Table
             many
@@ -151,7 +151,11 @@ function countText(folders: number, keys: number): string {
 
 function NoKeys({ filtered }: { filtered: boolean }) {
   if (filtered) return <NoMatch what="key" onClear={() => setQuery({ prefix: undefined, lease: undefined })} />;
-  return <Empty command={quorate('kv', 'put', 'apps/greeting', 'hello')}>No keys yet.</Empty>;
+  return (
+    <Empty icon="keys" title="No keys yet" command={quorate('kv', 'put', 'apps/greeting', 'hello')}>
+      Raw keys hold the data of etcd, Consul and ZooKeeper clients, such as locks and leader elections.
+    </Empty>
+  );
 }
 
 /**

@@ -1,11 +1,10 @@
 import { Command, quorate } from '../ui/command.js';
-import { Step } from '../ui/layout.js';
+import { Section, Step } from '../ui/layout.js';
 
 export function FirstSteps() {
   return (
-    <div>
-      <h2 class="hidden">First steps</h2>
-      <ol class="steps">
+    <Section title="First steps">
+      <ol class="steps card">
         <Step title="Publish a document">
           <p>Applications that watch it receive every change immediately.</p>
           <Command words={quorate('config', 'put', 'prod/greeting', 'hello', '--comment', 'first version')} />
@@ -16,19 +15,14 @@ export function FirstSteps() {
           </p>
           <Command words={quorate('service', 'register', 'prod/web', '127.0.0.1:80', '--id', 'w1')} />
         </Step>
-        <Step title="Or use your existing tools">
-          <p>etcd and Consul clients only need this address:</p>
-          <Command words={['etcdctl', '--endpoints', location.origin, 'put', 'hello', 'world']} />
+        <Step title="Store a key">
+          <p>
+            It appears under <a href="/keys">Keys</a>. Your etcd and Consul clients can read it at{' '}
+            <code>{location.origin}</code>. To migrate their keys, see <code>quorate import --help</code>.
+          </p>
+          <Command words={quorate('kv', 'put', 'apps/greeting', 'hello')} />
         </Step>
       </ol>
-      <section class="quiet">
-        <p>
-          In a source checkout, first run <code>alias quorate="node $PWD/dist/bin/quorate.cjs"</code>.
-        </p>
-        <p>
-          Migrating from etcd? <code>quorate import --from-etcd 10.0.0.1:2379</code> imports all keys.
-        </p>
-      </section>
-    </div>
+    </Section>
   );
 }

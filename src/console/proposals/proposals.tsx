@@ -44,8 +44,12 @@ export function Proposals({ namespace }: { namespace: string }) {
     (event, known) => changesNamespace(event, namespace) || known.some(({ rows }) => outdatesProposal(event, rows)),
   );
   const empty = (
-    <Empty command={quorate('config', 'put', `${namespace}/greeting`, 'hello', '--at', '+1h')}>
-      No proposals yet. Create one when you review an edit, or with the CLI.
+    <Empty
+      icon="lease"
+      title="No proposals yet"
+      command={quorate('config', 'put', `${namespace}/announcement`, 'hello', '--at', '+1h')}
+    >
+      Create one when you review an edit. This command schedules a change for an hour from now.
     </Empty>
   );
   return (

@@ -42,11 +42,14 @@ export function Protection() {
   const empty = typed ? (
     <NoMatch what="service" onClear={() => setQuery({ q: '' })} />
   ) : (
-    <Empty>No service is registered, and no program is reading a document.</Empty>
+    <Empty>
+      No service is registered, and no program is reading a document. Each will be listed here with the failures that a
+      canary would catch.
+    </Empty>
   );
   return (
     <>
-      <div class="filters">
+      <div class="filters" hidden={data?.rows.length === 0 && !typed}>
         <TextFilter label="Filter by service or document" placeholder="Service or document" />
         {rows && rows.length > maxRows && (
           <span class="count">

@@ -10,6 +10,7 @@ import { Head, Section } from '../ui/layout.js';
 import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
+import { NoReleases } from './no-releases.js';
 import { Protection } from './protection.js';
 import { ReleaseState } from './release-state.js';
 
@@ -46,7 +47,7 @@ export function ReleaseOverview() {
           columns={columns}
           rows={releases}
           keyOf={({ id }) => String(id)}
-          empty={<p class="quiet">No release is in progress.</p>}
+          empty={<NoReleases title="No release is in progress" namespace="prod" />}
         />
       </Section>
       <Section title="Protection">

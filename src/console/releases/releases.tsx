@@ -7,8 +7,7 @@ import { useSession } from '../data/session.js';
 import { draftsHref, releaseHref } from '../documents/names.js';
 import { NamespaceHead } from '../documents/namespace-tabs.js';
 import { list } from '../text/words.js';
-import { quorate } from '../ui/command.js';
-import { Empty } from '../ui/empty.js';
+import { NoReleases } from './no-releases.js';
 import { PagedTable } from '../ui/paged-table.js';
 import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
@@ -45,11 +44,7 @@ export function Releases({ namespace }: { namespace: string }) {
     return { rows: page.releases, nextPageToken: page.nextBeforeId?.toString() };
   };
   const pages = usePages(read, [namespace], (event) => changesNamespace(event, namespace));
-  const empty = (
-    <Empty command={quorate('config', 'release', `${namespace}/greeting`, 'hello')}>
-      No releases yet. Start one when you review an edit, or with the CLI.
-    </Empty>
-  );
+  const empty = <NoReleases title="No releases yet" namespace={namespace} />;
   const actions = useSession().may.writeDocuments.length > 0 && (
     <a class="button" href={draftsHref(namespace, { as: 'release' })}>
       New release

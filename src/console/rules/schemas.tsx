@@ -37,7 +37,14 @@ export function Schemas({ namespace }: { namespace: string }) {
   const mayWrite =
     covers(writeDocuments, namespace, '') || writeDocuments.some((each) => each.startsWith(`${namespace}/`));
   const empty = (
-    <Empty command={quorate('config', 'schema', 'put', `${namespace}/web/*`, 'web.schema.json')}>No schemas yet.</Empty>
+    <Empty
+      icon="yes"
+      title="No schemas yet"
+      command={quorate('config', 'schema', 'put', `${namespace}/web/*`, '-')}
+      input='{"required":["port"]}'
+    >
+      A JSON Schema applies to one document or to a prefix. This one requires a port in each document under web/.
+    </Empty>
   );
   return (
     <>

@@ -1,11 +1,24 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { shellWord } from '../../base/text/shell-word.js';
+import { useSession } from '../data/session.js';
 import { Icon } from './icon.js';
 
 const confirmMs = 1500;
 
-/** A copyable shell command. Each of `words` is quoted as one argument. */
-export function Command({ words, what = 'command' }: { words: readonly string[]; what?: string }) {
+interface Props {
+  /** Each word is quoted as one argument. */
+  readonly words: readonly string[];
+  /** A line to pipe into the command. */
+  readonly input?: string | undefined;
+  readonly what?: string;
+}
+
+/** A copyable shell command. */
+export function Command({ words, input, what = 'command' }: Props) {
+  const { cliPath } = useSession();
+  // `npm start` installs no `quorate` command. The path in the checkout is valid only on the member's host.
+  const isLocal = /^(localhost|127[.\d]+|\[::1\])$/.test(location.hostname);
+  const launcher = words[0] === 'quorate' && isLocal && cliPath && `node ${shellWord(cliPath)}`;
   const code = useRef<HTMLElement>(null);
   const [copied, setCopied] = useState(false);
   useEffect(() => {
@@ -15,10 +28,11 @@ export function Command({ words, what = 'command' }: { words: readonly string[];
   return (
     <div class="command">
       <code ref={code}>
+        {input && `echo ${shellWord(input)} | `}
         {words.map((word, at) => (
           <>
             {at > 0 && ' '}
-            <span>{shellWord(word)}</span>
+            {at === 0 && launcher ? <span class="faint">{launcher}</span> : <span>{shellWord(word)}</span>}
           </>
         ))}
       </code>
@@ -45,12 +59,14 @@ async function copy(element: HTMLElement): Promise<boolean> {
   }
 }
 
-/** Builds a `quorate` command line that targets the cluster that this console shows. */
+/**
+ * Builds a `quorate` command line that targets the cluster that this console shows. It names even a default endpoint,
+ * because the shell's context may select another cluster.
+ */
 export function quorate(...words: string[]): string[] {
   const endpoint =
     location.protocol === 'https:'
       ? `https://${location.hostname}:${location.port || 443}`
       : `${location.hostname}:${location.port || 80}`;
-  const isDefault = /^(127\.0\.0\.1|localhost):710[1-3]$/.test(endpoint);
-  return ['quorate', ...words, ...(isDefault ? [] : ['--endpoints', endpoint])];
+  return ['quorate', ...words, '--endpoints', endpoint];
 }

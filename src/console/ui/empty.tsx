@@ -8,11 +8,13 @@ interface Props {
   readonly title?: string;
   /** Creates the first item. It must work unedited on an empty cluster. */
   readonly command?: readonly string[] | undefined;
+  /** The command's standard input. */
+  readonly input?: string;
   readonly children: ComponentChildren;
 }
 
 /** The placeholder for an empty list, which explains the items that belong there. */
-export function Empty({ icon, title, command, children }: Props) {
+export function Empty({ icon, title, command, input, children }: Props) {
   return (
     <div class="empty card">
       {icon && (
@@ -22,7 +24,7 @@ export function Empty({ icon, title, command, children }: Props) {
       )}
       {title && <h2>{title}</h2>}
       <p>{children}</p>
-      {command && <Command words={command} />}
+      {command && <Command words={command} input={input} />}
     </div>
   );
 }

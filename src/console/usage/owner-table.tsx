@@ -81,7 +81,7 @@ export function OwnerTable({ group, owners, actions }: Props) {
         rows={sorted}
         order={order}
         keyOf={({ scope, name }) => `${scope}/${name}`}
-        empty={<Empty>Nothing to show.</Empty>}
+        empty={<Empty>No usage yet.</Empty>}
       />
     </Section>
   );

@@ -8,6 +8,7 @@ import { useLive } from '../data/use-live.js';
 import { useSlowPoll } from '../data/use-slow-poll.js';
 import { count, list } from '../text/words.js';
 import { Button } from '../ui/button.js';
+import { quorate } from '../ui/command.js';
 import { Empty } from '../ui/empty.js';
 import { useParameter } from '../ui/filters.js';
 import { Head, Section } from '../ui/layout.js';
@@ -111,7 +112,11 @@ function QuotaList({ quotas, onAction }: { quotas: readonly Quota[]; onAction: (
         columns={columns}
         rows={rows}
         keyOf={({ scope, name }) => `${scope}/${name}`}
-        empty={<Empty>No quotas are set, so only the limits of the whole cluster apply.</Empty>}
+        empty={
+          <Empty title="No quotas are set" command={quorate('quota', 'set', 'namespace', 'prod', '--bytes', '100MiB')}>
+            A quota keeps one team from filling the cluster. Without one, only the limits of the whole cluster apply.
+          </Empty>
+        }
       />
     </Section>
   );

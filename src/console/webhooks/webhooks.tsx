@@ -6,6 +6,7 @@ import { useLive } from '../data/use-live.js';
 import { hrefWith, setQuery } from '../frame/router.js';
 import { number } from '../text/words.js';
 import { Button } from '../ui/button.js';
+import { quorate } from '../ui/command.js';
 import { Empty } from '../ui/empty.js';
 import { useParameter } from '../ui/filters.js';
 import { Head } from '../ui/layout.js';
@@ -74,7 +75,15 @@ function WebhookList() {
           keyOf={({ name }) => name}
           chosen={chosen?.name}
           onChoose={({ name }) => setQuery({ webhook: name })}
-          empty={<Empty>There are no webhooks yet.</Empty>}
+          empty={
+            <Empty
+              icon="webhooks"
+              title="No webhooks yet"
+              command={quorate('webhook', 'add', 'alarms', 'http://127.0.0.1:8080/quorate', '--events', 'alarm')}
+            >
+              A webhook posts each event as signed JSON or as a chat message. This one sends alarms to a local receiver.
+            </Empty>
+          }
         />
       )}
       {chosen && <WebhookDetails key={chosen.name} webhook={chosen} />}

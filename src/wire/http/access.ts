@@ -12,6 +12,10 @@ export const Session = z
     roles: z.array(z.string()),
     issuer: z.string().optional().describe('The issuer that the user logged in through, if any.'),
     issuers: z.array(z.string()).optional().describe('The issuers that offer single sign-on, if any.'),
+    cliPath: z
+      .string()
+      .optional()
+      .describe("The CLI's script, if the member runs from a source checkout. Only administrators see it."),
     may: z.object({
       status: z
         .boolean()

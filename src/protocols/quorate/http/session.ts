@@ -1,3 +1,4 @@
+import { checkoutCliPath } from '../../../base/package.js';
 import { wallNow } from '../../../base/wall-clock.js';
 import { allNames, type NamedGrant, type NamedKind, need } from '../../../core/model/grant.js';
 import { namesText } from '../../../core/model/grant-text.js';
@@ -9,6 +10,8 @@ import { authService } from '../../../wire/proto/gen/quorate.js';
 import { logOut, onLogin, whenIdentified } from '../auth.js';
 import { onFinishSso, onStartSso, type SsoOptions } from '../sso.js';
 import { json, native, type RouteHandlers } from './router.js';
+
+const cliPath = checkoutCliPath();
 
 export function sessionRoutes(cluster: string, sso: SsoOptions) {
   return {
@@ -79,5 +82,14 @@ function sessionOf(
   };
   const offered = singleSignOn.offered.map(({ name }) => name);
   const sso = { issuer: user?.sso?.issuer, issuers: offered.length > 0 ? offered : undefined };
-  return { cluster, member: replica.memberName, usersOn: auth.enabled, user: user?.name, roles, may, ...sso };
+  return {
+    cluster,
+    member: replica.memberName,
+    usersOn: auth.enabled,
+    user: user?.name,
+    roles,
+    may,
+    ...sso,
+    cliPath: may.admin ? cliPath : undefined,
+  };
 }
