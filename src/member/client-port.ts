@@ -6,7 +6,7 @@ import type { GrpcServer } from '../net/grpc/server.js';
 import type { MetricsPage } from '../net/http/metrics-page.js';
 import { OriginCheck } from '../net/http/origin-check.js';
 import type { PortSecurity } from '../net/tls/port-security.js';
-import { steppedAsideError } from '../replica/serving.js';
+import { steppedAsideError } from '../replica/errors.js';
 import { type Calls, stoppingError } from '../server/call/calls.js';
 import { clientGrpcServer } from '../server/grpc/client-server.js';
 import { HttpServer } from '../server/http/http-server.js';

@@ -30,12 +30,12 @@ const applySlice = { minMs: 5, maxMs: 50, share: 1 };
 
 /** The components that are notified of applied entries. */
 export interface ApplierParts {
-  readonly persister: Persister;
-  readonly peers: Peers;
-  readonly proposals: PendingWrites;
-  readonly trimmer: Trimmer;
+  readonly persister: Pick<Persister, 'addApplied' | 'dropForInstall' | 'idle'>;
+  readonly peers: Pick<Peers, 'applied' | 'onEntry' | 'setApplied' | 'propagate'>;
+  readonly proposals: Pick<PendingWrites, 'settle' | 'settleUnknown'>;
+  readonly trimmer: Pick<Trimmer, 'onApplied' | 'reset'>;
   readonly diskSpace: { writtenBytes: number };
-  readonly stages: Stages;
+  readonly stages: Pick<Stages, 'onApplied'>;
   readonly faults: Faults;
 }
 

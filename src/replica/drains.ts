@@ -19,6 +19,8 @@ export interface DrainsHost {
   readonly memberId: MemberId;
   readonly members: readonly { readonly id: MemberId }[];
   readonly subscribers: Subscribers;
+  /** Refreshes `subscribers.reconnecting`. Called on each tick, drain request and peer message. */
+  updateReconnecting?(): void;
 }
 
 /** The most recent disconnect from a member, which may have reconnected since. */
@@ -77,6 +79,7 @@ export class Drains {
    * @param deadline when `done` is called with a partial result, on the `now` clock
    */
   add(query: DrainQuery, deadline: number, done: Done): Waiting {
+    this.host.updateReconnecting?.();
     const token = ++this.lastToken;
     const pending: Pending = {
       token,
@@ -93,6 +96,7 @@ export class Drains {
   }
 
   onMessage({ from, token, isResponse, data }: SubscribersMessage): void {
+    this.host.updateReconnecting?.();
     if (!isResponse) {
       this.reporter.onQuery(from, token, data);
       return;
@@ -122,6 +126,7 @@ export class Drains {
   }
 
   tick(): void {
+    this.host.updateReconnecting?.();
     this.noteMembers();
     this.reporter.tick();
     for (const pending of this.pending.values()) this.poll(pending);

@@ -5,7 +5,7 @@ import type { Scheduler } from './options.js';
  * loop stops at the first error.
  */
 export class Loop {
-  stopped = false;
+  private isStopped = false;
   private scheduled = false;
 
   /**
@@ -19,6 +19,14 @@ export class Loop {
     private readonly persist: () => void,
     private readonly onFatal: (error: unknown) => void,
   ) {}
+
+  get stopped(): boolean {
+    return this.isStopped;
+  }
+
+  stop(): void {
+    this.isStopped = true;
+  }
 
   /** Schedules an iteration of the main loop, unless one is already scheduled. */
   schedule(): void {
@@ -42,7 +50,7 @@ export class Loop {
       step();
     } catch (error) {
       // A step that failed halfway may have left the state inconsistent, so no further step may run.
-      this.stopped = true;
+      this.stop();
       this.onFatal(error);
     }
   }

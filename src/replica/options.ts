@@ -72,3 +72,8 @@ export interface ReplicaOptions {
   /** Called, possibly more than once, when this member has been removed from the cluster and should stop. */
   readonly onRemoved?: () => void;
 }
+
+/** Returns the election timeout. */
+export function electionMsOf({ electionTicks, tickMs }: Pick<ReplicaOptions, 'electionTicks' | 'tickMs'>): number {
+  return electionTicks * tickMs;
+}

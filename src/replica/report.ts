@@ -2,9 +2,9 @@
 import type { StateMachine } from '../core/machine/state-machine.js';
 import type { RaftStatus } from '../core/raft/types.js';
 import type { Stages } from './monitor/stages.js';
-import type { Reads } from './reads.js';
+import type { ReadPath } from './read-path.js';
 import type { ReplicaLoad, ReplicaStatus } from './types.js';
-import type { PendingWrites } from './writes/pending-writes.js';
+import type { WritePath } from './writes/write-path.js';
 
 export function statusOf(raft: RaftStatus, machine: StateMachine, tickMs: number): ReplicaStatus {
   const { role, term, leader, lastIndex, commit, firstIndex, recovering, leaderSilenceTicks } = raft;
@@ -23,16 +23,21 @@ export function statusOf(raft: RaftStatus, machine: StateMachine, tickMs: number
   };
 }
 
-export function loadOf(pendingWrites: PendingWrites, reads: Reads, stages: Stages, leadersSeen: number): ReplicaLoad {
+export function loadOf(
+  writes: WritePath['counts'],
+  reads: ReadPath['counts'],
+  stages: Stages,
+  leadersSeen: number,
+): ReplicaLoad {
   return {
-    writesWaiting: pendingWrites.waiting,
-    writesWaitingBytes: pendingWrites.queuedBytes,
-    writesInFlight: pendingWrites.sequenced,
-    writesApplied: pendingWrites.applied,
-    writesExpired: pendingWrites.expired,
+    writesWaiting: writes.waiting,
+    writesWaitingBytes: writes.queuedBytes,
+    writesInFlight: writes.sequenced,
+    writesApplied: writes.applied,
+    writesExpired: writes.expired,
     leadersSeen,
     readsWaiting: reads.waiting,
-    shedCalls: { ...pendingWrites.shedCalls, reads: reads.shedCalls },
+    shedCalls: { ...writes.shedCalls, reads: reads.shedCalls },
     stages,
   };
 }

@@ -11,7 +11,7 @@ import { JuteError, type JuteReader } from '../../foreign/zookeeper/reader.js';
 import { EVENT_XID } from '../../foreign/zookeeper/records.js';
 import { JuteWriter } from '../../foreign/zookeeper/writer.js';
 import type { ActiveConnection, Slot } from '../../net/connections/connections.js';
-import { steppedAsideError } from '../../replica/serving.js';
+import { steppedAsideError } from '../../replica/errors.js';
 import { type Origin, originOf } from '../../server/auth/origin.js';
 import type { OpenCall } from '../../server/call/open-calls.js';
 import type { Client, Shared } from './context.js';

@@ -7,7 +7,7 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Raft } from '../../core/raft/raft.js';
 import type { Entry, Membership } from '../../core/raft/types.js';
 import { membershipCodec } from '../../wire/proto/membership.js';
-import type { ReplicaOptions } from '../options.js';
+import { electionMsOf, type ReplicaOptions } from '../options.js';
 import type { ChangeMessage } from '../transport/transport.js';
 import type { MemberChange, MemberInfo } from '../types.js';
 import {
@@ -34,10 +34,10 @@ export class Peers {
     private readonly options: ReplicaOptions,
     effective: Membership,
   ) {
-    const { identity, stored, members, bootstraps, electionTicks, tickMs } = options;
+    const { identity, stored, members, bootstraps } = options;
     this.members = new Members(identity.memberId, stored.machine?.membership, members, bootstraps !== false);
     this.members.setEffective(effective);
-    this.changes = new Changes(electionTicks * tickMs);
+    this.changes = new Changes(electionMsOf(options));
     this.upgrade = new Upgrade(options, (id) => this.nameOf(id));
   }
 

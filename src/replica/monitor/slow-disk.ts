@@ -6,7 +6,7 @@
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Raft } from '../../core/raft/raft.js';
 import type { RaftStatus } from '../../core/raft/types.js';
-import type { ReplicaOptions } from '../options.js';
+import { electionMsOf, type ReplicaOptions } from '../options.js';
 import type { Persister } from '../persister.js';
 import type { Leadership } from '../writes/leadership.js';
 
@@ -22,7 +22,7 @@ export class SlowDisk {
     private readonly persister: Pick<Persister, 'busyFor'>,
     private readonly leadership: Pick<Leadership, 'proposeAnything'>,
   ) {
-    this.electionMs = options.electionTicks * options.tickMs;
+    this.electionMs = electionMsOf(options);
   }
 
   /** Checks the duration of the in-flight write. */

@@ -13,7 +13,7 @@ import { ExponentialDelay } from '../../base/async/backoff.js';
 import type { MemberId } from '../../base/ids.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { RaftStatus } from '../../core/raft/types.js';
-import type { ReplicaOptions } from '../options.js';
+import { electionMsOf, type ReplicaOptions } from '../options.js';
 import type { Alarm, Alarms } from './alarms.js';
 import type { DiskStatus } from './disk-thresholds.js';
 import type { Condition, DataSize, MemberReports, Phase, Report, Shortage } from './member-reports.js';
@@ -55,7 +55,7 @@ export class StepAside implements Condition {
     private readonly options: Pick<ReplicaOptions, 'electionTicks' | 'tickMs' | 'maxBytes' | 'scheduler' | 'log'>,
     private readonly parts: Parts,
   ) {
-    this.electionMs = options.electionTicks * options.tickMs;
+    this.electionMs = electionMsOf(options);
   }
 
   get report(): Report {

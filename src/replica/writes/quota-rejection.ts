@@ -2,13 +2,15 @@ import type { QuorateError } from '../../base/errors.js';
 import type { Principal } from '../../base/ids.js';
 import type { OutcomeCallback, Replica, Waiting } from '../types.js';
 
+export type RetryLookup = Pick<Replica, 'machine' | 'readBarrier'>;
+
 /**
  * Rejects a command that exceeds the quota, unless it is a retry of one that was already applied. A retry gets the
  * original response, and a read barrier ensures that this member knows about it.
  * @param resubmit replicates the command despite the quota
  */
 export function rejectUnlessRetry(
-  replica: Pick<Replica, 'machine' | 'readBarrier'>,
+  replica: RetryLookup,
   rejection: QuorateError,
   requestId: string,
   deadlineMs: number,

@@ -3,7 +3,7 @@ import type { Boundary } from '../../base/faults.js';
 import type { Log } from '../../base/log.js';
 import { type CallerLimits, callerLimits } from '../../base/quotas/caller-limits.js';
 import { wallNow } from '../../base/wall-clock.js';
-import { steppedAsideError } from '../../replica/serving.js';
+import { steppedAsideError } from '../../replica/errors.js';
 import type { Replica } from '../../replica/types.js';
 import { DecodeError } from '../../wire/proto/decode-error.js';
 import { Audit } from '../audit/audit.js';

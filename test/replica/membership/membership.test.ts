@@ -81,7 +81,10 @@ it('a member added by peer address alone keeps its ID and gets its name when it 
     expect(infoAt(member, id)).toMatchObject({ clientAddress: '127.0.0.1:7104', learner: true });
   }
   expect(asked.running.membersHash).not.toBe(hash);
-  expect(asked.running['peers'].applied).toMatchObject({ learners: [id], records: [{}, {}, {}, { promote: false }] });
+  expect(asked.running['components'].peers.applied).toMatchObject({
+    learners: [id],
+    records: [{}, {}, {}, { promote: false }],
+  });
   // A retry, as after a lost response.
   expect(await changed(asked, newcomer)).toBe(id);
   expect(await changed(asked, bare)).toBe('MEMBER_EXISTS');
@@ -126,5 +129,5 @@ it('updating a peer address takes effect on all members and changes nothing else
   // log.
   expect(await changed(asked, { ...describe, id: 1 as MemberId, peerAddress: '127.0.0.1:7998' })).toBe(1);
   expect(infoAt(asked, 1 as MemberId)?.peerAddress).toBe('127.0.0.1:7201');
-  expect(asked.running['peers'].applied.records?.[0]?.peerAddress).toBe('127.0.0.1:7998');
+  expect(asked.running['components'].peers.applied.records?.[0]?.peerAddress).toBe('127.0.0.1:7998');
 });

@@ -20,7 +20,8 @@ export class Alarms {
   haveCompared(members: readonly SimMember[], index: Index): boolean {
     const leader = members.find(({ replica }) => replica?.status().role === 'leader')?.replica;
     return (
-      leader !== undefined && members.every(({ id }) => (leader['consistencyCheck']['agreed'].get(id) ?? 0) >= index)
+      leader !== undefined &&
+      members.every(({ id }) => (leader['components'].consistencyCheck['agreed'].get(id) ?? 0) >= index)
     );
   }
 }

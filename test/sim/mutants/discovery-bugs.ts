@@ -366,7 +366,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'Version 0.4.0 did this, so one broken link left a third of the instances unchecked.',
     edits: [
       {
-        file: 'src/replica/serving.ts',
+        file: 'src/replica/monitor/monitors.ts',
         find: 'this.reports.conditionOf(peer)?.isActive === true',
         replace: '!this.hasSteppedAside(peer)',
       },

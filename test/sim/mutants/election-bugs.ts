@@ -173,9 +173,9 @@ export const electionBugs: readonly Mutant[] = [
     why: 'Dissertation §11.2: a member that lost its disk may have cast votes and acknowledged entries, so it must catch up before it votes under its old ID.',
     edits: [
       {
-        file: 'src/replica/replica.ts',
-        find: 'if (this.firstContact.onConnected(peer, standing.bootstrapped) && !this.raftStatus.recovering) {',
-        replace: 'if (this.firstContact.onConnected(peer, standing.bootstrapped) && this.stopped) {',
+        file: 'src/replica/consensus.ts',
+        find: 'if (this.firstContact.onConnected(peer, status.bootstrapped) && !this.cachedStatus.recovering) {',
+        replace: 'if (this.firstContact.onConnected(peer, status.bootstrapped) && false) {',
       },
     ],
     seeds: 300,

@@ -261,10 +261,10 @@ export const machineBugs: readonly Mutant[] = [
     why: 'etcd #15247 and #16822: a leader that renews from its own table may be deposed, and the lease already gone.',
     edits: [
       {
-        file: 'src/replica/serving.ts',
+        file: 'src/replica/writes/write-path.ts',
         find: '    const bytes = encodeCommand(command, requestId, named,',
         replace:
-          "    if (command.kind === 'leaseKeepAlive' && this.raftStatus.role === 'leader' && !this.stopped) {\n      const ttlsMs = command.ids.map((id) => this.machine.lease(id)?.ttlMs ?? 0);\n      const renewal = this.pendingWrites.add(encodeCommand(command, requestId), deadlineMs, () => {}, queue);\n      this.schedule();\n      this.options.scheduler.defer(() => done(undefined, { result: { kind: 'leaseKeepAlive', ttlsMs }, revision: this.machine.revision }));\n      return renewal;\n    }\n    const bytes = encodeCommand(command, requestId, named,",
+          "    if (command.kind === 'leaseKeepAlive' && this.deps.consensus.status.role === 'leader' && !this.deps.loop.stopped) {\n      const ttlsMs = command.ids.map((id) => machine.lease(id)?.ttlMs ?? 0);\n      const renewal = this.pending.add(encodeCommand(command, requestId), deadlineMs, () => {}, queue);\n      this.deps.loop.schedule();\n      this.options.scheduler.defer(() => done(undefined, { result: { kind: 'leaseKeepAlive', ttlsMs }, revision: this.deps.machine().revision }));\n      return renewal;\n    }\n    const bytes = encodeCommand(command, requestId, named,",
       },
     ],
     seeds: 300,

@@ -1,0 +1,192 @@
+/**
+ * Creates a replica's components and connects them. Each gets only the methods that it declares, of components that
+ * were created before it. The few calls in the other direction are the callbacks in this file.
+ */
+import type { MemberId } from '../base/ids.js';
+import type { StateMachine } from '../core/machine/state-machine.js';
+import { Applier } from './applier.js';
+import { replicaBounds } from './bounds.js';
+import { Compactor } from './compactor.js';
+import { Consensus } from './consensus.js';
+import { createDrains } from './drains-setup.js';
+import { createFaults } from './faults-setup.js';
+import { ConsistencyCheck } from './integrity/consistency-check.js';
+import { corruptAlarms } from './integrity/corrupt-alarm.js';
+import { LeaderChanges } from './leader-changes.js';
+import { LeaderDuties } from './leader-duties.js';
+import { Loop } from './loop.js';
+import { Peers } from './membership/peers.js';
+import { Alarms } from './monitor/alarms.js';
+import { Monitors } from './monitor/monitors.js';
+import { Overload } from './monitor/overload.js';
+import { SlowDisk } from './monitor/slow-disk.js';
+import { Stages } from './monitor/stages.js';
+import { electionMsOf, type ReplicaOptions } from './options.js';
+import { PeerQueries } from './peer-queries.js';
+import { PeerRouter } from './peer-router.js';
+import { Persister } from './persister.js';
+import { RaftDriver } from './raft-driver.js';
+import { ReadPath } from './read-path.js';
+import { SnapshotExchange } from './snapshots/exchange.js';
+import { SnapshotSender } from './snapshots/snapshots.js';
+import { Trimmer } from './snapshots/trimmer.js';
+import { Subscribers } from './watch/subscribers.js';
+import { DiskGate } from './writes/disk-gate.js';
+import { Leadership } from './writes/leadership.js';
+import { QuotaGate } from './writes/quota-gate.js';
+import { WritePath } from './writes/write-path.js';
+
+/** Only MemberReplica holds all of them. */
+export type Components = Readonly<ReturnType<typeof createComponents>>;
+
+export function createComponents(options: ReplicaOptions, loaded: StateMachine) {
+  const { incarnation, store, transport, scheduler, bounds = replicaBounds, log } = options;
+  const { memberId } = options.identity;
+  const now = (): number => scheduler.now();
+  const wall = (): number => monitors.wallMs();
+  // A function, because installing a Raft snapshot replaces the state machine.
+  const machine = (): StateMachine => applier.machine;
+  const nameOf = (id: MemberId): string => peers.nameOf(id) || `member ${id.toString(16)}`;
+  const reaches = (id: MemberId): boolean => id === memberId || transport.isConnected(id);
+
+  // Raft and the membership.
+  const loop = new Loop(
+    scheduler,
+    (): void => driver.turn(),
+    (): void => driver.persist(),
+    options.onFatal,
+  );
+  const consensus = new Consensus(options, nameOf);
+  const peers = new Peers({ ...options, scheduler: { ...scheduler, wall } }, consensus.status.membership);
+
+  // Monitoring.
+  const alarms = new Alarms(log, nameOf);
+  const faults = createFaults(options, alarms);
+  // Request callbacks run inside the loop, where an exception would stop the member.
+  const callbacks = faults.boundary('requests');
+  const monitors = new Monitors(options, { consensus, peers, alarms, callbacks, nameOf, reaches, machine });
+  const { quota, diskSpace } = monitors;
+  const overload = new Overload(memberId, options, peers, alarms);
+  const stages = new Stages(now);
+
+  // Storage.
+  const persister = new Persister(store, {
+    onPersisted: (token, messages): void => driver.onPersisted(token, messages),
+    onAppliedPersisted: (meta): void => {
+      applier.onPersisted(meta);
+      consistencyCheck.onPersisted(meta.appliedIndex);
+    },
+    onSynced: (startedAt) => stages.onSynced(startedAt),
+  });
+  const consistencyCheck = new ConsistencyCheck(
+    options,
+    peers,
+    () => consensus.raft.status(),
+    persister,
+    (differences) => alarms.set('corrupt', corruptAlarms(differences, nameOf)),
+    (id) => monitors.hasSteppedAside(id),
+  );
+  const sender = new SnapshotSender(store, transport, log);
+  const trimmer = new Trimmer(store, sender, options.keepLogBytes, bounds);
+
+  // Requests.
+  const reads = new ReadPath(options, { loop, consensus, monitors, callbacks, reaches, machine });
+  const leadership = new Leadership(electionMsOf(options), bounds.inflightBytes, wall, overload, stages);
+  const writes = new WritePath(options, {
+    loop,
+    consensus,
+    leadership,
+    persister,
+    stages,
+    gate: new QuotaGate(quota, machine, new DiskGate(diskSpace, machine, now)),
+    callbacks,
+    readBarrier: (deadlineMs, done) => reads.barrier(deadlineMs, done),
+    machine,
+  });
+  const proposals = writes.outcomes;
+  const applier = new Applier(options, loaded, { persister, peers, proposals, trimmer, diskSpace, stages, faults });
+  const subscribers = new Subscribers(now);
+  const drains = createDrains(options, subscribers, peers, consensus);
+  const level = (): number => machine().level;
+  const peerQueries = new PeerQueries({ memberId, incarnation, transport, level, clock: scheduler });
+
+  // Background work.
+  const leaderDuties = new LeaderDuties(options, {
+    consensus,
+    leadership,
+    peers,
+    monitors,
+    alarms,
+    consistencyCheck,
+    peerQueries,
+    persister,
+    machine,
+  });
+  const leaderChanges = new LeaderChanges(options, { loop, consensus, peers, leaderDuties, writes });
+  const snapshots = new SnapshotExchange(store, {
+    loop,
+    consensus,
+    sender,
+    applier,
+    monitors,
+    reads,
+    consistencyCheck,
+  });
+  const compactor = new Compactor(options, { consensus, applier, monitors, trimmer, writes });
+  const slowDisk = new SlowDisk(options, persister, leadership);
+
+  // The handlers of turns and of peer events.
+  const driver = new RaftDriver(options, {
+    loop,
+    consensus,
+    writes,
+    reads,
+    peers,
+    persister,
+    applier,
+    snapshots,
+    leaderChanges,
+    quota,
+    stages,
+  });
+  const router = new PeerRouter(options, {
+    loop,
+    consensus,
+    writes,
+    snapshots,
+    peers,
+    leaderDuties,
+    monitors,
+    overload,
+    drains,
+    peerQueries,
+    consistencyCheck,
+    machine,
+  });
+
+  return {
+    loop,
+    consensus,
+    peers,
+    alarms,
+    faults,
+    callbacks,
+    monitors,
+    overload,
+    stages,
+    persister,
+    consistencyCheck,
+    reads,
+    writes,
+    applier,
+    subscribers,
+    drains,
+    peerQueries,
+    leaderDuties,
+    leaderChanges,
+    snapshots,
+    compactor,
+    slowDisk,
+    router,
+  };
+}

@@ -1,0 +1,106 @@
+/** The periodic work of a leader: it tracks which members are serving, proposes upkeep, and resigns if it is unfit. */
+import type { MemberId } from '../base/ids.js';
+import type { StateMachine } from '../core/machine/state-machine.js';
+import type { Consensus } from './consensus.js';
+import type { ConsistencyCheck } from './integrity/consistency-check.js';
+import type { Peers } from './membership/peers.js';
+import type { AlarmKind, Alarms } from './monitor/alarms.js';
+import type { Monitors } from './monitor/monitors.js';
+import type { ReplicaOptions } from './options.js';
+import type { PeerQueries } from './peer-queries.js';
+import type { Persister } from './persister.js';
+import type { Leadership } from './writes/leadership.js';
+
+/** The clients of a member with one of these alarms move to other members. */
+const displacingAlarms: ReadonlySet<AlarmKind> = new Set(['overload', 'corrupt', 'aside']);
+
+interface Dependencies {
+  readonly consensus: Pick<Consensus, 'raft'>;
+  readonly leadership: Pick<Leadership, 'begin' | 'end' | 'tick' | 'proposeUpkeep' | 'partition' | 'steady'>;
+  readonly peers: Pick<Peers, 'list' | 'bootstrap' | 'upgrade'>;
+  readonly monitors: Pick<Monitors, 'wallMs' | 'hasSteppedAside' | 'isFitToLead'>;
+  readonly alarms: Pick<Alarms, 'list'>;
+  readonly consistencyCheck: Pick<ConsistencyCheck, 'differsFromMajority'>;
+  readonly peerQueries: Pick<PeerQueries, 'linkTo'>;
+  readonly persister: Pick<Persister, 'busy'>;
+  machine(): StateMachine;
+}
+
+export class LeaderDuties {
+  private electedAtMs: number | undefined;
+
+  constructor(
+    private readonly options: Pick<ReplicaOptions, 'identity' | 'transport' | 'scheduler'>,
+    private readonly deps: Dependencies,
+  ) {}
+
+  /** See Replica.leadsSinceMs. */
+  get sinceMs(): number | undefined {
+    return this.electedAtMs;
+  }
+
+  get isPartitioned(): boolean {
+    return this.deps.leadership.partition.isPartitioned(this.options.scheduler.now());
+  }
+
+  begin(): void {
+    const { consensus, leadership, peers, monitors, machine } = this.deps;
+    const now = this.options.scheduler.now();
+    const members = peers.list.map(({ id }) => id);
+    this.electedAtMs = monitors.wallMs();
+    leadership.begin(consensus.raft, machine(), members, now);
+    peers.upgrade.begin(consensus.raft, machine());
+    peers.upgrade.run(consensus.raft, machine(), now);
+  }
+
+  end(): void {
+    const { leadership, peers, machine } = this.deps;
+    this.electedAtMs = undefined;
+    leadership.end();
+    peers.upgrade.end(machine());
+  }
+
+  onConnected(peer: MemberId): void {
+    this.deps.leadership.steady.interrupt(peer);
+  }
+
+  tick(now: number): void {
+    const { consensus, leadership, peers, monitors, consistencyCheck, persister, machine } = this.deps;
+    if (monitors.hasSteppedAside()) this.handOver();
+    if (consistencyCheck.differsFromMajority) consensus.raft.transferLeadership(undefined);
+    peers.bootstrap(consensus.raft);
+    leadership.partition.update(this.silentMembers(), now);
+    leadership.tick(this.servingMembers(), machine(), now);
+    if (!persister.busy) leadership.proposeUpkeep(consensus.raft, machine(), now);
+  }
+
+  /** Transfers leadership to a voter that is not about to step aside too. */
+  private handOver(): void {
+    const { raft } = this.deps.consensus;
+    const { membership, transferTarget } = raft.status();
+    const successor = raft
+      .followers()
+      .find(({ id, isSynced }) => isSynced && membership.voters.includes(id) && this.deps.monitors.isFitToLead(id));
+    if (transferTarget === undefined) raft.transferLeadership(successor?.id);
+  }
+
+  /** Returns the members that do not respond to this leader, but are not known to be down. */
+  private silentMembers(): MemberId[] {
+    const { identity, transport } = this.options;
+    const { consensus, peers, peerQueries, monitors } = this.deps;
+    const heard = [identity.memberId, ...consensus.raft.followers().map(({ id }) => id)];
+    const isDown = (id: MemberId) =>
+      peerQueries.linkTo(id).connection === 'refused' || transport.isRefusing?.(id) || monitors.hasSteppedAside(id);
+    // A member without a name has never been started.
+    return peers.list.flatMap(({ id, name }) => (heard.includes(id) || name === '' || isDown(id) ? [] : id));
+  }
+
+  /** Returns the members that are serving their clients, as far as this leader knows. */
+  private servingMembers(): MemberId[] {
+    const { consensus, alarms } = this.deps;
+    const synced = consensus.raft.followers().flatMap(({ id, isSynced }) => (isSynced ? id : []));
+    const displaces = (id: MemberId) =>
+      alarms.list.some(({ kind, member }) => member === id && displacingAlarms.has(kind));
+    return [this.options.identity.memberId, ...synced].filter((id) => !displaces(id));
+  }
+}

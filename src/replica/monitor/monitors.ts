@@ -1,0 +1,154 @@
+/** Tracks the memory, disk and clock of this member and its peers, and from those, which members are in service. */
+import type { Boundary } from '../../base/faults.js';
+import type { MemberId } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import { largestConsumerText } from '../../core/machine/quotas/consumers.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
+import type { Consensus } from '../consensus.js';
+import type { Peers } from '../membership/peers.js';
+import type { ReplicaOptions } from '../options.js';
+import type { ClockMessage, DiskMessage, PeerStatus } from '../transport/transport.js';
+import type { Alarms } from './alarms.js';
+import { DiskSpace } from './disk-space.js';
+import { MemberReports, type Phase } from './member-reports.js';
+import { Quota } from './quota.js';
+import { StepAside } from './step-aside.js';
+import { WallClocks } from './wall-clocks.js';
+
+interface Dependencies {
+  readonly consensus: Pick<Consensus, 'status'>;
+  readonly peers: Pick<Peers, 'list'>;
+  readonly alarms: Alarms;
+  readonly callbacks: Boundary;
+  nameOf(member: MemberId): string;
+  reaches(member: MemberId): boolean;
+  machine(): StateMachine;
+}
+
+export class Monitors {
+  readonly quota: Quota;
+  readonly diskSpace: DiskSpace;
+  readonly stepAsideListeners = new Set<() => void>();
+  private readonly reports: MemberReports;
+  private readonly stepAside: StepAside;
+  private readonly clocks: WallClocks | undefined;
+
+  constructor(
+    private readonly options: ReplicaOptions,
+    private readonly deps: Dependencies,
+  ) {
+    const { log, maxBytes, quotaBytes } = options;
+    const { consensus, peers, alarms, nameOf, reaches, machine } = deps;
+    const self = options.identity.memberId;
+    if (options.comparesClocks) this.clocks = new WallClocks(self, options, peers, alarms);
+    this.quota = new Quota(self, { log, wall: () => this.wallMs(), maxBytes }, quotaBytes, alarms, nameOf);
+    this.reports = new MemberReports(options, {
+      level: () => machine().level,
+      membership: () => consensus.status.membership,
+      members: () => peers.list,
+      ownCondition: () => this.stepAside,
+      ownReport: () => this.stepAside.report,
+    });
+    const consumerText = (): string => largestConsumerText(machine(), 'disk');
+    this.diskSpace = new DiskSpace(self, options, peers, this.reports, alarms, consumerText);
+    this.stepAside = new StepAside(options, {
+      reports: this.reports,
+      quota: this.quota,
+      alarms,
+      members: peers,
+      disk: () => this.diskSpace.own,
+      hasWrongClock: () => this.clocks?.isWrong === true,
+      reaches,
+      machine,
+    });
+  }
+
+  /** Returns Unix time in milliseconds, by the clocks of a majority of voters if this member's own is wrong. */
+  wallMs(): number {
+    return this.clocks ? this.clocks.now() : this.options.scheduler.wall();
+  }
+
+  /** True while Raft gets no ticks and messages, because this member has stepped aside. */
+  get isPaused(): boolean {
+    return this.stepAside.phase === 'paused';
+  }
+
+  get isFull(): boolean {
+    return this.quota.isFull || this.diskSpace.headroom <= 0;
+  }
+
+  get needsOwnDisk(): boolean {
+    return this.reports.needsOwnDisk;
+  }
+
+  hasSteppedAside(member = this.options.identity.memberId): boolean {
+    return (this.reports.conditionOf(member)?.phase ?? 'serving') !== 'serving';
+  }
+
+  /**
+   * Returns true if a peer is connected and reports that it can write, so that work may be left to it. A connection
+   * alone does not show that, because the peer may be cut off from the leader.
+   */
+  isActivePeer(peer: MemberId): boolean {
+    const status = this.options.transport.statusOf(peer);
+    // Older versions do not report their condition.
+    return (
+      status !== undefined && (status.knows < since.stepAside || this.reports.conditionOf(peer)?.isActive === true)
+    );
+  }
+
+  /** Returns true if a peer is active and not about to step aside. */
+  isFitToLead(peer: MemberId): boolean {
+    const condition = this.reports.conditionOf(peer);
+    return condition?.isActive === true && !condition.shortage;
+  }
+
+  /**
+   * Steps aside or returns to service. Call once per tick.
+   * @param isIdle true if no write of this member is waiting for its outcome
+   * @returns the new phase, if it has changed
+   */
+  updatePhase(isIdle: boolean, now: number): Phase | undefined {
+    const { consensus, callbacks } = this.deps;
+    this.reports.tick();
+    const before = this.stepAside.phase;
+    this.stepAside.tick(consensus.status, isIdle, now);
+    if (this.stepAside.phase === before) return undefined;
+    if (before === 'serving')
+      for (const listener of this.stepAsideListeners) callbacks.attempt('stepping aside', listener);
+    return this.stepAside.phase;
+  }
+
+  /** Takes the measurements that are due. */
+  measure(now: number): void {
+    this.clocks?.tick(now);
+    this.updateQuota();
+    this.diskSpace.tick(now);
+  }
+
+  onConnected(peer: MemberId, status: PeerStatus): void {
+    this.quota.onConnected(peer, status.quota);
+    this.updateQuota();
+    this.reports.send();
+    this.clocks?.onConnected(peer, this.options.scheduler.now());
+  }
+
+  onGone(peer: MemberId): void {
+    this.reports.onGone(peer);
+  }
+
+  onClock(message: ClockMessage): void {
+    this.clocks?.onMessage(message);
+  }
+
+  /** Records a peer's report, and returns its phase. */
+  onReport(message: DiskMessage): Phase {
+    const { disk, phase } = this.reports.onMessage(message);
+    this.diskSpace.record(message.from, disk);
+    return phase;
+  }
+
+  private updateQuota(): void {
+    this.quota.update(this.deps.peers.list, this.reports, this.deps.machine());
+  }
+}

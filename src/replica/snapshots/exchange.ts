@@ -1,0 +1,77 @@
+/** Decides whether a Raft snapshot may be sent, received or opened for a backup, and reports transfers to Raft. */
+import { QuorateError } from '../../base/errors.js';
+import type { Index, MemberId } from '../../base/ids.js';
+import type { Snapshot, Store } from '../../storage/store.js';
+import type { Applier } from '../applier.js';
+import type { Consensus } from '../consensus.js';
+import { steppedAsideError, stoppingError } from '../errors.js';
+import type { ConsistencyCheck } from '../integrity/consistency-check.js';
+import type { Loop } from '../loop.js';
+import { catchingUpError } from '../membership/recovery-watch.js';
+import type { Monitors } from '../monitor/monitors.js';
+import type { ReadPath } from '../read-path.js';
+import type { IncomingSnapshot } from '../transport/transport.js';
+import type { SnapshotSender } from './snapshots.js';
+
+interface Dependencies {
+  readonly loop: Pick<Loop, 'attempt' | 'schedule' | 'stopped'>;
+  readonly consensus: Pick<Consensus, 'raft' | 'status' | 'isStranger'>;
+  readonly sender: Pick<SnapshotSender, 'send'>;
+  readonly applier: Pick<Applier, 'receive' | 'stored' | 'hasPersisted'>;
+  readonly monitors: Pick<Monitors, 'isPaused'>;
+  readonly reads: Pick<ReadPath, 'isCatchingUp'>;
+  readonly consistencyCheck: Pick<ConsistencyCheck, 'differsFromMajority'>;
+}
+
+export class SnapshotExchange {
+  constructor(
+    private readonly store: Pick<Store, 'openSnapshot'>,
+    private readonly deps: Dependencies,
+  ) {}
+
+  send(to: MemberId): void {
+    const { loop, consensus, sender, consistencyCheck } = this.deps;
+    const { term, membership } = consensus.status;
+    // This member's data has diverged, so its snapshot must not spread. The next leader will send a correct one.
+    if (consistencyCheck.differsFromMajority)
+      consensus.raft.snapshotSent(to, false, { index: 0 as Index, term, membership });
+    else
+      void sender.send(to, consensus.status, (ok, meta) => {
+        if (loop.stopped) return;
+        consensus.raft.snapshotSent(to, ok, meta);
+        loop.schedule();
+      });
+  }
+
+  receive(snapshot: IncomingSnapshot): Promise<boolean> {
+    const { loop, consensus, applier, monitors } = this.deps;
+    if (loop.stopped || monitors.isPaused || consensus.isStranger(snapshot.from)) return Promise.resolve(false);
+    const chunks = this.untilPaused(snapshot.chunks);
+    return applier.receive({ ...snapshot, chunks, sha256: () => snapshot.sha256() }, () => {
+      let wanted = false;
+      loop.attempt(() => {
+        wanted = !monitors.isPaused && consensus.raft.snapshotReceived(snapshot.from, snapshot.term, snapshot.meta);
+      });
+      loop.schedule();
+      return wanted;
+    });
+  }
+
+  /** A snapshot can be larger than the space that is left. */
+  private async *untilPaused(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+    for await (const chunk of chunks) {
+      if (this.deps.monitors.isPaused) throw steppedAsideError();
+      yield chunk;
+    }
+  }
+
+  /** See Replica.openSnapshot. */
+  async open(): Promise<Snapshot> {
+    const { loop, applier, reads } = this.deps;
+    if (!loop.stopped) await applier.stored();
+    if (loop.stopped) throw stoppingError();
+    if (reads.isCatchingUp) throw catchingUpError();
+    if (applier.hasPersisted) return this.store.openSnapshot();
+    throw new QuorateError('MEMBER_STARTING', 'this member has not applied anything yet; try again');
+  }
+}
