@@ -209,6 +209,8 @@ export const since = {
   requestOutcomes: 20,
   /** An analysis result has outside error text only in its quote, so the rest is shown in full to every reader. */
   separateQuotes: 20,
+  /** The samples of a release's history have its step, and each group's outcomes and durations. */
+  outcomeHistory: 20,
   /**
    * The change log has groups, earlier schemas, and entries for deregistrations and administrative changes. Commands can
    * name the state that they were decided from. A freeze stops more writes, and service settings can override it.

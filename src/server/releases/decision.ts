@@ -25,6 +25,7 @@ import type { Attribution } from './incident.js';
 import type { Measured } from './measure.js';
 import type { Observations } from './observations.js';
 import { rankOfName } from './rank.js';
+import { requestSummaryOf } from './request-summary.js';
 
 /** Reasons other than failures why a step cannot end. */
 export interface Obstacles {
@@ -129,6 +130,10 @@ export function decide(
       listedServices,
     ),
     values,
+    requests: {
+      chosen: requestSummaryOf(sumOfCounts(all.canaries)),
+      rest: requestSummaryOf(sumOfCounts(restOf(consumers))),
+    },
     leastMs,
     action: isRejected ? { kind: 'rollback' } : actionOf(release, attribution),
     isQueued: attribution.isQueued,
@@ -275,13 +280,14 @@ function summaryOf(machine: StateMachine, release: Release, { consumers, canarie
   const [first] = rejecting;
   return {
     chosen: countsOf(canaries, rejecting),
-    rest: countsOf(
-      consumers.filter(({ has, enteredAt }) => !has && enteredAt === undefined),
-      [],
-    ),
+    rest: countsOf(restOf(consumers), []),
     refusal: first ? `${first.name}: ${hasSecret(machine, release) ? '(secret)' : first.refusal}` : '',
     leastMs: canaries.reduce((longest, { minStepMs }) => Math.max(longest, minStepMs), 0),
   };
+}
+
+function restOf(consumers: readonly ExaminedConsumer[]): ExaminedConsumer[] {
+  return consumers.filter(({ has, enteredAt }) => !has && enteredAt === undefined);
 }
 
 function countsOf(group: readonly ExaminedConsumer[], rejecting: readonly ExaminedConsumer[]): Counts {

@@ -1,6 +1,7 @@
 /** Summarizes a service's requests for the analysis result. */
 import { type CallCounts, durationAt, sumOfCounts } from '../../base/documents/outcomes.js';
-import type { RequestSummary, ServiceResult } from '../../core/model/releases/analysis.js';
+import type { RequestSummary } from '../../core/model/analysis-history.js';
+import type { ServiceResult } from '../../core/model/releases/analysis.js';
 import type { Cohort } from './cohort.js';
 
 type Summaries = Pick<ServiceResult, 'canaryRequests' | 'controlRequests' | 'requestsBefore' | 'outcomes'>;
@@ -10,14 +11,14 @@ export function summariesOf(cohort: Cohort, before: CallCounts): Summaries {
   // In a service with mixed libraries, the canaries' reports are what the analysis can see.
   const reported = [canaries, control, before].find(({ calls }) => calls > 0);
   return {
-    canaryRequests: summaryOf(canaries),
-    controlRequests: summaryOf(control),
-    requestsBefore: summaryOf(before),
+    canaryRequests: requestSummaryOf(canaries),
+    controlRequests: requestSummaryOf(control),
+    requestsBefore: requestSummaryOf(before),
     outcomes: reported && (reported.outcomes ? ['failed', 'refused', 'hung', 'duration'] : ['failed']),
   };
 }
 
-function summaryOf({ calls: requests, errors, outcomes }: CallCounts): RequestSummary | undefined {
+export function requestSummaryOf({ calls: requests, errors, outcomes }: CallCounts): RequestSummary | undefined {
   if (requests === 0) return undefined;
   if (!outcomes) return { requests, failed: errors };
   const { refused, hung, durations } = outcomes;

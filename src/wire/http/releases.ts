@@ -75,7 +75,15 @@ export const ReleasePolicies = z.object({
 });
 
 const GroupSample = z
-  .object({ consumers: count, failing: count, errorRate: z.number().optional() })
+  .object({
+    consumers: count,
+    failing: count,
+    errorRate: z.number().optional().describe('The fraction of the reported requests that failed or hung.'),
+    refusedRate: z.number().optional(),
+    hungRate: z.number().optional(),
+    p50Ms: z.number().optional().describe('The median duration of successful requests.'),
+    p90Ms: z.number().optional(),
+  })
   .meta({ id: 'GroupSample' });
 
 export const AnalysisSample = z
@@ -84,6 +92,8 @@ export const AnalysisSample = z
     canaries: GroupSample,
     control: GroupSample,
     values: z.array(z.number().nullable()).readonly().describe("The value of each condition's query."),
+    step: count.optional().describe('Starts at 1. Absent in samples that an older version recorded.'),
+    suspended: z.boolean().optional(),
   })
   .meta({ id: 'AnalysisSample' });
 export type AnalysisSample = z.infer<typeof AnalysisSample>;

@@ -91,8 +91,14 @@ export interface GroupSample {
   readonly consumers: number;
   /** Includes the consumers that rejected the release. */
   readonly failing: number;
-  /** The failed fraction of the reported requests, if there were any. */
+  /** The fraction of the reported requests that failed or hung, if there were any. */
   readonly errorRate?: number;
+  /** The fractions that were refused and that hung, if the group's libraries report them. */
+  readonly refusedRate?: number;
+  readonly hungRate?: number;
+  /** The median and the 90th percentile of the duration of successful requests. */
+  readonly p50Ms?: number;
+  readonly p90Ms?: number;
 }
 
 /** Measurements of canary analysis, which hold until the next sample. */
@@ -102,6 +108,10 @@ export interface AnalysisSample {
   readonly control: GroupSample;
   /** The value of each condition's query, or null if it had none. */
   readonly values: readonly (number | null)[];
+  /** The release's step, starting at 1. Missing in samples that an older version recorded. */
+  readonly step?: number;
+  /** The release was suspended, so its canaries had the stable version. */
+  readonly suspended?: boolean;
 }
 
 export type ConsumerCounts = Readonly<
@@ -399,16 +409,24 @@ function plainRequests({ requests, failed, refused, hung, p50Ms, p90Ms }: Reques
   return { requests, failed, refused, hung, p50Ms, p90Ms };
 }
 
-function plainSample({ atMs, canaries, control, values }: JudgementMessage['history'][number]): AnalysisSample {
+function plainSample({
+  atMs,
+  canaries,
+  control,
+  values,
+  step,
+  suspended,
+}: JudgementMessage['history'][number]): AnalysisSample {
   const group = (sample: GroupSample | null): GroupSample => {
-    const { consumers = 0, failing = 0, errorRate } = sample ?? {};
-    return { consumers, failing, errorRate };
+    const { consumers = 0, failing = 0, errorRate, refusedRate, hungRate, p50Ms, p90Ms } = sample ?? {};
+    return { consumers, failing, errorRate, refusedRate, hungRate, p50Ms, p90Ms };
   };
   return {
     atMs,
     canaries: group(canaries),
     control: group(control),
     values: values.map((value) => (Number.isNaN(value) ? null : value)),
+    ...(step > 0 && { step, suspended }),
   };
 }
 

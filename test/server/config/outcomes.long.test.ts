@@ -32,6 +32,28 @@ it('asks for outcomes only once every member accepts them, and adds them up', as
   });
 });
 
+it.each([
+  [since.outcomeHistory - 1, {}, {}],
+  [since.outcomeHistory, { step: 1, suspended: false }, { refusedRate: 0.2, hungRate: 0.1, p50Ms: 6, p90Ms: 7 }],
+])("keeps what level %i has of a release's steps and outcomes in its history", async (level, phase, measures) => {
+  const { endpoint, client, judge } = await startAnalysisApi(level);
+  const { config } = client();
+  await config.put('prod/limit', '1');
+  await poll(endpoint);
+  const release = await config.release('prod/limit', '2', { steps: [{ zones: ['elsewhere'], forMs: 60_000 }] });
+  await poll(endpoint);
+  await judge();
+  expect((await config.releases.get(release)).judgement?.history).toEqual([
+    {
+      atMs: expect.any(Number),
+      canaries: { consumers: 0, failing: 0 },
+      control: { consumers: 1, failing: 0, errorRate: 0.2, ...measures },
+      values: [],
+      ...phase,
+    },
+  ]);
+});
+
 it('rejects outcomes that contradict the counts', async () => {
   const { endpoint } = await startAnalysisApi();
   const histograms = [[6], [-1], [0.5], new Array<number>(15).fill(0)].map((durations) => ({ durations }));

@@ -1,11 +1,17 @@
 /** Records the results of canary analysis, keeps its timers, and moves the release. */
 import { NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
-import { groupSample, withSample } from '../../model/analysis-history.js';
+import { groupSample, type Sample, withSample } from '../../model/analysis-history.js';
 import { message, nested, storedAt } from '../../model/messages/message.js';
 import { type Action, type AnalysisResult, analysisResultKey, type Decision } from '../../model/releases/analysis.js';
 import { type Evidence, evaluate, isRejected, keepBaseline } from '../../model/releases/legacy-analysis.js';
-import { type AnalysisSettings, currentStep, type Release, type Selection } from '../../model/releases/release.js';
+import {
+  type AnalysisSettings,
+  currentStep,
+  isSuspended,
+  type Release,
+  type Selection,
+} from '../../model/releases/release.js';
 import type { NextStep } from '../../model/releases/rollout.js';
 import { MAX_ANALYSIS_GAP_MS, MAX_BAD_RESULTS, MAX_INCONCLUSIVE_MS } from '../bounds.js';
 import { heldBy } from '../gate.js';
@@ -29,8 +35,8 @@ interface Move {
 }
 
 export function applyDecision(parts: Parts, release: Release, decision: Decision, selections: Selections): void {
-  const { action, leastMs, isQueued, values, ...found } = decision;
-  const timed = timedResult(parts, release, found, values);
+  const { action, leastMs, isQueued, ...found } = decision;
+  const timed = timedResult(parts, release, found, sampleOf(parts, release, decision));
   // Neither a wait for another release nor the time before a retry makes the analysis inconclusive.
   const result = isQueued || action?.kind === 'retry' ? { ...timed, unsureMs: 0 } : timed;
   const move =
@@ -54,7 +60,8 @@ export function applyEvidence(
   const finding = evaluate({ ...evidence, baseline, signals }, analysis);
   const { chosen, rest, leastMs } = evidence;
   const found = { ...finding, chosen, rest, baseline, canaries: signals?.canaries };
-  const result = timedResult(parts, release, found, signals?.values);
+  const sample = signals?.values && sampleOf(parts, release, { chosen, rest, values: signals.values });
+  const result = timedResult(parts, release, found, sample);
   const isBad = result.badInRow >= MAX_BAD_RESULTS || isRejected(evidence, analysis);
   const move = isBad
     ? actionMove(parts, release, { kind: 'rollback' }, result)
@@ -113,7 +120,7 @@ function timedResult(
   parts: Parts,
   release: Release,
   found: Omit<AnalysisResult, 'round' | 'movedAt' | 'badInRow' | 'goodMs' | 'unsureMs' | 'clock' | 'atMs'>,
-  values: Decision['values'] | undefined,
+  sample: Sample | undefined,
 ): AnalysisResult {
   const { releases, clock, wallMs, level } = parts;
   const { verdict, chosen, rest } = found;
@@ -138,10 +145,20 @@ function timedResult(
     baseline: found.baseline,
     unverified: found.unverified,
     canaries: found.canaries,
-    history: values && withSample(last?.history ?? [], [wallMs, groupSample(chosen), groupSample(rest), values]),
+    history: sample && withSample(last?.history ?? [], sample),
     services: found.services,
     memory: found.memory,
   };
+}
+
+function sampleOf(
+  { wallMs, level }: Parts,
+  release: Release,
+  { chosen, rest, values, requests }: Pick<Decision, 'chosen' | 'rest' | 'values' | 'requests'>,
+): Sample {
+  if (level < since.outcomeHistory) return [wallMs, groupSample(chosen), groupSample(rest), values];
+  const phase = [currentStep(release), isSuspended(release)] as const;
+  return [wallMs, groupSample(chosen, requests?.chosen), groupSample(rest, requests?.rest), values, phase];
 }
 
 function isFrozen(parts: Parts, release: Release): boolean {

@@ -3,7 +3,7 @@
  * `/quorate/judgement/{namespace}/{id, 16 digits}`.
  */
 import type { Key } from '../../../base/ids.js';
-import type { Sample } from '../analysis-history.js';
+import type { RequestSummary, Sample } from '../analysis-history.js';
 import { type Release, releasePath } from './release.js';
 
 export const ANALYSIS_ROOT = '/quorate/judgement/';
@@ -53,16 +53,6 @@ export interface Finding {
 
 export type Signal = 'requests' | 'metrics' | 'job runs' | 'health check';
 
-/** The requests of a group of consumers. A field is undefined if the group's libraries do not report it. */
-export interface RequestSummary {
-  readonly requests: number;
-  readonly failed: number;
-  readonly refused?: number | undefined;
-  readonly hung?: number | undefined;
-  readonly p50Ms?: number | undefined;
-  readonly p90Ms?: number | undefined;
-}
-
 /** The result for one service. Consumers without a service are grouped by the document that they read. */
 export interface ServiceResult {
   readonly service: string;
@@ -87,6 +77,8 @@ export interface Decision
   readonly canaries: readonly Canary[];
   /** The value of each metric condition's query, or null if it has none. */
   readonly values: readonly (number | null)[];
+  /** The requests of `chosen` and `rest`, for the history. */
+  readonly requests?: { readonly [group in 'chosen' | 'rest']?: RequestSummary | undefined } | undefined;
   /** The minimum duration of the step. */
   readonly leastMs: number;
   readonly action?: Action | undefined;

@@ -27,6 +27,7 @@ import type {
   AnalysisSampleIn,
   GetReleaseRequest,
   GetReleaseResponseIn,
+  GroupSampleIn,
   ListReleasesRequest,
   ListReleasesResponseIn,
   ReleaseIn,
@@ -131,13 +132,22 @@ export function releaseMessage(call: Access, release: Release): ReleaseIn {
   };
 }
 
-function sampleMessage([atMs, canaries, control, values]: Sample): AnalysisSampleIn {
-  const group = ([consumers, failing, errorsPerMille]: GroupSample) => ({
-    consumers,
-    failing,
-    errorRate: errorsPerMille < 0 ? undefined : errorsPerMille / 1_000,
-  });
-  return { atMs, canaries: group(canaries), control: group(control), values: values.map((each) => each ?? Number.NaN) };
+function sampleMessage([atMs, canaries, control, values, phase]: Sample): AnalysisSampleIn {
+  return {
+    atMs,
+    canaries: groupMessage(canaries),
+    control: groupMessage(control),
+    values: values.map((each) => each ?? Number.NaN),
+    ...(phase && { step: phase[0] + 1, suspended: phase[1] }),
+  };
+}
+
+function groupMessage([consumers, failing, errors, outcomes]: GroupSample): GroupSampleIn {
+  const [failed, refused, hung, p50Ms, p90Ms] = [errors, ...(outcomes ?? [])].map((each) =>
+    each < 0 ? undefined : each,
+  );
+  const [errorRate, refusedRate, hungRate] = [failed, refused, hung].map((perMille) => perMille && perMille / 1_000);
+  return { consumers, failing, errorRate, refusedRate, hungRate, p50Ms, p90Ms };
 }
 
 function baselineCounts({ chosen, rest, baseline }: AnalysisResult): Counts | undefined {
