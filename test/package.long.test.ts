@@ -73,7 +73,7 @@ test('the server is published only in the bundle, in one format', () => {
 
 test('the licenses of the packages in the console are shipped', () => {
   const licenses = text('dist/console/LICENSES.txt').split(/^-{80}$/m);
-  for (const name of ['preact', '@codemirror/view', '@lezer/yaml', 'style-mod'])
+  for (const name of ['preact', '@codemirror/view', '@lezer/yaml', 'style-mod', 'uplot'])
     expect(licenses.join()).toContain(`\n${name} `);
   for (const license of licenses) expect(license).toMatch(/copyright/i);
 });

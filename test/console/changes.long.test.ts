@@ -171,7 +171,7 @@ describeInBrowser('the timeline in the console', (visit) => {
     expect(await page.innerText('main')).not.toMatch(/\bcause/i);
 
     await worse.getByRole('link', { name: 'pay/api' }).first().click();
-    await page.getByRole('img', { name: /^Usable instances over time: between \d and 3, now 1/ }).waitFor();
+    await page.getByRole('img', { name: /^Usable: / }).waitFor();
     await sees(page.getByRole('list', { name: 'Changes in the plot' }), 'new disk');
     await page.getByText('Values as a table').click();
     await sees(page.getByRole('table', { name: 'Usable instances over time' }), 'Registered');

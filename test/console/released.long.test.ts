@@ -43,7 +43,7 @@ describeInBrowser('configuration management in the console', (visit) => {
     await sees(page, 'Bake on all consumers');
     await sees(page, 'no requests, metrics or health check in');
     await sees(page, markup);
-    await page.getByRole('img', { name: 'Failing consumers over time' }).waitFor();
+    await page.getByRole('figure', { name: 'Failing consumers' }).waitFor();
     await expectAccessible(page);
     await confirm(page, 'Abort');
     await sees(page, 'was aborted');
@@ -77,7 +77,7 @@ describeInBrowser('configuration management in the console', (visit) => {
     await sees(page, markup);
     await confirm(page, 'Advance');
     await sees(page.getByRole('heading', { level: 1 }), new RegExp(`${name}: release \\d+ is at step 2 of 2`));
-    expect(await page.locator('.steps > li').count()).toBe(2);
+    await sees(page.locator('[aria-current=step]'), 'Step 2');
     await sees(page, '1 has version 2 and 1 has version 1');
     await expectAccessible(page);
 

@@ -37,7 +37,7 @@ function shareText(count: number | undefined, total: number): string {
   return percent === 100 && count < total ? '>99.9%' : `${percent}%`;
 }
 
-function durationText(ms: number | undefined): string {
+export function durationText(ms: number | undefined): string {
   if (ms === undefined) return '-';
   const rounded = Number(ms.toPrecision(2));
   return rounded < 1_000 ? `${Math.round(rounded)} ms` : `${rounded / 1_000} s`;

@@ -1,101 +1,58 @@
-import { useState } from 'preact/hooks';
-import type { ServiceTrend, UsablePoint } from '../../wire/http/change-log.js';
+import { byline } from '../../base/documents/provenance.js';
+import type { ChangeEntry, ServiceTrend } from '../../wire/http/change-log.js';
 import { now } from '../data/live.js';
 import { useStore } from '../data/store.js';
-import { count, number } from '../text/words.js';
-import { Time } from '../ui/time.js';
-import { TrendGeometry } from './trend-geometry.js';
+import type { Marker } from '../plot/markers.js';
+import type { Series, Unit } from '../plot/model.js';
+import { Plot } from '../plot/plot.js';
+import { number, quoted } from '../text/words.js';
+import { Icon } from '../ui/icon.js';
+import { changeHref } from './links.js';
 
 interface Props {
-  readonly of: ServiceTrend;
+  readonly of: Pick<ServiceTrend, 'points' | 'changes'>;
   readonly periodMs: number;
-  /** How many of the newest changes the page lists by number. */
-  readonly numbered: number;
+  readonly compact?: boolean;
+  /** The plot is shaded from this time on. */
+  readonly incidentAtMs?: number | undefined;
 }
 
-/** Plots a service's usable instances, with a vertical line at each change. A table has the same values. */
-export function TrendPlot({ of: { points, changes }, periodMs, numbered }: Props) {
+const unit: Unit = { format: number, isInteger: true };
+
+/** Plots a service's usable instances, with a marker at each change. A new service's plot starts with its first data. */
+export function TrendPlot({ of: { points, changes }, periodMs, compact, incidentAtMs }: Props) {
   const nowMs = useStore(now);
-  const last = points.at(-1);
-  if (!last) return <p class="quiet">No instances were registered in this period.</p>;
-  const times = changes.map(({ atMs }) => atMs);
-  const endMs = Math.max(nowMs, last.atMs, times[0] ?? 0);
-  const geometry = new TrendGeometry(points, times, endMs - periodMs, endMs);
-  const markers = geometry.markers(numbered);
-  const usable = points.map((point) => point.usable);
-  const range = `between ${number(Math.min(...usable))} and ${number(Math.max(...usable))}`;
+  if (points.length === 0) return <p class="quiet">No instances were registered in this period.</p>;
+  const times = points.map(({ atMs }) => atMs);
+  const allTimes = [...times, ...changes.map(({ atMs }) => atMs)];
+  const endMs = Math.max(nowMs, ...allTimes);
+  const failing = points.map((point) => point.failing);
+  const series: Series[] = [
+    { label: 'Usable', kind: 'main', values: points.map(({ usable }) => usable) },
+    ...(!compact && failing.some(Boolean) ? [{ label: 'Failing', kind: 'failure', values: failing } as const] : []),
+    { label: 'Registered', kind: 'reference', values: points.map(({ instances }) => instances) },
+  ];
   return (
-    <>
-      <figure class="plot trend">
-        <figcaption>
-          <span>Usable: {number(last.usable)}</span>
-          <span class="control">Registered: {number(last.instances)}</span>
-          <span class="change">Change</span>
-        </figcaption>
-        <div class="values quiet small">
-          <span>{number(geometry.top)}</span>
-          <span>0</span>
-        </div>
-        <div
-          class="area"
-          role="img"
-          aria-label={`Usable instances over time: ${range}, now ${number(last.usable)}, with ${count(changes.length, 'change')}`}
-        >
-          <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
-            <path class="change" d={markers.map(({ x }) => `M${x} -8V108`).join('')} />
-            <path d={geometry.path('usable')} />
-            <path class="control" d={geometry.path('instances')} />
-          </svg>
-          {markers.map(
-            ({ x, label }) =>
-              label && (
-                <span key={label} class="marker" style={{ left: `${x}%` }}>
-                  {label}
-                </span>
-              ),
-          )}
-        </div>
-        <div class="times quiet small">
-          <Time at={geometry.startMs} as="clock" />
-          <Time at={endMs} as="clock" />
-        </div>
-      </figure>
-      <Values of={points} />
-    </>
+    <Plot
+      title="Usable instances"
+      layout={compact ? 'compact' : 'section'}
+      data={{ times, series, unit }}
+      period={{ startMs: Math.max(endMs - periodMs, Math.min(...allTimes)), endMs }}
+      markers={changes.map(markerOf).reverse()}
+      markerNoun="change"
+      shaded={incidentAtMs === undefined ? [] : [{ startMs: incidentAtMs, endMs: Number.POSITIVE_INFINITY }]}
+    />
   );
 }
 
-function Values({ of }: { of: readonly UsablePoint[] }) {
-  const [isOpen, setOpen] = useState(false);
-  return (
-    <details onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary>Values as a table</summary>
-      {isOpen && (
-        <table aria-label="Usable instances over time">
-          <thead>
-            <tr>
-              <th scope="col">Time</th>
-              {['Usable', 'Failing', 'Registered'].map((title) => (
-                <th key={title} scope="col" class="num">
-                  {title}
-                </th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {of.toReversed().map(({ atMs, usable, failing, instances }) => (
-              <tr>
-                <td>
-                  <Time at={atMs} as="clock" />
-                </td>
-                <td class="num">{number(usable)}</td>
-                <td class="num">{number(failing)}</td>
-                <td class="num">{number(instances)}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      )}
-    </details>
-  );
+function markerOf(change: ChangeEntry): Marker {
+  const { id, atMs, summary, undoneBy, automatic, reason } = change;
+  return {
+    key: id,
+    atMs,
+    symbol: <Icon name="changes" />,
+    title: undoneBy ? `${summary} (undone)` : summary,
+    detail: `${byline(change) || (automatic ? 'Automatic' : 'Anonymous')}${quoted(reason)}`,
+    href: changeHref(change),
+  };
 }

@@ -45,7 +45,7 @@ export function Trend({ name, hasRemote }: { name: ServiceName; hasRemote: boole
         </div>
         <ReadFailure what="the service's history" of={live} />
         {!data && !live.error && <Loading what="the service's history" />}
-        {data && <TrendPlot of={data} periodMs={periodMs} numbered={listed} />}
+        {data && <TrendPlot of={data} periodMs={periodMs} />}
         {data && data.silent.length > 0 && (
           <p class="hint">No response from {list(data.silent)}: some of the service's documents may be missing.</p>
         )}

@@ -8,6 +8,7 @@ import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
 import { HistoryPlots } from './history-plots.js';
+import { RequestComparison } from './request-comparison.js';
 
 type Side = NonNullable<Release['judgement']>['chosen'] & { readonly who: string };
 
@@ -60,7 +61,8 @@ const serviceColumns: Column<ServiceAnalysis>[] = [
 ];
 
 /** Shows the latest canary analysis result and the counts that it compared. */
-export function CanaryAnalysis({ of: { judgement, state, steps, step, suspended, conditions = [] } }: { of: Release }) {
+export function CanaryAnalysis({ of: release }: { of: Release }) {
+  const { judgement, state, steps, step, suspended } = release;
   const runs = state === 'RUNNING';
   if (!judgement)
     return runs ? (
@@ -68,7 +70,7 @@ export function CanaryAnalysis({ of: { judgement, state, steps, step, suspended,
         <p class="lead">No result yet.</p>
       </Section>
     ) : null;
-  const { why, chosen, rest, before, goodMs, atMs, canaries = [], services = [], history = [] } = judgement;
+  const { why, chosen, rest, before, goodMs, atMs, canaries = [], services = [] } = judgement;
   const hasRequestTables = services.some(({ outcomes }) => outcomes?.length);
   const verdict = verdictWord(judgement);
   const leftMs = (steps[step - 1]?.forMs ?? 0) - goodMs;
@@ -79,26 +81,35 @@ export function CanaryAnalysis({ of: { judgement, state, steps, step, suspended,
     inconclusive: `${suspended ? 'The canaries have the stable version until the retry' : 'Until there is a result, the release does not advance'}. After 15 minutes, it pauses.`,
   };
   return (
-    <Section title="Canary analysis" beside={<State tone={tones[verdict]}>{verdict}</State>}>
-      <p class="lead breaks">
-        Analyzed <Time at={atMs} />. {(runs || state === 'WAITING') && sentence(why)} {runs && outlook[verdict]}
-      </p>
-      {services.length > 0 && (
-        <Table label="Services" columns={serviceColumns} rows={services} keyOf={({ service }) => service} />
-      )}
-      <Table
-        label="Canary analysis counts"
-        columns={hasRequestTables ? columns : [...columns, errorColumn]}
-        rows={[
-          { ...chosen, who: 'Canaries' },
-          before ? { ...before, who: 'Canaries before this step' } : { ...rest, who: 'Control group' },
-        ]}
-        keyOf={({ who }) => who}
-      />
-      <HistoryPlots samples={history} endMs={atMs} conditions={conditions} />
-      {canaries.length > 0 && (
-        <Table label="Canaries" columns={canaryColumns} rows={canaries} keyOf={({ name }) => name} />
-      )}
-    </Section>
+    <>
+      <Section title="Canary analysis" beside={<State tone={tones[verdict]}>{verdict}</State>}>
+        <p class="lead breaks">
+          Analyzed <Time at={atMs} />. {(runs || state === 'WAITING') && sentence(why)} {runs && outlook[verdict]}
+        </p>
+        {services.length > 0 && (
+          <Table label="Services" columns={serviceColumns} rows={services} keyOf={({ service }) => service} />
+        )}
+        <HistoryPlots of={release} />
+      </Section>
+      <div class="release-tables">
+        {services.map((each) => (
+          <RequestComparison key={each.service} of={each} />
+        ))}
+        <Section title="Consumers">
+          <Table
+            label="Canary analysis counts"
+            columns={hasRequestTables ? columns : [...columns, errorColumn]}
+            rows={[
+              { ...chosen, who: 'Canaries' },
+              before ? { ...before, who: 'Canaries before this step' } : { ...rest, who: 'Control group' },
+            ]}
+            keyOf={({ who }) => who}
+          />
+          {canaries.length > 0 && (
+            <Table label="Canaries" columns={canaryColumns} rows={canaries} keyOf={({ name }) => name} />
+          )}
+        </Section>
+      </div>
+    </>
   );
 }

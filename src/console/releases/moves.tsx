@@ -53,13 +53,13 @@ export function Moves({ of }: { of: Release }) {
   return (
     <>
       {mayMove && (
-        <div class="actions field">
+        <>
           {(of.suspended || (of.state === 'WAITING' && !of.awaitsApproval)) && button('RESUME')}
           {!of.suspended && (of.step < of.steps.length || of.awaitsApproval) && button('NEXT')}
           {button('FINISH')}
           {of.state === 'RUNNING' && !of.byHand && button('HOLD')}
           {button('BACK')}
-        </div>
+        </>
       )}
       {asked && <MoveDialog {...asked} onClose={() => setAsked(undefined)} />}
     </>

@@ -11,9 +11,9 @@ import { Notice, ReadFailure } from '../ui/notice.js';
 import { Time } from '../ui/time.js';
 import { CanaryAnalysis } from './canary-analysis.js';
 import { Moves } from './moves.js';
+import { Progress } from './progress.js';
 import { documentsOf, isOpen, progressOf } from './release-state.js';
-import { RequestComparison } from './request-comparison.js';
-import { Conditions, Steps } from './steps.js';
+import { Conditions } from './steps.js';
 import { useRelease } from './use-release.js';
 
 /** The release page: its steps, canary analysis and changes. */
@@ -27,6 +27,7 @@ export function ReleaseView({ namespace, id }: { namespace: string; id: string }
         title={documents ? `Release ${id} of ${documents}` : `Release ${id}`}
         heading={release && `${documents}: release ${id} ${progressOf(release)}`}
         crumbs={namespaceCrumbs(namespace, 'releases')}
+        actions={release && <Moves of={release} />}
       >
         {release && (
           <>
@@ -63,15 +64,11 @@ function Details({ of }: { of: Release }) {
         </Notice>
       )}
       <Section title={of.byHand ? 'Steps (manual)' : 'Steps'}>
-        <Steps steps={of.steps} release={of} />
+        <Progress of={of} />
         <Conditions of={of.conditions} />
         {of.tolerate && <p class="field">This release tolerates {of.tolerate.join(' and ')}.</p>}
-        <Moves of={of} />
       </Section>
       {!of.byHand && <CanaryAnalysis of={of} />}
-      {of.judgement?.services?.map((each) => (
-        <RequestComparison key={each.service} of={each} />
-      ))}
       <ChangeList changes={changes} />
     </>
   );

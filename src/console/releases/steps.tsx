@@ -1,9 +1,7 @@
 import { formatDuration } from '../../base/text/duration.js';
-import type { Release, ReleaseStep } from '../../wire/http/releases.js';
+import type { ReleaseStep } from '../../wire/http/releases.js';
 import { count, list } from '../text/words.js';
 import { Step } from '../ui/layout.js';
-import { State } from '../ui/state.js';
-import { ReleaseState } from './release-state.js';
 
 /** Describes the consumers that a release step selects, such as "25% of consumers of prod/web where tier=beta". */
 export function audienceOf(step: ReleaseStep): string {
@@ -35,39 +33,26 @@ export function audienceOf(step: ReleaseStep): string {
     .join(' ');
 }
 
-/** @param props.release Omitted if the release has not started. */
-export function Steps({ steps, release }: { steps: readonly ReleaseStep[]; release?: Release }) {
-  const standing = (position: number) => {
-    if (!release || position > release.step) return null;
-    return position < release.step || release.state === 'FOR_ALL' ? (
-      <State tone="ok">done</State>
-    ) : (
-      <ReleaseState of={release} />
-    );
-  };
+export function stepTitle(step: ReleaseStep): string {
+  return step.bake ? 'Bake on all consumers' : `Roll out to ${audienceOf(step)}`;
+}
+
+export function stepTiming({ forMs, approval }: ReleaseStep): string {
+  return forMs ? `for ${formatDuration(forMs)}${approval ? ', then wait for approval' : ''}` : '';
+}
+
+/** Lists the steps of a release that has not started. */
+export function Steps({ steps }: { steps: readonly ReleaseStep[] }) {
   return (
     <>
       <ol class="steps rollout">
         {steps.map((step, at) => (
-          <Step key={at} title={step.bake ? 'Bake on all consumers' : `Roll out to ${audienceOf(step)}`}>
-            {step.forMs ? (
-              <span class="quiet">
-                for {formatDuration(step.forMs)}
-                {step.approval && ', then wait for approval'}
-              </span>
-            ) : null}
-            {standing(at + 1)}
+          <Step key={at} title={stepTitle(step)}>
+            <span class="quiet">{stepTiming(step)}</span>
           </Step>
         ))}
       </ol>
-      {/* The promotion is not a step: the API and the CLI do not count it. */}
-      <p class="field quiet">
-        {release?.state === 'FOR_ALL'
-          ? 'Promoted to all consumers.'
-          : release?.state === 'TAKEN_BACK'
-            ? 'Not promoted.'
-            : 'After the last step, the release is promoted to all consumers.'}
-      </p>
+      <p class="field quiet">After the last step, the release is promoted to all consumers.</p>
     </>
   );
 }

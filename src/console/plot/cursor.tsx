@@ -1,0 +1,98 @@
+import type { TargetedPointerEvent } from 'preact';
+import { useState } from 'preact/hooks';
+import { now } from '../data/live.js';
+import { Store, useStore } from '../data/store.js';
+import { clock } from '../text/times.js';
+import { indexAt, type Period, type PlotData, positionOf, type ValueAxis, valueText } from './model.js';
+import { Legend } from './values.js';
+
+/** The cursor is a time instead of a position, so it stays on its values when the plot is updated or resized. */
+export type CursorTime = Store<number | undefined>;
+
+export function useCursorTime(): CursorTime {
+  return useState(() => new Store<number | undefined>(undefined))[0];
+}
+
+interface Props {
+  readonly title: string;
+  readonly data: PlotData;
+  readonly period: Period;
+  readonly time: Period;
+  readonly value: ValueAxis;
+  readonly cursor: CursorTime;
+}
+
+/** Shows the values at the time that a pointer or the arrow keys select. To a screen reader, it is a slider. */
+export function Cursor({ title, data, period: { startMs, endMs }, time, value, cursor }: Props) {
+  const clamp = (ms: number) => Math.round(Math.min(endMs, Math.max(startMs, ms)));
+  const selected = useStore(cursor);
+  const atMs = clamp(selected ?? endMs);
+  const index = indexAt(data.times, atMs);
+  const position = positionOf(atMs, time);
+  const texts = data.series.map(({ label, values }) => `${label} ${valueText(values[index], data.unit)}`);
+  const hide = () => cursor.set(undefined);
+
+  const onPointer = ({ clientX, currentTarget }: TargetedPointerEvent<HTMLElement>) => {
+    const { left, width } = currentTarget.getBoundingClientRect();
+    cursor.set(clamp(time.startMs + ((clientX - left) / width) * (time.endMs - time.startMs)));
+  };
+  const onKeyDown = (event: KeyboardEvent) => {
+    if (event.key === 'Escape') return hide();
+    const previous = data.times.findLast((each) => each < atMs) ?? startMs;
+    const next = data.times[index + 1] ?? endMs;
+    const targets: Record<string, number> = {
+      ArrowLeft: previous,
+      ArrowDown: previous,
+      ArrowRight: next,
+      ArrowUp: next,
+      Home: startMs,
+      End: endMs,
+    };
+    const target = targets[event.key];
+    if (target === undefined || event.altKey || event.ctrlKey || event.metaKey) return;
+    event.preventDefault();
+    cursor.set(clamp(target));
+  };
+
+  return (
+    <div
+      class="plot-slider"
+      role="slider"
+      tabIndex={0}
+      aria-label={`${title} over time`}
+      aria-valuemin={0}
+      aria-valuemax={100}
+      aria-valuenow={Math.round(100 * position)}
+      aria-valuetext={`${clock(atMs, now.value)}: ${texts.join(', ')}`}
+      onPointerDown={onPointer}
+      onPointerMove={onPointer}
+      // A finger covers the values, so they stay after it is lifted, until the focus moves on.
+      onPointerUp={(event) => {
+        event.currentTarget.focus({ preventScroll: true });
+        onPointer(event);
+      }}
+      onPointerLeave={({ pointerType }) => pointerType !== 'touch' && hide()}
+      onPointerCancel={hide}
+      onFocus={() => cursor.set(atMs)}
+      onBlur={hide}
+      onKeyDown={onKeyDown}
+    >
+      {selected !== undefined && (
+        <>
+          <div class="plot-cursor" style={{ '--x': position }}>
+            {data.series.map(({ label, kind, values }) => {
+              const current = values[index];
+              if (current === undefined) return null;
+              const y = (current - value.bottom) / (value.top - value.bottom);
+              return <i key={label} data-series={kind} style={{ '--y': y }} />;
+            })}
+          </div>
+          <div class="plot-tooltip" data-side={position > 0.5 ? 'left' : 'right'} style={{ '--x': position }}>
+            <strong>{clock(atMs, now.value)}</strong>
+            <Legend of={data} index={index} />
+          </div>
+        </>
+      )}
+    </div>
+  );
+}

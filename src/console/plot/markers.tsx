@@ -1,0 +1,106 @@
+import type { ComponentChildren } from 'preact';
+import { useId, useRef, useState } from 'preact/hooks';
+import { now } from '../data/live.js';
+import { clock } from '../text/times.js';
+import { count } from '../text/words.js';
+import { Icon } from '../ui/icon.js';
+import { Time } from '../ui/time.js';
+import { groupByTime, type Period, positionOf } from './model.js';
+
+export interface Marker {
+  readonly key: string | number;
+  readonly atMs: number;
+  /** An icon or a number. */
+  readonly symbol: ComponentChildren;
+  readonly title: string;
+  readonly detail?: string | undefined;
+  readonly href?: string;
+}
+
+type Group = readonly [Marker, ...Marker[]];
+
+/** The width of a group's button with its margin, in pixels. */
+const buttonWidth = 48;
+
+interface Props {
+  readonly of: readonly Marker[];
+  readonly noun: string;
+  readonly time: Period;
+  /** The length of the time axis in pixels. */
+  readonly width: number;
+}
+
+/** Draws a line for each marker. Markers that are too close for a button each share one, which lists them all. */
+export function Markers({ of: markers, noun, time, width }: Props) {
+  // The groups are kept while one is open, so that a live update cannot remove or reorder its list.
+  const [open, setOpen] = useState<{ group: Group; groups: readonly Group[] }>();
+  const groups = open?.groups ?? groupByTime(markers, (buttonWidth / width) * (time.endMs - time.startMs));
+  return (
+    <>
+      {markers.map(({ key, atMs }) => (
+        <div key={key} class="plot-rule" style={{ '--x': positionOf(atMs, time) }} />
+      ))}
+      {groups.map((group) => (
+        <MarkerButton
+          key={group[0].key}
+          of={group}
+          noun={noun}
+          position={positionOf(group[0].atMs, time)}
+          isOpen={open?.group === group}
+          onToggle={(isOpen) => setOpen(isOpen ? { group, groups } : undefined)}
+        />
+      ))}
+    </>
+  );
+}
+
+interface ButtonProps {
+  readonly of: Group;
+  readonly noun: string;
+  readonly position: number;
+  readonly isOpen: boolean;
+  readonly onToggle: (isOpen: boolean) => void;
+}
+
+function MarkerButton({ of: group, noun, position, isOpen, onToggle }: ButtonProps) {
+  const id = useId();
+  const button = useRef<HTMLButtonElement>(null);
+  const [first] = group;
+  const when = clock(first.atMs, now.value);
+  const label = group.length > 1 ? `${count(group.length, noun)} from ${when}` : `${when}: ${first.title}`;
+  const anchor = isOpen ? button.current?.getBoundingClientRect() : undefined;
+  return (
+    <>
+      <button
+        ref={button}
+        type="button"
+        class="plot-marker"
+        style={{ '--x': position }}
+        title={label}
+        aria-label={label}
+        popovertarget={id}
+      >
+        {group.length > 1 ? [<Icon name="changes" />, group.length] : first.symbol}
+      </button>
+      <ol
+        id={id}
+        class="plot-popover"
+        popover="auto"
+        aria-label={isOpen ? label : undefined}
+        style={anchor && { '--left': `${anchor.left + scrollX}px`, top: `${anchor.bottom + scrollY}px` }}
+        onBeforeToggle={({ newState }) => onToggle(newState === 'open')}
+      >
+        {isOpen &&
+          group.toReversed().map(({ key, atMs, title, detail, href }) => (
+            <li key={key}>
+              <Time at={atMs} as="clock" />
+              <div>
+                {href ? <a href={href}>{title}</a> : title}
+                {detail && <p class="quiet">{detail}</p>}
+              </div>
+            </li>
+          ))}
+      </ol>
+    </>
+  );
+}
