@@ -9,11 +9,9 @@ import { limits } from '../../base/limits.js';
 import { errorMessage } from '../../base/thrown.js';
 import { type BindingScope, type Documents, scopeName } from '../../client/binding/document-tree.js';
 import { lastGoodOf, type Stored } from '../../client/binding/local-file.js';
-import { LostVersions } from '../../client/binding/lost-versions.js';
 import { changesTo, Publications, publicationsOf, type ValidationResult } from '../../client/binding/publications.js';
 import { rejectedDocumentsOf } from '../../client/binding/rejected-documents.js';
 import { stableOf, withdrawnKeys, withVersionsOf } from '../../client/binding/stable-documents.js';
-import { ageOf, mismatchOf } from '../../client/cache-label.js';
 import { ConfigSource } from '../../client/config/config-watch.js';
 import type { ConsumerIdentity } from '../../client/config/consumer.js';
 import { type ConfigDocument, checkHasValue } from '../../client/config/document.js';
@@ -23,6 +21,7 @@ import type { Cancellable } from '../../client/connection/transport.js';
 import type { ConfigEvent } from '../../client/watch/events.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { counted } from '../../terminal/output/table.js';
+import { SyncCache } from './cache.js';
 import type { SyncDirectory } from './directory.js';
 import { type Hook, runHook } from './hook.js';
 import { Rejection } from './rejection.js';
@@ -81,8 +80,8 @@ export class Sync {
   private onFailed: (error: Error) => void = () => {};
   private readonly source: ConfigSource;
   private readonly secrets: SecretFiles;
+  private readonly cache: SyncCache;
   private publications = new Publications();
-  private readonly lost = new LostVersions();
   private readonly rounds = new Serial();
   private readonly stopping = new AbortController();
   /** The latest documents from the cluster, and the changes that no round has seen yet. */
@@ -98,12 +97,6 @@ export class Sync {
   private rollback: { readonly documents: Documents | undefined } | undefined;
   /** True from a start with the files of a release until the cluster tells whether that release is still open. */
   private isUnconfirmed = false;
-  /** The files of an earlier run, until they are replaced, confirmed or ignored. */
-  private earlier: Stored | undefined;
-  /** True once the program may have started on those files. */
-  private usesEarlier = false;
-  /** True if those files had to be repaired, and the program has not been told. */
-  private needsReload = false;
   private isPinned = false;
   private fallingBack = Promise.resolve();
   /** Set while the cluster has no documents in the scope. */
@@ -126,7 +119,9 @@ export class Sync {
     private readonly options: SyncOptions,
   ) {
     this.source = new ConfigSource(connection, options.scope, { isBound: true, consumer: options.consumer });
-    this.secrets = new SecretFiles(connection, options.secrets, (message) => options.report('trouble', message));
+    const warn = (message: string) => options.report('trouble', message);
+    this.cache = new SyncCache(options.directory, () => connection.ring.origin, warn);
+    this.secrets = new SecretFiles(connection, options.secrets, warn);
     if (this.secrets.references) this.secrets.references.onChange = () => this.schedule();
     this.firstResult = new Promise((resolve) => {
       this.onResult = resolve;
@@ -151,16 +146,13 @@ export class Sync {
 
   async start(): Promise<void> {
     const { directory, connectMs } = this.options;
-    const { stored, changed } = (await directory?.recover()) ?? {};
-    this.earlier = stored;
-    this.lost.era = stored?.label?.timeline;
-    // Files from other endpoints are left alone until the cluster turns out to be theirs.
-    if (stored && !this.mismatch) {
-      this.source.inherit(stored.holds);
-      this.resumeFrom(stored, changed);
-      if (changed && this.stable) await this.restore(this.stable, stored.documents);
+    await this.cache.load();
+    const { files, wasRepaired } = this.cache;
+    if (files) {
+      this.source.inherit(files.holds);
+      this.resumeFrom(files, wasRepaired);
+      if (wasRepaired && this.stable) await this.restore(this.stable, files.documents);
     }
-    this.needsReload = changed === true && !this.documents;
     if (this.stopping.signal.aborted) return;
     if (!directory) this.expectEvent(connectMs);
     else this.idleTimer = this.connection.startup.wait(connectMs, () => this.onSilence(), !this.documents);
@@ -168,7 +160,7 @@ export class Sync {
       {
         onEvent: (event) => this.onEvent(event),
         retriesAfter: (denial) => {
-          this.checkEarlier();
+          this.checkCache();
           if (!this.documents) return false;
           this.expectEvent(Number.POSITIVE_INFINITY);
           this.onOutage(denial);
@@ -189,7 +181,7 @@ export class Sync {
     this.isPinned = true;
     await this.rounds.run(async () => {});
     // The exit of a program that runs on cached files says nothing about the versions that the cluster has.
-    if (this.usesEarlier && !this.rejection) await this.close();
+    if (this.cache.isInUse && !this.rejection) await this.close();
   }
 
   /**
@@ -209,10 +201,6 @@ export class Sync {
     await this.rounds.run(async () => {});
   }
 
-  private get mismatch(): string | undefined {
-    return mismatchOf(this.earlier?.label ?? {}, this.connection.ring.origin);
-  }
-
   private resumeFrom(stored: Stored, wasRepaired = false): void {
     this.stable = lastGoodOf(stored);
     if (!this.stable) return;
@@ -222,34 +210,25 @@ export class Sync {
     this.beginWith(documents);
   }
 
-  /** Decides whether the earlier files count. Those of another cluster stay on disk until they are replaced. */
-  private checkEarlier(): void {
-    const { earlier } = this;
-    if (!earlier || this.revision > 0) return;
-    const { mismatch } = this;
-    if (!mismatch) {
-      if (!this.documents && !this.needsReload) this.resumeFrom(earlier);
-      return;
-    }
-    this.options.report('trouble', `ignoring the cache in ${this.options.directory?.path}: ${mismatch}`);
+  /** Adopts or drops the cached files, because a response may have shown which cluster this is. */
+  private checkCache(): void {
+    if (this.revision > 0) return;
+    const { cache } = this;
+    if (cache.files && !cache.wasRepaired && !this.documents) this.resumeFrom(cache.files);
+    if (!cache.ignoreIfForeign()) return;
     this.known = new Map();
     this.publications = new Publications();
     this.stable = undefined;
     this.isUnconfirmed = false;
-    if (!this.usesEarlier) this.earlier = this.documents = undefined;
+    if (!cache.isInUse) this.documents = undefined;
   }
 
   /** Reports the first result, after which the program starts on the documents that there are. */
   private finish(error: Error | undefined): void {
-    const { earlier, documents, options } = this;
-    if (earlier?.label && documents && !this.usesEarlier) {
-      this.usesEarlier = true;
-      options.report(
-        'trouble',
-        `starting from the cache files in ${options.directory?.path} (age ${ageOf(earlier.label)})`,
-      );
+    if (this.documents) {
+      this.cache.noteStart();
+      this.onUsable();
     }
-    if (documents) this.onUsable();
     this.onResult(error);
   }
 
@@ -279,7 +258,7 @@ export class Sync {
   }
 
   private onSilence(): void {
-    this.checkEarlier();
+    this.checkCache();
     this.onOutage(new QuorateError('UNREACHABLE', `no response from the cluster: ${this.connection.startup.cause}`));
   }
 
@@ -298,7 +277,7 @@ export class Sync {
     if (this.outage !== undefined) this.options.report('trouble', 'the cluster is responding again');
     this.outage = undefined;
     if (event.kind === 'progress') return;
-    this.checkEarlier();
+    this.checkCache();
     this.revision = event.revision;
     if (event.kind === 'snapshot') this.keepLost(event.items);
     const isFullState = event.kind === 'snapshot' || this.foundNothing !== undefined;
@@ -329,18 +308,8 @@ export class Sync {
 
   private keepLost(snapshot: readonly ConfigDocument[]): void {
     const { stable } = this;
-    const { directory, report } = this.options;
-    const loss = this.lost.check(stable, snapshot, this.connection.ring.origin.timeline);
-    if (!loss || !stable) return;
-    if (!directory) report('trouble', `${loss.message}; there is no directory, so no copy is kept`);
-    else
-      void this.rounds.run(async () => {
-        const outcome = await directory.keepLost(stable, loss.revision).then(
-          (copy) => `keeping a copy in ${copy}`,
-          (cause: unknown) => `cannot keep a copy: ${errorMessage(cause)}`,
-        );
-        report('trouble', `${loss.message}; ${outcome}`);
-      });
+    const loss = this.cache.lossIn(snapshot, stable);
+    if (loss && stable) void this.rounds.run(() => this.cache.keepCopy(stable, loss));
   }
 
   private schedule(): void {
@@ -415,22 +384,19 @@ export class Sync {
   }
 
   private storedOf(documents: Documents): Stored {
-    const { earlier } = this;
-    // Files that no member has confirmed keep their label.
-    const isEarlier = earlier && (documents === earlier.documents || documents === earlier.stable);
-    const label = isEarlier ? earlier.label : { ...this.connection.ring.origin, asOfMs: Date.now() };
     return {
       documents,
       holds: this.source.holds,
       stable: stableOf(documents, this.latest, this.stable) ?? null,
-      label,
+      label: this.cache.labelOf(documents),
     };
   }
 
   private accept(documents: Documents): void {
     this.documents = documents;
     this.stable = stableOf(documents, this.latest, this.stable);
-    this.rollback = this.earlier = undefined;
+    this.rollback = undefined;
+    this.cache.forget();
   }
 
   /** A check or reload can fail because of the host, such as a full disk or a program that is not running yet. */
