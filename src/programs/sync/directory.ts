@@ -40,6 +40,7 @@ const lockName = `${stateName}/lock`;
 const stagedName = `${stateName}/staged`;
 /** LevelDB reports only the text of an error. */
 const diskFull = /No space left on device|quota exceeded/i;
+const hostProblem = /read-only file system|too many open files/i;
 
 export class SyncDirectory {
   private release: Release | undefined;
@@ -240,7 +241,13 @@ export class SyncDirectory {
       throw new Error(`${this.at(name)} is a symlink or belongs to another user; remove it, or run as its owner`);
     // Loaded on demand, so that `quorate run` needs LevelDB only with --sync.
     const { tryLock } = await import('../../base/system/directory-lock.js');
-    const release = await tryLock(this.at(`${name}/lock`));
+    const lock = this.at(`${name}/lock`);
+    const release = await tryLock(lock).catch((cause: unknown) => {
+      if ([diskFull, hostProblem].some((pattern) => pattern.test(errorMessage(cause)))) throw cause;
+      throw new Error(
+        `its lock is unusable (${errorMessage(cause)}); make sure that no other sync uses the directory, and remove ${lock}, which holds no data`,
+      );
+    });
     if (release) return release;
     throw new CommandError(
       `another process is already syncing into ${this.path}: stop it, or use another directory`,

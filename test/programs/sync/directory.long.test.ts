@@ -127,6 +127,17 @@ it('rejects a state directory that is a symlink, and a second sync', async () =>
   await expect(open('other')).rejects.toThrow(/is a symlink/);
 });
 
+it.each(['garbage', 'MANIFEST-999999\n'])('says how to repair a lock that is damaged with %j', async (content) => {
+  await apply({ a: 'good' });
+  await directory.unlock();
+  const lock = at('..quorate/lock');
+  writeFileSync(path.join(lock, 'CURRENT'), content);
+  await expect(open()).rejects.toThrow(`remove ${lock}, which holds no data`);
+  rmSync(lock, { recursive: true });
+  directory = await open();
+  expect((await directory.recover()).stored?.documents.size).toBe(1);
+});
+
 it('undoes a switch that was not committed before a crash', async () => {
   await apply({ a: 'good' });
   await directory.install({ documents: documentsOf({ b: 'unconfirmed' }), holds: [] });
