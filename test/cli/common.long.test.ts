@@ -11,7 +11,7 @@ import { inOrder, memberViews } from '../../src/terminal/connect/member-views.js
 import { freePorts } from '../support/ports.js';
 import { save, workplace } from './workplace.js';
 
-const { quorate, address } = workplace();
+const { quorate, address, api } = workplace();
 const execute = promisify(execFile);
 const output = async (line: string, like = {}) => (await quorate(line, like)).output;
 
@@ -167,6 +167,21 @@ describe('doctor', () => {
     expect(examineCluster(unhealthy)).toContainEqual(
       expect.objectContaining({ check, advice: expect.stringContaining(advice) }),
     );
+  });
+
+  it('lists the ports of a stopped member once, as a failure', async () => {
+    const [client, peer, ownPeer] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+    const [own] = api().replica.members;
+    Object.assign(api().replica, { members: [own, { ...own, id: 2, name: 'n2', clientAddress: client }] });
+    const members = [
+      { name: 'n1', client: address(), peer: ownPeer },
+      { name: 'n2', client, peer },
+    ];
+    save('s.yml', JSON.stringify({ cluster: 'shop', members }));
+    for (const flag of ['', '--production']) {
+      const { output } = await quorate(`doctor --settings s.yml ${flag}`);
+      expect(output.match(/^\w+(?= +ports +n2 )/gm), output).toEqual(['failure']);
+    }
   });
 
   it('checks the host of a member that is not running', async () => {

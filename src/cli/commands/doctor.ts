@@ -79,9 +79,14 @@ async function examine(call: CallSettings, statusTimeoutMs: number, isStrict: bo
   );
   const hostFindings = await examineHost(settings, stopped);
   const isUnstarted = members.every(({ failure }) => failure?.includes('ECONNREFUSED'));
-  if (!isUnstarted) return [...hostFindings, ...cluster];
+  if (!isUnstarted) return [...hostFindings.filter((each) => !isContradicted(each, cluster)), ...cluster];
   const advice = 'start the members with "quorate up" or "quorate member"; their clocks can then be compared too';
   return [...hostFindings, ...notes, finding('members', 'cluster', 'warning', 'none is running', advice)];
+}
+
+/** A stopped member passes the host's check that its ports are free, but fails the cluster's check of the same ports. */
+function isContradicted({ check, of, state }: Finding, others: readonly Finding[]): boolean {
+  return state === 'ok' && others.some((other) => other.check === check && other.of === of && other.state !== 'ok');
 }
 
 /** Loads the settings file, or the defaults that `quorate up` would write if it does not exist. */
