@@ -89,7 +89,8 @@ function checkOf({ address, port }: Instance, check: HealthCheck): Check {
     fall: check.fall || checkDefaults.fall,
   };
   const { grpc, http } = check;
-  if (grpc) return { ...timing, ...grpc, kind: 'grpc' };
+  // A decoded message inherits its default values, and a spread omits those.
+  if (grpc) return { ...timing, ...grpc, service: grpc.service, kind: 'grpc' };
   if (http) return { ...timing, ...httpOptionsOf(host, http), kind: 'http' };
   return { ...timing, kind: 'tcp' };
 }

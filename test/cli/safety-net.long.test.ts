@@ -8,6 +8,7 @@ import { run } from '../../src/cli/program.js';
 import type { QuorateClient } from '../../src/client/index.js';
 import { listen } from '../probes/targets.js';
 import { TestCluster } from '../support/cluster.js';
+import { freePorts } from '../support/ports.js';
 import { FakeTerminal } from './fake-terminal.js';
 
 let cluster: TestCluster;
@@ -66,6 +67,20 @@ describe('a changed check', () => {
     expect(await quorate('service set prod/typo --check http/raedy --force')).toMatchObject({ code: 0 });
     expect(await quorate('service set prod/typo --check-interval 1h')).toMatchObject({ code: 0 });
     expect(await http('PUT', route, { checks: [{ kind: 'grpc' }], force: true })).toMatchObject({ status: 200 });
+  });
+
+  it.each([
+    ['tcp', 'tcp check'],
+    ['http', 'http check of /'],
+    ['https', 'http check of /'],
+    ['grpc', 'grpc check'],
+    ['grpcs', 'grpc check'],
+  ])('is named in the rejection of --check %s', async (kind, name) => {
+    const [port = 0] = await freePorts(1);
+    await registry.grant({ namespace: 'prod', service: kind, id: 'a', address: '127.0.0.1', port }, { ttlMs: 60_000 });
+    const { errors } = await quorate(`service set prod/${kind} --check ${kind}`);
+    expect(errors).toContain(`(a, ${name} on port ${port}: `);
+    expect(errors).not.toContain('undefined');
   });
 
   it('is rejected if it times out, or has no result before the deadline', async () => {
