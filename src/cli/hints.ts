@@ -89,7 +89,9 @@ function commandsMatching(word: string, within: Command): Command[] {
   const found = [within.commands, tree(within).slice(1)]
     .map((all) => all.filter(isMeant))
     .find(({ length }) => length > 0);
-  if (found || !within.parent) return found ?? [];
+  if (!within.parent) return found ?? [];
+  // A parent's command with this very name is a better guess than a synonym: `config undo` means `undo`.
+  if (found) return found.some(isNamed) ? found : [...within.parent.commands.filter(isNamed), ...found];
   // etcdctl users type `quorate member add`, so look for the word under `quorate cluster`.
   const cluster = within.name() === 'member' && within.parent.commands.find((each) => each.name() === 'cluster');
   return commandsMatching(word, cluster || within.parent);

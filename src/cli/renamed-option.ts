@@ -16,10 +16,14 @@ export class RenamedOption extends Option {
   }
 }
 
-/** Adds a hidden option for each old flag. It inherits the parser, choices and conflicts of the new option. */
 export function addOldFlags(command: Command): void {
-  for (const option of command.options.filter((each) => each instanceof RenamedOption)) {
-    const flags = option.flags.replace(/^\S+/, option.oldFlag);
-    command.addOption(Object.assign(Object.create(option), { flags, long: option.oldFlag, hidden: true }));
-  }
+  for (const option of command.options.filter((each) => each instanceof RenamedOption))
+    addHiddenAlias(command, option, option.oldFlag);
+}
+
+/** Adds another flag for an option. It inherits the option's key, parser, choices and conflicts. */
+export function addHiddenAlias(command: Command, option: Option, long: string): void {
+  const flags = option.flags.replace(/^\S+/, long);
+  const attributeName = () => option.attributeName();
+  command.addOption(Object.assign(Object.create(option), { flags, long, attributeName, hidden: true }));
 }

@@ -6,6 +6,7 @@ import { CommandExit, errorLine, exitCodeOf, nextStep, ProgramExit, suggestions 
 import { hint, type Terminal, withCommandPath } from '../terminal/terminal.js';
 import { formatHelp } from './help.js';
 import { withHints } from './hints.js';
+import { addReasonFlag } from './reason-flag.js';
 import { addOldFlags } from './renamed-option.js';
 import {
   afterOptions,
@@ -86,6 +87,7 @@ export async function rootCommand(
     const alias = command.parent && aliasOf(command.parent, command.name());
     if (alias) command.alias(alias);
     addOldFlags(command);
+    addReasonFlag(command);
     command
       .exitOverride((error) => {
         throw error.message.startsWith('error: ') ? new UsageError(error.message, command) : error;

@@ -421,7 +421,9 @@ describe('service', () => {
     const owner = following('service register t8/compute 10.0.0.5:8080 --zone eu-1 --meta lane=blue --weight 5');
     await until('it is registered', () => owner.lines().length === 1 && watch.lines().length === 1);
     expect(owner.lines()[0]).toMatch(/^t8\/compute\/10\.0\.0\.5-8080: registered until Ctrl-C \(lease [0-9a-f]+\)$/);
-    expect((await quorate('service list t8')).output).toBe('SERVICE  INSTANCES  UP\ncompute          1   1\n');
+    expect((await quorate('service list t8')).output).toBe(
+      'SERVICE  INSTANCES  UP  USABLE\ncompute          1   1       1\n',
+    );
     const { instances } = await json('service instances t8/compute --zone eu-1 --meta lane=blue --status up');
     expect(instances).toMatchObject([
       { id: '10.0.0.5-8080', address: '10.0.0.5', port: 8080, weight: 5, zone: 'eu-1', metadata: { lane: 'blue' } },
@@ -449,7 +451,7 @@ describe('service', () => {
       lease: expect.stringMatching(/^[0-9a-f]+$/),
       ttlMs: 3_600_000,
     });
-    expect((await json('service list t9')).services).toEqual([{ name: 'batch', instances: 1, up: 1 }]);
+    expect((await json('service list t9')).services).toEqual([{ name: 'batch', instances: 1, up: 1, usable: 1 }]);
     expect((await quorate('service deregister t9/batch/i1')).output).toBe('t9/batch/i1: deregistered\n');
     expect((await json('service list t9')).services).toEqual([]);
   });

@@ -158,7 +158,7 @@ it('config list and service list without an argument show everything that the us
   const user = userWith('config read prod/web/*', 'config read staging/webshop', 'service read prod/web');
   expect(firstColumn(await user.command('config list'))).toEqual(['prod/web/limits', 'staging/webshop']);
   expect(JSON.parse((await user.command('service list --json')).output)).toEqual({
-    services: [{ namespace: 'prod', name: 'web', instances: 1, up: 1 }],
+    services: [{ namespace: 'prod', name: 'web', instances: 1, up: 1, usable: 1 }],
   });
   const partial = await user.command('config list prod');
   expect([partial.code, firstColumn(partial)]).toEqual([6, ['prod/web/limits']]);

@@ -1,3 +1,4 @@
+import type { Option } from 'commander';
 import { describe, expect, it } from 'vitest';
 import { program, run } from '../../src/cli/program.js';
 import { RenamedOption } from '../../src/cli/renamed-option.js';
@@ -113,4 +114,32 @@ describe('renamed flags', () => {
       checkForm: false,
     });
   });
+});
+
+describe('--comment and --reason', () => {
+  const isEither = ({ long }: Option) => long === '--comment' || long === '--reason';
+
+  it('are both accepted wherever one is, and help shows --comment', async () => {
+    const commands = tree(await program(new FakeTerminal())).filter(({ options }) => options.some(isEither));
+    expect(commands.length).toBeGreaterThan(25);
+    for (const command of commands) {
+      const name = pathOf(command).replace('quorate ', '');
+      expect(new Set((await outputOf(`help ${name}`)).match(/--(?:comment|reason)/g)), name).toEqual(
+        new Set(['--comment']),
+      );
+      expect(command.parseOptions(['--reason', 'why']).unknown, name).toEqual([]);
+      expect(command.opts().comment, name).toBe('why');
+      expect(await parse(`${name} --comment a --reason b`), name).toMatchObject({
+        code: 2,
+        errors: expect.stringContaining('--reason is another name for --comment'),
+      });
+    }
+  });
+
+  it.each(['--reason a', '--comment a', '--reason a --comment a', '--reason b --reason=a'])(
+    'satisfy a command that requires a comment: %s',
+    async (flags) => {
+      expect(await parse(`config freeze prod --until +1h ${flags}`)).toHaveProperty('action.options.comment', 'a');
+    },
+  );
 });

@@ -2,9 +2,10 @@
 import { describe, expect, it, vi } from 'vitest';
 import { program } from '../../src/cli/program.js';
 import { runWith } from '../../src/cli/root.js';
-import { subcommand, tree } from '../../src/cli/subcommands.js';
+import { pathOf, subcommand, tree } from '../../src/cli/subcommands.js';
 import { FakeTerminal } from '../cli/fake-terminal.js';
 import { helpExamples } from '../cli/help-examples.js';
+import { sourceFiles } from '../support/source-files.js';
 import { allPages, readmes } from './manual.js';
 import { codeBlocksIn, codeSpansIn } from './page.js';
 import { commandsIn } from './shell.js';
@@ -28,14 +29,18 @@ const samples: Readonly<Record<string, string>> = {
 const withCommands = ['', 'sh', 'console', 'text', 'yaml', 'ini', 'dockerfile'];
 /** The grants that begin like a command. */
 const grant = /^(?:service register|config approve) \S+$/;
+const incomplete = /^Usage: |missing required argument|argument missing|required option/;
 const cli = await program(new FakeTerminal());
 
 /** Returns the parser's error message, or undefined if it accepts the arguments. */
-async function errorOf(line: readonly string[]): Promise<string | undefined> {
+async function errorOf(line: readonly string[], { checksValues = true } = {}): Promise<string | undefined> {
   const terminal = new FakeTerminal();
   const root = await program(terminal, line);
   // A group without an action of its own must keep rejecting unknown subcommands.
   for (const command of tree(root)) if (Reflect.get(command, '_actionHandler')) command.action(() => {});
+  if (!checksValues)
+    for (const { options, registeredArguments } of tree(root))
+      for (const each of [...options, ...registeredArguments]) each.parseArg = undefined;
   return (await runWith(root, line, terminal)) === 0 ? undefined : terminal.errors.join('\n').split('\n')[0];
 }
 
@@ -75,8 +80,8 @@ async function errorsIn(markdown: string): Promise<string[]> {
     for (const line of commandsIn(code).map(argumentsIn)) {
       if (line === undefined || line.length === 0) continue;
       const error = await errorOf(withSamples(line));
-      const isIncomplete = /^Usage: |missing required argument|argument missing|required option/.test(error ?? '');
-      if (error && !(isIncomplete && isInline && isMention(line))) errors.push(`quorate ${line.join(' ')}: ${error}`);
+      if (error && !(incomplete.test(error) && isInline && isMention(line)))
+        errors.push(`quorate ${line.join(' ')}: ${error}`);
     }
   };
   for (const { language, code } of codeBlocksIn(markdown)) {
@@ -100,6 +105,41 @@ it.each([...allPages(), ...readmes()])('the CLI accepts every command line in $f
 it('the CLI accepts every example in its help', async () => {
   for (const line of [...(await helpExamples()).values()].flat())
     expect(await errorOf(line), line.join(' ')).toBeUndefined();
+});
+
+/** Returns the commands that a source file has in double quotes. An interpolated value becomes `VALUE`. */
+function quotedIn(source: string): string[][] {
+  const text = source.replace(/^\s*(?:\/\/|\/?\*).*/gm, '').replace(/\$\{(?:[^{}]|\{[^{}]*\})*\}/g, 'VALUE');
+  return [...text.matchAll(/(?<![=\w])"(quorate\s)?([a-z][^"`]*)"/g)].flatMap(([, name, rest = '']) => {
+    const [line = []] = commandsIn(
+      rest
+        .replace(/\s+/g, ' ')
+        .replace(/(?<=[a-z])VALUE/g, '')
+        .replaceAll("\\'", "'"),
+    );
+    const group = subcommand(cli, line[0]);
+    return name || (group && subcommand(group, line[1]) && !grant.test(rest)) ? [line] : [];
+  });
+}
+
+it('the CLI accepts every command that a help text or a message quotes', async () => {
+  const quoted = sourceFiles('src').flatMap(({ path, text }) => quotedIn(text).map((line) => ({ path, line })));
+  expect(quoted.length).toBeGreaterThan(300);
+  const errors: string[] = [];
+  for (const { path, line } of quoted) {
+    const error = await errorOf(line, { checksValues: !/[A-Z…]/.test(line.join()) });
+    // The name of a command or flag may be interpolated, and the last flag's value may be left to the reader.
+    if (!error || /unknown \w+ '-*VALUE'|argument missing/.test(error)) continue;
+    if (!incomplete.test(error) || !isMention(line)) errors.push(`${path}: quorate ${line.join(' ')}: ${error}`);
+  }
+  expect(errors).toEqual([]);
+});
+
+it('every list command works without arguments, so that a text can quote it by name', async () => {
+  for (const name of tree(cli)
+    .filter((each) => each.name() === 'list')
+    .map(pathOf))
+    expect(await errorOf(name.split(' ').slice(1)), name).toBeUndefined();
 });
 
 describe('the check', () => {

@@ -58,6 +58,7 @@ describe('the HTTP API', () => {
     'SchemaSummary.text': 'is sent with a single schema',
     'ServiceSummary.name': 'is `service`',
     'ServiceSummary.up': 'is part of `states`',
+    'ServiceSummary.usable': 'is part of `states`',
     'Settings.name': inPath,
     'Settings.namespace': inPath,
     'Token.ruleOrder': 'lets the CLI work out who would lose access',

@@ -175,6 +175,8 @@ export interface ServiceSummary {
   readonly instances: number;
   /** The number of instances with status UP. */
   readonly up: number;
+  /** The number of instances that are UP, and PASSING or SUSPECT. Older members do not report it. */
+  readonly usable?: number | undefined;
 }
 
 const statusNames: readonly InstanceStatus[] = ['UP', 'UP', 'DRAINING', 'DOWN', 'STARTING'];

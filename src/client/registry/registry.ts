@@ -429,7 +429,7 @@ const procedures = {
   listServices: {
     method: registryService.listServices,
     convert: (response: ListServicesResponse): ServiceSummary[] =>
-      response.services.map(({ name, instances, up }) => ({ name, instances, up })),
+      response.services.map(({ name, instances, up, usable }) => ({ name, instances, up, usable })),
   },
   listSubscribers: { method: registryService.listSubscribers, convert: subscribersOf },
   listInstances: { method: registryService.listInstances, convert: instancePageOf },

@@ -21,7 +21,7 @@ import { ready, replicasOf, reportOf } from './replica-report.js';
 
 type Cluster = Pick<Session, 'client' | 'connection'>;
 
-export interface ReturnOptions {
+interface ReturnOptions {
   /** The sync's name. */
   readonly name?: string | undefined;
   readonly services?: readonly Pattern[] | undefined;
@@ -29,7 +29,7 @@ export interface ReturnOptions {
   readonly operatorName: string;
 }
 
-export interface EvacuateOptions extends ReturnOptions {
+interface EvacuateOptions extends ReturnOptions {
   readonly exclude?: readonly Pattern[] | undefined;
 }
 

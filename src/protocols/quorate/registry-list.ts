@@ -3,6 +3,7 @@ import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { instanceShare, withShare } from '../../base/registry/instance-checksum.js';
 import { need } from '../../core/model/grant.js';
+import { isUsable } from '../../core/model/instance.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { instanceKey, instancePath, namespacePrefix, servicePrefix } from '../../core/model/registry-keys.js';
 import { checkLimit, checkNamespace, checkServiceName } from '../../core/model/validate.js';
@@ -86,16 +87,18 @@ export function onListServices(request: ListServicesRequest, call: UnaryCall<Lis
   call.require(need.some(need.services('read', namespace)));
   const isShown = ({ name }: { readonly name: string }): boolean =>
     call.permissions.allows(need.service('read', namespace, name));
-  const services = new Map<string, { readonly name: string; instances: number; up: number }>();
+  const services = new Map<string, { readonly name: string; instances: number; up: number; usable: number }>();
   call.read(request.read, () =>
     scan(
       call,
       namespacePrefix(namespace),
       (version) => {
-        const { service, status } = readInstance(version);
-        const summary = services.get(service) ?? { name: service, instances: 0, up: 0 };
+        const instance = readInstance(version);
+        const { service, status } = instance;
+        const summary = services.get(service) ?? { name: service, instances: 0, up: 0, usable: 0 };
         summary.instances++;
         if (status === InstanceStatus.UP) summary.up++;
+        if (isUsable(instance)) summary.usable++;
         services.set(service, summary);
       },
       (revision) =>

@@ -26,7 +26,7 @@ export async function readPerson({ groupsClaim }: Issuer, { claims, userInfo }: 
   const listed = claimAt(claims, groupsClaim);
   if (listed === undefined && hasOverage(claims))
     throw loginRejected(
-      'Microsoft Entra ID omitted your groups, because you have too many (group overage); an administrator can make it send only the groups that are assigned to the application, or map app roles with "quorate issuer set --groups-claim roles"',
+      'Microsoft Entra ID omitted your groups, because you have too many (group overage); an administrator can make it send only the groups that are assigned to the application, or map app roles with "quorate issuer set NAME --groups-claim roles"',
     );
   // Some issuers put everything but the subject in UserInfo.
   const more = listed === undefined || nameIn(claims) === undefined ? await userInfo() : {};

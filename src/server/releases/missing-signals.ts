@@ -82,7 +82,7 @@ export function adviceFor(unverified: readonly ExaminedConsumer[], mayName: bool
     [linked, `no health check: add one, as in ${commands.join(', ')}`],
     [
       unlinked.filter(({ instance }) => instance !== ''),
-      'an "instance" that is not registered: use the ID and service that "quorate service list" shows',
+      'an "instance" that is not registered: use an ID that "quorate service instances SERVICE" shows',
     ],
     [
       unlinked.filter(({ instance, isPassive }) => instance === '' && !isPassive),

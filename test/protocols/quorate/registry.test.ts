@@ -150,8 +150,8 @@ describe('lists', () => {
     await registerIt({ namespace: 'test', id: 'd' });
     const { services } = await api.client.call(listServices, { namespace: 'prod' });
     expect(services).toEqual([
-      { name: 'compute', instances: 2, up: 1 },
-      { name: 'other', instances: 1, up: 1 },
+      { name: 'compute', instances: 2, up: 1, usable: 1 },
+      { name: 'other', instances: 1, up: 1, usable: 1 },
     ]);
   });
 

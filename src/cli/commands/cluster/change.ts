@@ -45,7 +45,7 @@ export function readReplicaCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-Use this only for a learner at the voters' site. Add one with "quorate member --join --stay-learner".
+Use this only for a learner at the voters' site. Add one with "quorate member --join ENDPOINTS --stay-learner".
 
 Example:
   quorate cluster read-replica n4`,

@@ -237,7 +237,7 @@ async function release(
   const changes = pending.map(publishChange);
   const releaseOptions = { ...(await changeOptions(options, session.currentUser)), ...rolloutOptions(options) };
   const preview = await config.releases.preview(changes, releaseOptions).catch(rethrowWithFlagNames);
-  for (const warning of warningsOf(preview)) terminal.writeError(warning);
+  for (const warning of warningsOf(preview, options)) terminal.writeError(warning);
   if (options.dryRun) return session.printResult(preview, () => previewText(preview));
   if (!options.yes) await confirmed(`Release ${counted(pending.length, 'change')}?`, session);
   await reportRelease(await config.releases.begin(changes, releaseOptions), options, session, terminal);

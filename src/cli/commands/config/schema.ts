@@ -10,6 +10,7 @@ import { withClient } from '../../../terminal/session.js';
 import { hint, type Terminal } from '../../../terminal/terminal.js';
 import { RenamedOption } from '../../renamed-option.js';
 import { withSubcommands } from '../../subcommands.js';
+import { inAllNamespaces } from './all-namespaces.js';
 import { bytesOf } from './content-options.js';
 
 const nameHelp = "document (namespace/key) or prefix ('namespace/prefix*') that the schema applies to";
@@ -81,14 +82,17 @@ function getCommand(terminal: Terminal): Command {
 
 function listCommand(terminal: Terminal): Command {
   return callCommand('list', 'list the schemas in a namespace, or the schemas that apply to a document')
-    .argument('<prefix>', 'namespace, or namespace/key', documentPrefix)
+    .argument('[prefix]', 'namespace, or namespace/key (default: all namespaces)', documentPrefix)
     .addHelpText(
       'after',
       '\nExamples:\n  quorate config schema list prod\n  quorate config schema list prod/web/limits.json',
     )
-    .action(({ namespace, key }: DocumentName, _options: object, self: Command) =>
-      withClient(self, terminal, async ({ client, printResult, suggestName }) => {
-        const schemas = await client.config.schemas.list(namespace, { key });
+    .action((prefix: DocumentName | undefined, _options: object, self: Command) =>
+      withClient(self, terminal, async (session) => {
+        const { client, printResult, suggestName } = session;
+        const schemas = prefix
+          ? await client.config.schemas.list(prefix.namespace, { key: prefix.key })
+          : await inAllNamespaces(session, 'schema', (namespace) => client.config.schemas.list(namespace));
         printResult({ schemas }, () =>
           table(
             ['SCHEMA', 'REVISION'],

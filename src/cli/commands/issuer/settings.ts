@@ -155,7 +155,7 @@ async function withKeys({ name }: Issuer, client: QuorateClient, terminal: Termi
     );
   if (issuer.clientId && issuer.groupMap.length === 0)
     terminal.writeError(
-      `warning: nobody can log in until a group has a role: run "quorate issuer set ${name} --add-map"`,
+      `warning: nobody can log in until a group has a role: run "quorate issuer set ${name} --add-map GROUP=ROLE"`,
     );
   return issuer;
 }

@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
 import { matchesText } from '../../../core/model/service-pattern.js';
-import { type EvacuatedService, type EvacuateOptions, evacuate } from '../../../programs/region/evacuate.js';
+import { type EvacuatedService, evacuate } from '../../../programs/region/evacuate.js';
 import { callCommand } from '../../../terminal/call.js';
 import { CommandError } from '../../../terminal/exit-codes.js';
 import { drainedText, pendingText, unconfirmedText } from '../../../terminal/output/drained.js';
 import { table } from '../../../terminal/output/table.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
-import { excludeOption, withEvacuationFlags } from './options.js';
+import { type EvacuationFlags, excludeOption, withEvacuationFlags } from './options.js';
 
 export function evacuateCommand(terminal: Terminal): Command {
   return withEvacuationFlags(callCommand('evacuate', "move this region's traffic to the other region"))
@@ -22,13 +22,13 @@ register later, and the command waits for their consumers. Run it again to wait 
 The evacuation is stored until "quorate region return". It needs "service manage", and works during a freeze.
 
 Examples:
-  quorate region evacuate --reason 'network maintenance'
+  quorate region evacuate --comment 'network maintenance'
   quorate region evacuate --name eu --services 'prod/pay*' --exclude prod/pay-batch`,
     )
-    .action((options: Omit<EvacuateOptions, 'operatorName'>, command: Command) =>
+    .action(({ comment: reason, ...options }: EvacuationFlags, command: Command) =>
       withClient(command, terminal, async (session) => {
         const operatorName = await session.currentUser();
-        const result = await evacuate(session, { ...options, operatorName }, terminal.interrupted());
+        const result = await evacuate(session, { ...options, reason, operatorName }, terminal.interrupted());
         const { region, patterns, services } = result;
         session.printResult(result, () =>
           table(

@@ -17,11 +17,15 @@ export function withSyncFlags(command: Command): Command {
     .addOption(excludeOption());
 }
 
+export interface EvacuationFlags extends Partial<SyncFlags> {
+  readonly comment?: string;
+}
+
 export function withEvacuationFlags(command: Command): Command {
   return command
     .option('--name <name>', 'the sync, if there are several', syncName)
     .option('--services <pattern>', 'only this service or prefix, such as prod/pay*; repeatable', patterns)
-    .option('--reason <text>', 'the reason, for the timeline');
+    .option('--comment <text>', 'the reason, for the timeline');
 }
 
 export function excludeOption(): Option {

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
-import { endEvacuation, type ReturnOptions } from '../../../programs/region/evacuate.js';
+import { endEvacuation } from '../../../programs/region/evacuate.js';
 import { callCommand } from '../../../terminal/call.js';
 import { table } from '../../../terminal/output/table.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
-import { withEvacuationFlags } from './options.js';
+import { type EvacuationFlags, withEvacuationFlags } from './options.js';
 
 export function returnCommand(terminal: Terminal): Command {
   return withEvacuationFlags(callCommand('return', 'end an evacuation'))
@@ -17,9 +17,9 @@ once enough local ones have been healthy for 30 seconds. "quorate region status"
 Examples:
   quorate region return`,
     )
-    .action((options: Omit<ReturnOptions, 'operatorName'>, command: Command) =>
+    .action(({ comment: reason, ...options }: EvacuationFlags, command: Command) =>
       withClient(command, terminal, async (session) => {
-        const result = await endEvacuation(session, { ...options, operatorName: await session.currentUser() });
+        const result = await endEvacuation(session, { ...options, reason, operatorName: await session.currentUser() });
         const { patterns, services } = result;
         const rows = services.map(({ service, healthyLocal, remote }) => [service, healthyLocal, remote]);
         session.printResult(result, () =>

@@ -11,7 +11,7 @@ import { warningIfLast } from './last-usable.js';
 
 interface Options {
   readonly wait?: number;
-  readonly reason?: string;
+  readonly comment?: string;
   readonly force?: boolean;
 }
 
@@ -24,21 +24,21 @@ export function drainCommand(terminal: Terminal): Command {
         'the longest wait for the consumers (default: 30s, or as long as their caches last)',
       ).argParser(duration),
     )
-    .option('--reason <text>', 'reason to show with the status')
+    .option('--comment <text>', 'reason to show with the status')
     .option('--force', "go below the service's minimum of usable instances")
     .addHelpText(
       'after',
       `
-The instance stays DRAINING, even if it re-registers, until you run "quorate service status … UP". Exit code 0
+The instance stays DRAINING, even if it re-registers, until you run "quorate service status INSTANCE UP". Exit code 0
 means that every consumer has acknowledged the drain, and that the service's minimum drain time and the known
 TTLs and poll intervals have passed. Without a minimum drain time, a warning names the consumers that may cache
 for longer. Exit code 1 means that the wait ended first, and 4 that the drain would leave fewer usable instances
 than the service's --min-usable.
 
 Example:
-  quorate service drain prod/compute/i1 --reason "new kernel" && ssh i1 reboot`,
+  quorate service drain prod/compute/i1 --comment "new kernel" && ssh i1 reboot`,
     )
-    .action((name: InstanceName, { wait, reason, force }: Options, command: Command) =>
+    .action((name: InstanceName, { wait, comment: reason, force }: Options, command: Command) =>
       withClient(command, terminal, async (session) => {
         const { client, currentUser, printResult } = session;
         const full = `${name.namespace}/${name.service}/${name.id}`;

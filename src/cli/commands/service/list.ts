@@ -14,6 +14,9 @@ export function listCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
+UP counts the instances with that status, even if their health checks fail. USABLE counts those that are also
+PASSING or SUSPECT. "quorate service health SERVICE" shows why an instance is not usable.
+
 Examples:
   quorate service list
   quorate service list prod`,
@@ -23,12 +26,7 @@ Examples:
         if (name === undefined) return listAll(session, terminal);
         const { client, printResult, suggestName } = session;
         const services = await client.registry.listServices(name);
-        printResult({ namespace: name, services }, () =>
-          table(
-            ['SERVICE', 'INSTANCES', 'UP'],
-            services.map((service) => [service.name, service.instances, service.up]),
-          ),
-        );
+        printResult({ namespace: name, services }, () => serviceTable(services));
         if (services.length > 0) return;
         await suggestName();
         hint(terminal, `${name} has no services with instances; "quorate config namespaces" lists the namespaces`);
@@ -42,11 +40,15 @@ async function listAll({ client, printResult }: Session, terminal: Terminal): Pr
     for (const service of count > 0 ? await client.registry.listServices(namespace) : [])
       services.push({ namespace, ...service });
   printResult({ services }, () =>
-    table(
-      ['SERVICE', 'INSTANCES', 'UP'],
-      services.map(({ namespace, name, instances, up }) => [`${namespace}/${name}`, instances, up]),
-    ),
+    serviceTable(services.map((each) => ({ ...each, name: `${each.namespace}/${each.name}` }))),
   );
   if (services.length === 0)
     hint(terminal, 'there are no services that you may read; "quorate service register" registers an instance');
+}
+
+function serviceTable(services: readonly ServiceSummary[]): string {
+  return table(
+    ['SERVICE', 'INSTANCES', 'UP', 'USABLE'],
+    services.map(({ name, instances, up, usable }) => [name, instances, up, usable ?? 'unknown']),
+  );
 }

@@ -18,6 +18,7 @@ import { addCheckOptions, type CheckOptions, checksOf, withOptions } from '../..
 import { overrideOption } from '../../override-option.js';
 import { RenamedOption } from '../../renamed-option.js';
 import { addRoutingOptions, changedRouting, type RoutingOptions, warnAboutRouting } from './routing.js';
+import { minUsableWarning, selfPreservationWarning } from './size-warnings.js';
 import { serviceText } from './status.js';
 
 interface Options extends CheckOptions, RoutingOptions {
@@ -148,18 +149,27 @@ Examples:
           );
         }
         await warnAboutRouting(terminal, client, after);
-        if (options.check && after.checks.length > 0) await warnAboutOwnChecks(terminal, client, name);
+        await warnAboutInstances(terminal, client, after, options);
       }),
     );
 }
 
-async function warnAboutOwnChecks(terminal: Terminal, client: QuorateClient, name: ServiceName): Promise<void> {
-  const instances = await client.registry.listInstances(name.namespace, name.service);
+/** Warns about the changed settings that do not suit the service's current instances. */
+async function warnAboutInstances(
+  terminal: Terminal,
+  client: QuorateClient,
+  info: ServiceInfo,
+  { check, minUsable, guardAtLeast }: Options,
+): Promise<void> {
+  if (!check && !minUsable && !guardAtLeast) return;
+  const instances = await client.registry.listInstances(info.namespace, info.name);
   const own = instances.filter(({ checks }) => checks.length > 0).length;
-  if (own > 0)
-    terminal.writeError(
-      `warning: ${own} of ${instances.length} instances have checks of their own, and do not use these`,
-    );
+  const warnings = [
+    check && own > 0 && `${own} of ${instances.length} instances have checks of their own, and do not use these`,
+    minUsable && minUsableWarning(info, instances),
+    guardAtLeast && selfPreservationWarning(info, instances),
+  ];
+  for (const warning of warnings) if (warning) terminal.writeError(`warning: ${warning}`);
 }
 
 function changed(before: ServiceInfo, options: Options): ServiceSettings {

@@ -17,7 +17,7 @@ import { routingRows, warnAboutRouting } from './routing.js';
 import { status } from './selector-options.js';
 
 interface Options {
-  readonly reason?: string;
+  readonly comment?: string;
   readonly force?: boolean;
 }
 
@@ -31,7 +31,7 @@ export function statusCommand(terminal: Terminal): Command {
     .addArgument(
       new Argument('[status]', 'new status of the instance: UP, DRAINING, DOWN or STARTING').argParser(status),
     )
-    .option('--reason <text>', 'reason to show with the status')
+    .option('--comment <text>', 'reason to show with the status')
     .option('--force', "go below the service's minimum of usable instances")
     .addHelpText(
       'after',
@@ -41,14 +41,14 @@ a worse status, that status wins. Unlike "quorate service drain", this command d
 
 Examples:
   quorate service status prod/compute
-  quorate service status prod/compute/i1 DOWN --reason "being debugged"
+  quorate service status prod/compute/i1 DOWN --comment "being debugged"
   quorate service status prod/compute/i1 UP`,
     )
     .action(
       (
         name: ServiceName | InstanceName,
         to: InstanceStatus | undefined,
-        { reason, force }: Options,
+        { comment: reason, force }: Options,
         command: Command,
       ) =>
         withClient(command, terminal, async (session) => {

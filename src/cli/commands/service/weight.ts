@@ -7,7 +7,7 @@ import type { Terminal } from '../../../terminal/terminal.js';
 
 interface Options {
   readonly reset?: boolean;
-  readonly reason?: string;
+  readonly comment?: string;
 }
 
 export function weightCommand(terminal: Terminal): Command {
@@ -15,7 +15,7 @@ export function weightCommand(terminal: Terminal): Command {
     .argument('<instance>', 'instance (namespace/service/id)', instanceName)
     .argument('[weight]', 'new weight, 1 to 10000', count)
     .option('--reset', 'remove the override, so that the weight that the instance registered with applies')
-    .option('--reason <text>', 'reason for the change, shown by "quorate changes"')
+    .option('--comment <text>', 'reason for the change, shown by "quorate changes"')
     .addHelpText(
       'after',
       `
@@ -25,16 +25,18 @@ Examples:
   quorate service weight prod/compute/i1 10
   quorate service weight prod/compute/i1 --reset`,
     )
-    .action((name: InstanceName, weight: number | undefined, { reset = false, reason }: Options, self: Command) => {
-      if (reset === (weight !== undefined))
-        throw new CommandError('specify either a weight or --reset', CommandExit.USAGE);
-      return withClient(self, terminal, async ({ client, currentUser, printResult }) => {
-        const { revision } = await client.registry.setWeight(name, weight ?? null, {
-          operator: await currentUser(),
-          reason,
+    .action(
+      (name: InstanceName, weight: number | undefined, { reset = false, comment: reason }: Options, self: Command) => {
+        if (reset === (weight !== undefined))
+          throw new CommandError('specify either a weight or --reset', CommandExit.USAGE);
+        return withClient(self, terminal, async ({ client, currentUser, printResult }) => {
+          const { revision } = await client.registry.setWeight(name, weight ?? null, {
+            operator: await currentUser(),
+            reason,
+          });
+          const result = reset ? 'no weight override' : `weight ${weight}`;
+          printResult({ ...name, weight, revision }, () => `${name.namespace}/${name.service}/${name.id}: ${result}`);
         });
-        const result = reset ? 'no weight override' : `weight ${weight}`;
-        printResult({ ...name, weight, revision }, () => `${name.namespace}/${name.service}/${name.id}: ${result}`);
-      });
-    });
+      },
+    );
 }

@@ -63,12 +63,12 @@ async function fleet() {
 it("rolls a release back when the canary's health check fails, and warns if there is none", async () => {
   const { config, addCheck, release, setHealth } = await fleet();
   const preview = () => config.releases.preview([{ name: document, put: 'canary' }], plan);
-  expect(warningsOf(await preview())).toEqual([
+  expect(warningsOf(await preview(), { dryRun: true })).toEqual([
     expect.stringContaining('unverified for 4 consumers'),
     expect.stringContaining('quorate service set default/web --check'),
   ]);
   await addCheck();
-  expect(warningsOf(await preview())).toEqual([]);
+  expect(warningsOf(await preview(), { dryRun: true })).toEqual([]);
   const { canary, analyze } = await release();
   expect(await analyze()).toMatchObject({ state: 'RUNNING' });
   setHealth(canary.port, 'FAILING');

@@ -9,14 +9,14 @@ import type { Terminal } from '../../../../terminal/terminal.js';
 
 interface Options {
   readonly until: string;
-  readonly reason: string;
+  readonly comment: string;
 }
 
 export function freezeCommand(terminal: Terminal): Command {
   return callCommand('freeze', 'stop changes, releases and scheduled changes in a namespace for a time')
     .argument('<namespace>', 'name of the namespace, such as prod', namespaceName)
     .requiredOption('--until <time>', 'when the freeze ends: +2h, or "2027-03-01 09:00 Europe/Paris"')
-    .requiredOption('--reason <text>', 'shown to everyone whose change is rejected')
+    .requiredOption('--comment <text>', 'the reason, shown to everyone whose change is rejected')
     .addHelpText(
       'after',
       `
@@ -25,9 +25,9 @@ undo", registrations, drains and --override still work. "quorate status" shows t
 namespace, so etcd, Consul KV and ZooKeeper clients can still write them.
 
 Example:
-  quorate config freeze prod --until +2h --reason "incident 4711"`,
+  quorate config freeze prod --until +2h --comment "incident 4711"`,
     )
-    .action((namespace: string, { until, reason }: Options, self: Command) =>
+    .action((namespace: string, { until, comment: reason }: Options, self: Command) =>
       withClient(self, terminal, async ({ client, format, currentUser, printResult }) => {
         const end = parseDuration(until) === undefined ? until : `+${until}`;
         const freeze = await client.config.policies.freeze(namespace, {

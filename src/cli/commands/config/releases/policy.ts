@@ -9,6 +9,7 @@ import { namespaceName } from '../../../../terminal/parse.js';
 import { type Session, withClient } from '../../../../terminal/session.js';
 import type { Terminal } from '../../../../terminal/terminal.js';
 import { withSubcommands } from '../../../subcommands.js';
+import { type InNamespace, inAllNamespaces } from '../all-namespaces.js';
 import { addStepOptions, hasSteps, rethrowWithFlagNames, rolloutOptions, type StepOptions } from './rollout-options.js';
 
 type PolicyOptions = StepOptions &
@@ -87,13 +88,18 @@ function* warningsOf(name: string, options: PolicyOptions, policies: readonly Re
 }
 
 function listCommand(terminal: Terminal): Command {
-  return callCommand('list', 'list the release policies of a namespace, and its freeze')
-    .argument('<namespace>', 'name of the namespace, such as prod', namespaceName)
-    .addHelpText('after', '\nExample:\n  quorate config policy list prod')
-    .action((namespace: string, _options: unknown, self: Command) =>
+  return callCommand('list', 'list the release policies and freezes, in one namespace or in all')
+    .argument('[namespace]', 'name of the namespace, such as prod (default: all)', namespaceName)
+    .addHelpText('after', '\nExamples:\n  quorate config policy list\n  quorate config policy list prod')
+    .action((namespace: string | undefined, _options: unknown, self: Command) =>
       withClient(self, terminal, async (session) => {
         const { policies } = session.client.config;
-        const freeze = (await policies.freezes()).find((each) => each.namespace === namespace);
+        const freezes = await policies.freezes();
+        if (namespace === undefined) {
+          const all = await inAllNamespaces(session, 'namespace', (each) => policies.list(each));
+          return session.printResult({ policies: all, freezes }, () => listText(all, freezes));
+        }
+        const freeze = freezes.find((each) => each.namespace === namespace);
         print(session, namespace, await policies.list(namespace), freeze);
       }),
     );
@@ -112,9 +118,14 @@ function deleteCommand(terminal: Terminal): Command {
 }
 
 function print({ printResult }: Session, name: string, policies: readonly ReleasePolicy[], freeze?: Freeze): void {
-  const [namespace] = name.split('/');
-  const rowOf = (policy: ReleasePolicy): Cell[] => [
-    `${namespace}/${policy.pattern}`,
+  const [namespace = ''] = name.split('/');
+  const named = policies.map((policy) => ({ ...policy, namespace }));
+  printResult({ namespace, policies, freeze }, () => listText(named, freeze ? [freeze] : []));
+}
+
+function listText(policies: readonly InNamespace<ReleasePolicy>[], freezes: readonly Freeze[]): string {
+  const rows = policies.map((policy): Cell[] => [
+    `${policy.namespace}/${policy.pattern}`,
     policy.steps.map(stepText).join(', ') || 'default',
     policy.bakeMs > 0 ? formatDuration(policy.bakeMs) : '',
     [
@@ -126,12 +137,8 @@ function print({ printResult }: Session, name: string, policies: readonly Releas
       .filter(Boolean)
       .join(' '),
     policy.conditions.join('; '),
-  ];
-  printResult(
-    { namespace, policies, freeze },
-    () =>
-      `${freeze ? `${freezeText(freeze)}\n` : ''}${table(['POLICY', 'STEPS', 'BAKE', 'RULES', 'CONDITIONS'], policies.map(rowOf))}`,
-  );
+  ]);
+  return [...freezes.map(freezeText), table(['POLICY', 'STEPS', 'BAKE', 'RULES', 'CONDITIONS'], rows)].join('\n');
 }
 
 function stepText(step: ReleaseStep): string {

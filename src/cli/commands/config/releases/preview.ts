@@ -5,6 +5,8 @@ import { formatStepTarget } from '../../../../terminal/output/release-text.js';
 import { counted, escapeControls } from '../../../../terminal/output/table.js';
 
 const maxWarnings = 5;
+/** Tells the advice for unverified consumers from the other `missingSignals`, which concern conditions and policies. */
+const signalAdvice = /^\d+ (?:consumer has|consumers have) /;
 
 export function previewText({ steps }: ReleasePreview): string {
   return [...steps.flatMap(stepLines), 'then promoted to the stable version', 'Dry run: nothing was released.'].join(
@@ -21,8 +23,8 @@ function stepLines({ step, chosen, of, consumers, unlisted }: StepPreview, index
   ];
 }
 
-export function warningsOf(preview: ReleasePreview): string[] {
-  const { steps, shared, missingSignals, unverified, unmonitored, withheld } = preview;
+export function warningsOf(preview: ReleasePreview, { dryRun = false }: { readonly dryRun?: boolean }): string[] {
+  const { steps, shared, withheld } = preview;
   const [first] = steps;
   const warnings = shared.slice(0, maxWarnings).map(sharedText);
   if (shared.length > maxWarnings) warnings.push(`${shared.length - maxWarnings} more consumer names are shared`);
@@ -38,14 +40,28 @@ export function warningsOf(preview: ReleasePreview): string[] {
   )
     warnings.push(`the first step reaches all ${first.of} processes of its audience`);
   else if (first?.of === 0) warnings.push('no consumer matches the first step, so the release waits until one does');
+  warnings.push(...signalWarnings(preview, dryRun), ...preview.unwatched.map(unwatchedText));
+  return warnings.map((text) => `warning: ${escapeControls(text)}`);
+}
+
+/** A dry run explains how to add each missing signal. For a release that starts now, one line is enough. */
+function signalWarnings(
+  { missingSignals, unverified, unmonitored }: ReleasePreview,
+  dryRun: boolean,
+): readonly string[] {
   // A member that runs 0.3.0 reports only `unmonitored`.
   const blind = Math.max(unverified, unmonitored);
-  if (blind > 0)
-    warnings.push(
-      `the release is unverified for ${counted(blind, 'consumer')} without a health signal: it advances on time, unless one rejects it, crashes or reports DOWN. Add a signal or a --condition`,
-    );
-  warnings.push(...missingSignals, ...preview.unwatched.map(unwatchedText));
-  return warnings.map((text) => `warning: ${escapeControls(text)}`);
+  if (blind === 0) return missingSignals;
+  const summary = `the release is unverified for ${counted(blind, 'consumer')} without a health signal`;
+  if (!dryRun)
+    return [
+      `${summary}; see "quorate config protection"`,
+      ...missingSignals.filter((text) => !signalAdvice.test(text)),
+    ];
+  return [
+    `${summary}: it advances on time, unless one rejects it, crashes or reports DOWN. Add a signal or a --condition`,
+    ...missingSignals,
+  ];
 }
 
 function sharedText({ name, processes, instances }: PreviewedConsumer): string {

@@ -37,7 +37,7 @@ export function releaseCommand(terminal: Terminal): Command {
       `
 After the last step, the release is promoted to the stable version. The content type is unchanged unless you
 specify one. A release policy ("config policy list") can replace the default steps, and add conditions and bake time.
---where and --service only narrow the candidates: add --to 100% to reach all matching consumers. To start a
+--where and --service only narrow the audience: add --to 100% to reach all matching consumers. To start a
 release at a scheduled time or after approval, use "config propose --to".
 
 Examples:
@@ -65,7 +65,7 @@ Examples:
         await checkForMergeWarnings([change], session);
         const previewing = config.releases.preview([change], releaseOptions);
         const preview = await (options.dryRun ? previewing : previewing.catch(ignoreUnsupported));
-        for (const warning of preview ? warningsOf(preview) : []) terminal.writeError(warning);
+        for (const warning of preview ? warningsOf(preview, options) : []) terminal.writeError(warning);
         if (preview && options.dryRun) printPreview(preview, session, terminal);
         else await reportRelease(await config.releases.begin([change], releaseOptions), options, session, terminal);
       }).catch(rethrowWithFlagNames);
