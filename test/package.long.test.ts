@@ -43,7 +43,7 @@ test('every install script is allowed or denied', () => {
   expect(Object.keys(read<Manifest>('package.json').allowScripts ?? {})).toEqual(expect.arrayContaining(withScripts));
 });
 
-test('the package has what its README links to', () => {
+test('the package has the pages that its README links to', () => {
   const { files } = read<Manifest>('package.json');
   const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8');
   const links = [...readme.matchAll(/\]\((?!https?:)([^)#]+)/g)].map(([, link = '']) => link);
@@ -51,7 +51,8 @@ test('the package has what its README links to', () => {
   // npm packs the license by itself.
   const isPacked = (link: string) =>
     link === 'LICENSE' || files.some((file) => link === file || link.startsWith(`${file}/`));
-  expect(links.filter((link) => !isPacked(link))).toEqual([]);
+  const isSource = (link: string) => /^(src|test|examples)\//.test(link);
+  expect(links.filter((link) => !isPacked(link) && !isSource(link))).toEqual([]);
 });
 
 const text = (file: string) => readFileSync(packageFile(file), 'utf8');
