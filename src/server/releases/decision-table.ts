@@ -33,7 +33,7 @@ const { attributionMs, concurrentFailureMs, recoveryMs, maxRepeats } = limits.in
 
 export const decisionTable: readonly Row[] = [
   {
-    condition: 'The undo was less than 10 s ago, so an outage may not have shown elsewhere yet.',
+    condition: 'The suspension began less than 10 s ago, so an outage may not have shown elsewhere yet.',
     verdict: 'wait',
     applies: ({ sinceUndoMs }) => sinceUndoMs < attributionMs,
   },
@@ -43,35 +43,36 @@ export const decisionTable: readonly Row[] = [
     applies: ({ repeats }) => repeats >= maxRepeats,
   },
   {
-    condition: 'Another release may be the cause, or the canaries did not work before this one either.',
+    condition: 'Another release may be the cause, or the canaries were already failing before this one.',
     verdict: 'retry',
     applies: ({ alternative }) => alternative === 'another release' || alternative === 'already broken',
   },
   {
-    condition: 'Consumers on the stable version got worse, unless the harm has come back promptly in a retry.',
+    condition: 'The control group was harmed too, and the harm has not come back promptly in a retry.',
     verdict: 'retry',
     applies: ({ alternative, repeats, onset }) => alternative === 'outage' && !(repeats > 0 && onset === 'prompt'),
   },
   {
-    condition: 'Canaries failed promptly or in a retry. They are dead, or have a control group and no other release.',
+    condition:
+      'Canaries failed promptly or in a retry, and either they are dead, or they have a control group and are in no other release.',
     verdict: 'roll back',
     applies: ({ onset, repeats, contrast, recovery }) =>
       (onset === 'prompt' || repeats > 0) && (contrast === 'clear' || recovery === 'dead'),
   },
   {
-    condition: 'The harm was prompt, wide or in a retry, and it ended within a minute of the undo.',
+    condition: 'The harm was prompt, wide or in a retry, and it ended within a minute of the suspension.',
     verdict: 'roll back',
     applies: ({ onset, repeats, recovery, sinceUndoMs }) =>
       (onset !== 'isolated' || repeats > 0) && recovery === 'recovered' && sinceUndoMs <= concurrentFailureMs,
   },
   {
-    condition: 'A degradation has outlasted the undo, first on one canary and now on its substitute.',
+    condition: 'One canary stayed degraded on the stable version, and now its substitute does too.',
     verdict: 'roll back',
     applies: ({ recovery }) => recovery === 'degraded again',
   },
   {
     // The retry would have to use a healthy consumer, and might break that for good too.
-    condition: 'After 5 minutes, a canary is still dead, or is still failing and has no other release.',
+    condition: 'After 5 minutes, a canary is still dead, or is still failing and is in no other release.',
     verdict: 'roll back',
     applies: ({ sinceUndoMs, recovery, contrast }) =>
       sinceUndoMs >= recoveryMs && (recovery === 'dead' || (recovery === 'failing' && contrast !== 'shared')),
