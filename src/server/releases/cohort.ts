@@ -1,5 +1,6 @@
 /** Evidence from one service says nothing about another, so the analysis splits a release's consumers by service. */
 import type { ExaminedConsumer } from './consumer-health.js';
+import type { ReleaseConsumer } from './consumer-list.js';
 
 export interface Cohort {
   /** `namespace/service`, or a description of consumers that have no service. */
@@ -9,6 +10,20 @@ export interface Cohort {
   readonly canaries: readonly ExaminedConsumer[];
   /** Those that are not selected. */
   readonly control: readonly ExaminedConsumer[];
+}
+
+type Identity = Pick<ReleaseConsumer, 'name' | 'service' | 'services' | 'instances' | 'kind' | 'job'>;
+
+export function servicesOf(consumer: Identity): string[] {
+  const named = [consumer, ...(consumer.instances ?? [])].flatMap(({ service }) => service || []);
+  return [...new Set([...named, ...(consumer.services ?? [])])];
+}
+
+export function cohortNameOf(consumer: Identity): string {
+  const { name, service, kind, job } = consumer;
+  // Each job is a program of its own. Names that differ only in numbers stand for copies of one, as on several hosts.
+  if (job) return `job ${name.replace(/\d+/g, '*')}${service && ` of ${service}`}`;
+  return service || (servicesOf(consumer)[0] ?? kind ?? 'other consumers');
 }
 
 export function cohortsOf(consumers: readonly ExaminedConsumer[]): Cohort[] {

@@ -12,6 +12,7 @@ import type { Release } from '../../core/model/releases/release.js';
 import { endOf, type InstanceEnd, instanceAt } from '../registry/instance-history.js';
 import { type InstanceRow, readRow } from '../registry/instance-row.js';
 import { serviceNameOf } from '../registry/service-index.js';
+import { cohortNameOf, servicesOf } from './cohort.js';
 import type { ReleaseConsumer } from './consumer-list.js';
 import { inTurns, type MachineHost } from './in-turns.js';
 import {
@@ -123,13 +124,11 @@ export function examine(machine: StateMachine, release: ReleaseStart, consumer: 
   const active = listed.filter(({ signal }) => signal !== 'withdrawn');
   const longest = (time: typeof detectionMs) => Math.max(0, ...active.map(({ version }) => time(machine, version)));
   const checksMs = Math.max(longest(detectionMs), (probed && consumer.readinessMs) ?? 0);
-  const named = [consumer, ...(consumer.instances ?? [])].flatMap(({ service }) => service || []);
-  const services = [...new Set([...named, ...(consumer.services ?? [])])];
   // V8 is many times slower at a literal that starts with a spread and then adds properties.
   return {
-    cohort: consumer.job ? jobGroupOf(consumer) : (services[0] ?? consumer.kind ?? 'other consumers'),
+    cohort: cohortNameOf(consumer),
     ...consumer,
-    services,
+    services: servicesOf(consumer),
     startedMs: consumer.has ? startedMsOf(consumer, listed, ends[0], since) : undefined,
     // A rejection stays evidence after its consumer has left.
     health: health.kind === 'left' && consumer.refusal !== undefined ? running : health,
@@ -144,11 +143,6 @@ export function examine(machine: StateMachine, release: ReleaseStart, consumer: 
     hasSignal: checksMs > 0 || consumer.job?.hasSignal || consumer.calls > 0 || (consumer.before?.calls ?? 0) > 0,
     awaited: awaitedText(stoppedSync, isStarting && !overdue?.isOld),
   };
-}
-
-/** Each job is a program of its own. Names that differ only in numbers stand for copies of one, as on several hosts. */
-function jobGroupOf({ name, service }: ReleaseConsumer): string {
-  return `job ${name.replace(/\d+/g, '*')}${service && ` of ${service}`}`;
 }
 
 type Linked = ConsumerInstance & Pick<ReleaseConsumer, 'instances'>;

@@ -56,6 +56,14 @@ export interface ConsumerList extends Coverage {
   readonly awaitsBake?: boolean;
   /** Groups of jobs whose every run has another name, so that no run can be selected in advance. */
   readonly unnamedJobs?: readonly string[];
+  /** At most one for each service. They are not among the followers. */
+  readonly exitedCanaries?: readonly ExitedCanary[];
+}
+
+/** A long-running canary that has exited without a known cause. */
+export interface ExitedCanary {
+  readonly name: string;
+  readonly cohort: string;
 }
 
 export interface Coverage {

@@ -53,6 +53,7 @@ export function obstaclesOf(
 ): Obstacles {
   const { services } = measured;
   const absence = observations.awaitedAbsences().find(({ isEarly }) => isEarly);
+  const [exited] = measured.memory.exitedCanaries ?? [];
   return {
     doubt:
       doubt ||
@@ -61,6 +62,9 @@ export function obstaclesOf(
     awaited: firstOf([
       ...services.map(({ awaited }) => awaited),
       absence ? `${absence.name ?? 'a canary'} has stopped, and may be restarting` : '',
+      exited
+        ? `the canary ${exited.name} has exited for an unknown reason, and ${exited.cohort} has no other consumer: start one, or use "quorate config advance"`
+        : '',
       untriedText(machine, release, measured),
     ]),
   };

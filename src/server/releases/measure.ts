@@ -7,7 +7,7 @@ import { type Assessment, assess } from './assessment.js';
 import { type Cohort, cohortOf, cohortsOf, needsCanary, thatWorked } from './cohort.js';
 import { noCalls } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
-import type { ConsumerList } from './consumer-list.js';
+import type { ConsumerList, ExitedCanary } from './consumer-list.js';
 import { degradedCanaries } from './degradations.js';
 import type { MachineHost } from './in-turns.js';
 import { carriedOver, type Incident } from './incident.js';
@@ -27,6 +27,8 @@ export interface Memory {
   /** When the release started or was last resumed. */
   readonly deliveredAt: number;
   readonly services: readonly ServiceMemory[];
+  /** Those whose service has had no consumer since. Members forget exits before the analysis gives up. */
+  readonly exitedCanaries?: readonly ExitedCanary[] | undefined;
   readonly incident?: Incident | undefined;
 }
 
@@ -37,10 +39,9 @@ interface ServiceMemory extends RequestMemory {
   readonly untriedAt?: number | undefined;
 }
 
-export interface Round {
+export interface Round extends Pick<ConsumerList, 'knownRanks' | 'exitedCanaries'> {
   readonly release: Release;
   readonly consumers: readonly ExaminedConsumer[];
-  readonly knownRanks: ConsumerList['knownRanks'];
   readonly observations: Observations;
   readonly prometheus: MetricSource | undefined;
 }
@@ -124,7 +125,23 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
   const present = new Set(kept.map(({ name }) => name));
   const away = memory.services.filter(({ name }) => !present.has(name));
   const busiest = [...kept, ...away].sort((a, b) => weightOf(b) - weightOf(a)).slice(0, limits.rememberedServices);
-  return { services, consumers, values: metrics.values, memory: { ...memory, services: busiest } };
+  const exitedCanaries = withoutSuccessor(
+    [...(memory.exitedCanaries ?? []), ...(round.exitedCanaries ?? [])],
+    consumers,
+  );
+  return { services, consumers, values: metrics.values, memory: { ...memory, services: busiest, exitedCanaries } };
+}
+
+function withoutSuccessor(
+  exited: readonly ExitedCanary[],
+  consumers: readonly ExaminedConsumer[],
+): ExitedCanary[] | undefined {
+  if (exited.length === 0) return undefined;
+  // A canary that turns out to be a job comes back under its name, but in a cohort of its own.
+  const present = new Set(consumers.map(({ job, name, cohort }) => (job ? name : cohort)));
+  return [...new Map(exited.map((each) => [each.cohort, each])).values()]
+    .filter(({ name, cohort }) => !present.has(name) && !present.has(cohort))
+    .slice(0, limits.rememberedServices);
 }
 
 function memoryFor(release: Release, last: Memory | undefined, clock: number): Memory {
@@ -137,7 +154,8 @@ function memoryFor(release: Release, last: Memory | undefined, clock: number): M
       ? { ...last.incident, suspects: [], suspension: undefined }
       : carriedOver(last?.incident);
   const deliveredAt = last && !isSameStep ? last.deliveredAt : clock;
-  return { step, attempt, attemptedAt: clock, deliveredAt, services: last?.services ?? [], incident };
+  const exitedCanaries = isSameStep ? last.exitedCanaries : undefined;
+  return { step, attempt, attemptedAt: clock, deliveredAt, services: last?.services ?? [], exitedCanaries, incident };
 }
 
 function freshMemory(

@@ -2,6 +2,7 @@
 import { limits } from '../../base/limits.js';
 import { sumOfCounts } from '../../replica/watch/reports.js';
 import { latestPolls } from '../config/polling/latest-polls.js';
+import { cohortNameOf } from './cohort.js';
 import type { ConsumerList, Coverage, ReleaseConsumer, WatchRow } from './consumer-list.js';
 import {
   followsRoutine,
@@ -22,6 +23,8 @@ interface Slot {
   readonly runs: Run[];
 }
 
+const longRunningMs = 60_000;
+
 /** A consumer whose watches were all closed gracefully is left out, unless it rejected the release or is a job. */
 export function mergeWatches(rows: readonly WatchRow[]): Omit<ConsumerList, keyof Coverage> {
   const groups = new Map<string, Slot[]>();
@@ -32,6 +35,7 @@ export function mergeWatches(rows: readonly WatchRow[]): Omit<ConsumerList, keyo
   }
   const followers: ReleaseConsumer[] = [];
   const unnamedJobs: string[] = [];
+  const exited = new Map<string, string>();
   for (const [name, slots] of groups) {
     const recycling = recyclingOf(slots.map(({ runs }) => runs));
     const unnamed = unnamedRunsIn(slots);
@@ -39,10 +43,17 @@ export function mergeWatches(rows: readonly WatchRow[]): Omit<ConsumerList, keyo
     for (const slot of slots) {
       const consumer = unnamed?.has(slot) ? undefined : mergeSlot(slot, recycling);
       if (consumer) followers.push(consumer);
+      else if (!unnamed?.has(slot) && hasQuit(slot)) exited.set(cohortNameOf(slot.identity), slot.identity.name);
     }
   }
   const knownRanks = new Set(rows.map(({ place, runs }) => (runs ? undefined : place)));
-  return { followers, unnamedJobs, knownRanks, awaitsBake: rows.some(({ awaitsBake }) => awaitsBake) };
+  return {
+    followers,
+    unnamedJobs,
+    exitedCanaries: [...exited].map(([cohort, name]) => ({ cohort, name })),
+    knownRanks,
+    awaitsBake: rows.some(({ awaitsBake }) => awaitsBake),
+  };
 }
 
 function slotsOf(all: readonly WatchRow[]): Iterable<Slot> {
@@ -75,6 +86,12 @@ function latestWatches(rows: readonly WatchRow[]): WatchRow[] {
   const exited = new Set(rows.filter(({ exit }) => exit).map(({ watch }) => watch));
   const seen = new Set<string>();
   return newestFirst.filter(({ watch, exit }) => !seen.has(watch) && (exit || !exited.has(watch)) && seen.add(watch));
+}
+
+/** A script is expected to end, so only a process that had been running for a while counts. */
+function hasQuit({ watches }: Slot): boolean {
+  const ranLong = watches.some((row) => lifetimeOf(row) >= longRunningMs);
+  return ranLong && watches[0]?.has === true && watches[0].exit?.cause === 'unknown';
 }
 
 function hasInstance({ identity: { instance, instances = [] } }: Slot): boolean {

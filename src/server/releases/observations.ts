@@ -51,7 +51,7 @@ export class Observations {
   private wereDegraded = new Map<string, number>();
   private startedAt: number | undefined;
   private clock = 0;
-  /** For each service, how often all its canaries have shut down in order since any other consumer came or went. */
+  /** For each service, how often all its canaries have shut down in order since another of its consumers came or went. */
   private readonly loneExits = new Map<string, number>();
   /** When the time of the current step ran out. */
   dueAt: number | undefined;
@@ -96,7 +96,7 @@ export class Observations {
     for (const [slot, { since }] of this.absences)
       if (clock - since > limits.startupDeadlineMs && !pinned.has(slot as number)) this.absences.delete(slot);
     if (this.befores.size > 2 * limits.consumersPerRelease) this.befores.clear();
-    this.countLoneExits(consumers, gone);
+    this.countLoneExits(consumers, gone, wasSelected);
   }
 
   /** Notes that a consumer or a group is degraded in this round, and returns for how long it has been. */
@@ -239,9 +239,13 @@ export class Observations {
     };
   }
 
-  private countLoneExits(consumers: readonly ExaminedConsumer[], gone: readonly Observation[]): void {
+  private countLoneExits(
+    consumers: readonly ExaminedConsumer[],
+    gone: readonly Observation[],
+    wasSelected: (observation: Observation) => boolean,
+  ): void {
     // A former canary that comes back was restarted, which is no sign of a deployment.
-    const hasNewcomer = consumers.some(({ name }) => !this.everSeen.has(name));
+    const newcomers = consumers.filter(({ name }) => !this.everSeen.has(name));
     if (this.everSeen.size > limits.consumersPerRelease * 2) this.everSeen.clear();
     for (const { name } of consumers) this.everSeen.add(name);
     const { loneExits } = this;
@@ -253,7 +257,8 @@ export class Observations {
     if (canaries.some(({ job, name }) => job && this.runningMs(name) === 0)) loneExits.clear();
     // A canary that has come back and stayed was only restarted.
     for (const { name, cohort } of canaries) if (this.runningMs(name) > limits.signalDelayMs) loneExits.delete(cohort);
-    if (gone.some(({ consumer }) => !consumer.has) || hasNewcomer) loneExits.clear();
+    const leavers = gone.flatMap((each) => (wasSelected(each) ? [] : each.consumer));
+    for (const { cohort } of [...newcomers, ...leavers]) loneExits.delete(cohort);
   }
 }
 

@@ -61,6 +61,8 @@ export function scheduleOf(runs: readonly Run[], servesRequests = false): Schedu
   });
   const everyMs = medianOf(intervals);
   if (everyMs === undefined || longestMs > limits.jobRunMs) return undefined;
+  // A single short pause is more likely the restart of a worker.
+  if (intervals.length === 1 && everyMs < 2 * longestMs) return undefined;
   return (runs[0]?.endedMs ?? 0) < 3 * everyMs + 2 * hungMsOf(longestMs) ? { everyMs, longestMs } : undefined;
 }
 

@@ -229,8 +229,11 @@ export function isStarting(service: Assessment, now: Circumstances): boolean {
 /** True if a canary that started with the release is in one of these states. */
 function hasNewCanary(service: Assessment, states: readonly Canary['health'][], now: Circumstances): boolean {
   const names = new Set(service.canaries.flatMap(({ name, health }) => (states.includes(health) ? name : [])));
+  // A new worker may be a fork that skips the server's start. A server with an instance registers again when it starts.
   const isNew = (canary: ExaminedConsumer) =>
-    canary.job ? canary.job.result !== 'none' : canary.isRecycled || now.observations.startedMs(canary) !== undefined;
+    canary.job
+      ? canary.job.result !== 'none'
+      : (canary.isRecycled && !canary.isLinked) || now.observations.startedMs(canary) !== undefined;
   return service.cohort.canaries.some((each) => names.has(each.name) && isNew(each));
 }
 

@@ -113,6 +113,17 @@ const cases: readonly (readonly [string, Change['expected'], Partial<Change & Sc
     rolledBack(1, 'keeps restarting'),
     { ...harm('exits'), services: [{ ...worker, restartMs: 30_000 }] },
   ],
+  ...[1, 3, 8].map(
+    (size) =>
+      [
+        `workers exit for good, in a service of ${size}`,
+        paused(1),
+        {
+          ...harm('exits', { services: ['mail'] }),
+          services: [web, { ...worker, name: 'mail', size, restartMs: 86_400_000 }],
+        },
+      ] as const,
+  ),
   [
     'a sole instance fails',
     rolledBack(1, 'prod/web failed ('),
