@@ -202,5 +202,5 @@ function holdOf({ cohort, metrics, unlinked }: Measurements): Explanation | unde
 }
 
 function trendText({ service, worse, unsettled, size }: ServiceTrend): string {
-  return `${service} got worse during the step: ${worse + unsettled} of ${size} instances failed or were lost`;
+  return `${service} became degraded during the step: ${worse + unsettled} of ${size} instances failed or were lost`;
 }

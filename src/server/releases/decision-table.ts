@@ -54,7 +54,7 @@ export const decisionTable: readonly Row[] = [
   },
   {
     condition:
-      'Canaries failed promptly or in a retry, and either they are dead, or they have a control group and are in no other release.',
+      'Canaries failed promptly or in a retry, and either they are dead, or they have a healthy control group and are in no other release.',
     verdict: 'roll back',
     applies: ({ onset, repeats, contrast, recovery }) =>
       (onset === 'prompt' || repeats > 0) && (contrast === 'clear' || recovery === 'dead'),

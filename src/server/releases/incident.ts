@@ -257,7 +257,7 @@ function resumeWhenQuiet(
     incident.retried,
   );
   const ahead = now.claimRetry(retried);
-  // A fix does not wait for its turn, because the other retry may be unable to pass without it.
+  // A release that has healed canaries goes ahead at once, because the other retry may be unable to pass without it.
   if (ahead !== undefined && !retried.some((service) => serviceOf(service, now)?.healed))
     return { incident, finding: unsure(`suspended until release ${ahead} has been retried`), isQueued: true };
   const degraded = suspects.filter((_, at) => others === undefined && suspectStates[at] === 'unchanged');

@@ -173,7 +173,7 @@ function mergeConsumer({ watches: all, runs }: Slot, routine: Recycling | undefi
     isPolling: rows.every(({ poll }) => poll) || undefined,
     isWithheld,
     kind: rows.flatMap(({ kind }) => kind ?? []).sort()[0],
-    restartedMs: has && !runsJobs ? restartedMsOf(counted) : undefined,
+    restartedMs: has && !runsJobs && !routine?.isFast ? restartedMsOf(counted) : undefined,
     readinessMs,
     isRecycled,
     restarts: restartsOf(counted, (row) => !row.leaving || isNewExit(row)),

@@ -1,7 +1,7 @@
 /** Gathers the facts about a suspension that the decision table needs. */
 import { limits } from '../../base/limits.js';
 import type { Assessment } from './assessment.js';
-import { isAFifth } from './cohort.js';
+import { isAFifth, thatWorked } from './cohort.js';
 import type { Experiment } from './decision-table.js';
 import type { Incident } from './incident.js';
 import {
@@ -46,7 +46,7 @@ export function suspensionFor(
     return isCountable && count > 1 && isAFifth(count, consumers.length);
   };
   const hasContrast = ({ cohort, failures }: Assessment) =>
-    cohort.control.length > 0 && failures.some(({ seenIn }) => seenIn !== 'degradation');
+    thatWorked(cohort.control).length > 0 && failures.some(({ seenIn }) => seenIn !== 'degradation');
   return withExplanations(suspects, now, {
     clock: now.clock,
     isPrompt: harmed.some((each) => hasFailedPromptly(each, now) || hasFailedAtStart(each, now, isJustStarted)),

@@ -114,7 +114,9 @@ describe('without attribution', () => {
     const { analyzeFor, canary } = await release({ steps: [{ expressions: ['@name=reader-w0'], forMs: 60_000 }] });
     canary.check('FAILING');
     sick.check('PASSING');
-    expect((await analyzeFor(120)).judgement?.why).toMatch(/^suspended.*prod\/web got worse during the step: 1 of 5/);
+    expect((await analyzeFor(120)).judgement?.why).toMatch(
+      /^suspended.*prod\/web became degraded during the step: 1 of 5/,
+    );
     expect(having()).toEqual([]);
     canary.check('PASSING');
     expect(await analyzeFor(90)).toMatchObject({ state: 'FOR_ALL' });

@@ -54,7 +54,7 @@ export function wouldShow(change: Change, service: Service): boolean {
   const shows: Record<Harm['symptom'], boolean> = {
     rejects: model !== 'passive',
     crashes: (model !== 'sidecar' && model !== 'passive') || check !== undefined,
-    exits: model === 'worker',
+    exits: model === 'worker' && (harm.onset === 'at once' || service.restartMs <= 30_000),
     'fails checks': check !== undefined,
     'fails requests': showsInGroup || (hasMetrics && share === 1),
     'hangs requests': showsInGroup && outcomes !== undefined,
