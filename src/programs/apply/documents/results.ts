@@ -61,7 +61,7 @@ export class Results {
     const layers = await Promise.all(names.map((layer) => this.layer(layer)));
     const merged = run([...layers, { ...own, layers: names }]).get(name);
     const { value, removed, quotedKeys } = present(merged, 'a layered document has a result');
-    this.warnings.push(...mergeWarnings({ name, removed, quotedKeys }));
+    this.warnings.push(...mergeWarnings({ name, quotedKeys }));
     return { ...own, value };
   });
 
