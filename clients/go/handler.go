@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -22,7 +23,8 @@ var monitorPath = regexp.MustCompile(`^/(actuator/)?(healthz?|readyz?|livez|metr
 var longPollURL = regexp.MustCompile(`(?i)/(long[-_]?)?poll(ing)?(/|\?|$)|/watch(/|\?|$)|[?&](wait|waitMs|watch)(=|&|$)|[?&]transport=polling`)
 
 // Handler counts the requests of next for canary analysis: whether each one succeeded, was refused, failed or hung, and
-// how long it took. A panic is a failure. Early disconnects, streams and long polls are not hung.
+// how long it took. A panic is a failure. Streams and long polls are not hung, and neither is a request whose caller
+// leaves early and whose handler then returns.
 func (c *Client) Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, isCounted := w.(*statusWriter)
@@ -65,6 +67,7 @@ type exchange struct {
 	isLongLived bool
 	writer      statusWriter
 	body        upload
+	contextEnd  sync.Once
 	isDecided   atomic.Bool
 }
 
@@ -81,6 +84,7 @@ func (e *exchange) onEnd(hasPanicked bool) {
 	// A proxy handler panics or responds with 502 if its caller has hung up.
 	case e.ctx.Err() != nil:
 		e.onContextEnd()
+		e.isDecided.Store(true)
 	case hasPanicked:
 		e.count(failed, untimed)
 	case result != succeeded || e.isLongLived || status == http.StatusSwitchingProtocols:
@@ -91,24 +95,30 @@ func (e *exchange) onEnd(hasPanicked bool) {
 	}
 }
 
+// onContextEnd leaves the request pending after an early disconnect, because its handler may still hang.
 func (e *exchange) onContextEnd() {
+	e.contextEnd.Do(func() {
+		if status := e.writer.status.Load(); status != 0 {
+			e.count(outcomeOf(int(status)), untimed)
+		} else if !e.isLongLived && !e.body.isInProgress() && e.hasTimedOut() {
+			e.count(hung, untimed)
+		}
+	})
+}
+
+func (e *exchange) hasTimedOut() bool {
+	limit, waited := &e.client.hangLimit, time.Since(e.arrived)
 	// A deadline is the server's own, as with http.TimeoutHandler.
-	hasTimedOut := time.Since(e.arrived) >= e.client.hangLimit.disconnectThreshold() ||
-		errors.Is(e.ctx.Err(), context.DeadlineExceeded)
-	if status := e.writer.status.Load(); status != 0 {
-		e.count(outcomeOf(int(status)), untimed)
-	} else if hasTimedOut && !e.isLongLived && !e.body.isInProgress() {
-		e.count(hung, untimed)
-	}
-	e.isDecided.Store(true)
+	return errors.Is(e.ctx.Err(), context.DeadlineExceeded) || waited >= limit.disconnectThreshold() ||
+		limit.short.noteDisconnect(waited)
 }
 
 func (e *exchange) onOverdue() {
-	if e.isDecided.Load() || e.isLongLived || e.writer.status.Load() != 0 {
+	if e.isDecided.Load() || e.isLongLived || e.writer.status.Load() != 0 || e.writer.isLate.Load() {
 		return
 	}
 	// While the handler waits for an upload, the slow party is the caller.
-	if e.body.isInProgress() {
+	if e.body.isInProgress() && e.ctx.Err() == nil {
 		time.AfterFunc(e.client.hangLimit.get(), e.onOverdue)
 	} else {
 		e.count(hung, untimed)
@@ -137,11 +147,17 @@ type statusWriter struct {
 	http.ResponseWriter
 	ctx    context.Context
 	status atomic.Int64 // 0 unless the response started while the caller was waiting.
+	isLate atomic.Bool  // The response started after the caller had left.
 }
 
 func (w *statusWriter) start(status int) {
-	if w.status.Load() == 0 && w.ctx.Err() == nil {
+	if w.status.Load() != 0 {
+		return
+	}
+	if w.ctx.Err() == nil {
 		w.status.Store(int64(status))
+	} else {
+		w.isLate.Store(true)
 	}
 }
 

@@ -94,6 +94,7 @@ func (c *counts) addRequest(result outcome, took time.Duration) {
 
 // A hangLimit learns from a server's recent requests how long one may wait for its response before it counts as hung.
 type hangLimit struct {
+	short      shortTimeouts
 	mu         sync.Mutex
 	recent     [buckets]int
 	learned    time.Duration
@@ -124,6 +125,7 @@ func (l *hangLimit) percentile(percent, total int) time.Duration {
 
 // learn also takes a request that succeeds after it was counted as hung, or slow routes would stay hung.
 func (l *hangLimit) learn(took time.Duration) {
+	l.short.learn(took)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.recent[bucketOf(took)]++

@@ -1,5 +1,6 @@
 /** Learns from a server's recent requests how long one may wait for its response before it counts as hung. */
 import { durationBoundsMs, durationBucket } from '../../base/documents/outcomes.js';
+import { ShortTimeouts } from './short-timeouts.js';
 
 /** The limit until enough requests have succeeded. It is just over the common long poll of 30 s. */
 const initialMs = 35_000;
@@ -12,10 +13,12 @@ export class HangLimit {
   ms = initialMs;
   /** A caller that leaves after this long has timed out. */
   disconnectMs = maxDisconnectMs;
+  readonly shortTimeouts = new ShortTimeouts();
   private recent = new Array<number>(durationBoundsMs.length + 1).fill(0);
 
   /** Call this also for a request that succeeds after it was counted as hung, or slow routes would stay hung. */
   learn(ms: number): void {
+    this.shortTimeouts.learn(ms);
     const { recent } = this;
     const own = durationBucket(ms);
     recent[own] = (recent[own] ?? 0) + 1;

@@ -11,6 +11,7 @@ export type RequestCounter = (
     readonly socket?: { readonly readableEnded?: boolean; readonly errored?: unknown };
     readonly complete?: boolean;
     readonly readableDidRead?: boolean;
+    listenerCount?(event: 'close' | 'aborted'): number;
   },
   response: {
     readonly statusCode: number;
@@ -18,6 +19,8 @@ export type RequestCounter = (
     readonly writableEnded?: boolean;
     readonly errored?: unknown;
     once(event: 'close', listener: () => void): unknown;
+    prependOnceListener?(event: 'close', listener: () => void): unknown;
+    listenerCount?(event: 'close'): number;
   },
   next?: () => void,
 ) => void;
@@ -29,21 +32,31 @@ const monitor =
 const monitorPath = /^\/(actuator\/)?(healthz?|readyz?|livez|metrics)(\/(live|read)\w*)?\/?(\?|$)/;
 const longPollUrl =
   /\/(long[-_]?)?poll(ing)?(\/|\?|$)|\/watch(\/|\?|$)|[?&](wait|waitMs|watch)(=|&|$)|[?&]transport=polling/i;
+/** A pending request keeps its response and body in memory. */
+const maxPending = 1_000;
 
 type Exchange = Parameters<RequestCounter>;
 type Count = (request: CountedRequest) => void;
 type HeaderValues = Readonly<Record<string, unknown>>;
 
+interface Server {
+  readonly count: Count;
+  readonly limit: HangLimit;
+  /** The number of requests whose callers left early, and whose handlers may still hang. */
+  pending: number;
+}
+
 export function requestCounter(count: Count): RequestCounter {
-  const limit = new HangLimit();
+  const server: Server = { count, limit: new HangLimit(), pending: 0 };
   return (request, response, next) => {
     if (!monitor.test(request.headers['user-agent'] ?? '') && !monitorPath.test(request.url ?? ''))
-      observe(request, response, limit, count);
+      observe(request, response, server);
     next?.();
   };
 }
 
-function observe(request: Exchange[0], response: Exchange[1], limit: HangLimit, count: Count): void {
+function observe(request: Exchange[0], response: Exchange[1], server: Server): void {
+  const { count, limit } = server;
   // Routers rewrite the URL.
   const { url = '', headers } = request;
   const socket = request.httpVersionMajor === 1 ? request.socket : undefined;
@@ -58,7 +71,8 @@ function observe(request: Exchange[0], response: Exchange[1], limit: HangLimit, 
     else timer?.refresh();
   };
   const timer = mayWait ? undefined : setTimeout(onOverdue, limit.ms).unref();
-  response.once('close', () => {
+  // This must run first, because the handler's own listeners may remove themselves or respond.
+  (response.prependOnceListener ?? response.once).call(response, 'close', () => {
     clearTimeout(timer);
     const ms = performance.now() - arrivedAt;
     const outcome = outcomeOfStatus(response.statusCode);
@@ -68,8 +82,34 @@ function observe(request: Exchange[0], response: Exchange[1], limit: HangLimit, 
     const owesResponse = request.complete !== false && !mayWait;
     if (owesResponse && wasDestroyed(socket, response)) count({ outcome: 'failed' });
     else if (response.headersSent) count({ outcome, ms: isTimed ? ms : undefined });
-    else if (owesResponse && ms >= limit.disconnectMs) count({ outcome: 'hung' });
+    else if (owesResponse) onDisconnect(request, response, ms, server);
   });
+}
+
+function onDisconnect(request: Exchange[0], response: Exchange[1], ms: number, server: Server): void {
+  const { disconnectMs, shortTimeouts } = server.limit;
+  if (ms >= disconnectMs || shortTimeouts.noteDisconnect(ms)) server.count({ outcome: 'hung' });
+  // Node.js does not show that a handler has returned, so silence means a hang only if the request was already slow.
+  else if (shortTimeouts.isSlow(ms) && !mayEndSilently(request, response)) awaitHandler(response, ms, server);
+}
+
+/** A handler that listens for the disconnect may stop, and a closed HTTP/2 response does not record its end. */
+function mayEndSilently(request: Exchange[0], response: Exchange[1]): boolean {
+  const listeners =
+    response.listenerCount?.('close') || request.listenerCount?.('close') || request.listenerCount?.('aborted');
+  return request.httpVersionMajor !== 1 || listeners !== 0;
+}
+
+function awaitHandler(response: Exchange[1], waitedMs: number, server: Server): void {
+  if (server.pending >= maxPending) return;
+  server.pending++;
+  const { statusCode } = response;
+  setTimeout(() => {
+    server.pending--;
+    // Koa sets the status, but writes nothing to a closed connection.
+    const hasResponded = response.headersSent || response.writableEnded || response.statusCode !== statusCode;
+    if (!hasResponded) server.count({ outcome: 'hung' });
+  }, server.limit.ms - waitedMs).unref();
 }
 
 /** Returns true if the server cut the response off, as Express does after an exception in the middle of a body. */

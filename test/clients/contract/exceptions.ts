@@ -14,6 +14,7 @@ export const exceptions = {
   'No default consumer': ['TypeScript'],
   'Fails fast at startup': ['TypeScript'],
   'Synchronous listeners': ['TypeScript'],
+  'Cannot see handlers return': ['TypeScript'],
   'Explicit zone': ['Go'],
   'Cannot see disconnects': ['Java', 'Python (hidden socket)'],
 } as const satisfies Record<string, readonly Subject[]>;

@@ -46,6 +46,7 @@ class ASGIMiddleware:
         except BaseException:
             # Some servers cancel the application when its caller disconnects.
             exchange.note_disconnect()
+            outcome.ignore()
             raise
         finally:
             exchange.stop_listening()

@@ -42,7 +42,7 @@ class SocketOutcome(Outcome):
         super().check()
 
     def _note_disconnect(self) -> None:
-        if _poll and self._fd >= 0:
+        if _poll and self._fd >= 0 and not self._is_abandoned:
             poller = _poll()
             poller.register(self._fd, _PEER_CLOSED)
             if poller.poll(0):

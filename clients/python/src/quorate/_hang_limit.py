@@ -4,6 +4,7 @@ import threading
 from itertools import accumulate
 
 from ._counts import BUCKETS, bucket_of
+from ._short_timeouts import ShortTimeouts
 
 # The limit until enough requests have succeeded. It is just over the common long poll of 30 s.
 INITIAL_SECONDS = 35.0
@@ -18,11 +19,13 @@ class HangLimit:
         self.seconds = INITIAL_SECONDS
         # A caller that leaves after this long has timed out.
         self.disconnect_seconds = MAX_DISCONNECT_SECONDS
+        self.short_timeouts = ShortTimeouts()
         self._lock = threading.Lock()
         self._recent = [0] * BUCKETS
 
     def learn(self, seconds: float) -> None:
         """Call this also for a request that succeeds after it was counted as hung, or slow routes would stay hung."""
+        self.short_timeouts.learn(seconds)
         with self._lock:
             self._recent[bucket_of(seconds)] += 1
             if (total := sum(self._recent)) < MIN_SAMPLES:

@@ -60,24 +60,26 @@ class Outcome:
         is_timed = outcome == SUCCEEDED and not self._is_abandoned and not self.is_long_lived()
         if is_timed:
             self._limit.learn(self.seconds)
-        if self._decide():
+        if self._decide() and not self._is_abandoned:
             self._count(outcome, self.seconds if is_timed else None)
 
     def abandon(self, has_waited: bool) -> None:
-        """Notes that the caller has gone."""
-        self._is_abandoned = True
-        if self._decide():
+        """Notes that the caller has gone. If it left early, the request stays pending: its handler may still hang."""
+        if not self._is_abandoned and not self._decided.locked():
             if self.status:
-                self._count(outcome_of(self.status), None)
-            elif has_waited and not self.is_uploading and not self.is_long_lived():
-                self._count(HUNG, None)
+                self._count_untimed(outcome_of(self.status))
+            elif self.is_long_lived():
+                self.ignore()
+            elif not self.is_uploading and (has_waited or self._limit.short_timeouts.note_disconnect(self.seconds)):
+                self._count_untimed(HUNG)
+        self._is_abandoned = True
 
     def check(self) -> None:
         """Counts the request as hung if its response is overdue."""
-        if self.is_uploading:
+        if self.is_uploading and not self._is_abandoned:
             self._hung_after = self.seconds + self._limit.seconds
-        elif self.seconds >= self._hung_after and not self.status and not self.is_long_lived() and self._decide():
-            self._count(HUNG, None)
+        elif self.seconds >= self._hung_after and not self.status and not self.is_long_lived():
+            self._count_untimed(HUNG)
 
     def ignore(self) -> None:
         self._decide()
@@ -90,6 +92,10 @@ class Outcome:
             or "wait=" in self._header("prefer").lower()
             or bool(_LONG_POLL.search(self._target))
         )
+
+    def _count_untimed(self, outcome: int) -> None:
+        if self._decide():
+            self._count(outcome, None)
 
     def _decide(self) -> bool:
         return self._decided.acquire(blocking=False)

@@ -66,6 +66,7 @@ class _Body:
 
     def close(self) -> None:
         self._outcome.abandon(has_waited=False)
+        self._outcome.ignore()
         close, self._close = self._close, None
         if close:
             close()

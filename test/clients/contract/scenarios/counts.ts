@@ -43,6 +43,11 @@ async function abandon(
   await response;
 }
 
+/** Durations from 128 to 256 ms give a disconnect threshold of 512 ms, which leaves a busy host room on both sides. */
+async function warmUp(program: Program): Promise<void> {
+  for (let n = 0; n < 11; n++) await Promise.all([program.request('/?ms=135'), program.request('/?ms=135')]);
+}
+
 /** Returns the outcomes since the last time. `slow` is the number of requests that took over a second. */
 function outcomesOf({ member }: Stage) {
   const { durations = [], ...rest } = member.takeOutcomes() ?? {};
@@ -53,7 +58,7 @@ function outcomesOf({ member }: Stage) {
 export const counts: readonly Scenario[] = [
   {
     name: 'every request has one outcome, and one that takes far longer than usual is hung',
-    covers: ['No response has started', 'The *limit*', 'a histogram', "A server's own calls"],
+    covers: ['No response has started', 'The *limit*', 'a histogram', "A server's outgoing calls"],
     after: { libraries: '0.5.0', members: '0.5.0' },
     each: 'servers',
     isSlow: true,
@@ -154,13 +159,61 @@ export const counts: readonly Scenario[] = [
     each: 'servers',
     async run(s) {
       const program = await s.serving();
-      // Durations from 128 to 256 ms give a threshold of 512 ms, which leaves a busy host room on both sides.
-      for (let n = 0; n < 11; n++) await Promise.all([program.request('/?ms=135'), program.request('/?ms=135')]);
+      await warmUp(program);
       const hanging = [`/?${forever}`, `/?mode=wait&${forever}`, '/?ms=2000'];
-      await Promise.all(hanging.map((path) => abandon(program, 0, path)));
+      await Promise.all(['/?mode=wait&ms=2000', '/?ms=2000'].map((path) => abandon(program, 0, path)));
       await ifPrompt(() => s.expectCounts(22, 0, 'successes and early disconnects'));
       await Promise.all([...hanging, `/poll?${forever}`].map((path) => abandon(program, 700, path)));
       await ifPrompt(() => s.expectCounts(3, 3, 'short timeouts and an abandoned long poll'));
+    },
+  },
+  {
+    name: 'after an early disconnect, a request is hung only if its handler never ends',
+    covers: ['The caller disconnects sooner'],
+    after: { libraries: '0.5.0' },
+    except: ['Cannot see disconnects'],
+    each: 'servers',
+    isSlow: true,
+    async run(s) {
+      const program = await s.serving();
+      await warmUp(program);
+      const paths = ['/?ms=1500', '/?mode=wait&ms=1500', `/poll?${forever}`, `/?${forever}`];
+      await Promise.all(paths.map((path) => abandon(program, 280, path)));
+      // This outlasts the limit.
+      await program.request('/poll?ms=5500');
+      await ifPrompt(() => s.expectCounts(24, 1, 'a hung handler'));
+    },
+  },
+  {
+    name: 'a handler that never ends is hung even if its caller leaves at once',
+    covers: [],
+    after: { libraries: '0.5.0' },
+    except: ['Cannot see handlers return'],
+    each: 'servers',
+    isSlow: true,
+    async run(s) {
+      const program = await s.serving();
+      await warmUp(program);
+      await abandon(program, 0, `/?${forever}`);
+      await abandon(program, 0, `/?${forever}`, { 'content-length': 1 }, '.');
+      await ifPrompt(() => s.expectCounts(24, 2, 'hung handlers'));
+    },
+  },
+  {
+    name: 'frequent early disconnects are errors if the requests are slow, even if their handlers are canceled',
+    covers: ['*Short timeouts*'],
+    after: { libraries: '0.5.0' },
+    except: ['Cannot see disconnects'],
+    each: 'servers',
+    async run(s) {
+      const program = await s.serving();
+      await warmUp(program);
+      for (let n = 0; n < 12; n++) await program.request('/?mode=wait&ms=135', { signal: AbortSignal.timeout(30) });
+      await program.request('/?ms=135');
+      await ifPrompt(() => s.expectCounts(23, 0, 'closed tabs'));
+      for (let n = 0; n < 3; n++)
+        await Promise.all([1, 2, 3, 4].map(() => abandon(program, 280, '/?mode=wait&ms=1000')));
+      await ifPrompt(() => s.expectCounts(3, 3, 'short timeouts, from the tenth on'));
     },
   },
   {
@@ -179,13 +232,13 @@ export const counts: readonly Scenario[] = [
   },
   {
     name: 'early disconnects and abandoned long polls are not counted',
-    covers: ['disconnects sooner', 'is *long-lived*'],
+    covers: ['from a long-lived request', 'is *long-lived*'],
     after: { libraries: '0.5.0' },
     except: ['Cannot see disconnects'],
     each: 'servers',
     async run(s) {
       const program = await s.serving();
-      const early = [`/?${forever}`, `/?mode=wait&${forever}`, '/?ms=1500&status=502'];
+      const early = ['/?ms=1500', '/?mode=wait&ms=1500', '/?ms=1500&status=502'];
       await Promise.all([...early.map((path) => abandon(program, 0, path)), program.request('/?ms=2000')]);
       await ifPrompt(() => s.expectCounts(1, 0, 'early disconnects and a success'));
       const upload = abandon(program, 1_500, '/?mode=read', { 'content-length': 100 });
@@ -246,7 +299,7 @@ export const counts: readonly Scenario[] = [
   },
   {
     name: "the program's own counts are reported, at the latest when it closes",
-    covers: ['adds any others'],
+    covers: ['reports other work'],
     async run(s) {
       const program = await s.watching();
       await program.run('count', { calls: 5, errors: 2 });

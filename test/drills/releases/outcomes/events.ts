@@ -15,7 +15,7 @@ export interface Event {
 
 const stepMs = 40_000;
 /** Long enough for two reports. */
-const baselineMs = 22_000;
+export const baselineMs = 22_000;
 const releaseMs = 330_000;
 const never = { ms: 3_600_000 };
 
@@ -32,6 +32,14 @@ const cronJob = (statusIfNew: number) => (shop: Shop) => {
 export const events: Readonly<Record<string, Event>> = {
   'some hang': { isBad: true, before: effect(() => Math.random() < 0.3 && never) },
   'all hang': { isBad: true, before: effect(() => never) },
+  'short timeouts': {
+    isBad: true,
+    before(shop) {
+      // Responses after 270 ms give a disconnect threshold of 900 ms.
+      shop.timeoutMs = 600;
+      shop.behavior = ({ isNew, path }) => path !== 'health' && (isNew && Math.random() < 0.3 ? never : { ms: 270 });
+    },
+  },
   'starves others': {
     isBad: true,
     before(shop) {
@@ -59,6 +67,9 @@ export const events: Readonly<Record<string, Event>> = {
       shop.behavior = ({ path }) => path === 'hot' && { ms: 600 };
       shop.call(canary, '/hot', 4);
     },
+  },
+  'closed tabs': {
+    meanwhile: (shop, canary) => shop.call(canary, '/', 4, 20),
   },
   'cold caches': {
     async meanwhile(shop, canary) {

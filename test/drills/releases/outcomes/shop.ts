@@ -7,7 +7,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { freePort } from '../../../../src/testing/index.js';
 import type { Program } from '../../../compat/languages.js';
 import { collect, hasEnded, launch, stop } from '../../../compat/processes.js';
-import type { Site } from '../../site.js';
+import type { Cluster, Site } from '../../site.js';
 
 export interface Query {
   /** A server's port, or a job's name. */
@@ -22,6 +22,8 @@ export type Behavior = (query: Query) => { readonly status?: number; readonly ms
 export class Shop {
   readonly document: string;
   behavior: Behavior = () => false;
+  /** By default, callers never give up, so a server has to notice by itself that a request hangs. */
+  timeoutMs: number | undefined;
   /** The programs that have used the new value, and those whose latest query did. */
   readonly reached = new Set<string>();
   readonly holding = new Set<string>();
@@ -38,7 +40,7 @@ export class Shop {
   });
 
   constructor(
-    readonly site: Site,
+    readonly site: Site<Cluster>,
     private readonly token: string,
     private readonly program: Program,
     private readonly service: string,
@@ -67,9 +69,13 @@ export class Shop {
     for (const port of ports) this.call(port, '/', 4);
   }
 
-  /** Keeps calling a server. The callers never give up, so the server has to notice by itself that a request hangs. */
-  call(port: string, path: string, perSecond: number): void {
-    const send = () => get(`http://127.0.0.1:${port}${path}`, (response) => response.resume()).on('error', () => {});
+  /** Keeps calling a server. */
+  call(port: string, path: string, perSecond: number, leaveAfterMs?: number): void {
+    const send = () => {
+      const ms = leaveAfterMs ?? this.timeoutMs;
+      const options = ms ? { signal: AbortSignal.timeout(ms) } : {};
+      get(`http://127.0.0.1:${port}${path}`, options, (response) => response.resume()).on('error', () => {});
+    };
     this.timers.push(setInterval(send, 1_000 / perSecond));
   }
 

@@ -45,7 +45,7 @@ async function handle(request: IncomingMessage, response: ServerResponse): Promi
   const plan = new URLSearchParams(request.url?.split('?')[1]);
   console.error(`handling ${plan}`);
   const [mode, ms] = [plan.get('mode'), Number(plan.get('ms'))];
-  if (mode === 'wait') return;
+  if (mode === 'wait') return new Promise((resolve) => response.once('close', resolve));
   if (mode === 'read') return void request.resume().on('close', () => response.writeHead(500).end());
   if (mode !== 'stream') await pause(ms);
   // node:http does not catch exceptions. These are the responses of Express, before and after the headers.

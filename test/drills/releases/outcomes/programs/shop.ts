@@ -3,9 +3,10 @@ import { createServer, get } from 'node:http';
 import { connect } from 'quorate';
 import { z } from 'zod';
 
-const { BACKEND, DOCUMENT = '', QUORATE_SERVICE, PORT, UNCOUNTED } = process.env;
+const { BACKEND, DOCUMENT = '', QUORATE_ENDPOINTS, QUORATE_SERVICE, PORT, UNCOUNTED } = process.env;
 const [namespace, key] = ['default', DOCUMENT.replace('default/', '')];
-const quorate = connect();
+// test/compat also runs this with a released client, which does not read that variable.
+const quorate = connect({ endpoints: QUORATE_ENDPOINTS });
 const query = (value: string, path = '/') =>
   new Promise<number>((resolve) => {
     get(`${BACKEND}/${value}${path}`, (response) => resolve(response.resume().statusCode ?? 502)).on('error', () =>
