@@ -7,6 +7,7 @@ import { data } from './groups/data.js';
 import { publicInterface } from './groups/interface.js';
 import { libraries } from './groups/libraries.js';
 import { masterKey } from './groups/master-key.js';
+import { openReleases } from './groups/open-releases.js';
 import { poisoned } from './groups/poisoned.js';
 import { protocol, protoFilesStay } from './groups/protocol.js';
 import { quota } from './groups/quota.js';
@@ -30,6 +31,7 @@ interface Entry {
 /** The longest first, so that the workers finish together. */
 export const groups: Readonly<Record<string, Entry>> = {
   'old-members': { play: oldMembers, only: 'live', short: 'none' },
+  'open-releases': { play: openReleases, only: 'live', short: 'none' },
   rolling: { play: rolling, short: 'newest' },
   state: { play: state, only: 'live', short: 'newest' },
   interface: { play: publicInterface, only: 'live', short: 'newest' },
