@@ -4,6 +4,7 @@ import { QuorateError } from '../../base/errors.js';
 import { since } from '../../base/levels.js';
 import { need } from '../../core/model/grant.js';
 import {
+  checkAtMost,
   checkConfigKey,
   checkLimit,
   checkNamespace,
@@ -24,6 +25,8 @@ import type { ServiceName } from '../../server/registry/indexed-service.js';
 import type * as wire from '../../wire/proto/gen/quorate.js';
 import { changeService } from '../../wire/proto/gen/quorate.js';
 
+const maxSearchLength = 512;
+
 export function serveChanges(table: Handlers, reader: ChangeReader): void {
   table.unary(changeService.list, (request, call) => onListChanges(request, call, reader));
   table.unary(changeService.get, onGetChange);
@@ -35,7 +38,8 @@ export function onListChanges(
   call: UnaryCall<wire.ListChangesResponseIn>,
   reader: ChangeReader,
 ): void {
-  const { namespace, service, key, kinds, sinceMs, untilMs, author, afterId, group } = request;
+  const { namespace, service, key, kinds, sinceMs, untilMs, author, afterId, group, search } = request;
+  checkAtMost('search', search.length, 'characters', maxSearchLength);
   checkNotNegative(afterId, 'after_id');
   checkNotNegative(sinceMs, 'since_ms');
   checkNotNegative(untilMs, 'until_ms');
@@ -49,11 +53,22 @@ export function onListChanges(
     checkConfigKey(key);
     call.require(need.document('read', namespace, key));
   } else requireScope(call, request);
-  const filter = { namespace, service, key, sinceMs, untilMs, author, afterId, group, kinds: [...new Set(kinds)] };
+  const filter = {
+    namespace,
+    service,
+    key,
+    sinceMs,
+    untilMs,
+    author,
+    afterId,
+    group,
+    search,
+    kinds: [...new Set(kinds)],
+  };
   readChangeLog(call, request.read, () => {
     const header = headerOf(call.replica, call.revision);
-    call.after(reader.list(call.permissions, filter, limit, beforeId), ({ changes, more, ...notes }) =>
-      call.reply({ header, changes, nextPageToken: more ? String(changes.at(-1)?.id) : '', ...notes }),
+    call.after(reader.list(call.permissions, filter, limit, beforeId), ({ changes, nextBeforeId, ...notes }) =>
+      call.reply({ header, changes, nextPageToken: String(nextBeforeId ?? ''), ...notes }),
     );
   });
 }
@@ -95,7 +110,7 @@ function requireScope(call: Access, { namespace, service }: ServiceName): void {
   call.require(service === '' ? need.status : need.service('read', namespace, service));
 }
 
-/** A token is the ID of the previous page's last entry, so it is valid on every member and after any eviction. */
+/** A token is the ID of the last entry examined, so it is valid on every member and after any eviction. */
 function idOfToken(token: string): number | undefined {
   if (token === '') return undefined;
   if (/^\d{1,15}$/.test(token)) return Number(token);

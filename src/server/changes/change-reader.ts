@@ -15,6 +15,7 @@ import { candidatesOf, type DeclinedService, windowStartOf } from './candidates.
 import { declineOf, mayHaveDeclined } from './decline.js';
 import { concernsNamespace } from './reach.js';
 import { scan } from './scan.js';
+import { searchFor } from './search.js';
 import { ServiceDocuments } from './service-documents.js';
 import { TimelineView } from './timeline-view.js';
 import { type Viewer, visiblePart } from './visibility.js';
@@ -28,11 +29,13 @@ export interface ChangeFilter extends ServiceName {
   readonly author?: string;
   readonly afterId?: number;
   readonly group?: string;
+  readonly search?: string;
 }
 
 export interface ChangePage {
   readonly changes: Change[];
-  readonly more: boolean;
+  /** The `beforeId` of the next page, or undefined if this is the last. */
+  readonly nextBeforeId: number | undefined;
   readonly silent: string[];
   readonly unknownService: boolean;
   readonly notCovered: string[];
@@ -42,6 +45,8 @@ const notCoveredYet = 'deregistrations and administrative changes, below feature
 const maxDegradations = 20;
 /** A page ends early once its entries have this many characters, so that it fits in a message. */
 const pageCharacters = 512 * 1_024;
+/** A search must describe every entry that it examines, so it yields more often and its pages can end early. */
+const searched = { perTurn: 256, perPage: 5_000 };
 
 export class ChangeReader {
   private readonly documents: ServiceDocuments;
@@ -65,25 +70,29 @@ export class ChangeReader {
       (!group || groupIdOf(entry) === group) &&
       (key === '' || keysOfEntry(entry).includes(key));
     const changes: Change[] = [];
-    let [characters, more] = [0, false];
+    const isFound = searchFor(filter.search ?? '');
+    let [characters, examined, lastId, more] = [0, 0, 0, false];
     const { changeLog, level } = this.replica.machine;
     const view = new TimelineView(changeLog, viewer);
-    await scan(changeLog.before(beforeId), (stored) => {
+    const visit = (stored: ChangeEntry): boolean => {
       if (stored.id <= afterId) return false;
       const entry = matches(stored) && visiblePart(stored, viewer);
       // A release must match through a document that the viewer may read.
       if (!entry || !matches(entry)) return true;
-      more = changes.length >= limit || characters > pageCharacters;
+      more = changes.length >= limit || characters > pageCharacters || examined++ >= searched.perPage;
       if (more) return false;
+      lastId = entry.id;
       const change = view.describe(entry);
+      if (isFound && !isFound(change)) return true;
       characters += JSON.stringify(change).length;
       return changes.push(change) > 0;
-    });
+    };
+    await scan(changeLog.before(beforeId), visit, isFound && searched.perTurn);
     // A program that only reads documents is no registered service. A quota or a restore concerns any name.
     const isInUse = changes.some((change) => change.service !== '' || change.documents.length > 0);
     return {
       changes,
-      more,
+      nextBeforeId: more ? lastId : undefined,
       silent: relations?.silent ?? [],
       unknownService: service !== '' && !isInUse && !this.isKnown(filter),
       notCovered: level < since.fullTimeline ? [...notCovered, notCoveredYet] : notCovered,

@@ -133,6 +133,9 @@ export const routes = {
       author: text.describe('Only the entries whose `user`, `author` or `commitAuthor` is this name.'),
       afterId: count.optional().describe('Only the entries with a higher ID.'),
       group: text.describe('Only the entries of this group.'),
+      search: text.describe(
+        'Only the entries that contain all of these words, in any case. A page can then be empty although more follow.',
+      ),
       ...pageParams,
       ...readParams,
     },

@@ -145,6 +145,25 @@ it.each(['document', 'policy'])('marks an undone %s entry until its undo is undo
   }
 });
 
+it('searches the words that the caller may read, and no others', async () => {
+  const site = await startSite();
+  const { config } = site;
+  await config.put('hidden/base.json', '{"n":1}');
+  await config.put('prod/app.json', '{}', { layers: ['hidden/base.json'], author: 'Zoë', comment: 'Pool (a+b)' });
+  await config.put('hidden/base.json', '{"n":2}');
+  const checks = [{ kind: 'http', path: '/readyz', headers: { authorization: 'hunter2' } } as const];
+  await site.client.registry.putService('prod', 'web', { checks });
+  const reader = site.userWith('config read prod', 'service read prod');
+  const found = (search: string) => summaries(reader, { search });
+  for (const search of ['ZOË', ' (a+b)  pool ', 'app.json zo'])
+    expect(await found(search), search).toEqual(['Published prod/app.json version 1']);
+  expect(await found('readyz')).toEqual(['Changed the settings of prod/web: checks']);
+  for (const search of ['zoë readyz', '.*', 'hunter2', 'base.json']) expect(await found(search), search).toEqual([]);
+  expect(await list(site, { namespace: 'prod', search: 'base.json' })).toHaveLength(1);
+  expect(await found(' ')).toHaveLength(3);
+  await expect(found('a'.repeat(513))).rejects.toMatchObject({ status: 400 });
+});
+
 it('says what it does not cover, and that a service is unknown', async () => {
   const site = await startSite();
   await site.client.registry.putService('prod', 'web', {});

@@ -1,0 +1,29 @@
+import type { Change } from '../../wire/proto/plain-change.js';
+
+/**
+ * Returns a test for entries that contain every word of `search`, in any case, or undefined if it has no words.
+ * The test takes an entry as the viewer receives it, so that a match reveals nothing that is hidden from them.
+ */
+export function searchFor(search: string): ((change: Change) => boolean) | undefined {
+  const words = [...new Set(search.toLowerCase().match(/\S+/g))];
+  if (words.length === 0) return undefined;
+  return (change) => {
+    const text = textOf(change).toLowerCase();
+    return words.every((word) => text.includes(word));
+  };
+}
+
+function textOf(change: Change): string {
+  return [
+    change.summary,
+    change.reason,
+    change.override,
+    change.author,
+    change.user,
+    change.commit,
+    change.commitAuthor,
+    change.subject,
+    ...change.documents.map(({ key }) => `${change.namespace}/${key}`),
+    ...change.fields.map(({ name, before, after }) => `${name} ${before} ${after}`),
+  ].join(' ');
+}
