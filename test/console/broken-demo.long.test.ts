@@ -1,14 +1,14 @@
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import type { Locator, Page } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
+import { faults } from '../../demo/shop/faults.js';
 import { Programs } from '../support/programs.js';
 import { until } from '../support/until.js';
-import { describeInBrowser, follow, press, sees } from './in-browser.js';
+import { describeInBrowser, expectAccessible, follow, press, sees } from './in-browser.js';
 
 describeInBrowser('the broken demo', (visit) => {
-  it('can be repaired from the timeline, and cleans up after itself', async () => {
+  it('has each fault undone in two clicks from the overview, and cleans up after itself', async () => {
     const temporary = await mkdtemp(path.join(tmpdir(), 'quorate-demo-test-'));
     const programs = new Programs();
     onTestFinished(async (context) => {
@@ -22,25 +22,35 @@ describeInBrowser('the broken demo', (visit) => {
     });
     const host = await until('it names the console', () => /console: http:\/\/(\S+)\//.exec(programs.output)?.[1]);
     const page = await (await visit([host])).open('/');
-    const undo = async (within: Page | Locator, preview: string) => {
-      await press(within, /^Undo change \d+/);
-      await sees(page.getByRole('dialog'), preview);
-      expect(programs.output).not.toContain('All problems are fixed');
-      await press(page.getByRole('dialog'), 'Undo change');
-      await sees(within, 'Undone');
-    };
+    await sees(page.getByRole('article', { name: 'prod/checkout' }).locator('mark'), 'exmaple');
+    await sees(page.getByRole('article', { name: 'prod/images' }).locator('ins'), '/readyz');
+    expect(await page.getByRole('article').count()).toBe(2);
+    await expectAccessible(page);
 
-    const candidates = page.getByRole('list', { name: 'Candidates for prod/checkout' });
-    await candidates.getByRole('link', { name: 'database.json' }).first().click();
-    await sees(page.locator('mark'), 'exmaple');
-    await undo(page, 'db-a.shop');
+    await follow(page, 'prod/images');
+    await sees(page.locator('h1'), 'prod/images is down');
+    await sees(page.getByRole('list', { name: 'Changes' }), 'prod/images has no usable instance');
+    expect(await page.innerText('main')).not.toContain('receives traffic');
+    await page.goBack();
 
-    await follow(page, 'Changes');
-    const entry = (text: string | RegExp) => page.getByRole('listitem').filter({ hasText: text });
-    await sees(entry('same probe path').locator('ins'), '/readyz');
-    await undo(entry('same probe path'), 'prod/images');
-    await undo(entry('kernel update'), 'p-2');
-    await undo(entry(/banner\.txt.*remove old campaigns/), 'Everything at half price');
+    const repairs = [
+      { change: 'Set prod/payments/p-2 to DOWN', preview: 'p-2' },
+      { change: 'Deleted prod/web/banner.txt', preview: 'Everything at half price' },
+      { change: 'same probe path', preview: 'prod/images' },
+      { change: 'its own database', preview: 'db-a.shop' },
+    ];
+    const dialog = page.getByRole('dialog');
+    for (const [at, { change, preview }] of repairs.entries()) {
+      const fixed = `fixed: ${faults[at]?.fixed}`;
+      // The click fails if the overview lists the change more than once.
+      await press(page.getByRole('listitem').filter({ hasText: change }), /^Undo change \d+/);
+      await sees(dialog.getByRole('list', { name: 'Preview' }), preview);
+      expect(programs.output).not.toContain(fixed);
+      await press(dialog, 'Undo change');
+      await until(fixed, () => programs.output.includes(fixed));
+      await dialog.waitFor({ state: 'detached' });
+    }
+    await sees(page, 'Nothing needs attention');
 
     await until('it has healed', () => programs.output.includes('All problems are fixed'));
     await programs.endAll();

@@ -1,4 +1,4 @@
-import type { Page } from 'playwright-core';
+import type { Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { QuorateClient } from '../../src/client/index.js';
 import { save } from '../cli/workplace.js';
@@ -8,6 +8,7 @@ import { until } from '../support/until.js';
 import { confirm, describeInBrowser, expectAccessible, follow, logIn, press, sees } from './in-browser.js';
 
 const entries = (page: Page) => page.getByRole('list', { name: 'Changes' }).getByRole('listitem');
+const expand = (entry: Locator) => entry.getByRole('button', { expanded: false }).first().click();
 const undo = (page: Page, text: string) => press(entries(page).filter({ hasText: text }), /^Undo change/);
 
 describeInBrowser('the timeline in the console', (visit) => {
@@ -33,6 +34,7 @@ describeInBrowser('the timeline in the console', (visit) => {
     await registry.putService('shop', 'cart', { policy: 'least_request' }, { author: 'ben', comment: 'uneven load' });
 
     const page = await open('/changes');
+    await expand(entries(page).first());
     await sees(entries(page).first(), 'By ben: “uneven load”');
     await sees(entries(page).first().locator('ins'), 'least_request');
     await page.getByLabel('Namespace').selectOption('bulk');
@@ -44,7 +46,7 @@ describeInBrowser('the timeline in the console', (visit) => {
     await page.getByLabel('Service', { exact: true }).selectOption('shop/cart');
     await page.getByLabel('Kind').selectOption('document');
     await expect.poll(() => entries(page).allInnerTexts()).toEqual([expect.stringContaining('first limit')]);
-    await page.getByText('Diff').click();
+    await expand(entries(page));
     await sees(page.locator('.diff .now'), '5');
     await page.getByLabel('Time').selectOption('custom');
     await expectAccessible(page);
@@ -75,7 +77,7 @@ describeInBrowser('the timeline in the console', (visit) => {
     await dialog.getByLabel('Discard the later changes').check();
     await dialog.getByLabel('Comment').fill('incident 7');
     await press(dialog, 'Undo change');
-    await sees(entries(page).first(), 'By console: “incident 7”');
+    await sees(entries(page).first(), /console.*incident 7/);
     expect(await textOf('git/banner')).toBe('from git');
   });
 
@@ -87,7 +89,10 @@ describeInBrowser('the timeline in the console', (visit) => {
       );
     const page = await open('/changes?namespace=pair');
     const dialog = page.getByRole('dialog');
-    await page.getByLabel('Author').fill('new');
+    await page.getByRole('link', { name: 'new', exact: true }).click();
+    await page.waitForURL(/author=new/);
+    await expect.poll(() => entries(page).allInnerTexts()).toEqual([expect.stringContaining('+1 more')]);
+    await expand(entries(page));
     await expect.poll(() => page.getByRole('list', { name: 'One change with 2 entries' }).count()).toBe(1);
     await expectAccessible(page);
     await press(entries(page).last(), /^Undo change/);
@@ -95,9 +100,12 @@ describeInBrowser('the timeline in the console', (visit) => {
     await dialog.waitFor({ state: 'detached' });
     expect([await textOf('pair/host'), await textOf('pair/user')]).toEqual(['old', 'old']);
     await page.reload();
-    await expect.poll(() => page.getByText(/^Undone by/).count()).toBe(2);
+    await expand(entries(page));
+    const parts = entries(page).getByRole('listitem');
+    await expect.poll(() => parts.getByText(/^Undone by/).count()).toBe(2);
 
-    await follow(page, 'Published pair/host version 2');
+    await press(parts, 'Published pair/host version 2');
+    await follow(page, 'View document');
     await press(page, 'Roll back to version 2');
     await sees(dialog, 'Version 3 is already a rollback to version 1, by console');
     expect(await dialog.getByRole('button', { name: 'Publish version 4' }).isDisabled()).toBe(true);
@@ -110,7 +118,7 @@ describeInBrowser('the timeline in the console', (visit) => {
     for (const type of ['object', 'array']) await client.config.schemas.put('typed/*', JSON.stringify({ type }));
     const page = await open('/changes?namespace=typed');
     const dialog = page.getByRole('dialog');
-    await entries(page).first().getByText('Diff').click();
+    await expand(entries(page).first());
     await sees(page.locator('.diff .now'), 'array');
     await press(entries(page).first(), /^Undo change/);
     await sees(dialog.locator('.diff .now'), 'object');
@@ -153,29 +161,47 @@ describeInBrowser('the timeline in the console', (visit) => {
     const texts = await Promise.all(['web/a', 'web/b', 'web/new', 'other'].map((key) => textOf(`live/${key}`)));
     expect(texts).toEqual(['good', 'good', undefined, 'later']);
 
-    await follow(page, 'live/web/a');
+    await follow(page, 'View document');
     await confirm(page, 'End freeze of live', 'End freeze');
     await page.getByText('is frozen').waitFor({ state: 'detached' });
     await config.put('live/other', 'thawed');
   });
 
-  it('names candidates when a service gets worse, and plots its usable instances', async () => {
-    for (const n of [1, 2, 3]) await register('pay', 'api', `a${n}`, n + 1);
-    const page = await open('/');
-    for (const id of ['a2', 'a3'])
-      await client.registry.setStatus({ namespace: 'pay', service: 'api', id }, 'DOWN', { reason: 'new disk' });
-    const worse = page.getByRole('region', { name: 'Services that got worse' });
-    await sees(worse, '1 of 3 instances is usable, 3 before');
-    await sees(worse.getByRole('list', { name: 'Candidates for pay/api' }), 'new disk');
-    await sees(page.getByRole('region', { name: 'Recent changes' }), 'new disk');
-    expect(await page.innerText('main')).not.toMatch(/\bcause/i);
+  it('groups one-line entries by local day', async () => {
+    for (const key of ['a', 'b', 'c']) await client.config.put(`days/${key}`, 'x', { comment: 'long '.repeat(50) });
+    const visitor = await visit(cluster.endpoints, { timezoneId: 'Asia/Kolkata' });
+    const times = ['2020-03-02T18:31Z', '2020-03-02T18:29Z', '2020-03-01T20:00Z'];
+    await visitor.context.route(/change-log\?/, async (route) => {
+      const json = await (await route.fetch()).json();
+      for (const [at, time] of times.entries()) json.changes[at].atMs = Date.parse(time);
+      await route.fulfill({ json });
+    });
+    const page = await visitor.open('/changes?namespace=days');
+    await sees(page.getByRole('list', { name: 'Tuesday, 3 Mar 2020' }), '00:01:00');
+    expect(await page.getByRole('list', { name: 'Monday, 2 Mar 2020' }).getByRole('listitem').count()).toBe(2);
+    expect((await entries(page).first().boundingBox())?.height).toBeLessThan(40);
+    await page.setViewportSize({ width: 390, height: 800 });
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
+  });
 
-    await worse.getByRole('link', { name: 'pay/api' }).first().click();
-    await page.getByRole('img', { name: /^Usable: / }).waitFor();
-    await sees(page.getByRole('list', { name: 'Changes in the plot' }), 'new disk');
-    await page.getByText('Values as a table').click();
-    await sees(page.getByRole('table', { name: 'Usable instances over time' }), 'Registered');
-    await expectAccessible(page);
+  it('searches the whole timeline, and reports no match only after its last page', async () => {
+    await client.config.put('deep/pool', '1', { author: 'Margaret', comment: 'the needle' });
+    // These fill the first request, so the match is the first entry of the second.
+    for (let batch = 0; batch < 100; batch++)
+      await client.config.publish(Array.from({ length: 50 }, (_, n) => ({ name: `deep/d${n}`, put: `${batch}` })));
+    const page = await open('/changes');
+    const search = page.getByLabel('Search by text or author');
+    await search.fill('NEEDLE marg');
+    await page.waitForURL(/q=NEEDLE/);
+    await page.reload();
+    await expect.poll(() => entries(page).allInnerTexts()).toEqual([expect.stringContaining('deep/pool')]);
+
+    await page.route(/pageToken/, (route) => route.fulfill({ status: 503, json: { message: 'busy' } }));
+    await search.fill('haystack');
+    await sees(page, 'Cannot load the changes');
+    expect(await page.innerText('main')).not.toContain('No change matches');
+    await page.unrouteAll();
+    await sees(page, 'No change matches');
   });
 
   it("undoes against a service's minimum of usable instances only if forced", async () => {
@@ -192,7 +218,7 @@ describeInBrowser('the timeline in the console', (visit) => {
     await sees(dialog, 'BELOW_MIN_USABLE');
     await dialog.getByLabel('Force').check();
     await press(dialog, 'Undo change');
-    await sees(entries(page).filter({ hasText: 'Set floor/db/d1 to DOWN' }), 'By console');
+    await sees(entries(page).filter({ hasText: 'Set floor/db/d1 to DOWN' }), 'console');
   });
 
   it('keeps the overview working while the feature level is too low', async () => {
@@ -218,6 +244,6 @@ describeInBrowser('the timeline in the console', (visit) => {
     await logIn(page, 'ann');
     await sees(page, 'motd two');
     expect(await entries(page).count()).toBe(2);
-    expect(await page.getByRole('main').getByRole('button').count()).toBe(0);
+    expect(await page.locator('main button:not([aria-expanded])').count()).toBe(0);
   });
 });

@@ -42,13 +42,16 @@ describeInBrowser('services in the console', (visit) => {
 
     for (const id of ['c-1', 'c-2']) await register('checkout', id, { version: '2.0' });
     for (const id of ['c-3', 'c-4']) await register('checkout', id, { version: '2.1', checks });
-    await sees(page, 'prod/checkout: 2 of 4 instances are failing their health checks');
+    await sees(
+      page.getByRole('article', { name: 'prod/checkout' }),
+      '2 of 4 instances are failing their health checks',
+    );
     await sees(page.getByRole('status'), 'prod/checkout needs attention.');
     await expectAccessible(page);
 
-    await follow(page, 'View details');
+    await follow(page, 'prod/checkout');
     await sees(page, '2 are failing their health checks; all of them run 2.1, the others 2.0.');
-    await sees(page.getByRole('region', { name: 'Candidate changes' }), 'Deployed prod/checkout version 2.1');
+    await sees(page.getByRole('list', { name: 'Possible causes' }), 'Deployed prod/checkout version 2.1');
     expect(await page.title()).toBe('prod/checkout · test');
     expect(await page.locator('main:focus').count()).toBe(1);
     await expectAccessible(page);
@@ -74,7 +77,7 @@ describeInBrowser('services in the console', (visit) => {
     const page = await open('/services/prod/images?view=subscribers');
     await sees(page.getByRole('row', { name: 'quick' }), 'the latest list');
     await expectAccessible(page);
-    await follow(page, 'Instances');
+    await follow(page, 'Status');
     await follow(page, 'i-1');
     await press(page, 'Drain');
     const dialog = page.getByRole('dialog');
@@ -236,7 +239,7 @@ describeInBrowser('services in the console', (visit) => {
       await sees(page.locator(where), markup);
       expect(await page.locator('img').count()).toBe(0);
     };
-    await expectText('.log');
+    await expectText('.timeline');
     for (const [link, where] of [
       ['Services', 'td'],
       ['odd', '.note'],

@@ -42,7 +42,7 @@ describeInBrowser('the views of the console', (visit) => {
     for (const [url, within = 'main'] of [
       ['/'],
       ['/changes', '.timeline'],
-      ['/services/prod/web', '.marked'],
+      ['/services/prod/web', '.causes'],
       ['/config'],
       ['/config/prod/page'],
       ['/config/prod/page?view=history', '.diff'],

@@ -10,6 +10,7 @@ import {
   quorumText,
 } from '../../src/console/members/status-text.js';
 import { successorOf } from '../../src/console/members/successor.js';
+import { incidentOf } from '../../src/console/services/incident.js';
 import { attentionOf, callersText, serviceText, ticksOf, troubleText } from '../../src/console/services/states.js';
 import { ago } from '../../src/console/text/times.js';
 import type { Cluster, Member } from '../../src/wire/http/cluster.js';
@@ -128,6 +129,19 @@ const web = { namespace: 'prod', service: 'web', revision: 1, failOpen: false, v
 it('counts suspect instances as usable, as the CLI does', () => {
   const service = { ...web, instances: 4, called: 3, states: { usable: 1, suspect: 2, draining: 1 } };
   expect(serviceText(service, [])).toMatch(/^3 of 4 instances are usable\. 2 are suspect\./);
+});
+
+it.each([
+  [{ failing: 3 }, 3, 'is down', /^No instance is usable.*try all 3 as a last resort/],
+  [{ suspect: 3 }, 3, 'may be down', /^No instance is known to be usable/],
+  [{ outOfService: 3 }, 0, 'is down', /^No instance is usable.*no instance to call/],
+  [{ usable: 1, failing: 2 }, 3, 'is degraded', /^1 of 3 instances is usable/],
+  [{ usable: 3 }, 3, undefined, /^All 3/],
+])('agrees with the timeline about an outage in %j', (states, called, verdict, text) => {
+  const service = { ...web, instances: 3, called, states, failOpen: 'failing' in states };
+  const reported = { ...web, sinceMs: 1, usableBefore: 3, usable: 0, instances: 3, candidates: [] };
+  expect(incidentOf(service, reported)?.verdict).toBe(verdict);
+  expect(serviceText(service, [])).toMatch(text);
 });
 
 it('calls attention to a failover, even if all listed instances are usable', () => {

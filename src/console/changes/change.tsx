@@ -11,7 +11,7 @@ import { Loading } from '../ui/loading.js';
 import { ReadFailure } from '../ui/notice.js';
 import { Entry } from './entry.js';
 import { RollbackDialog } from './rollback-dialog.js';
-import { useUndo } from './undo.js';
+import { Undoable } from './undo.js';
 
 /** The page of one entry, with its diffs open. */
 export function ChangeView({ id }: { id: string }) {
@@ -24,7 +24,6 @@ export function ChangeView({ id }: { id: string }) {
     (event) => event.name === 'changes',
     { backsOff: true },
   );
-  const undo = useUndo();
   const [rollsBack, setRollsBack] = useState(false);
   const mayWrite = useSession().may.writeDocuments.length > 0;
   const entry = live.data;
@@ -46,13 +45,14 @@ export function ChangeView({ id }: { id: string }) {
       <ReadFailure what="this change" of={live} />
       {!entry && !live.error && <Loading what="the change" />}
       {entry && (
-        <ol class="timeline">
-          <Entry of={entry} showsDiffs>
-            {undo.buttonOf(entry)}
-          </Entry>
-        </ol>
+        <Undoable>
+          <div class="card flush">
+            <ol class="timeline">
+              <Entry of={entry} startsOpen />
+            </ol>
+          </div>
+        </Undoable>
       )}
-      {undo.dialog}
       {entry && rollsBack && (
         <RollbackDialog initial={{ name: entry.namespace, toMs: entry.beforeMs }} onClose={() => setRollsBack(false)} />
       )}

@@ -1,124 +1,130 @@
+/** The items of `<ol class="timeline">`. Each is one line that opens in place. */
 import type { ComponentChildren } from 'preact';
-import { groupTitle } from '../../base/change-groups.js';
+import { useState } from 'preact/hooks';
+import { groupTitle, inGroups } from '../../base/change-groups.js';
 import type { ChangeEntry } from '../../wire/http/change-log.js';
-import { State } from '../ui/state.js';
+import { href } from '../frame/router.js';
+import { number } from '../text/words.js';
+import { Icon } from '../ui/icon.js';
 import { Time } from '../ui/time.js';
-import { Attribution } from './brief.js';
-import { changeHref, groupHref, subjectHref } from './links.js';
-import { SchemaDiff, VersionDiff } from './version-diff.js';
-
-/** A release can have many documents, and each open diff takes two requests. */
-export const maxOpenDiffs = 3;
-
-const attribution = ['author', 'user', 'reason', 'commit', 'override'] as const;
+import { authorOf } from './attribution.js';
+import { Details } from './details.js';
+import { changeHref } from './links.js';
+import { lookOf } from './looks.js';
+import { UndoButton } from './undo.js';
 
 interface Props {
   readonly of: ChangeEntry;
   readonly class?: string | undefined;
-  readonly showsDiffs?: boolean;
-  /** The entry whose author and reason the surrounding group shows. */
-  readonly heading?: ChangeEntry;
-  /** The entry's actions. */
-  readonly children: ComponentChildren;
+  readonly startsOpen?: boolean;
+  /** Replaces the time. */
+  readonly when?: ComponentChildren;
 }
 
-/** An item in `<ol class="timeline">`: what changed, who changed it, when and why. */
-export function Entry({ of, showsDiffs = false, heading, children, ...item }: Props) {
-  const { namespace, documents, fields, schema, groupSize = 1 } = of;
-  const repeatsHeading = attribution.every((field) => heading?.[field] === of[field]);
+export function Entry({ note, ...line }: Props & { note?: string | undefined }) {
   return (
-    <li {...item}>
-      <a class="when" href={changeHref(of)}>
-        {!heading && <Time at={of.atMs} as="clock" />} <span>#{of.id}</span>
-      </a>
-      <div class="what">
-        <a class="subject" href={subjectHref(of)}>
-          {of.action === 'down' ? <State tone="bad">{of.summary}</State> : of.summary}
-        </a>{' '}
-        <span class="reason">{of.kind}</span>
-        {!repeatsHeading && <Attribution of={of} />}
-        {!heading && groupSize > 1 && (
-          <a class="small" href={groupHref(of)}>
-            {groupTitle(1, groupSize)}
+    <Line {...line}>
+      <Details of={line.of} note={note} />
+    </Line>
+  );
+}
+
+interface ListProps {
+  readonly of: readonly ChangeEntry[];
+  readonly label: string;
+  /** The maximum number of lines. */
+  readonly max?: number;
+  /** True if a heading names the day. */
+  readonly omitsDate?: boolean;
+  readonly opensGroups?: boolean;
+  readonly classOf: (entry: ChangeEntry) => string | undefined;
+}
+
+/** Lists entries. The neighbors from one publication, push or run of `apply` share a line. */
+export function ChangeList({ of, label, max, omitsDate, opensGroups, classOf }: ListProps) {
+  const propsOf = (entry: ChangeEntry) => ({
+    of: entry,
+    class: classOf(entry),
+    when: <Time at={entry.atMs} as={omitsDate ? 'timeOfDay' : 'clock'} />,
+  });
+  const itemOf = (entry: ChangeEntry) => <Entry key={entry.id} {...propsOf(entry)} />;
+  return (
+    <ol class="timeline" aria-label={label}>
+      {inGroups(of)
+        .slice(0, max)
+        .map((group) => {
+          if (group.length === 1) return itemOf(group[0]);
+          // The line must not hide a deletion behind a publication, or call a change undone while a part is in effect.
+          const inEffect = group.filter(({ undoneBy, undoable }) => undoable && !undoneBy);
+          const lead =
+            group.find((entry) => lookOf(entry).tone === 'bad' && !entry.undoneBy) ?? inEffect[0] ?? group[0];
+          return (
+            <Line key={group[0].id} {...propsOf(lead)} others={group.length - 1} startsOpen={opensGroups}>
+              <ol class="timeline" aria-label={groupTitle(group.length, lead.groupSize)}>
+                {group.map(itemOf)}
+              </ol>
+            </Line>
+          );
+        })}
+    </ol>
+  );
+}
+
+/** Emphasizes names such as prod/web, which a reader scans for. */
+function withNames(summary: string) {
+  return summary.split(/([^\s/]+\/[^\s,]+)/).map((part, at) => (at % 2 ? <b key={at}>{part}</b> : part));
+}
+
+function Line(props: Props & { others?: number; children: ComponentChildren }) {
+  const { of, when, others, startsOpen = false } = props;
+  const [isOpen, setOpen] = useState(startsOpen);
+  const { icon, tone } = lookOf(of);
+  return (
+    <li class={props.class}>
+      <div class="change-line">
+        <span class={`tile ${tone}`} title={of.kind}>
+          <Icon name={icon} />
+        </span>
+        <button
+          type="button"
+          class="change-summary"
+          title={of.summary}
+          aria-expanded={isOpen}
+          onClick={() => setOpen(!isOpen)}
+        >
+          <span>{withNames(of.summary)}</span>
+          {others && <small class="badge">+{number(others)} more</small>}
+          {of.override && <small class="badge warn">override</small>}
+          <Icon name="turn" />
+        </button>
+        <span class="change-meta">
+          <a class="change-time" href={changeHref(of)}>
+            {when ?? <Time at={of.atMs} as="clock" />}
           </a>
-        )}
+          {(!isOpen || others) && <Byline of={of} />}
+        </span>
+        <UndoButton of={of} />
       </div>
-      <div class="actions">{children}</div>
-      <div class="detail">
-        {fields.length > 0 && <Fields of={fields} />}
-        {schema && <SchemaDiff {...schema} startsOpen={showsDiffs} />}
-        {documents.map(({ key, version, previousVersion, deleted, secret }) =>
-          secret ? (
-            <p key={key} class="hint">
-              No diff: {key} is a secret.
-            </p>
-          ) : (
-            <VersionDiff
-              key={key}
-              label={documents.length > 1 ? `Diff of ${key}` : 'Diff'}
-              startsOpen={showsDiffs && documents.length <= maxOpenDiffs}
-              name={{ namespace, key }}
-              from={previousVersion}
-              to={deleted ? 0 : version}
-            />
-          ),
-        )}
-      </div>
+      {isOpen && props.children}
     </li>
   );
 }
 
-/** The neighboring entries of one publication, push or run of `apply`, as one item. */
-export function Group({
-  of,
-  classOf,
-  actionsOf,
-}: {
-  of: readonly [ChangeEntry, ...ChangeEntry[]];
-  classOf: (entry: ChangeEntry) => string | undefined;
-  actionsOf: (entry: ChangeEntry) => ComponentChildren;
-}) {
-  const [first] = of;
-  if (of.length === 1)
-    return (
-      <Entry of={first} class={classOf(first)}>
-        {actionsOf(first)}
-      </Entry>
-    );
-  const title = groupTitle(of.length, first.groupSize);
+/** The short form of the attribution, which an open entry shows in full. */
+function Byline({ of }: { of: ChangeEntry }) {
+  const author = of.user || of.author;
   return (
-    <li>
-      <p class="when">
-        <Time at={first.atMs} as="clock" />
-      </p>
-      <div class="what">
-        <a class="subject" href={groupHref(first)}>
-          {title}
-        </a>
-        <Attribution of={first} />
-      </div>
-      <ol class="timeline detail" aria-label={title}>
-        {of.map((entry) => (
-          <Entry key={entry.id} of={entry} class={classOf(entry)} heading={first}>
-            {actionsOf(entry)}
-          </Entry>
-        ))}
-      </ol>
-    </li>
-  );
-}
-
-function Fields({ of }: { of: ChangeEntry['fields'] }) {
-  return (
-    <dl class="changed">
-      {of.map(({ name, before, after }) => (
-        <div key={name}>
-          <dt>{name}:</dt>{' '}
-          <dd>
-            {before ? <del>{before}</del> : 'not set'} → {after ? <ins>{after}</ins> : 'not set'}
-          </dd>
-        </div>
-      ))}
-    </dl>
+    <>
+      <span class="change-author">
+        {author ? (
+          <a href={href(['changes'], { author })} title={`All changes by ${author}`}>
+            {authorOf(of)}
+          </a>
+        ) : (
+          authorOf(of)
+        )}
+      </span>
+      <span class="change-reason">{of.reason || of.subject}</span>
+    </>
   );
 }

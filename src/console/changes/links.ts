@@ -18,21 +18,20 @@ export function groupHref({ group }: ChangeEntry): string {
   return href(['changes'], { group });
 }
 
-/** Returns the page of the thing that changed. */
-export function subjectHref({
-  id,
-  kind,
-  namespace,
-  service,
-  release,
-  action,
-  documents: [first],
-}: ChangeEntry): string {
+/** Returns the page of the thing that changed, if it has one. */
+export function subjectLink(entry: ChangeEntry): { noun: string; href: string } | undefined {
+  const { kind, namespace, service, release, action } = entry;
+  const [first] = entry.documents;
   const page = pagesByKind[kind];
-  if (page) return page;
-  if (!namespace) return changeHref({ id });
-  if (release) return releaseHref({ namespace, id: release });
-  if (service) return href(['services', namespace, service]);
-  if (first) return documentHref({ namespace, key: first.key }, { view: 'history', version: first.version });
-  return href(['config', namespace], { view: action.startsWith('schema') ? 'schemas' : 'settings' });
+  if (page) return { noun: `${kind}s`, href: page };
+  if (!namespace) return undefined;
+  if (release) return { noun: 'release', href: releaseHref({ namespace, id: release }) };
+  if (service) return { noun: 'service', href: href(['services', namespace, service]) };
+  if (first)
+    return {
+      noun: 'document',
+      href: documentHref({ namespace, key: first.key }, { view: 'history', version: first.version }),
+    };
+  const view = action.startsWith('schema') ? 'schemas' : 'settings';
+  return { noun: view, href: href(['config', namespace], { view }) };
 }

@@ -13,10 +13,9 @@ import { Name } from '../ui/name.js';
 import { Notice, ReadFailure } from '../ui/notice.js';
 import { State } from '../ui/state.js';
 import { WriteDialog } from '../ui/write-dialog.js';
-import { maxOpenDiffs } from './entry.js';
 import { changeHref } from './links.js';
 import { useOverride } from './use-override.js';
-import { SchemaDiff, VersionDiff } from './version-diff.js';
+import { maxOpenDiffs, SchemaDiff, VersionDiff } from './version-diff.js';
 
 const stepsAtOnce = 20;
 

@@ -1,33 +1,32 @@
-import { useMemo, useRef, useState } from 'preact/hooks';
-import { inGroups } from '../../base/change-groups.js';
+import { useMemo, useState } from 'preact/hooks';
 import { changeKinds, omissions } from '../../base/change-kinds.js';
+import type { ChangeEntry } from '../../wire/http/change-log.js';
 import { api } from '../data/api.js';
-import { writes } from '../data/live.js';
-import { usePages } from '../data/pages.js';
+import { now, writes } from '../data/live.js';
 import { nameOf, services } from '../data/services.js';
 import { useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
+import { useDebounced } from '../data/use-debounced.js';
 import { useLive } from '../data/use-live.js';
-import { parseName } from '../documents/names.js';
-import { navigate, useLocation } from '../frame/router.js';
-import { list } from '../text/words.js';
+import { navigate, setQuery, useLocation } from '../frame/router.js';
+import { dayName } from '../text/times.js';
 import { Button } from '../ui/button.js';
+import { quorate } from '../ui/command.js';
 import { Empty, NoMatch } from '../ui/empty.js';
 import { SelectFilter, TextFilter, useParameter } from '../ui/filters.js';
+import { Icon } from '../ui/icon.js';
 import { Head } from '../ui/layout.js';
 import { Loading } from '../ui/loading.js';
 import { Notice, ReadFailure } from '../ui/notice.js';
 import { Steady } from '../ui/steady.js';
-import { Group } from './entry.js';
+import { SilentMembers } from './causes.js';
+import { ChangeList } from './entry.js';
 import { FreezeButton } from './freeze-button.js';
 import { FreezeNotices } from './freezes.js';
-import { PeriodFilter, timeOf } from './period.js';
+import { PeriodFilter } from './period.js';
 import { RollbackDialog } from './rollback-dialog.js';
-import { useUndo } from './undo.js';
-
-const pageSize = 50;
-/** No event announces a change to users, quotas or members. */
-const maxAgeMs = 10_000;
+import { Undoable } from './undo.js';
+import { useTimeline } from './use-timeline.js';
 
 /** The /changes page: all changes that the user can see, newest first. */
 export function Timeline() {
@@ -50,9 +49,12 @@ export function Timeline() {
         Who changed what, when and why, beside deployments and outages.
       </Head>
       <FreezeNotices namespace={namespace} />
-      <Filters />
-      <Entries />
-      <p class="hint">The timeline does not cover {omissions.rawKeys}.</p>
+      <Undoable>
+        <Entries />
+      </Undoable>
+      <p class="timeline-note">
+        The timeline does not cover {omissions.rawKeys}. The search does not cover the contents of documents.
+      </p>
       {rollsBack && <RollbackDialog initial={{ name: namespace }} onClose={() => setRollsBack(false)} />}
     </>
   );
@@ -60,6 +62,10 @@ export function Timeline() {
 
 function Filters() {
   const namespace = useParameter('namespace');
+  const { query } = useLocation();
+  // A phone folds the other filters away, unless the URL sets one.
+  const [isOpen, setOpen] = useState([...query.keys()].some((name) => name !== 'q'));
+  const author = useParameter('author');
   const namespaces = useLive(
     async () => (await api('GET /namespaces', { stale: true })).namespaces.map(({ name }) => name),
     [],
@@ -70,7 +76,11 @@ function Filters() {
     [known, namespace],
   );
   return (
-    <div class="filters">
+    <div class="filters timeline-filters">
+      <TextFilter label="Search by text or author" />
+      <button type="button" class="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        Filters
+      </button>
       <SelectFilter
         name="namespace"
         label="Namespace"
@@ -81,54 +91,60 @@ function Filters() {
       <SelectFilter name="service" label="Service" all="All services" values={names} />
       <SelectFilter name="kind" label="Kind" all="All kinds" values={changeKinds} />
       <PeriodFilter />
-      <TextFilter name="author" label="Author" />
+      {author && (
+        <Button onClick={() => setQuery({ author: '' })}>
+          By {author}
+          <Icon name="no" />
+          <span class="hidden">: clear this filter</span>
+        </Button>
+      )}
     </div>
   );
 }
 
 function Entries() {
   const { query } = useLocation();
-  const asked = query.toString();
-  const readAt = useRef(0);
-  const pages = usePages(
-    (pageToken) => {
-      readAt.current = performance.now();
-      return api('GET /change-log', { ...filterOf(query), limit: pageSize, pageToken, stale: true });
-    },
-    [asked],
-    (event) => event.name === 'changes' || performance.now() - readAt.current > maxAgeMs,
-    { backsOff: true },
-  );
-  const undo = useUndo();
+  const asked = useDebounced(query.toString());
+  const pages = useTimeline(asked);
   // The user's own undo appears at once, although the pointer is still on the list.
   const ownWrites = useStore(writes);
-  const { data, more } = pages;
+  const { data, error, more } = pages;
   const entries = useMemo(() => data?.flatMap(({ changes }) => changes), [data]);
   const unreachable = [...new Set(data?.flatMap(({ silent }) => silent))];
+  const isComplete = !error && unreachable.length === 0 && asked === query.toString();
+  const isUnused = isComplete && !asked && !more && entries?.every(({ namespace }) => !namespace);
+  if (isUnused && entries?.length === 0) return <NoChanges />;
   return (
     <>
+      <Filters />
+      {isUnused && <NoChanges />}
       <ReadFailure what="the changes" of={pages} />
-      {unreachable.length > 0 && (
-        <Notice tone="warn">
-          No response from {list(unreachable)}: some of the service's documents may be missing.
-        </Notice>
-      )}
+      <SilentMembers names={unreachable} />
       {data?.[0]?.unknownService && <Notice tone="warn">There is no such service as {query.get('service')}.</Notice>}
       {query.has('group') && (
         <Notice actions={<a href="/changes">Show all changes</a>}>These are the entries of one change.</Notice>
       )}
-      {!entries && !pages.error && <Loading what="the changes" />}
-      {entries?.length === 0 &&
-        !more &&
-        (asked ? <NoMatch what="change" onClear={() => navigate('/changes')} /> : <Empty>No changes yet.</Empty>)}
-      {entries && (
+      {!entries && !error && <Loading what="the changes" />}
+      {entries?.length === 0 && isComplete && <NoMatch what="change" onClear={() => navigate('/changes')} />}
+      {entries && entries.length > 0 && (
         <Steady rows={entries} keyOf={({ id }) => String(id)} asked={`${asked} ${data?.length} ${ownWrites}`}>
           {(shown, classOf) => (
-            <ol class="timeline" aria-label="Changes">
-              {inGroups(shown).map((group) => (
-                <Group key={group[0].id} of={group} classOf={classOf} actionsOf={undo.buttonOf} />
+            <div class="card flush">
+              {byDay(shown, now.value).map(({ day, changes }) => (
+                <div key={day}>
+                  <h2 class="timeline-heading">
+                    <strong>{day}</strong>
+                  </h2>
+                  <ChangeList
+                    of={changes}
+                    label={`Changes: ${day}`}
+                    omitsDate
+                    opensGroups={query.has('group')}
+                    classOf={classOf}
+                  />
+                </div>
               ))}
-            </ol>
+            </div>
           )}
         </Steady>
       )}
@@ -137,21 +153,28 @@ function Entries() {
           <Button onClick={more}>Show older changes</Button>
         </div>
       )}
-      {undo.dialog}
     </>
   );
 }
 
-function filterOf(query: URLSearchParams) {
-  const get = (name: string) => query.get(name) ?? '';
-  const service = parseName(get('service'));
-  return {
-    namespace: service.namespace || get('namespace') || undefined,
-    service: service.key || undefined,
-    kind: get('kind') || undefined,
-    author: get('author').trim() || undefined,
-    group: get('group') || undefined,
-    sinceMs: timeOf(get('since')),
-    untilMs: timeOf(get('until')),
-  };
+function NoChanges() {
+  return (
+    <Empty
+      icon="changes"
+      title="No changes to documents or services yet"
+      command={quorate('config', 'put', 'prod/greeting', 'hello', '--comment', 'first version')}
+    >
+      Publications, settings, deployments and outages appear here, with who made each change and a way to undo it.
+    </Empty>
+  );
+}
+
+function byDay(entries: readonly ChangeEntry[], nowMs: number) {
+  const days = new Map<string, ChangeEntry[]>();
+  for (const entry of entries) {
+    const day = dayName(entry.atMs, nowMs);
+    if (!days.has(day)) days.set(day, []);
+    days.get(day)?.push(entry);
+  }
+  return [...days].map(([day, changes]) => ({ day, changes }));
 }

@@ -1,4 +1,5 @@
-import { useState } from 'preact/hooks';
+import { type ComponentChildren, createContext } from 'preact';
+import { useContext, useState } from 'preact/hooks';
 import type { ChangeEntry } from '../../wire/http/change-log.js';
 import { api } from '../data/api.js';
 import { useLive } from '../data/use-live.js';
@@ -6,34 +7,42 @@ import { useForce } from '../services/use-force.js';
 import { Button } from '../ui/button.js';
 import { Checkbox } from '../ui/checkbox.js';
 import { Icon } from '../ui/icon.js';
-import { State } from '../ui/state.js';
-import { Attribution } from './brief.js';
+import { Attribution } from './attribution.js';
 import { changeHref } from './links.js';
 import { PlanDialog, useUndoOverride } from './plan-dialog.js';
 
-/** Provides undo buttons. Render `dialog` outside the list, so that it stays open if its entry leaves the list. */
-export function useUndo() {
+const OpenUndo = createContext<((entry: ChangeEntry) => void) | undefined>(undefined);
+
+/** Owns the dialog of the undo buttons inside it, so that the dialog stays open if its entry leaves the page. */
+export function Undoable({ children }: { children: ComponentChildren }) {
   const [open, setOpen] = useState<ChangeEntry>();
-  return {
-    buttonOf: (entry: ChangeEntry) => (
-      <>
-        <span role="status">
-          {entry.undoneBy ? (
-            <State tone="ok">
-              <a href={changeHref({ id: entry.undoneBy })}>Undone by #{entry.undoneBy}</a>
-            </State>
-          ) : null}
-        </span>
-        {entry.undoable && !entry.undoneBy && (
-          <Button writes onClick={() => setOpen(entry)}>
-            <Icon name="back" />
-            Undo<span class="hidden"> change {entry.id}</span>
-          </Button>
-        )}
-      </>
-    ),
-    dialog: open && <UndoDialog of={open} onClose={() => setOpen(undefined)} />,
-  };
+  return (
+    <OpenUndo.Provider value={setOpen}>
+      {children}
+      {open && <UndoDialog of={open} onClose={() => setOpen(undefined)} />}
+    </OpenUndo.Provider>
+  );
+}
+
+export function UndoButton({ of }: { of: ChangeEntry }) {
+  const open = useContext(OpenUndo);
+  return (
+    <span class="change-undo">
+      <span role="status">
+        {of.undoneBy ? (
+          <a href={changeHref({ id: of.undoneBy })}>
+            Undone<span class="hidden"> by #{of.undoneBy}</span>
+          </a>
+        ) : null}
+      </span>
+      {open && of.undoable && !of.undoneBy && (
+        <Button writes onClick={() => open(of)}>
+          <Icon name="back" />
+          Undo<span class="hidden"> change {of.id}</span>
+        </Button>
+      )}
+    </span>
+  );
 }
 
 function UndoDialog({ of, onClose }: { of: ChangeEntry; onClose: () => void }) {

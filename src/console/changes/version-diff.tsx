@@ -9,6 +9,9 @@ import { contentOfDocument } from '../documents/versions.js';
 import { Loading } from '../ui/loading.js';
 import { ReadFailure } from '../ui/notice.js';
 
+/** A release can have many documents, and each open diff takes two requests. */
+export const maxOpenDiffs = 3;
+
 interface Props {
   readonly name: DocumentName;
   /** A version, or 0 if the document does not exist on that side. */
@@ -53,7 +56,7 @@ function Collapsible({ label, startsOpen, children }: Disclosure & { children: C
   );
 }
 
-function TextDiff({ before, after }: Texts) {
+export function TextDiff({ before, after }: Texts) {
   return <Diff label="Changes to the schema" of={useChange(useContent(before), useContent(after))} />;
 }
 
@@ -61,7 +64,7 @@ function useContent(text = '') {
   return useMemo(() => contentOf(new TextEncoder().encode(text)), [text]);
 }
 
-function LoadedDiff({ name: { namespace, key }, from, to }: Props) {
+export function LoadedDiff({ name: { namespace, key }, from, to }: Props) {
   const read = async (version: number) =>
     version
       ? contentOfDocument(await api('GET /documents/{namespace}/{key...}', { namespace, key, version, stale: true }))

@@ -21,7 +21,15 @@ export interface Service extends ServiceSummary {
  */
 const restMs = 650;
 
-const emptySummary = { revision: 0, instances: 0, called: 0, states: {}, failOpen: false, versions: [], zones: [] };
+export const emptySummary = {
+  revision: 0,
+  instances: 0,
+  called: 0,
+  states: {},
+  failOpen: false,
+  versions: [],
+  zones: [],
+};
 const unread = { data: undefined, error: undefined, reload() {} };
 
 export const services = new Store<Live<readonly Service[]>>(unread);

@@ -6,7 +6,6 @@
 export { Access } from '../access/access.js';
 export { ChangeView } from '../changes/change.js';
 export { Timeline } from '../changes/timeline.js';
-export { ServiceCandidates, Trend } from '../changes/trend.js';
 export { Configuration } from '../documents/configuration.js';
 export { Hosts } from '../hosts/hosts.js';
 export { Keys } from '../keys/keys.js';

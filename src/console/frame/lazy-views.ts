@@ -15,5 +15,3 @@ export const SettingsTab = lazy(async () => (await later()).SettingsTab);
 export const WeightDialog = lazy(async () => (await later()).WeightDialog);
 export const Timeline = lazy(async () => (await later()).Timeline);
 export const ChangeView = lazy(async () => (await later()).ChangeView);
-export const Trend = lazy(async () => (await later()).Trend);
-export const ServiceCandidates = lazy(async () => (await later()).ServiceCandidates);

@@ -1,8 +1,8 @@
 import type { ComponentChildren } from 'preact';
-import { groupTitle, inGroups } from '../../base/change-groups.js';
 import { byline } from '../../base/documents/provenance.js';
+import type { ChangeEntry } from '../../wire/http/change-log.js';
 import type { Change } from '../../wire/http/overview.js';
-import { Brief } from '../changes/brief.js';
+import { ChangeList } from '../changes/entry.js';
 import { ApiError, api } from '../data/api.js';
 import { type Live, useLive } from '../data/use-live.js';
 import { documentHref } from '../documents/names.js';
@@ -26,30 +26,33 @@ interface Row {
   readonly content: ComponentChildren;
 }
 
-export function useChanges(read = readChanges): Live<Row[]> {
+interface Recent {
+  readonly entries: readonly ChangeEntry[];
+  /** The latest change of each name. It stands in for the timeline, which starts only with its feature level. */
+  readonly latest: readonly Row[];
+}
+
+export function useChanges(read = readChanges): Live<Recent> {
   return useLive(read, [], (event) => event.name === 'changes', { backsOff: true });
 }
 
-/** The change log starts with its feature level. Until it has entries, the latest change of each name is shown. */
-async function readChanges(): Promise<Row[]> {
+export function hasChanges({ data }: Live<Recent>): boolean {
+  return Boolean(data?.entries.length || data?.latest.length);
+}
+
+async function readChanges(): Promise<Recent> {
   try {
     const { changes } = await api('GET /change-log', { limit: maxEntries, stale: true });
-    if (changes.length > 0)
-      return inGroups(changes)
-        .slice(0, maxChanges)
-        .map(([entry]) => ({
-          key: String(entry.id),
-          atMs: entry.atMs,
-          content: <Brief of={entry} note={entry.groupSize > 1 && groupTitle(1, entry.groupSize)} />,
-        }));
+    if (changes.length > 0) return { entries: changes, latest: [] };
   } catch (thrown) {
     if (!ApiError.of(thrown).isUnsupported) throw thrown;
   }
   return readLatest();
 }
 
-async function readLatest(): Promise<Row[]> {
-  return (await api('GET /changes', { stale: true })).changes.slice(0, maxChanges).map(rowOf);
+async function readLatest(): Promise<Recent> {
+  const { changes } = await api('GET /changes', { stale: true });
+  return { entries: [], latest: changes.slice(0, maxChanges).map(rowOf) };
 }
 
 /** For a new user's first steps. Unlike the change log, it shows single registrations. */
@@ -57,20 +60,36 @@ export function FirstChanges() {
   return <LatestChanges of={useChanges(readLatest)} />;
 }
 
-export function LatestChanges({ of }: { of: Live<Row[]> }) {
+/** @param props.omits Selects the entries that the page shows elsewhere. */
+export function LatestChanges({ of, omits }: { of: Live<Recent>; omits?: (entry: ChangeEntry) => boolean }) {
+  const { entries = [], latest = [] } = of.data ?? {};
+  const listed = entries.filter((entry) => !omits?.(entry));
+  const title = listed.length < entries.length ? 'Other recent changes' : 'Recent changes';
   const all = (
     <a class="more" href="/changes">
       All changes
     </a>
   );
   return (
-    <Section title="Recent changes" beside={all}>
+    <Section title={title} beside={all}>
       {!of.data && (of.error ? <ReadFailure what="the changes" of={of} /> : <Loading what="the changes" />)}
-      {of.data?.length === 0 && <p class="quiet">No changes to services or documents yet.</p>}
-      {of.data && (
-        <Steady rows={of.data} keyOf={({ key }) => key}>
+      {of.data && !hasChanges(of) && <p class="quiet">No changes to services or documents yet.</p>}
+      {entries.length > 0 && listed.length === 0 && (
+        <p class="quiet">The latest changes all belong to the incidents above.</p>
+      )}
+      {listed.length > 0 && (
+        <Steady rows={listed} keyOf={({ id }) => String(id)}>
+          {(shown, classOf) => (
+            <div class="card flush">
+              <ChangeList of={shown} label={title} max={maxChanges} classOf={classOf} />
+            </div>
+          )}
+        </Steady>
+      )}
+      {latest.length > 0 && (
+        <Steady rows={latest} keyOf={({ key }) => key}>
           {(rows, classOf) => (
-            <ol class="log">
+            <ol class="log card">
               {rows.map((row) => (
                 <li key={row.key} class={classOf(row)}>
                   <Time at={row.atMs} />

@@ -1,6 +1,7 @@
 import { useRef } from 'preact/hooks';
 import type { Cluster } from '../../wire/http/cluster.js';
 import { FreezeNotices } from '../changes/freezes.js';
+import { Undoable } from '../changes/undo.js';
 import { cluster as clusterStore } from '../data/cluster.js';
 import { nameOf, type Service, services } from '../data/services.js';
 import { useStore } from '../data/store.js';
@@ -17,11 +18,12 @@ import { ReadFailure } from '../ui/notice.js';
 import { State } from '../ui/state.js';
 import { Steady } from '../ui/steady.js';
 import { Time } from '../ui/time.js';
-import { FirstChanges, LatestChanges, useChanges } from './changes.js';
-import { Degradations } from './degradations.js';
+import { FirstChanges, hasChanges, LatestChanges, useChanges } from './changes.js';
 import { FirstSteps } from './first-steps.js';
-import { type Issue, issues as needsStore } from './issues.js';
+import { Incidents, reportedBy } from './incidents.js';
+import { type DescribedIssue, issues as needsStore } from './issues.js';
 import { Traffic } from './traffic.js';
+import { useIncidents } from './use-incidents.js';
 
 const maxIssues = 5;
 
@@ -31,8 +33,9 @@ export function Overview() {
   const needs = useStore(needsStore);
   const registry = useStore(services);
   const changes = useChanges();
+  const { groups, degradations } = useIncidents();
   const wasEmpty = useRef(false);
-  if (!cluster || !needs)
+  if (!cluster || !needs || !(changes.data || changes.error))
     return (
       <>
         <Head title="Overview" heading={<span class="hidden">Overview</span>} />
@@ -41,7 +44,7 @@ export function Overview() {
     );
 
   const keys = cluster.members.find(({ name }) => name === cluster.servedBy)?.report?.keys;
-  const isEmpty = keys === 0 && !registry.data?.length && !changes.data?.length;
+  const isEmpty = keys === 0 && !registry.data?.length && !hasChanges(changes);
   // Keep showing the getting-started guide after the user completes its first step, although the cluster is then no
   // longer empty.
   wasEmpty.current = needs.length === 0 && (isEmpty || wasEmpty.current) && (registry.data?.length ?? 0) <= 1;
@@ -68,24 +71,31 @@ export function Overview() {
       </>
     );
 
-  const attention = `${needs.length === 0 ? 'Nothing needs' : count(needs.length, 'issue needs', 'issues need')} attention`;
+  const described = needs.filter((need) => 'title' in need);
+  const affected = new Set(groups.flat().map(nameOf));
+  const total = described.length + affected.size;
+  const attention = `${total === 0 ? 'Nothing needs' : count(total, 'issue needs', 'issues need')} attention`;
+  const isKnown = registry.data && (total > 0 || degradations.data || degradations.error?.isUnsupported);
   return (
-    <>
-      <Head title="Overview" heading={cluster.hasQuorum && registry.data ? attention : clusterHeading(cluster)}>
-        {cluster.hasQuorum && (
-          <>
-            {quorumText(cluster)} <Leadership cluster={cluster} />
-          </>
-        )}
+    <Undoable>
+      <Head title="Overview" heading={cluster.hasQuorum && isKnown ? attention : clusterHeading(cluster)}>
+        {cluster.hasQuorum && quorumText(cluster)}
       </Head>
       {!registry.data && <ReadFailure what="the services" of={registry} />}
       <FreezeNotices />
+      {!degradations.data && !degradations.error?.isUnsupported && (
+        <ReadFailure what="the incidents" of={degradations} />
+      )}
+      {described.length > 0 && <Issues needs={described} />}
+      <Incidents groups={groups} isRanked={Boolean(degradations.data)} />
       <div class="columns">
         <div>
-          {needs.length > 0 && <Issues needs={needs} />}
-          <Degradations />
           <InProgressList />
-          <InMaintenance services={registry.data ?? []} />
+          <LatestChanges of={changes} omits={reportedBy(groups)} />
+          <Traffic />
+        </div>
+        <div>
+          <InMaintenance services={registry.data?.filter((each) => !affected.has(nameOf(each))) ?? []} />
           <Section
             title="Members"
             beside={
@@ -94,13 +104,16 @@ export function Overview() {
               </a>
             }
           >
-            <MemberTable cluster={cluster} detail="some" />
+            <MemberTable cluster={cluster} detail="least" />
+            {cluster.hasQuorum && (
+              <p class="hint">
+                <Leadership cluster={cluster} />
+              </p>
+            )}
           </Section>
-          <Traffic />
         </div>
-        <LatestChanges of={changes} />
       </div>
-    </>
+    </Undoable>
   );
 }
 
@@ -152,10 +165,10 @@ function InMaintenance(props: { services: readonly Service[] }) {
   );
 }
 
-function Issues({ needs }: { needs: readonly Issue[] }) {
+function Issues({ needs }: { needs: readonly DescribedIssue[] }) {
   const others = needs.slice(maxIssues);
   return (
-    <section aria-labelledby="needs">
+    <section class="overview-issues" aria-labelledby="needs">
       <h2 id="needs" class="hidden">
         Needs attention
       </h2>
@@ -181,11 +194,7 @@ function Issues({ needs }: { needs: readonly Issue[] }) {
       </Steady>
       {others.length > 0 && (
         <p class="hint">
-          <a
-            href={others.some(({ area }) => area === 'services') ? '/services?state=attention' : `/${others[0]?.area}`}
-          >
-            and {number(others.length)} more
-          </a>
+          <a href={`/${others[0]?.area}`}>and {number(others.length)} more</a>
         </p>
       )}
     </section>

@@ -3,12 +3,14 @@ import { healthReasonText } from '../../base/registry/health-reason.js';
 import { exclusionTexts } from '../../base/registry/traffic.js';
 import type { Drain, Instance, InstanceDetails, ServiceName } from '../../wire/http/services.js';
 import type { Subscribers } from '../../wire/http/subscribers.js';
+import { Causes, SilentMembers } from '../changes/causes.js';
+import { Undoable } from '../changes/undo.js';
 import { api } from '../data/api.js';
 import { now } from '../data/live.js';
 import { changesService, nameOf } from '../data/services.js';
 import { covers, useSession } from '../data/session.js';
 import { type Live, useLive } from '../data/use-live.js';
-import { ServiceCandidates, WeightDialog } from '../frame/lazy-views.js';
+import { WeightDialog } from '../frame/lazy-views.js';
 import { href } from '../frame/router.js';
 import { hostHref } from '../hosts/host-href.js';
 import { duration } from '../text/times.js';
@@ -22,8 +24,9 @@ import { Time } from '../ui/time.js';
 import { useActions } from './actions.js';
 import { Conditions } from './conditions.js';
 import { drainedText, drainText, useDrain } from './drain.js';
-import { addressOf, callersText, eventText, stateStyles } from './states.js';
+import { addressOf, callersText, eventText, fallbackText, stateStyles } from './states.js';
 import { useSubscribers } from './subscribers.js';
+import { useTrend } from './use-trend.js';
 
 /** Lease and health check details change without store events, so they are polled. */
 const refreshMs = 15_000;
@@ -94,12 +97,10 @@ export function InstanceView({ name, id }: { name: ServiceName; id: string }) {
         <div class="columns">
           <div>
             <Conditions details={data} />
+            <Undoable>{data.instance.state === 'failing' && <ServiceCauses name={name} />}</Undoable>
             <History details={data} />
           </div>
-          <div>
-            <Registration details={data} />
-            {data.instance.state === 'failing' && <ServiceCandidates name={name} />}
-          </div>
+          <Registration details={data} />
         </div>
       )}
     </>
@@ -126,7 +127,7 @@ function headingOf({ id, state, called, excludedBy }: Instance, drain: Drain | n
   if (state === 'draining')
     return drain?.done ? `${id} is ${drainedText(drain)}` : `${id} is draining: do not stop it yet`;
   return called
-    ? `${id} is ${stateStyles[state].word} but still receives traffic`
+    ? `${id} is ${stateStyles[state].word}, and ${fallbackText(state)}`
     : `${id} receives no traffic: ${stateStyles[state].why}`;
 }
 
@@ -181,6 +182,19 @@ function Buttons({ instance, actions }: { instance: Instance; actions: ReturnTyp
         Delete
       </Button>
     </>
+  );
+}
+
+function ServiceCauses({ name }: { name: ServiceName }) {
+  const { data } = useTrend(name, 0);
+  if (!data?.degradation) return null;
+  return (
+    <Section title="Changes">
+      <div class="card flush">
+        <SilentMembers names={data.silent} />
+        <Causes of={data.degradation} />
+      </div>
+    </Section>
   );
 }
 

@@ -16,7 +16,7 @@ import { manyRows, Table } from '../ui/table.js';
 import { type Column, useOrder } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
 import { useActions } from './actions.js';
-import { addressOf, stateStyles, worstFirst } from './states.js';
+import { addressOf, fallbackText, stateStyles, worstFirst } from './states.js';
 
 interface Props {
   readonly name: ServiceName;
@@ -209,7 +209,7 @@ export function stateOf({ state, called, excludedBy, reason, mark: override, rep
       <State tone={tone} icon={icon}>
         {word}
         {isRemote({ origin }) && `, in region ${origin?.name}`}
-        {called && state !== 'usable' && ', still receives traffic'}
+        {called && state !== 'usable' && `, ${fallbackText(state)}`}
         {excludedBy && ', receives no traffic'}
       </State>
       {state !== 'usable' && note && (

@@ -1,19 +1,26 @@
 import { useMemo } from 'preact/hooks';
+import { parseDuration } from '../../base/text/duration.js';
 import type { ServiceName } from '../../wire/http/services.js';
 import { FreezeNotices } from '../changes/freezes.js';
 import { api } from '../data/api.js';
 import { changesService, nameOf } from '../data/services.js';
 import { useLive } from '../data/use-live.js';
-import { SettingsTab, Trend } from '../frame/lazy-views.js';
+import { SettingsTab } from '../frame/lazy-views.js';
 import { useParameter } from '../ui/filters.js';
-import { Head, Tabs } from '../ui/layout.js';
+import { Head, Section, Tabs } from '../ui/layout.js';
 import { Name } from '../ui/name.js';
 import { ReadFailure } from '../ui/notice.js';
+import { Time } from '../ui/time.js';
+import { ServiceHistory } from './history.js';
+import { incidentOf, lossText } from './incident.js';
 import { InstancesTab } from './instances.js';
-import { regionsText, serviceText } from './states.js';
+import { serviceText } from './states.js';
 import { SubscribersTab, useSubscribers } from './subscribers.js';
+import { useTrend } from './use-trend.js';
 
-/** The service page: its instances, subscribers and settings. */
+const defaultPeriodMs = 3_600_000;
+
+/** The service page: its state, history and instances, and its subscribers and settings. */
 export function ServiceView({ name }: { name: ServiceName }) {
   const view = useParameter('view');
   const live = useLive(
@@ -27,18 +34,26 @@ export function ServiceView({ name }: { name: ServiceName }) {
   const service = useMemo(() => data && { ...data.summary, subscribers: total }, [data, total]);
   const text = useMemo(() => data && service && serviceText(service, data.instances), [service]);
 
-  const stillCalled = service?.failOpen && service.states.failing ? ': failing, but still receives traffic' : '';
+  const trend = useTrend(name, parseDuration(useParameter('period')) || defaultPeriodMs);
+  const incident = service && incidentOf(service, trend.data?.degradation);
+
   const head = (
     <Head
       title={nameOf(name)}
       heading={
         <>
           <Name namespace={name.namespace} name={name.service} />
-          {service?.failover ? `: failover to ${regionsText(service)}` : stillCalled}
+          {incident && <span class={`is-${incident.tone}`}> {incident.verdict}</span>}
         </>
       }
       crumbs={[['Services', '/services']]}
     >
+      {incident?.sinceMs ? (
+        <>
+          Since <Time at={incident.sinceMs} as="clock" />.{' '}
+        </>
+      ) : null}
+      {incident && `${lossText(incident)} `}
       {text ?? '\u00a0'}
     </Head>
   );
@@ -50,7 +65,7 @@ export function ServiceView({ name }: { name: ServiceName }) {
       </>
     );
   const tabs = [
-    { value: '', text: 'Instances', count: service?.instances },
+    { value: '', text: 'Status' },
     { value: 'subscribers', text: 'Consumers', count: total },
     { value: 'settings', text: 'Settings' },
   ];
@@ -65,9 +80,13 @@ export function ServiceView({ name }: { name: ServiceName }) {
       ) : view === 'settings' ? (
         <SettingsTab name={name} instances={data?.instances} />
       ) : (
-        <InstancesTab name={name} service={service} instances={data?.instances} />
+        <>
+          {service && <ServiceHistory service={service} trend={trend} degradation={incident?.degradation} />}
+          <Section title="Instances">
+            <InstancesTab name={name} service={service} instances={data?.instances} />
+          </Section>
+        </>
       )}
-      {!view && data && <Trend name={name} hasRemote={Boolean(data.summary.remote)} />}
     </>
   );
 }

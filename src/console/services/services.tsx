@@ -14,7 +14,16 @@ import { State } from '../ui/state.js';
 import { manyRows, Table } from '../ui/table.js';
 import { type Column, useOrder } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
-import { attentionOf, rankOf, regionsText, stateStyles, ticksOf, usableCount, worstState } from './states.js';
+import {
+  attentionOf,
+  fallbackText,
+  rankOf,
+  regionsText,
+  stateStyles,
+  ticksOf,
+  usableCount,
+  worstState,
+} from './states.js';
 
 const byName = (a: Service, b: Service) => compare(a.namespace, b.namespace) || compare(a.service, b.service);
 const orders = {
@@ -90,8 +99,12 @@ export function Services() {
     return (
       <>
         <Head title="Services" />
-        <Empty command={quorate('service', 'register', 'prod/web', '127.0.0.1:80')}>
-          No services {may.readServices.includes('*') ? '' : 'that you can access '}are registered.
+        <Empty
+          icon="services"
+          title={may.readServices.includes('*') ? 'No services yet' : 'No services that you can access'}
+          command={quorate('service', 'register', 'prod/web', '127.0.0.1:80')}
+        >
+          A service appears here, with its health and its consumers, as soon as one of its instances registers.
         </Empty>
       </>
     );
@@ -134,7 +147,7 @@ export function Services() {
 }
 
 function ServiceState({ service }: { service: Service }) {
-  if (service.called === 0 && service.subscribers) return <State tone="bad">no usable instance</State>;
+  if (usableCount(service) === 0 && attentionOf(service)) return <State tone="bad">no usable instance</State>;
   if (service.instances === 0) return <State tone="rest">no instances</State>;
   if (service.failover) return <State tone={attentionOf(service) ?? 'warn'}>failover to {regionsText(service)}</State>;
   const state = worstState(service);
@@ -142,7 +155,7 @@ function ServiceState({ service }: { service: Service }) {
   const { tone, icon, word } = stateStyles[state];
   const affected = service.states[state] ?? 0;
   const stillCalled = service.failOpen && (state === 'failing' || state === 'suspect');
-  const text = stillCalled ? `${word}, still in use` : word;
+  const text = stillCalled ? `${word}, ${fallbackText(state)}` : word;
   return (
     <State tone={tone} icon={icon}>
       {number(affected)} {text}

@@ -73,7 +73,7 @@ export const stateStyles = {
 
 export const worstFirst = Object.keys(stateStyles) as readonly InstanceState[];
 
-type Counted = ServiceSummary & { readonly subscribers?: number | undefined };
+export type Counted = ServiceSummary & { readonly subscribers?: number | undefined };
 
 /** Counts the usable instances as the CLI and the clients do: a suspect one still gets traffic. */
 export function usableCount({ states: { usable = 0, suspect = 0 } }: Pick<ServiceSummary, 'states'>): number {
@@ -86,6 +86,11 @@ export function isUsable({ state }: Pick<Instance, 'state'>): boolean {
 
 export function worstState({ states }: ServiceSummary): InstanceState {
   return worstFirst.find((state) => states[state]) ?? 'usable';
+}
+
+/** Describes how consumers use an instance that is not healthy. A suspect one may well be working. */
+export function fallbackText(state: InstanceState): string {
+  return state === 'suspect' ? 'still in use' : 'tried as a last resort';
 }
 
 /** Returns the singular or plural phrase for a state, such as "is draining". */
@@ -138,9 +143,10 @@ export function callersText(service: Counted): string {
   if (failOpen) {
     // A traffic split, or checks that have never passed, can leave out instances that are up.
     const up = usable + suspect + (states.failing ?? 0) + (states.unchecked ?? 0);
-    if (up === 1) return 'No other instance is up, so consumers still use it.';
-    const used = called === up ? 'all' : `${number(called)} of the`;
-    return `Fewer than half are healthy, so consumers use ${used} ${number(up)} that are up.`;
+    if (up === 1) return 'No other instance is up, so consumers try it as a last resort.';
+    const tried =
+      called === 2 && up === 2 ? 'both' : `${called === up ? 'all' : `${number(called)} of the`} ${number(up)}`;
+    return `${usable ? 'Fewer than half are healthy, so consumers' : 'Consumers'} try ${tried} as a last resort.`;
   }
   if (service.failover && lacksLocal(service) && called > 0)
     return `Consumers use ${count(called, 'remote instance')}.`;
@@ -183,12 +189,11 @@ function statesText(service: Counted, instances: readonly Instance[]): string {
     return `${number(affected)} ${predicate(state, affected)}${state === worstState(service) ? sharedBy(state, instances) : ''}.`;
   });
   const effect = service.failOpen || service.called === 0 || service.states.suspect ? [callersText(service)] : [];
-  return [
-    `${number(usable)} of ${count(service.instances, 'instance')} ${predicate('usable', usable)}.`,
-    ...others,
-    ...effect,
-    ...split,
-  ].join(' ');
+  // The timeline reports an outage if only suspect instances are left.
+  const total = service.states.usable
+    ? `${number(usable)} of ${count(service.instances, 'instance')} ${predicate('usable', usable)}.`
+    : `No instance is ${usable ? 'known to be ' : ''}usable.`;
+  return [total, ...others, ...effect, ...split].join(' ');
 }
 
 /** Describes a version, address or zone that all instances in this state share and no usable instance has. */

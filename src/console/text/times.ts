@@ -3,6 +3,7 @@ import { count } from './words.js';
 const minute = 60_000;
 const hour = 60 * minute;
 const day = 24 * hour;
+const weekdays = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
 /** Formats a duration, such as "240 ms", "1.5 s", "4 min" or "9 days". */
@@ -27,9 +28,21 @@ export function ago(at: number, now: number): string {
 
 /** Formats a time as "14:02:11" if it is today, and otherwise as "16 Dec, 09:12". */
 export function clock(at: number, now: number): string {
-  const time = new Date(at).toTimeString();
+  const time = timeOfDay(at);
   const today = new Date(at).toDateString() === new Date(now).toDateString();
-  return today ? time.slice(0, 8) : `${date(at, now)}, ${time.slice(0, 5)}`;
+  return today ? time : `${date(at, now)}, ${time.slice(0, 5)}`;
+}
+
+export function timeOfDay(at: number): string {
+  return new Date(at).toTimeString().slice(0, 8);
+}
+
+/** Names a local day: "Today", "Yesterday" or "Monday, 14 Dec". */
+export function dayName(at: number, now: number): string {
+  const midnight = (ms: number) => new Date(ms).setHours(0, 0, 0, 0);
+  // Rounded, because a day has 23 or 25 hours when daylight saving time starts or ends.
+  const age = Math.round((midnight(now) - midnight(at)) / day);
+  return ['Today', 'Yesterday'][age] ?? `${weekdays[new Date(at).getDay()]}, ${date(at, now)}`;
 }
 
 /** Formats a time as the value of a `datetime-local` input, to the second. Returns '' for an invalid time. */

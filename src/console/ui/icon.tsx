@@ -86,6 +86,12 @@ const shapes = {
       <circle cx="12.5" cy="12.5" r="2.1" fill="currentColor" stroke="none" />
     </>
   ),
+  package: () => <path d="M8 1.8 13.6 5v6L8 14.2 2.4 11V5zM2.6 5.1 8 8.1l5.4-3M8 8.1V14" />,
+  bolt: () => <path d="M9 1.5 3 9.2h4.5L7 14.5l6-7.7H8.5z" />,
+  swap: () => <path d="M2.5 5h11L11 2.5M13.5 11h-11L5 13.5" />,
+  shield: () => <path d="m8 1.8 5.2 1.9v4c0 3.1-2.1 5.3-5.2 6.5-3.1-1.2-5.2-3.4-5.2-6.5v-4z" />,
+  wrench: () => <path d="M11 2.2a3.8 3.8 0 0 0-4.3 5.1L2 12l2 2 4.7-4.7A3.8 3.8 0 0 0 13.8 5l-2.3 2L9 4.5z" />,
+  archive: () => <path d="M2 2.8h12v3H2zM3 5.8v7.4h10V5.8M6.5 8.5h3" />,
 };
 
 export type IconName = keyof typeof shapes;

@@ -1,10 +1,11 @@
 import { now } from '../data/live.js';
 import { useStore } from '../data/store.js';
-import { ago, clock, duration } from '../text/times.js';
+import { ago, clock, duration, timeOfDay } from '../text/times.js';
 
 const forms = {
   ago,
   clock,
+  timeOfDay,
   /** The time elapsed since `at`. */
   span: (at: number, until: number) => duration(Math.max(1, Math.floor((until - at) / 1000)) * 1000),
 };

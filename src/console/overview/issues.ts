@@ -2,8 +2,6 @@
  * The issues that need attention, most severe first. Used by the overview, the navigation badges and screen readers.
  */
 
-import type { ComponentChildren } from 'preact';
-import { healthReasonText } from '../../base/registry/health-reason.js';
 import type { Cluster, Member } from '../../wire/http/cluster.js';
 import type { Proposal } from '../../wire/http/proposals.js';
 import { cluster, traffic } from '../data/cluster.js';
@@ -26,24 +24,26 @@ import {
   slowDiskText,
 } from '../members/status-text.js';
 import { approvalBlocker, needsApproval } from '../proposals/reviewing.js';
-import { attentionOf, callersText, rankOf, troubleText } from '../services/states.js';
+import { incidentOf } from '../services/incident.js';
 import { list, number, quoted, sentence, size } from '../text/words.js';
-import { Name } from '../ui/name.js';
-import { Time } from '../ui/time.js';
 
 export interface Issue {
   /** The subject of the issue. Stays the same while the issue lasts, so it also serves as a key. */
   readonly subject: string;
   readonly area: 'services' | 'config' | 'releases' | 'members';
   readonly tone: 'bad' | 'warn';
-  readonly title: ComponentChildren;
-  readonly text: ComponentChildren;
+}
+
+/** An issue of the cluster or its configuration. A service's issue gets an incident card instead. */
+export interface DescribedIssue extends Issue {
+  readonly title: string;
+  readonly text: string;
   readonly href: string;
   readonly action: string;
 }
 
 /** The current issues, or undefined until both members and services have loaded. */
-export const issues = new Store<readonly Issue[] | undefined>(undefined);
+export const issues = new Store<readonly (Issue | DescribedIssue)[] | undefined>(undefined);
 
 function update(): void {
   const { data, error } = services.value;
@@ -51,10 +51,9 @@ function update(): void {
     issues.set(undefined);
     return;
   }
-  const troubled = (data ?? []).filter(attentionOf).sort((a, b) => rankOf(a) - rankOf(b));
   const all = [
     ...ofCluster(cluster.value),
-    ...troubled.map(ofService),
+    ...(data ?? []).flatMap(ofService),
     ...ofConfiguration(inProgress.value),
     ...ofReviews(inProgress.value.proposals),
   ];
@@ -65,7 +64,7 @@ services.subscribe(update);
 inProgress.subscribe(update);
 session.state.subscribe(update);
 
-function* ofCluster(known: Cluster): Generator<Issue> {
+function* ofCluster(known: Cluster): Generator<DescribedIssue> {
   const where = { area: 'members', href: '/members', action: 'View members' } as const;
   if (!known.hasQuorum)
     yield {
@@ -97,7 +96,7 @@ function* ofCluster(known: Cluster): Generator<Issue> {
 }
 
 /** Yields the automatic releases and scheduled proposals that are stuck. */
-function* ofConfiguration({ releases, proposals }: InProgress): Generator<Issue> {
+function* ofConfiguration({ releases, proposals }: InProgress): Generator<DescribedIssue> {
   const kind = { area: 'config', tone: 'warn', action: 'Review' } as const;
   for (const release of releases.filter(({ state, byGuard }) => state === 'WAITING' && byGuard))
     yield {
@@ -119,7 +118,7 @@ function* ofConfiguration({ releases, proposals }: InProgress): Generator<Issue>
 }
 
 /** Yields one issue for each namespace in which proposals wait for this user's approval. */
-function* ofReviews(proposals: readonly Proposal[]): Generator<Issue> {
+function* ofReviews(proposals: readonly Proposal[]): Generator<DescribedIssue> {
   const { data: me } = session.state.value;
   const waiting = proposals.filter((each) => me && needsApproval(each) && !approvalBlocker(me, each));
   for (const namespace of new Set(waiting.map((each) => each.namespace))) {
@@ -139,7 +138,7 @@ function* ofReviews(proposals: readonly Proposal[]): Generator<Issue> {
   }
 }
 
-function ofMember(member: Member, known: Cluster): Issue {
+function ofMember(member: Member, known: Cluster): DescribedIssue {
   const subject = memberName(member);
   const isUnreachable = member.state === 'silent';
   const lag = `${slowDiskText(member, known)} ${catchUpText(member, traffic.value.at(-1)?.gains.get(member.id))}`;
@@ -156,29 +155,7 @@ function ofMember(member: Member, known: Cluster): Issue {
   };
 }
 
-function ofService(service: Service): Issue {
-  const { namespace, problem } = service;
-  return {
-    subject: nameOf(service),
-    area: 'services',
-    tone: attentionOf(service) ?? 'warn',
-    title: (
-      <>
-        <Name namespace={namespace} name={service.service} />: {troubleText(service)}
-      </>
-    ),
-    text: (
-      <>
-        {problem && (
-          <>
-            Since <Time at={problem.sinceMs} as="clock" />
-            {problem.reason && ` on ${problem.id}: ${healthReasonText(problem.reason)}`}.{' '}
-          </>
-        )}
-        {callersText(service)}
-      </>
-    ),
-    href: href(['services', namespace, service.service]),
-    action: 'View details',
-  };
+function ofService(service: Service): Issue[] {
+  const tone = incidentOf(service, undefined)?.tone;
+  return tone ? [{ subject: nameOf(service), area: 'services', tone }] : [];
 }
