@@ -138,9 +138,8 @@ describe('without attribution', () => {
 it('a release without a health signal starts with one short warning', async () => {
   const { quorate } = await pollingFleet({ isChecked: false });
   expect((await quorate('config', 'release', name, 'new')).output.match(/warning: .*/g)).toEqual([
-    'warning: the release is unverified for 4 consumers without a health signal; see "quorate config protection"',
+    'warning: the release is unverified for 4 consumers without a health signal (docs/guides/canary-releases.md)',
   ]);
-  expect((await quorate('config', 'protection')).output).toContain('quorate service set prod/web --check');
 });
 
 it('a release without a health signal is announced as unverified, and advances on time', async () => {

@@ -55,7 +55,7 @@ function signalWarnings(
   const summary = `the release is unverified for ${counted(blind, 'consumer')} without a health signal`;
   if (!dryRun)
     return [
-      `${summary}; see "quorate config protection"`,
+      `${summary} (docs/guides/canary-releases.md)`,
       ...missingSignals.filter((text) => !signalAdvice.test(text)),
     ];
   return [
