@@ -60,7 +60,7 @@ export class Results {
     if (!own || names.length === 0) return own;
     const layers = await Promise.all(names.map((layer) => this.layer(layer)));
     const merged = run([...layers, { ...own, layers: names }]).get(name);
-    const { value, removed, quotedKeys } = present(merged, 'a layered document has a result');
+    const { value, quotedKeys } = present(merged, 'a layered document has a result');
     this.warnings.push(...mergeWarnings({ name, quotedKeys }));
     return { ...own, value };
   });
