@@ -334,7 +334,7 @@ export class ServiceFailover {
     return waitMs <= 0;
   }
 
-  /** Returns the copies that should get traffic. Unknown is not empty: those that the source cannot rule out stay. */
+  /** Returns the copies that should get traffic. A copy stays until the source shows that its original has left. */
   private inService(copies: Instances, activeSince: number): Map<string, WantedInstance> {
     const { source, context } = this;
     const used = [...copies.values()].filter(isUp);
