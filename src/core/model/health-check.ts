@@ -1,8 +1,6 @@
 /** Converts health checks between the API message and the proto3 JSON stored in instances and service settings. */
 import { isIP } from 'node:net';
 import { decodeJson } from '../../base/bytes.js';
-import { QuorateError } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { isHost } from '../../base/settings/address.js';
 import type { HealthCheck } from '../../wire/proto/gen/quorate.js';
@@ -51,21 +49,9 @@ function checkOne(check: HealthCheck, field: string): void {
   checkRange(check.fall, `${field}.fall`, 1, limits.maxCheckThreshold);
 }
 
-/** @throws QuorateError LEVEL_NOT_KNOWN if a check uses options that members of an older version would ignore */
-export function checkHealthChecksSupported(checks: readonly HealthCheck[], level: number): void {
-  if (
-    level < since.checkOptions &&
-    checks.some(({ grpc, http }) => Object.keys(optionsOf(grpc ?? http ?? {})).length > 0)
-  )
-    throw new QuorateError(
-      'LEVEL_NOT_KNOWN',
-      `the method, headers, body, redirects and TLS verification of health checks need feature level ${since.checkOptions}: upgrade all members, then run "quorate cluster upgrade"`,
-    );
-  if (level >= since.tlsChecks || !checks.some(({ grpc, http }) => grpc?.tls || http?.tls)) return;
-  throw new QuorateError(
-    'LEVEL_NOT_KNOWN',
-    `health checks over TLS need feature level ${since.tlsChecks}: upgrade all members, then run "quorate cluster upgrade"`,
-  );
+/** Returns true if a check sets a method, headers, a body, redirects or TLS verification. */
+export function hasOptions({ grpc, http }: HealthCheck): boolean {
+  return Object.keys(optionsOf(grpc ?? http ?? {})).length > 0;
 }
 
 function checkHttp(http: HttpCheck, field: string): void {

@@ -2,14 +2,13 @@
 
 import { AssertionFailure } from '../../base/assert.js';
 import { decodeJson } from '../../base/bytes.js';
-import { QuorateError } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import { type Condition, conditionOf, isInService } from '../../base/registry/condition.js';
 import type { InstanceOrigin__Output as Origin } from '../../wire/proto/gen/quorate/v1/InstanceOrigin.js';
 import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.js';
 import type { StatusMark__Output as StatusMark } from '../../wire/proto/gen/quorate/v1/StatusMark.js';
 import type { Instance } from '../../wire/proto/gen/quorate.js';
 import { readAgentInstance } from './agent-record-reader.js';
+import { checkOriginSupported } from './field-levels.js';
 import { checkHealthChecks, type HealthCheckJson, healthCheckFromJson, healthCheckJson } from './health-check.js';
 import {
   checkStatus,
@@ -114,11 +113,7 @@ export function checkOrigin({ kind, name, id }: Origin, level: number): void {
   checkServiceName(kind, 'instance.origin.kind');
   checkServiceName(name, 'instance.origin.name');
   checkLabel(id, 'instance.origin.id');
-  if (level < since.origins)
-    throw new QuorateError(
-      'LEVEL_NOT_KNOWN',
-      `the origin of an instance needs feature level ${since.origins}: upgrade all members, then run "quorate cluster upgrade"`,
-    );
+  checkOriginSupported(level);
 }
 
 /**

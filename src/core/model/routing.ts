@@ -1,6 +1,4 @@
 /** A service's routing settings: the hash header, the retry policy and the traffic split. */
-import { QuorateError } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { remainingPercent, retryCodes, type VersionShare } from '../../base/registry/traffic.js';
 import type { RetryPolicy, Routing } from '../../wire/proto/gen/quorate.js';
@@ -20,15 +18,6 @@ export function checkRouting({ hashHeader, retry, split }: Routing, field: strin
   if (hashHeader !== '') checkHashHeader(hashHeader, `${field}.hash_header`);
   if (retry) checkRetry(retry, `${field}.retry`);
   checkSplit(split, `${field}.split`);
-}
-
-/** @throws QuorateError LEVEL_NOT_KNOWN if some member would ignore or erase the settings */
-export function checkRoutingSupported({ hashHeader, retry, split }: Routing, level: number): void {
-  if (level >= since.serviceRouting || (hashHeader === '' && !retry && split.length === 0)) return;
-  throw new QuorateError(
-    'LEVEL_NOT_KNOWN',
-    `a hash header, retry policy or traffic split needs feature level ${since.serviceRouting}: upgrade all members, then run "quorate cluster upgrade"`,
-  );
 }
 
 /** Converts validated settings to their stored form, with defaults filled in. */

@@ -7,9 +7,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
+import { featureLevelError } from '../../core/model/level-error.js';
 import { sanitizeName } from '../../core/model/sanitize-name.js';
 import type { Replica } from '../../replica/types.js';
-import { featureLevelError } from '../../server/call/level.js';
 import { type InstanceName, Registrar, type Submit } from '../../server/registry/registrar.js';
 import type { Context } from './context.js';
 import { type Details, type Entry, findEntry, type Name, type Source, serviceOfApp } from './entry.js';

@@ -24,7 +24,6 @@ import {
 import { newSigningKey } from '../../server/auth/sessions.js';
 import { changeAuth, withPasswordHash } from '../../server/call/change-auth.js';
 import { headerOf } from '../../server/call/header.js';
-import { atLevel } from '../../server/call/level.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { AuthRole, ChangeAuthRequest, ChangeAuthResponseIn, NewToken } from '../../wire/proto/gen/quorate.js';
 import { tokenView } from './auth-reads.js';
@@ -59,7 +58,6 @@ export function onChange(request: ChangeAuthRequest, call: ChangeCall, { prevent
   const saslPassword = isRepeat ? undefined : request.setSaslPassword?.password;
   if (change.action === 'setSaslPassword' && saslPassword)
     withEncryptedPassword(call, change.user, saslPassword, (encrypted) => submit({ ...change, encrypted }));
-  else if (addToken?.secrets) atLevel(call, since.tokenExpiry, () => submit(change));
   else withPasswordHash(call, change, isRepeat ? undefined : password, submit);
 }
 

@@ -3,6 +3,7 @@ import { changeKinds } from '../../base/change-kinds.js';
 import { QuorateError } from '../../base/errors.js';
 import { since } from '../../base/levels.js';
 import { need } from '../../core/model/grant.js';
+import { featureLevelError } from '../../core/model/level-error.js';
 import {
   checkAtMost,
   checkConfigKey,
@@ -15,7 +16,7 @@ import {
 } from '../../core/model/validate.js';
 import type { Access } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
-import { atLevel, featureLevelError } from '../../server/call/level.js';
+import { atLevel } from '../../server/call/level.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { ChangeReader } from '../../server/changes/change-reader.js';
 import { TimelineView } from '../../server/changes/timeline-view.js';

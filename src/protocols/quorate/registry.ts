@@ -5,8 +5,8 @@ import { NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { current } from '../../core/machine/kv/range-query.js';
+import { checkHealthChecksSupported, checkProtocolFieldsSupported } from '../../core/model/field-levels.js';
 import { need } from '../../core/model/grant.js';
-import { checkHealthChecksSupported } from '../../core/model/health-check.js';
 import { checkInstance, checkOrigin, instanceJson } from '../../core/model/instance.js';
 import { checkStatus } from '../../core/model/instance-status.js';
 import { checkProtocolFields, protocolFieldsJson } from '../../core/model/protocol-fields.js';
@@ -101,11 +101,7 @@ function copiedFields(instance: Instance, call: UnaryCall<RegisterResponseIn>): 
   const { namespace, service, origin, protocolFields: fields } = instance;
   if (!origin || !fields) return undefined;
   checkProtocolFields(fields, service);
-  if (call.machine.level < since.protocolFields)
-    throw new QuorateError(
-      'LEVEL_NOT_KNOWN',
-      `the protocol fields of an instance need feature level ${since.protocolFields}: upgrade all members, then run "quorate cluster upgrade"`,
-    );
+  checkProtocolFieldsSupported(call.machine.level);
   const mayUse = (vip: string) => call.permissions.allows(need.service('register', namespace, sanitizeName(vip)));
   return protocolFieldsJson({ ...fields, authorizedVips: fields.authorizedVips.filter(mayUse) });
 }

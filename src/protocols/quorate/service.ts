@@ -2,13 +2,12 @@
 
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
+import { checkSettingsSupported } from '../../core/model/field-levels.js';
 import { need } from '../../core/model/grant.js';
-import { checkHealthChecksSupported, checksWithSecrets } from '../../core/model/health-check.js';
+import { checksWithSecrets } from '../../core/model/health-check.js';
 import { servicePrefix, settingsKey } from '../../core/model/registry-keys.js';
-import { checkRoutingSupported } from '../../core/model/routing.js';
 import {
   checkSettings,
   type ResolvedSettings,
@@ -26,7 +25,6 @@ import {
 } from '../../core/model/validate.js';
 import type { Access } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
-import { featureLevelError } from '../../server/call/level.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import { scan } from '../../server/paging/scan.js';
 import { type CheckRunner, tryChangedChecks } from '../../server/registry/check-change.js';
@@ -92,14 +90,7 @@ export function onTryChecks(
 function validSettings({ settings }: TryChecksRequest, level: number): ServiceSettings {
   if (!settings) throw new QuorateError('INVALID_FIELD', 'settings is missing', { field: 'settings' });
   checkSettings(settings);
-  checkHealthChecksSupported(settings.checks, level);
-  if (settings.routing) checkRoutingSupported(settings.routing, level);
-  if (settings.minDrainMs && level < since.minDrainTime) throw featureLevelError();
-  if (settings.minUsable && level < since.minUsable)
-    throw new QuorateError(
-      'LEVEL_NOT_KNOWN',
-      `a minimum of usable instances needs feature level ${since.minUsable}: upgrade all members, then run "quorate cluster upgrade"`,
-    );
+  checkSettingsSupported(settings, level);
   return settings;
 }
 

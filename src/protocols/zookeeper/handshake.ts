@@ -2,14 +2,14 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { NO_LEASE } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
+import { levelOfKind } from '../../core/machine/commands/all.js';
 import { isAbandonedRevision } from '../../core/model/era.js';
+import { featureLevelError } from '../../core/model/level-error.js';
 import type { JuteReader } from '../../foreign/zookeeper/reader.js';
 import { PASSWORD_BYTES } from '../../foreign/zookeeper/records.js';
 import type { JuteWriter } from '../../foreign/zookeeper/writer.js';
 import type { Caller } from '../../server/call/caller.js';
-import { featureLevelError } from '../../server/call/level.js';
 import type { Shared } from './context.js';
 import { hasNoPermissions } from './permissions.js';
 import { Session } from './session.js';
@@ -53,7 +53,7 @@ export function catchUp({ calls }: Shared): Promise<void> {
 /** Waits for the feature level that znodes need. A new cluster determines its level within its first few seconds. */
 export async function reachLevel({ calls }: Shared): Promise<void> {
   const end = performance.now() + limits.zookeeperWaitMs;
-  while (calls.replica.machine.level < since.znodes) {
+  while (calls.replica.machine.level < levelOfKind('znodeSession')) {
     if (performance.now() > end) throw featureLevelError();
     await pause(levelPollMs, undefined, { ref: false });
   }

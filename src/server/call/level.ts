@@ -1,17 +1,10 @@
-import { QuorateError } from '../../base/errors.js';
+import { featureLevelError } from '../../core/model/level-error.js';
 import { emptyMemberError } from '../../replica/membership/recovery-watch.js';
 import type { Call } from './call.js';
 
 /** A new cluster takes a few seconds to determine the feature level that all members support. */
 const maxWaitMs = 5_000;
 const pollMs = 50;
-
-export function featureLevelError(): QuorateError {
-  return new QuorateError(
-    'LEVEL_NOT_KNOWN',
-    'this request requires a higher feature level: update all members, then run "quorate cluster upgrade"',
-  );
-}
 
 /**
  * Runs `step` once the cluster has reached the feature level. An exception becomes the error response. A command

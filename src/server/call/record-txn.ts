@@ -20,6 +20,7 @@ import { isObject, type JsonObject, objectBytes, parseObject } from '../../base/
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
+import { levelOfCommand } from '../../core/machine/commands/all.js';
 import { maxRecordsAt } from '../../core/machine/commands/txn-validation.js';
 import { asError } from '../../core/machine/failure.js';
 import { current, rangeQuery } from '../../core/machine/kv/range-query.js';
@@ -27,6 +28,7 @@ import { withNodeFault } from '../../core/machine/registry/reported-health.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Compare, InstanceWrite, NodeFault, Operation, TxnCommand } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
+import { featureLevelError } from '../../core/model/level-error.js';
 import { statusOverrideKey } from '../../core/model/registry-keys.js';
 import type { Replica } from '../../replica/types.js';
 import type { KeyRange } from '../../replica/watch/types.js';
@@ -34,7 +36,7 @@ import type { CommandQueue } from '../../replica/writes/command-queue.js';
 import { isRedundant, resultOfWrite } from '../registry/instance-writes.js';
 import { leaseCommands, sendWithLeases } from '../registry/txn-fallback.js';
 import type { Call } from './call.js';
-import { atLevel, featureLevelError } from './level.js';
+import { atLevel } from './level.js';
 
 /** Maximum attempts for a transaction that conflicts with concurrent writes. */
 const maxAttempts = 100;
@@ -397,6 +399,9 @@ export function transact<T, Res>(
   const giveUpAt = performance.now() + retryForMs;
   const send: Send = (txn, settled) => {
     if (performance.now() > giveUpAt) throw contended();
+    // Call.execute would wait too, but only after the txn's leases were created, and with a plan for the lower level.
+    const level = levelOfCommand(txn);
+    if (call.machine.level < level) return atLevel(call, level, () => transact(call, plan, done));
     // Without users, roles or auditing, the required permissions are omitted to keep the Raft log small. If
     // authentication is enabled in the meantime, the transaction is rejected.
     const { users, roles } = call.machine.auth;

@@ -13,7 +13,7 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type ConfigVersion, type DocumentName, fullName } from '../../core/model/config-keys.js';
 import { need } from '../../core/model/grant.js';
 import type { Layer } from '../../core/model/layers.js';
-import { featureLevelError } from '../call/level.js';
+import { featureLevelError } from '../../core/model/level-error.js';
 import { ContentJob, checkMayValidate, type Preparer } from './content-job.js';
 import { LayerGraph } from './layer-graph.js';
 import { checkSize, type RequestedChange, type RequestedContent } from './publish-request.js';

@@ -5,6 +5,7 @@ import { QuorateError } from '../../base/errors.js';
 import { since } from '../../base/levels.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { DocumentName } from '../../core/model/config-keys.js';
+import { featureLevelError } from '../../core/model/level-error.js';
 import {
   type Admission,
   attributesUsedBy,
@@ -17,7 +18,6 @@ import {
   slotsOf,
 } from '../../core/model/releases/release.js';
 import { limitFor, type NextStep, type ReleasePlan, type Rollout } from '../../core/model/releases/rollout.js';
-import { featureLevelError } from '../call/level.js';
 import { type ExaminedConsumer, examineAll, recordsOf } from './consumer-health.js';
 import type { CandidateSource, ConsumerSource, Coverage, ReleaseConsumer } from './consumer-list.js';
 import type { MachineHost } from './in-turns.js';

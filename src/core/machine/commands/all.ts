@@ -160,12 +160,18 @@ function admit<K extends Kind, C>(type: CommandType<K, C>, parts: Parts, command
 }
 
 /** See CommandType.level. */
-export function levelOfCommand(command: Command): number {
-  return (command.kind === 'bulk' ? undefined : declaredLevel(command)) ?? since.first;
+export function levelOfKind(kind: SingleKind): number {
+  return types[kind].level;
 }
 
-function declaredLevel<K extends SingleKind>(command: Of<K>): number | undefined {
-  return types[command.kind].level?.(command);
+/** Returns the feature level that a command needs, for its kind and for its fields. */
+export function levelOfCommand(command: Command): number {
+  return command.kind === 'bulk' ? since.first : declaredLevel(command);
+}
+
+function declaredLevel<K extends SingleKind>(command: Of<K>): number {
+  const type = types[command.kind];
+  return Math.max(type.level, type.levelOfFields?.(command) ?? since.first);
 }
 
 /** See CommandType.check. */

@@ -88,7 +88,8 @@ export interface ChangeAuthCommand {
 export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
   toMessage: ({ change }) => ({ json: JSON.stringify(change) }),
   fromMessage: ({ json }) => ({ kind: 'changeAuth', change: JSON.parse(json) as AuthChange }),
-  level: ({ change }) => levelFor(change),
+  level: since.users,
+  levelOfFields: ({ change }) => levelFor(change),
   /** Users manage their own password and tokens. A token may not, or it could extend its own access past its expiry. */
   missingPermission(permissions, { change }, { auth }, principal) {
     if (change.action === 'deriveToken' && change.parent === principal) return undefined;
@@ -144,6 +145,7 @@ function levelFor(change: AuthChange): number {
     return since.loginSettings;
   const isRule = change.action === 'addToken' && change.rule !== undefined;
   if ('issuer' in change || isRule || change.action === 'deriveToken') return since.issuers;
+  if (change.action === 'addToken' && change.readsSecrets) return since.tokenExpiry;
   const grants = 'grants' in change ? change.grants : [];
   if (grants.some(({ kind }) => kind === 'node')) return since.agents;
   const used = Object.entries(levelOfVerb).filter(([verb]) =>

@@ -27,7 +27,8 @@ export type ChangeWebhookCommand = WebhookChange & { readonly kind: 'changeWebho
 
 export const changeWebhook: CommandType<'changeWebhook', ChangeWebhookCommand> = {
   ...asJson,
-  level: levelFor,
+  level: since.webhooks,
+  levelOfFields: levelFor,
   missingPermission: () => need.admin,
   scope: scopes.noNamespace,
   timeline: { entries: ['webhook'], resources: (parts, { name }) => [stateOf(parts, name)], omits: ['housekeeping'] },

@@ -41,10 +41,12 @@ export interface CommandType<K extends Kind, C> {
   toMessage(command: C): NonNullable<CommandIn[K]>;
   fromMessage(message: NonNullable<CommandOut[K]>): C;
   /**
-   * The feature level that a request waits for before it proposes the command (see Call.execute). The default is the
-   * first. It is no substitute for a check in `apply`, whose results at released levels must never change.
+   * The feature level that every command of this kind needs. Call.execute waits for it, or rejects the request. It is no
+   * substitute for a check in `apply`, whose results at released levels must never change.
    */
-  level?(command: C): number;
+  readonly level: number;
+  /** The feature level that a command's fields need. The higher of the two levels applies. */
+  levelOfFields?(command: C): number;
   /**
    * Returns a required permission that the caller lacks, or undefined if there is none. Not called for administrators.
    */

@@ -21,7 +21,7 @@ export interface ConfigForgetCommand {
 export const configForget: CommandType<'configForget', ConfigForgetCommand> = {
   toMessage: ({ kind: _, ...message }) => message,
   fromMessage: ({ namespace, key, version }) => ({ kind: 'configForget', namespace, key, version }),
-  level: () => since.secrets,
+  level: since.secrets,
   /** Admin only: writers must not be able to hide what they wrote. */
   missingPermission: () => need.admin,
   scope: scopes.exempt('a leaked value must be erased at once'),

@@ -28,7 +28,8 @@ export const configPublish: CommandType<'configPublish', ConfigPublishCommand> =
     ...publicationFromMessage(message),
     ...(message.override && { override: message.override }),
   }),
-  level: (command) => (command.override ? since.fullTimeline : isRollback(command) ? since.undo : since.first),
+  level: since.first,
+  levelOfFields: (command) => (command.override ? since.fullTimeline : isRollback(command) ? since.undo : since.first),
   complete: withCurrentTypes,
   validate(parts, command) {
     return isRollback(command)

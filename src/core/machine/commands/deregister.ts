@@ -1,4 +1,5 @@
 import type { Key, LeaseId } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { instanceKey, selfPreservationKey } from '../../model/registry-keys.js';
 import { undoOfInstance } from '../changes/undo-rules.js';
@@ -27,6 +28,7 @@ export const deregister: CommandType<'deregister', DeregisterCommand> = {
     instance,
     lease: lease as LeaseId,
   }),
+  level: since.first,
   scope: scopes.instances,
   timeline: { entries: ['instance'], omits: ['registrations'] },
   undo: undoOfInstance,

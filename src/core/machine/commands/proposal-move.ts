@@ -60,7 +60,9 @@ export type ProposalMoveCommand = ProposalMove & {
 type Moved = number[] | ErrorResult;
 
 export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
-  level: ({ move }) => (move === 'reject' ? since.proposalRejection : since.first),
+  // A proposal cannot exist below its feature level, so there is nothing to wait for.
+  level: since.first,
+  levelOfFields: ({ move }) => (move === 'reject' ? since.proposalRejection : since.first),
   toMessage({ remerged, ...command }) {
     if (!remerged) return asJson.toMessage(command);
     // Omit the document names from the log: the merged changes may already fill the command, and only the submitting

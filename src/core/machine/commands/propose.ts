@@ -60,7 +60,7 @@ export const propose: CommandType<'propose', ProposeCommand> = {
     terms: JSON.parse(terms) as Terms,
     replaces,
   }),
-  level: () => since.proposals,
+  level: since.proposals,
   missingPermission: (permissions, command, parts) =>
     [
       ...permissionsFor(command.terms.override ? 'override' : 'write', command),

@@ -29,7 +29,8 @@ export interface PutNamespaceCommand {
 
 export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
   ...asJson,
-  level: (command) => Math.max(levelFor(command), levelToEnforce(command)),
+  level: since.schemas,
+  levelOfFields: (command) => Math.max(levelFor(command), levelToEnforce(command)),
   missingPermission: () => need.admin,
   validate: (parts, { namespace, ifRevision }) => checkUnchanged(parts, namespaceKey(namespace), ifRevision),
   scope: scopes.exempt('administrators set the rules, including the freeze'),

@@ -23,7 +23,7 @@ export interface PutQuotaCommand extends QuotaTarget {
 
 export const putQuota: CommandType<'putQuota', PutQuotaCommand> = {
   ...asJson,
-  level: () => since.quotas,
+  level: since.quotas,
   missingPermission: () => need.admin,
   scope: scopes.exempt('a quota may be what ends an incident'),
   timeline: {

@@ -27,7 +27,7 @@ export const releaseBegin: CommandType<'releaseBegin', ReleaseBeginCommand> = {
     ...publicationFromMessage(present(publication ?? undefined, 'a release command must contain a publication')),
     plan: JSON.parse(plan) as ReleasePlan,
   }),
-  level: () => since.canaryAnalysis,
+  level: since.canaryAnalysis,
   validate: checkPublication,
   scope: (_parts, { changes, plan }) => scopes.publishing(changes, plan),
   timeline: { entries: ['release'] },

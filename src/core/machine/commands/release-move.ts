@@ -35,7 +35,9 @@ export interface ReleaseMoveCommand {
 
 export const releaseMove: CommandType<'releaseMove', ReleaseMoveCommand> = {
   ...asJson,
-  level: ({ move }) => (move === 'RESUME' ? since.canaryRules : since.first),
+  // A release cannot exist below its feature level, so there is nothing to wait for.
+  level: since.first,
+  levelOfFields: ({ move }) => (move === 'RESUME' ? since.canaryRules : since.first),
   validate(parts, { namespace, id, move, ifStep }) {
     const release = parts.releases.get(namespace, id);
     if (!release) return releaseNotFound(namespace, id);

@@ -28,7 +28,7 @@ const REQUEST_TTL_MS = 120_000;
 
 export const setEvacuation: CommandType<'setEvacuation', SetEvacuationCommand> = {
   ...asJson,
-  level: () => since.evacuations,
+  level: since.evacuations,
   scope: scopes.exempt('an evacuation or a return may be what ends an incident'),
   timeline: { entries: ['failover'], omits: ['housekeeping'] },
   undo({ action }) {

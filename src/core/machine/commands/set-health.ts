@@ -1,4 +1,5 @@
 import type { LeaseId } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { instanceKey } from '../../model/registry-keys.js';
 import { scopes } from '../gate.js';
@@ -30,6 +31,7 @@ export const setHealth: CommandType<'setHealth', SetHealthCommand> = {
     atMs,
     lease: lease as LeaseId,
   }),
+  level: since.first,
   scope: scopes.instances,
   timeline: { omits: ['registrations'] },
   undo: hasNoEntry,

@@ -29,7 +29,7 @@ export interface SetWeightCommand {
 
 export const setWeight: CommandType<'setWeight', SetWeightCommand> = {
   ...asJson,
-  level: () => since.weightOverrides,
+  level: since.weightOverrides,
   validate: (parts, { namespace, service, instance, ifRevision }) =>
     checkUnchanged(parts, weightKey(instanceKey(namespace, service, instance)), ifRevision),
   scope: scopes.instances,

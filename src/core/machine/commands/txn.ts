@@ -5,6 +5,8 @@ import type { Key, LeaseId } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { ttlRoot } from '../../model/consul-keys.js';
 import { need } from '../../model/grant.js';
+import { DIRECTORY_LOCK_ROOT } from '../../model/ownership.js';
+import { NACOS_SERVICE_ROOT } from '../../model/registry-keys.js';
 import { missingForKeys, restrictTxn } from '../auth/key-permissions.js';
 import { undoOfInstance } from '../changes/undo-rules.js';
 import { LEASE_BYTES, memoryOfKey } from '../footprint.js';
@@ -16,7 +18,15 @@ import { reservedKey, touchesReserved } from '../kv/reserved.js';
 import type { Parts } from '../parts.js';
 import { checkTxnQuota } from '../quotas/txn-quota.js';
 import { resourcesOfTxn, scopeOfTxn } from '../registry/adapter-records.js';
-import type { DeleteRangeCommand, ErrorResult, Operation, OperationResult, TxnCommand, TxnResult } from '../types.js';
+import type {
+  Compare,
+  DeleteRangeCommand,
+  ErrorResult,
+  Operation,
+  OperationResult,
+  TxnCommand,
+  TxnResult,
+} from '../types.js';
 import { checkRawPut } from '../znodes/discovery/raw-puts.js';
 import type { CommandType } from './command-type.js';
 import { runDeleteRange } from './delete-range.js';
@@ -28,7 +38,8 @@ import { validateTxn } from './txn-validation.js';
 export const txn: CommandType<'txn', TxnCommand> = {
   toMessage: txnToMessage,
   fromMessage: txnFromMessage,
-  level: ({ ownsRecords }) => (ownsRecords ? since.ownedRecords : since.first),
+  level: since.first,
+  levelOfFields: ({ ownsRecords, compares }) => (ownsRecords ? levelOfRecords(compares) : since.first),
   scope: scopeOfTxn,
   timeline: {
     entries: ['deployment', 'drain', 'override', 'instance', 'nacos', 'maintenance'],
@@ -257,4 +268,16 @@ class GrowthEstimate {
       return this.deleted < maxCountedDeletes;
     });
   }
+}
+
+/**
+ * Returns the feature level of the records that an adapter's txn has read. Its writes would not do: a request that finds
+ * no record writes nothing, and must be rejected too. Every txn on a directory reads its lock.
+ */
+function levelOfRecords(compares: readonly Compare[]): number {
+  for (const { key } of compares) {
+    if (key.startsWith(DIRECTORY_LOCK_ROOT)) return since.directories;
+    if (key.startsWith(NACOS_SERVICE_ROOT)) return since.nacosServices;
+  }
+  return since.ownedRecords;
 }

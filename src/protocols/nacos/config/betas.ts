@@ -1,6 +1,5 @@
 /** A beta is a manual release of one document to the consumers whose `ip` label is listed. */
 import { isIP } from 'node:net';
-import { since } from '../../../base/levels.js';
 import { isHost } from '../../../base/settings/address.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { type DocumentName, fullName } from '../../../core/model/config-keys.js';
@@ -8,7 +7,7 @@ import { metadataFilter } from '../../../core/model/expression.js';
 import { need } from '../../../core/model/grant.js';
 import type { VersionLabel } from '../../../core/model/publication.js';
 import { NO_RANK, type Release, type Step } from '../../../core/model/releases/release.js';
-import { waitForLevel } from '../../../server/call/async-call.js';
+import { waitUntilSupported } from '../../../server/call/async-call.js';
 import type { Call } from '../../../server/call/call.js';
 import { publish } from '../../../server/config/publish.js';
 import type { PublishRequest } from '../../../server/config/publish-request.js';
@@ -48,7 +47,7 @@ export async function startBeta<Res>(
   publication: PublishRequest & VersionLabel,
   step: Step,
 ): Promise<void> {
-  await waitForLevel(call, since.canaryAnalysis);
+  await waitUntilSupported(call, 'releaseBegin');
   const { plan } = await planRelease(call, clusterConsumers(call.replica), [name], { steps: [step], guard: undefined });
   const replace = betaOf(call.machine, name) && true;
   await publish(call, { kind: 'releaseBegin', ...publication, replace, plan }, '');

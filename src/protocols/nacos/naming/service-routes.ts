@@ -5,7 +5,6 @@ import { asError } from '../../../core/machine/failure.js';
 import { heldBy } from '../../../core/machine/gate.js';
 import { need } from '../../../core/model/grant.js';
 import { shown } from '../../../core/model/validate.js';
-import { atLevel } from '../../../server/call/level.js';
 import type { RecordTxn } from '../../../server/call/record-txn.js';
 import { transact } from '../../../server/call/record-txn.js';
 import type { HttpCall, HttpResponse } from '../../../server/http/http-call.js';
@@ -111,7 +110,7 @@ function change(
       (txn) => plan(txn, known(txn)),
       () => call.reply(response),
     );
-  atLevel(call, since.nacosServices, () => naming.directory.feed.read(call, write));
+  naming.directory.feed.read(call, write);
 }
 
 /** The threshold decides whether other programs' instances get traffic, so a registrant may not change it. */

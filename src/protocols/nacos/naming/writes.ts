@@ -158,7 +158,7 @@ export function updateMetadata<Res>(
     });
   };
   const apply = () => transact(call, plan, (updated) => call.reply(toResponse(updated)));
-  atLevel(call, since.statusOverrides, () => directory.feed.read(call, apply));
+  directory.feed.read(call, apply);
 }
 
 /** Rewrites an instance in a txn, which unlike a registration needs no permission for the rest of its lease. */

@@ -1,5 +1,5 @@
-import { since } from '../../../base/levels.js';
 import { wallNow } from '../../../base/wall-clock.js';
+import { levelOfKind } from '../../../core/machine/commands/all.js';
 import type { DocumentName } from '../../../core/model/config-keys.js';
 import { need } from '../../../core/model/grant.js';
 import {
@@ -31,7 +31,7 @@ export function onPurge(request: PurgeRequest, call: UnaryCall<PurgeResponseIn>)
     submit: (command, done) => call.replicate(command, '', call.waitUntil, done),
     isCancelled: () => call.over,
   };
-  atLevel(call, since.stableHistory, () =>
+  atLevel(call, levelOfKind('configPurge'), () =>
     call.readAt(undefined, () =>
       call.after(purge(host, { selects, deletedByMs, dryRun }), (purged) =>
         call.reply({ header: headerOf(call.replica, call.revision), ...purged }),

@@ -11,7 +11,7 @@ import { checkPattern, coveredBy, type SchemaName, schemaKey } from '../../../co
 import { need } from '../../../core/model/grant.js';
 import { requiredPermissions, withKeptTypes } from '../../../core/model/publication.js';
 import { checkConfigKey, checkNamespace, checkRequestId } from '../../../core/model/validate.js';
-import { runAsync, waitForLevel } from '../../../server/call/async-call.js';
+import { runAsync, waitUntilSupported } from '../../../server/call/async-call.js';
 import { headerOf } from '../../../server/call/header.js';
 import { atLevel } from '../../../server/call/level.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
@@ -30,7 +30,7 @@ export function onPutSchema(request: wire.PutSchemaRequest, call: UnaryCall<wire
     throw new QuorateError('SCHEMA_INVALID', `schema size is ${bytes} bytes; the limit is ${limits.schemaBytes}`);
   call.require(coveredBy('write', request));
   runAsync(call, async () => {
-    await waitForLevel(call, since.schemas);
+    await waitUntilSupported(call, 'putSchema');
     const revision = await setSchema(call, request);
     call.reply({ header: headerOf(call.replica, revision) });
   });

@@ -3,7 +3,6 @@
 import { isCommitHash } from '../../../base/documents/provenance.js';
 import { QuorateError } from '../../../base/errors.js';
 import { type Key, revision } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { splitNamespace } from '../../../core/model/config-keys.js';
@@ -31,7 +30,6 @@ import {
 } from '../../../core/model/validate.js';
 import type { Access } from '../../../server/call/access.js';
 import { headerOf } from '../../../server/call/header.js';
-import { atLevel } from '../../../server/call/level.js';
 import { type RecordTxn, transact } from '../../../server/call/record-txn.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { walkKeys } from '../../../server/paging/walk.js';
@@ -64,9 +62,8 @@ export function onLock(request: wire.LockDirectoryRequest, call: UnaryCall<wire.
     if (needed && !call.permissions.allows(needed)) call.require(needed);
     return true;
   };
-  atLevel(call, since.directories, () =>
-    renew ? submit() : call.readAt(undefined, () => walkKeys(call, ownershipKeys, authorizeOwned, submit)),
-  );
+  if (renew) submit();
+  else call.readAt(undefined, () => walkKeys(call, ownershipKeys, authorizeOwned, submit));
 }
 
 export function onUnlock(request: wire.UnlockDirectoryRequest, call: UpdateCall): void {
@@ -132,9 +129,7 @@ function updateRecord(txn: RecordTxn, call: Access, request: wire.UpdateDirector
 }
 
 function commit(call: UpdateCall, plan: (txn: RecordTxn) => void): void {
-  atLevel(call, since.directories, () =>
-    transact(call, plan, (_, at) => call.reply({ header: headerOf(call.replica, at) })),
-  );
+  transact(call, plan, (_, at) => call.reply({ header: headerOf(call.replica, at) }));
 }
 
 function authorize({ name, token }: wire.UnlockDirectoryRequest, call: Access): void {

@@ -1,14 +1,13 @@
 /** Plans a requested release under the release policies of its documents. Call this after a read barrier. */
 import { QuorateError } from '../../../base/errors.js';
-import { since } from '../../../base/levels.js';
 import { asError } from '../../../core/machine/failure.js';
 import { analysisRequired } from '../../../core/machine/releases/policy.js';
 import type { DocumentName } from '../../../core/model/config-keys.js';
+import { checkRolloutSupported } from '../../../core/model/field-levels.js';
 import { need } from '../../../core/model/grant.js';
 import type { ReleaseRules } from '../../../core/model/releases/policy.js';
 import { isForWholeAudience } from '../../../core/model/releases/rollout.js';
 import type { Access } from '../../../server/call/access.js';
-import { featureLevelError } from '../../../server/call/level.js';
 import { clusterConsumers } from '../../../server/peer-query/cluster-consumers.js';
 import { isAFifth } from '../../../server/releases/cohort.js';
 import { checkQueries } from '../../../server/releases/metrics/check.js';
@@ -28,12 +27,7 @@ export async function planRequested(
   const versions = keysWithDependents(call.machine, namespace, documents).map((key) => ({ key }));
   const policy = call.machine.rules.policyOfRelease({ namespace, versions });
   const rollout = rolloutOf(message, policy);
-  // An older leader would promote the release without evaluating these.
-  if ((message?.conditions.length || message?.bakeMs) && call.machine.level < since.releaseEvidence)
-    throw featureLevelError();
-  if (rollout.steps.some(({ approval }) => approval) && call.machine.level < since.canaryRules)
-    throw featureLevelError();
-  if (rollout.guard?.tolerate && call.machine.level < since.requestOutcomes) throw featureLevelError();
+  checkRolloutSupported(message, rollout, call.machine.level);
   await checkQueries(call.prometheus, message?.conditions);
   const planned = await planRelease(call, consumers, documents, rollout);
   if (policy.requireRelease && !skipsPolicy) await checkIsGradual(call, namespace, planned, policy);

@@ -1,12 +1,11 @@
 /** `quorate.v1.ReleaseService`. */
 import { QuorateError } from '../../../base/errors.js';
-import { since } from '../../../base/levels.js';
 import type { ReleaseMoveCommand } from '../../../core/machine/commands/release-move.js';
 import { need } from '../../../core/model/grant.js';
 import { forceFlagsOf, requiredPermissions } from '../../../core/model/publication.js';
 import { currentStep, NO_RANK } from '../../../core/model/releases/release.js';
 import { checkLabel, checkNamespace, checkNotNegative } from '../../../core/model/validate.js';
-import { readBarrier, runAsync, waitForLevel } from '../../../server/call/async-call.js';
+import { readBarrier, runAsync, waitUntilSupported } from '../../../server/call/async-call.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { publish } from '../../../server/config/publish.js';
@@ -46,7 +45,7 @@ export function onBeginRelease(request: BeginReleaseRequest, call: UnaryCall<Beg
   const requested = { ...publishRequestOf(request), ...forceFlagsOf(request) };
   call.require(...requiredPermissions(requested));
   runAsync(call, async () => {
-    await waitForLevel(call, since.canaryAnalysis);
+    await waitUntilSupported(call, 'releaseBegin');
     await readBarrier(call);
     // A retry gets the original response, even if the consumers have changed since.
     const skipsPolicy = call.machine.hasCachedOutcome(request.requestId, call.caller.principal);

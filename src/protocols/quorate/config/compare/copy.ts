@@ -1,11 +1,10 @@
 /** The Copy RPC. It builds the same commands as Publish, Begin and Propose, from documents of another namespace. */
-import { since } from '../../../../base/levels.js';
 import { need } from '../../../../core/model/grant.js';
 import { forceFlagsOf } from '../../../../core/model/publication.js';
 import { NO_RANK } from '../../../../core/model/releases/release.js';
 import type { Rollout } from '../../../../core/model/releases/rollout.js';
 import { checkConfigKey, checkNotNegative, invalidField } from '../../../../core/model/validate.js';
-import { readBarrier, runAsync, waitForLevel } from '../../../../server/call/async-call.js';
+import { readBarrier, runAsync, waitUntilSupported } from '../../../../server/call/async-call.js';
 import { headerOf } from '../../../../server/call/header.js';
 import type { UnaryCall } from '../../../../server/call/unary-call.js';
 import { type Direction, permissionsToCopy } from '../../../../server/config/compare/copied-content.js';
@@ -35,7 +34,7 @@ export function onCopy(request: CopyRequest, call: CopyCall): void {
   if (proposal?.override) call.require(...documents.map(({ key }) => need.document('override', target, key)));
   requireWait(call, waitMs, named);
   runAsync(call, async () => {
-    if (proposal || rollout) await waitForLevel(call, proposal ? since.proposals : since.canaryAnalysis);
+    if (proposal || rollout) await waitUntilSupported(call, proposal ? 'propose' : 'releaseBegin');
     await readBarrier(call);
     const isRetry = !request.dryRun && call.machine.hasCachedOutcome(requestId, call.caller.principal);
     const command = await (isRetry ? repeatedCommand : copyCommand)(call, request, rollout, direction);

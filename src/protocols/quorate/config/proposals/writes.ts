@@ -1,4 +1,3 @@
-import { since } from '../../../../base/levels.js';
 import { limits } from '../../../../base/limits.js';
 import { describeInstant, parseInstant } from '../../../../base/text/instant.js';
 import { wallNow } from '../../../../base/wall-clock.js';
@@ -21,7 +20,7 @@ import {
   shown,
 } from '../../../../core/model/validate.js';
 import type { Access } from '../../../../server/call/access.js';
-import { readBarrier, runAsync, waitForLevel } from '../../../../server/call/async-call.js';
+import { readBarrier, runAsync, waitUntilSupported } from '../../../../server/call/async-call.js';
 import { checkProposedDeletions } from '../../../../server/config/in-use.js';
 import { publish, tryApply } from '../../../../server/config/publish.js';
 import { asRequested, type RequestedChange } from '../../../../server/config/publish-request.js';
@@ -42,7 +41,7 @@ export function onPropose(request: ProposeRequest, call: ProposalCall): void {
     throw invalidField('changes', 'must all be in the same namespace');
   call.require(...permissionsFor(request.override ? 'override' : 'write', requested));
   runAsync(call, async () => {
-    await waitForLevel(call, since.proposals);
+    await waitUntilSupported(call, 'propose');
     await readBarrier(call);
     if (call.machine.hasCachedOutcome(request.requestId, call.caller.principal)) replyToDuplicate(request, call);
     else {
