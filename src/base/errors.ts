@@ -362,8 +362,9 @@ export const reasons = {
    */
   CHECK_TOO_COSTLY: Code.FAILED_PRECONDITION,
   /**
-   * The document has layers, and the request does not say whether its value is the overrides or the merged document.
-   * @action Specify `own` (overrides) or `whole` (merged).
+   * The document has layers, and the request does not say whether its value is the document's own values or the
+   * merged document.
+   * @action Specify `own` (own values) or `whole` (merged).
    * @metadata `document`
    */
   PART_NEEDED: Code.FAILED_PRECONDITION,

@@ -24,7 +24,7 @@ export interface JobSchema {
 export interface Candidate extends JobDocument {
   /**
    * The layers to merge, as names of earlier documents in the job. If set, `value` holds only this document's
-   * overrides.
+   * own values.
    */
   readonly layers?: readonly string[] | undefined;
   /** If undefined, not even the syntax is checked. */

@@ -1,4 +1,4 @@
-/** Merges a document's overrides on top of its layers. */
+/** Merges a document's own values on top of its layers. */
 
 import { declaredFormat, type Format } from '../base/documents/content-type.js';
 import { QuorateError } from '../base/errors.js';
@@ -32,7 +32,7 @@ export function merge(own: JobDocument, layers: readonly JobDocument[]): MergeRe
 }
 
 /**
- * Whether a layer or a document's overrides are only whitespace. They then contribute nothing to the merge, whatever
+ * Whether a layer or a document's own values are only whitespace. They then contribute nothing to the merge, whatever
  * their format.
  */
 export function isBlank(part: JobDocument): boolean {

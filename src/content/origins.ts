@@ -1,5 +1,5 @@
 /**
- * Finds where each value of a layered document came from: its own overrides, or the topmost layer that defines the
+ * Finds where each value of a layered document came from: its own values, or the topmost layer that defines the
  * value.
  */
 
@@ -20,7 +20,7 @@ interface Leaf {
   readonly value: Node;
 }
 
-/** The values of one layer or of a document's overrides, indexed by path and by Spring property. */
+/** The values of one layer or of a document's own values, indexed by path and by Spring property. */
 interface Index {
   readonly leaves: readonly Leaf[];
   readonly paths: ReadonlySet<string>;

@@ -98,7 +98,7 @@ const hints = new Map([
 const nextSteps = new Map([
   [
     'PART_NEEDED',
-    '"quorate config edit DOCUMENT" edits the overrides, and "quorate config get DOCUMENT --overrides" prints them',
+    '"quorate config edit DOCUMENT" edits its own values, and "quorate config get DOCUMENT --overrides" prints them',
   ],
   ['UNREACHABLE', '"quorate up" starts a cluster in this directory; "quorate doctor" diagnoses problems'],
   ['NO_QUORUM', '"quorate status" shows which members are unreachable'],

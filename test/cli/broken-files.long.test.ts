@@ -76,13 +76,13 @@ it.each(['put', 'check', 'release', 'propose'])(
 );
 
 it.each(['json', 'yaml'])(
-  'warns if an empty %s file removes the overrides, but not for an empty argument',
+  'warns if an empty %s file removes the own values, but not for an empty argument',
   async (type) => {
     for (const name of ['base', 'a']) await quorate(`config put prod/${name}.${type} '{"a":"${name}"}'`);
     await quorate(`config layers prod/a.${type} prod/base.${type}`);
     save('empty', '');
     expect((await quorate(`config put prod/a.${type} --file empty --part own`)).errors).toContain(
-      'removes all overrides',
+      'removes all own values',
     );
     expect(await quorate(`config put prod/a.${type} '' --part own --strict`)).toMatchObject({ code: 0, errors: '' });
   },

@@ -116,9 +116,9 @@ describe.each([
     expect(await to.get('live/a.yaml')).toMatchObject({ version: 3, contentType: 'application/yaml', user: 'prod' });
   });
 
-  it("copies single values into a layered document's overrides", async () => {
+  it("copies single values into a layered document's own values", async () => {
     const { to, copy } = await layered();
-    expect(await copy('app.yaml --path db')).toMatchObject({ code: 3, errors: expect.stringContaining('overrides') });
+    expect(await copy('app.yaml --path db')).toMatchObject({ code: 3, errors: expect.stringContaining('own values') });
     await copy('app.yaml --path limit');
     expect(await to.source('live/app.yaml')).toMatchObject({ own: 'limit: 2\n', layers: [{ key: 'env.yaml' }] });
   });

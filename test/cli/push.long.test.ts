@@ -91,7 +91,7 @@ it('starts a canary release, and does not call it published', async () => {
   expect(await site.unchanged('config push conf --force')).toMatchObject(failure(0, /release \d+ .* prod\/a/));
 });
 
-it('pulls and pushes the overrides of layered documents with --overrides', async () => {
+it('pulls and pushes the own values of layered documents with --overrides', async () => {
   await site.config.put('base/all.json', { a: 1 });
   await site.config.put('prod/app.json', '{"b": 1}', { layers: ['base/all.json'] });
   await site.quorate('config pull conf prod --overrides');

@@ -95,7 +95,7 @@ describeInBrowser('comparing, copying and searching documents in the console', (
     expect(await root.config.get('prod/web/old')).toBeUndefined();
   });
 
-  it('shows the overrides that a copy writes when it adds layers', async () => {
+  it('shows the own values that a copy writes when it adds layers', async () => {
     await root.config.put('eu/base.yaml', 'region: of eu\n');
     await root.config.put('eu/app.yaml', 'pool: 2\n', { layers: ['eu/base.yaml'] });
     await root.config.put('us/app.yaml', 'pool: 1\n');

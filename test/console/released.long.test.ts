@@ -98,7 +98,7 @@ describeInBrowser('configuration management in the console', (visit) => {
     expect(await stored(name)).toBe('4');
   });
 
-  it('validates merged layers against a schema, and edits only the overrides', async () => {
+  it('validates merged layers against a schema, and edits only the own values', async () => {
     await config.put('base/all.json', { port: 80, motto: markup });
     await config.put('web/app.json', { port: 8080 });
     const page = await open('/config/web?view=schemas&pattern=*');
@@ -124,7 +124,7 @@ describeInBrowser('configuration management in the console', (visit) => {
     await press(page, 'Publish version 3');
     await sees(page, 'Merged from base/all.json@1');
     await follow(page, /^Document/);
-    await sees(page, 'You are editing the overrides');
+    await sees(page, "You are editing this document's own values");
     expect(await editorText(page.getByLabel(/^Content of/))).toBe('{"port": 81}');
     await review(page, '{"port": 82}');
     await press(page, 'Publish version 4');

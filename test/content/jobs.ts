@@ -14,7 +14,7 @@ export function outcome(input: readonly Candidate[], timeoutMs = 30_000): string
   return Buffer.from([...result.output.values()].at(-1)?.value ?? 'ok').toString();
 }
 
-/** Texts by key, lowest layer first. The last entry holds the overrides. */
+/** Texts by key, lowest layer first. The last entry holds the own values. */
 export type Parts = Readonly<Record<string, string>>;
 
 function candidatesOf(parts: Parts, merge?: MergeRules): Candidate[] {

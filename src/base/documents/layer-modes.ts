@@ -2,7 +2,7 @@
 export const layerModes = ['keep', 'copy', 'flatten'] as const;
 export type LayerMode = (typeof layerModes)[number];
 
-/** The parts of a document that a copy writes: its whole value, its overrides, or its overrides and layers. */
+/** The parts of a document that a copy writes: its whole value, its own values, or its own values and layers. */
 export type CopiedPart = 'value' | 'overrides' | 'layers';
 
 /** A side is undefined if its document does not exist. */

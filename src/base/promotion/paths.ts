@@ -111,7 +111,7 @@ export function selectsPath(selector: string, { path, name }: ComparedPath): boo
 
 function mappingOf(side: string, text: string, format: Format): Mapping {
   try {
-    // A layered document may have no overrides.
+    // A layered document may have no own values.
     const [node = new Map(), ...more] = text.trim() === '' ? [] : readNodes(text, format);
     if (more.length > 0) throw new Malformed('has several sections or YAML documents');
     if (!isMapping(node)) throw new Malformed('has no keys at its top level');

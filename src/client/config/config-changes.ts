@@ -95,7 +95,7 @@ export function mutationFields(connection: Connection, options?: MutationOptions
 
 /**
  * Returns true if the options use fields that older members ignore. Such a member would store a secret in plain text,
- * or overrides as the whole document.
+ * or own values as the whole document.
  */
 export function needsNewMembers({
   secret,

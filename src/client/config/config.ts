@@ -283,7 +283,7 @@ export class ConfigClient {
   }
 
   /**
-   * Returns a document's layers, overrides and dependents.
+   * Returns a document's layers, own values and dependents.
    * @throws QuorateError CONFIG_NOT_FOUND, VERSION_NOT_FOUND
    */
   async source(name: DocumentName, options?: SourceOptions): Promise<DocumentSource> {

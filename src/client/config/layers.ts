@@ -1,4 +1,4 @@
-/** Layered documents, which merge their overrides on top of other documents. */
+/** Layered documents, which merge their own values on top of other documents. */
 
 import type { MergeRules } from '../../base/documents/merge-rules.js';
 import { QuorateError } from '../../base/errors.js';
@@ -15,15 +15,15 @@ import type { DocumentName, Layer } from './document.js';
 
 /** Options for writing a layered document. */
 export interface LayerOptions {
-  /** Sets the document's layers, lowest precedence first. The value then holds the overrides. */
+  /** Sets the document's layers, lowest precedence first. The value then holds the own values. */
   readonly layers?: readonly DocumentName[];
   /**
-   * Required when writing a document that has layers. With `own`, the value holds the overrides. With `whole`, it is
+   * Required when writing a document that has layers. With `own`, the value holds the own values. With `whole`, it is
    * the complete document and the layers are removed.
    */
   readonly part?: 'own' | 'whole';
   /**
-   * Sets the merge rules. The value then holds the overrides. By default, a layered document keeps its rules and any
+   * Sets the merge rules. The value then holds the own values. By default, a layered document keeps its rules and any
    * other document uses the namespace's rules.
    */
   readonly merge?: MergeRules;
@@ -63,12 +63,12 @@ export interface Origin {
   readonly version: number;
 }
 
-/** The layers, overrides and dependents of a document, as returned by `config.source`. */
+/** The layers, own values and dependents of a document, as returned by `config.source`. */
 export interface DocumentSource {
   readonly version: number;
   /** The layers, lowest precedence first. Empty if the document has no layers. */
   readonly layers: readonly Layer[];
-  /** The document's overrides, exactly as written. */
+  /** The document's own values, exactly as written. */
   readonly own: string;
   /** The merge rules. Absent if they are the default, `patch`. */
   readonly merge?: MergeRules;

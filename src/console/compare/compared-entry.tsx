@@ -130,7 +130,7 @@ function notesOf(direction: Direction, of: ComparedDocument): string[] {
     differences.includes('type') && `Content type: ${both((side) => side?.contentType)}`,
     showsLayers && `Layers: ${both((side) => list(side?.layers ?? [], 16))}`,
     showsLayers && layerEffect(direction, of),
-    showsOwnValues(direction, of) && 'The diff shows the overrides.',
+    showsOwnValues(direction, of) && 'The diff shows only own values.',
   ].filter((note) => note !== false);
 }
 
@@ -139,19 +139,19 @@ function layerEffect({ layers = 'keep', target }: Direction, of: ComparedDocumen
   return layers === 'flatten' ? 'A copy has no layers.' : 'A copy gets the layers of the source.';
 }
 
-/** True if a copy writes the overrides. If both sides have equal overrides, the merged values explain more. */
+/** True if a copy writes the own values. If both sides have equal own values, the merged values explain more. */
 function showsOwnValues({ layers }: Direction, of: ComparedDocument): boolean {
   return partToCopy(of, layers) !== 'value' && (!of.target?.layers.length || of.differences.includes('overrides'));
 }
 
 function Contents({ direction, of }: Pick<Props, 'direction' | 'of'>) {
   const { key } = of;
-  const overrides = showsOwnValues(direction, of);
+  const ownValues = showsOwnValues(direction, of);
   const contentAt = (namespace: string, stored: ComparedDocument['source']) =>
-    readContent({ namespace, key }, stored, overrides);
+    readContent({ namespace, key }, stored, ownValues);
   const read = useLive(
     () => Promise.all([contentAt(direction.target, of.target), contentAt(direction.source, of.source)]),
-    [identityOf(of), overrides],
+    [identityOf(of), ownValues],
   );
   const change = useChange(read.data?.[0] ?? noContent, read.data?.[1] ?? noContent);
   if (!read.data) return read.error ? <ReadFailure what="the diff" of={read} /> : <Loading what="the diff" />;

@@ -29,9 +29,9 @@ export function CopyPathsDialog({ direction, of, onClose }: Props) {
   const { source, target } = direction;
   const { key } = of;
   const parts = pathPartsOf(of);
-  const isOverrides = (side: 'source' | 'target') => typeof parts !== 'string' && parts[side] === 'overrides';
+  const isOwnValues = (side: 'source' | 'target') => typeof parts !== 'string' && parts[side] === 'overrides';
   const contentAt = (side: 'source' | 'target') =>
-    readContent({ namespace: direction[side], key }, of[side], isOverrides(side));
+    readContent({ namespace: direction[side], key }, of[side], isOwnValues(side));
   // The parsers are large, so they are loaded on first use.
   const read = useLive(
     () => Promise.all([contentAt('source'), contentAt('target'), import('../../base/promotion/paths.js')]),
@@ -55,10 +55,10 @@ export function CopyPathsDialog({ direction, of, onClose }: Props) {
   return (
     <ChangeDialog
       name={{ namespace: target, key }}
-      change={{ value, ifVersion: of.target?.version, part: isOverrides('target') ? 'own' : undefined }}
+      change={{ value, ifVersion: of.target?.version, part: isOwnValues('target') ? 'own' : undefined }}
       title={`Copy values of ${key} to ${target}`}
       words={{ button: 'Publish', busy: 'Publishing…', whether: 'the values were copied', outlook: '' }}
-      effect={`Everything else in ${isOverrides('target') ? 'its overrides' : 'the document'} stays as it is in ${target}.`}
+      effect={`Everything else in ${isOwnValues('target') ? 'its own values' : 'the document'} stays as it is in ${target}.`}
       problem={result ? undefined : (failure ?? 'Select values first')}
       onClose={onClose}
     >

@@ -5,15 +5,15 @@ import type { DocumentName } from '../documents/names.js';
 import { contentOfDocument } from '../documents/versions.js';
 import { bytesOf } from '../text/bytes.js';
 
-/** Reads the version that was compared: its value, or on request its overrides if it has layers. */
+/** Reads the version that was compared: its value, or on request its own values if it has layers. */
 export async function readContent(
   name: DocumentName,
   stored: ComparedDocument['source'],
-  overrides: boolean,
+  ownValues: boolean,
 ): Promise<Content> {
   if (!stored) return noContent;
   const asked = { ...name, version: stored.version, stale: true };
-  if (!overrides || stored.layers.length === 0)
+  if (!ownValues || stored.layers.length === 0)
     return contentOfDocument(await api('GET /documents/{namespace}/{key...}', asked));
   return contentOf(bytesOf({ text: (await api('GET /source/{namespace}/{key...}', asked)).own }));
 }

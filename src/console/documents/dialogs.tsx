@@ -63,8 +63,9 @@ export function RollbackDialog({ newest, to, next, subscribers, onClose }: Props
     >
       {recent && <Notice tone="warn">{sentence(recent)}</Notice>}
       <p>
-        The {to.layers ? `overrides, merged with the current ${list(to.layers.map(fullName))},` : 'text'} will be
-        published as version {next}, and version {newest.version} stays in the history. {audience(subscribers, 'it')}
+        The {to.layers ? `document's own values, merged with the current ${list(to.layers.map(fullName))},` : 'text'}{' '}
+        will be published as version {next}, and version {newest.version} stays in the history.{' '}
+        {audience(subscribers, 'it')}
       </p>
       <Diff label="Changes made by the rollback" of={change} />
       <Comment value={comment} onChange={setComment} />

@@ -44,7 +44,7 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Validation |
       )}
       {base?.own && (
         <p class="lead">
-          You are editing the overrides on top of {count(base.layers?.length ?? 0, 'layer')}.{' '}
+          You are editing this document's own values on top of {count(base.layers?.length ?? 0, 'layer')}.{' '}
           <a href={hrefWith({ view: 'layers' })}>View the merged result</a>
         </p>
       )}

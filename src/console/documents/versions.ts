@@ -57,8 +57,8 @@ export function contentOfDocument({ secret, forgotten, value }: Document): Conte
 }
 
 /**
- * Returns the content to show in the editor. For a layered document that is only its overrides, because saving the
- * merged result would turn inherited values into overrides.
+ * Returns the content to show in the editor. For a layered document that is only its own values, because saving the
+ * merged result would turn inherited values into own values.
  */
 export function editable(version: Version | undefined): Version | undefined {
   return version?.own ? { ...version, content: version.own } : version;

@@ -61,7 +61,7 @@ export function Layers({
       <Section
         title="Layers"
         beside={
-          layers && <span class="quiet">Later layers take precedence, and overrides take precedence over all.</span>
+          layers && <span class="quiet">Later layers take precedence, and own values take precedence over all.</span>
         }
       >
         {layers ? (
@@ -74,7 +74,9 @@ export function Layers({
             ))}
           </ol>
         ) : (
-          <p class="quiet">No layers. With layers, a document inherits their values and contains only its overrides.</p>
+          <p class="quiet">
+            No layers. With layers, a document inherits their values and contains only its own values.
+          </p>
         )}
         {layers && source.data && <p class="quiet">Merge rules: {mergeRuleNames[source.data.merge ?? 'patch']}.</p>}
         {mayPublish && (

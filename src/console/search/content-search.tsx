@@ -81,7 +81,7 @@ function Results(query: { q: string; namespace: string | undefined; caseSensitiv
 
 function Matches({ of }: { of: FoundDocument }) {
   const { namespace, key, version, layered, lines, moreLines } = of;
-  // The editor shows only the overrides of a layered document, so the line numbers do not apply there.
+  // The editor shows only the own values of a layered document, so the line numbers do not apply there.
   const to = documentHref(of, layered ? { view: 'layers' } : { line: lines[0]?.line });
   return (
     <div class="compared">

@@ -13,7 +13,11 @@ export const documentsFolder = 'documents';
 export const schemaFile = 'quorate.schema.json';
 
 export const documentSpec = z.strictObject({
-  layers: texts.min(1).max(limits.layersPerDocument).optional().describe('Lowest first. The file holds the overrides.'),
+  layers: texts
+    .min(1)
+    .max(limits.layersPerDocument)
+    .optional()
+    .describe("Lowest first. The file holds the document's own values."),
   merge: z.enum(mergeRules).optional().describe("Default: the namespace's merge rules."),
   contentType: z.string().optional().describe("Default: inferred from the key's extension."),
   secret: secretSource.optional().describe('Makes the document a secret, with the value from here instead of a file.'),

@@ -85,7 +85,7 @@ export class LayerGraph {
     if (content.part === undefined && this.rules.layersOf(change))
       throw new QuorateError(
         'PART_NEEDED',
-        `${document} has layers; publish its overrides (--part own), ` +
+        `${document} has layers; publish its own values (--part own), ` +
           'or replace the whole document and remove its layers (--part whole)',
         { document },
       );

@@ -28,7 +28,7 @@ export function withFolderArguments(command: Command): Command {
       'namespace or namespace/prefix that the directory maps to (default: the previous one, or one subdirectory per namespace)',
       documentFolder,
     )
-    .option('--overrides', 'the files of layered documents hold their overrides; the directory remembers this')
+    .option('--overrides', 'the files of layered documents hold their own values; the directory remembers this')
     .option('--dry-run', 'show what would change, without changing anything');
 }
 

@@ -16,7 +16,7 @@ export const Source = z
   .object({
     version: count,
     layers: z.array(Layer).describe('The layers, lowest first. Empty if the document is not layered.'),
-    own: z.string().describe('The overrides that the document applies on top of its layers.'),
+    own: z.string().describe('The values that the document applies on top of its layers.'),
     merge: merge.describe('The merge rules; absent for `patch`.'),
     origins: z.array(z.object({ path: z.string(), value: z.string(), name: z.string(), version: count })),
     dependents: z.array(z.string()).describe('Documents that use this one as a layer.'),
@@ -29,7 +29,7 @@ export const layering = {
     .enum(['own', 'whole'])
     .optional()
     .describe(
-      'For a layered document: `own` sets its overrides, and `whole` sets the entire value and removes its layers.',
+      'For a layered document: `own` sets its own values, and `whole` sets the entire value and removes its layers.',
     ),
   layers: z.array(z.string()).optional().describe('The new layers as `namespace/key`, lowest first.'),
   merge: merge.describe(

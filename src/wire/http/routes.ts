@@ -367,7 +367,7 @@ export const routes = {
     z.object({ directory: z.string().optional().describe('Absent if no directory owns the document.') }),
   ),
   'GET /source/{namespace}/{key...}': route(
-    'Get the layers, overrides and dependents of a document',
+    'Get the layers, own values and dependents of a document',
     { version: count.optional(), origins: flag.describe('Include the origin of each value.'), ...readParams },
     Source,
   ),

@@ -169,7 +169,7 @@ describe('a Nacos export', () => {
     expect(stored('G/app.yaml')?.[1]).toBe('server:\n  port: 9090\n');
   });
 
-  it('updates the overrides of a document that was layered after the first import', async () => {
+  it('updates the own values of a document that was layered after the first import', async () => {
     exported({ 'G/base.yaml': 'a: 1\n', 'G/app.yaml': 'b: 1\n' });
     await quorate(nacos);
     await quorate('config layers prod/G/app.yaml prod/G/base.yaml');

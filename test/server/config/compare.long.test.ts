@@ -302,7 +302,7 @@ describe('a layered document', () => {
     );
   });
 
-  it("does not lose the target's layers or overrides by accident", async () => {
+  it("does not lose the target's layers or own values by accident", async () => {
     const { config } = await startMember();
     await config.put('base/all.json', { a: 1 });
     for (const key of ['child.json', 'plain.json'])

@@ -89,7 +89,7 @@ describe('a layer', () => {
 });
 
 describe('a layered document', () => {
-  it('is written as overrides or as a whole, and is rolled back onto the current layers', async () => {
+  it('is written as own values or as a whole, and is rolled back onto the current layers', async () => {
     expect(await outcomeText(config.put('prod/app', {}))).toMatch(/^PART_NEEDED/);
     await config.put('prod/app', { alone: 1 }, { part: 'whole' });
     await config.put('prod/side', { side: 2 });
@@ -100,7 +100,7 @@ describe('a layered document', () => {
     expect(await json('prod/app')).toMatchObject({ side: 1 });
   });
 
-  it('is edited as its overrides, and keeps its merged value when its layers are removed', async () => {
+  it('is edited as its own values, and keeps its merged value when its layers are removed', async () => {
     save('editor.sh', 'sed -i s/1/7/ "$1"');
     await quorate('config edit prod/app --comment c', { environment: { EDITOR: 'sh editor.sh' } });
     expect((await quorate('config get prod/app --own')).output).toBe('{"own":7}');
@@ -132,7 +132,7 @@ describe('a release', () => {
     expect(await json('prod/app')).toEqual({ base: 2, mid: 1, side: 2, own: 1 });
   });
 
-  it('of overrides leaves no trace when aborted, and cannot add layers', async () => {
+  it('of own values leaves no trace when aborted, and cannot add layers', async () => {
     const { id } = await config.release('prod/mid', { mid: 2 }, { part: 'own' });
     expect(await outcomeText(config.put('prod/base', {}, { replace: true }))).toContain(
       'prod/mid uses this document as a layer',
@@ -150,14 +150,14 @@ describe('in a race', () => {
   const writes = {
     'a layer': () => config.put('prod/base', { base: 2 }),
     'another layer': () => config.put('prod/side', { side: 2 }),
-    'the overrides': () => config.put('prod/app', { own: 2 }, { part: 'own' }),
+    'the own values': () => config.put('prod/app', { own: 2 }, { part: 'own' }),
     'a new dependent': () => config.put('prod/new', {}, { layers: ['prod/base'] }),
     'a removal of layers': () => config.put('prod/mid', { mid: 2 }, { part: 'whole' }),
   };
   it.each([
     ['a layer', 'another layer', 'app', { base: 2, mid: 1, side: 2, own: 1 }],
-    ['a layer', 'the overrides', 'app', { base: 2, mid: 1, side: 1, own: 2 }],
-    ['the overrides', 'a layer', 'app', { base: 2, mid: 1, side: 1, own: 2 }],
+    ['a layer', 'the own values', 'app', { base: 2, mid: 1, side: 1, own: 2 }],
+    ['the own values', 'a layer', 'app', { base: 2, mid: 1, side: 1, own: 2 }],
     ['a layer', 'a new dependent', 'new', { base: 2 }],
     ['a new dependent', 'a layer', 'new', { base: 2 }],
     ['a layer', 'a removal of layers', 'app', { mid: 2, side: 1, own: 1 }],

@@ -13,7 +13,7 @@ import type { World } from '../world.js';
 export const proposedNamespace = 'proposed';
 export const layerKey = 'layer';
 /**
- * A dependent's value is the layer's value, this separator, and the dependent's overrides. Every edit writes a unique
+ * A dependent's value is the layer's value, this separator, and the dependent's own values. Every edit writes a unique
  * text.
  */
 export const separator = '|';
@@ -26,12 +26,12 @@ const successors: Partial<Record<ProposalState, readonly ProposalState[]>> = {
 
 interface Tracked {
   state: ProposalState;
-  /** The document's overrides when the proposal was made. */
+  /** The document's own values when the proposal was made. */
   readonly original: string | undefined;
 }
 
 export class Proposals {
-  /** The number of layer undos that followed an edit of a dependent's overrides. */
+  /** The number of layer undos that followed an edit of a dependent's own values. */
   undoneAfterEdits = 0;
   private readonly values = new Map<string, string>();
   private readonly tracked = new Map<number, Tracked>();

@@ -40,7 +40,7 @@ export function addContentOptions(command: Command): Command {
     .addOption(
       new Option(
         '--part <part>',
-        'for a layered document: "own" sets its overrides; "whole" sets the entire value and removes the layers',
+        'for a layered document: "own" sets its own values; "whole" sets the entire value and removes the layers',
       ).choices(['own', 'whole']),
     )
     .addOption(encodingOption('the value'))
@@ -103,7 +103,7 @@ export async function checkedChange(
     if (await checkValues([value], strict, terminal)) risks?.note();
     // Other formats may be empty.
     if (content.part === 'own' && Buffer.from(content.put).toString().trim() === '')
-      terminal.writeError(`warning: ${value.name}: the value is empty, which removes all overrides`);
+      terminal.writeError(`warning: ${value.name}: the value is empty, which removes all own values`);
   }
   if (!stable) await risks?.checkNamespaces([name.namespace]);
   return { name, ...content, defaultContentType };

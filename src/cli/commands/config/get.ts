@@ -15,7 +15,7 @@ export function getCommand(terminal: Terminal): Command {
   return callCommand('get', 'print the value of a document, byte for byte')
     .addArgument(new Argument('<document>', 'document name (namespace/key)').argParser(documentName))
     .option('--version <n>', 'print this version instead of the current one', positive)
-    .addOption(new RenamedOption('--overrides', '--own', 'print only the overrides of a layered document'))
+    .addOption(new RenamedOption('--overrides', '--own', "print only a layered document's own values"))
     .addOption(new Option('--origins', 'show which layer each value of a layered document comes from').conflicts('own'))
     .addOption(consumerOption())
     .addHelpText(

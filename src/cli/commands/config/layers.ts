@@ -34,7 +34,7 @@ export function layersCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-The document's existing content becomes its overrides, which take precedence over all layers. The document is
+The document's existing content becomes its own values, which take precedence over all layers. The document is
 merged again whenever one of its layers is published.
 
 Examples:

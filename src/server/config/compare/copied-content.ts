@@ -42,7 +42,7 @@ export function layerConflict(
   for (const name of inherited.values())
     for (const each of rules.layersOf(name) ?? []) inherited.set(fullName(each), each);
   if (!inherited.has(target)) return undefined;
-  return `${source} inherits from ${target}, whose own overrides the copy would discard; ${advice}`;
+  return `${source} inherits from ${target}, whose own values the copy would discard; ${advice}`;
 }
 
 /** Returns a source document's layers as the target needs them: layers in the source namespace move along. */

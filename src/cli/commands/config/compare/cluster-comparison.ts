@@ -52,7 +52,7 @@ export class ClusterComparison {
     const inspector = await this.inspector();
     const compare = async ([key, listed]: [string, Pair<ConfigDocument>]): Promise<ComparedDocument | undefined> => {
       const [from, to] = listed.map((each) => each && versionOf(each));
-      // The listing has no overrides, but is enough to recognize all other identical documents.
+      // The listing has no own values, but is enough to recognize all other identical documents.
       const isLayered = listed.some((each) => each?.layers);
       if (!isLayered && !compareDocument(inspector, this.direction, key, from, to)) return undefined;
       const { source, target } = this.ends;

@@ -32,7 +32,7 @@ export async function planPaths(
     const comparison = new PathComparison(parts.format, withLineFeeds(sourceText), withLineFeeds(targetText));
     const unknown = selectors.find((selector) => !comparison.paths.some((each) => selectsPath(selector, each)));
     if (unknown !== undefined) {
-      const where = parts.source === 'overrides' ? `the overrides of ${document.key}` : document.key;
+      const where = parts.source === 'overrides' ? `the own values of ${document.key}` : document.key;
       throw new QuorateError('CONFIG_NOT_FOUND', `neither side has the path ${unknown} in ${where}`);
     }
     const differing = comparison.paths.filter(

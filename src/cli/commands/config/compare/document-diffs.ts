@@ -49,8 +49,8 @@ export function patchText(
   terminal: Terminal,
 ): string {
   const title = ({ label, key, stored }: Side) => {
-    const overrides = part === 'overrides' && stored?.layers.length ? ', overrides' : '';
-    return `${label}/${key} ${stored ? `version ${stored.version}${overrides}` : '(nothing)'}`;
+    const suffix = part === 'overrides' && stored?.layers.length ? ', own values' : '';
+    return `${label}/${key} ${stored ? `version ${stored.version}${suffix}` : '(nothing)'}`;
   };
   return `--- ${title(before)}\n+++ ${title(after)}\n${diffText(found, terminal)}\n`;
 }
@@ -65,7 +65,7 @@ export function notesOf({ state, differences }: ComparedDocument, [before, after
     state === 'UNKNOWN' && 'values not compared',
     secrets.length > 0 && (differences.includes('secret') ? `secret only in ${secrets[0]?.label}` : 'secret'),
     differences.includes('type') && `type ${both(({ contentType }) => contentType)}`,
-    differences.includes('overrides') && 'overrides differ',
+    differences.includes('overrides') && 'own values differ',
     differences.includes('layers') && `layers or merge rules differ: ${both(({ layers }) => layers.join(' '))}`,
     ...sides.map(({ label, stored }) => stored?.openRelease && `release ${stored.openRelease} is open in ${label}`),
   ].filter((note) => typeof note === 'string');
