@@ -2,10 +2,10 @@
 import type { Revision } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import type { Calls } from './calls.js';
-import type { Fleet } from './fleet.js';
 import type { SimMember } from './members.js';
 import type { SimNetwork } from './network.js';
 import { mayLoseData } from './operators.js';
+import type { Roster } from './roster.js';
 import type { Swarm } from './swarm.js';
 import type { World } from './world.js';
 
@@ -19,14 +19,14 @@ export class Faults {
     private readonly world: World,
     private readonly swarm: Swarm,
     private readonly network: SimNetwork,
-    private readonly fleet: Fleet,
+    private readonly roster: Roster,
     private readonly calls: Calls,
     /** Whether this seed has membership changes. */
     private readonly changesMembership: boolean,
   ) {
     this.random = world.random('faults');
     this.wall = world.random('wall clocks');
-    const { members } = fleet;
+    const { members } = roster;
     this.members = members;
     const { every } = swarm;
     this.every(every.crash, () => this.victim().crash(this.random() < swarm.powerLoss));
@@ -67,7 +67,7 @@ export class Faults {
     this.over = true;
     this.world.trace.note('all faults are healed', '', leftOut.size);
     this.network.healAll();
-    for (const member of this.fleet.all) {
+    for (const member of this.roster.all) {
       member.platter.flips = 0;
       member.platter.calm = true;
       member.platter.inner.failNextWrite = undefined;
@@ -81,7 +81,7 @@ export class Faults {
     };
     start();
     // Also start some removed members. They must stop again, whether or not they already know of their removal.
-    for (const member of this.fleet.all)
+    for (const member of this.roster.all)
       if (member.isDown && !leftOut.has(member) && this.random() < 0.5) member.start();
   }
 
@@ -132,7 +132,7 @@ export class Faults {
   private wipe(): void {
     const member = this.pick();
     if (this.changesMembership) {
-      if (!mayLoseData(member, this.fleet)) return;
+      if (!mayLoseData(member, this.roster)) return;
       if (member.isKnownTo(this.members)) member.wipe();
       else member.destroy();
       return;

@@ -174,10 +174,10 @@ export class Liveness {
    * member.
    */
   private async raiseLevel(versions: Versions): Promise<void> {
-    const { fleet, world } = this.simulation;
+    const { roster, world } = this.simulation;
     const [some] = this.alive;
     const { records = [] } = some?.replica?.['components'].consensus.raft.state.membership ?? {};
-    if (records.some(({ id }) => fleet.get(id)?.lost !== false)) return;
+    if (records.some(({ id }) => roster.get(id)?.lost !== false)) return;
     const ask = (): void => {
       if (this.alive.every(({ replica }) => replica?.machine.level === versions.newest)) return;
       versions.ask();
@@ -203,7 +203,7 @@ export class Liveness {
 
   /** Waits until membership changes have finished and every member has its final role. */
   private async settle(operators: Operators): Promise<void> {
-    const { fleet, members, world } = this.simulation;
+    const { roster, members, world } = this.simulation;
     operators.over = true;
     await this.within('all operator requests finish', () => operators.idle);
     // A change that timed out may still be in flight, possibly in a delayed message.
@@ -219,18 +219,18 @@ export class Liveness {
     );
     if (!settled) return;
     const ids = new Set(allMembers(settled));
-    for (const member of [...members]) if (!ids.has(member.id) || member.lost) fleet.retire(member);
+    for (const member of [...members]) if (!ids.has(member.id) || member.lost) roster.retire(member);
     // A member whose addition was lost in a leader change never joined, and keeps waiting to be added.
     const removed = new Set(settled.removed);
     await this.within('removed members stop', () =>
-      [...fleet.all].every(({ id, replica }) => {
+      [...roster.all].every(({ id, replica }) => {
         if (!replica || !removed.has(id)) return true;
         // A removed member cannot find out if none of the members it knows is running.
         return !replica.members.some((other) => members.some((member) => member.id === other.id && member.up));
       }),
     );
     const { voters } = settled;
-    const lost = voters.filter((id) => fleet.get(id)?.lost).length;
+    const lost = voters.filter((id) => roster.get(id)?.lost).length;
     const present = members.filter(({ id }) => voters.includes(id));
     if (present.every(({ isIntact }) => isIntact) && !this.simulation.versions) this.leaveOut(present, lost);
     for (const member of this.leftOut) member.crash(true);
@@ -238,13 +238,13 @@ export class Liveness {
 
   /** Returns the membership once it is not joint, all members use it, and all pending promotions are done. */
   private settledMembership(operators: Operators): Membership | undefined {
-    const { fleet, members } = this.simulation;
+    const { roster, members } = this.simulation;
     const leader = members.find(({ replica }) => replica?.status().role === 'leader')?.replica?.['components'].consensus
       .raft.state;
     if (!leader || leader.memberships.index > leader.commit || leader.membership.outgoing.length > 0) return undefined;
     const { voters, learners, records = [] } = leader.membership;
     for (const { id, name } of records) operators.start(id, name);
-    const due = ({ id, promote }: MemberRecord) => promote && learners.includes(id) && fleet.get(id)?.lost === false;
+    const due = ({ id, promote }: MemberRecord) => promote && learners.includes(id) && roster.get(id)?.lost === false;
     // A replacement for a voter does not need a free voter slot.
     const hasPlace = ({ replaces }: MemberRecord) => replaces !== undefined && voters.includes(replaces);
     if (records.some((record) => due(record) && (voters.length < limits.voters || hasPlace(record)))) return undefined;

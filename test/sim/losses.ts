@@ -5,9 +5,9 @@
 import type { Random } from '../../src/base/random.js';
 import { majority } from '../../src/core/raft/quorum.js';
 import type { Faults } from './faults.js';
-import type { Fleet } from './fleet.js';
 import type { SimMember } from './members.js';
 import { mayLoseData } from './operators.js';
+import type { Roster } from './roster.js';
 import type { World } from './world.js';
 
 /** The parameters of a seed with data loss. */
@@ -37,7 +37,7 @@ export class Losses {
   constructor(
     private readonly world: World,
     readonly losing: Losing,
-    private readonly fleet: Fleet,
+    private readonly roster: Roster,
     private readonly faults: Faults,
     private readonly changesMembership: boolean,
   ) {
@@ -61,8 +61,8 @@ export class Losses {
 
   /** Makes a majority lose data at once. Every affected member must stop instead of serving. */
   async loseMajority(): Promise<void> {
-    const { world, fleet, faults } = this;
-    const { members } = fleet;
+    const { world, roster, faults } = this;
+    const { members } = roster;
     this.most = true;
     const count =
       majority(members.length) + Math.floor(this.random() * (members.length - majority(members.length) + 1));
@@ -77,13 +77,13 @@ export class Losses {
   }
 
   private strike(): void {
-    const { members } = this.fleet;
+    const { members } = this.roster;
     const member = members[Math.floor(this.random() * members.length)];
     if (!member || member.lost) return;
     // A member that has never participated cannot tell that from data loss, so it cannot help others recover.
     const lacking = members.filter((other) => other === member || !other.isIntact || other.lacksData).length;
     const allowed = this.changesMembership
-      ? mayLoseData(member, this.fleet)
+      ? mayLoseData(member, this.roster)
       : members.length - lacking >= majority(members.length);
     if (allowed) member.loseNewestWrites(this.writes());
   }

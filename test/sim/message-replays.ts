@@ -5,8 +5,8 @@
 import type { Random } from '../../src/base/random.js';
 import type { Delivery } from '../support/memory-transport.js';
 import type { Faults } from './faults.js';
-import type { Fleet } from './fleet.js';
 import type { SimMember } from './members.js';
+import type { Roster } from './roster.js';
 import type { Swarm } from './swarm.js';
 import type { World } from './world.js';
 
@@ -21,7 +21,7 @@ export class MessageReplays {
   constructor(
     private readonly world: World,
     swarm: Swarm,
-    private readonly fleet: Fleet,
+    private readonly roster: Roster,
     private readonly faults: Faults,
     losses: boolean,
   ) {
@@ -36,7 +36,7 @@ export class MessageReplays {
     if (!this.enabled || !message || this.faults.over) return undefined;
     const { random } = this;
     const opens = message.kind === 'forward' && message.firstSequence === 1;
-    if (opens && random() < 0.5) this.restart(this.fleet.get(message.from));
+    if (opens && random() < 0.5) this.restart(this.roster.get(message.from));
     return random() < (opens ? 0.7 : this.probability) ? maxDelayMs * random() : undefined;
   }
 

@@ -4,8 +4,8 @@ import type { MemberId } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import type { MemberChange, MemberInfo } from '../../src/replica/types.js';
 import type { Calls } from './calls.js';
-import type { Fleet } from './fleet.js';
 import type { SimMember } from './members.js';
+import type { Roster } from './roster.js';
 import type { World } from './world.js';
 
 /** The parameters of a seed with membership changes. */
@@ -60,7 +60,7 @@ export class Operators {
   constructor(
     private readonly world: World,
     reshaping: MembershipPlan,
-    private readonly fleet: Fleet,
+    private readonly roster: Roster,
     private readonly calls: Calls,
     /** Creates the simulated member for an ID. */
     private readonly install: (id: MemberId, name: string) => SimMember,
@@ -76,12 +76,12 @@ export class Operators {
 
   /** Whether no change is pending. */
   get idle(): boolean {
-    return this.fleet.changes === 0;
+    return this.roster.changes === 0;
   }
 
   /** Returns the member list of a random running member, which may be stale. */
   look(): readonly MemberInfo[] | undefined {
-    const up = this.fleet.members.filter((member) => member.up && !member.scope.paused);
+    const up = this.roster.members.filter((member) => member.up && !member.scope.paused);
     return up[Math.floor(this.random() * up.length)]?.replica?.members;
   }
 
@@ -108,11 +108,11 @@ export class Operators {
 
   private act(): void {
     const members = this.look();
-    if (!members || this.world.now < this.fleet.lossNoticedAt) return;
+    if (!members || this.world.now < this.roster.lossNoticedAt) return;
     if (this.places() < 0.15) this.move(members);
-    const unknown = members.find(({ id }) => !this.fleet.get(id));
-    const dead = members.find(({ id }) => this.fleet.get(id)?.lost);
-    const learner = members.find((member) => member.learner && this.fleet.get(member.id)?.up);
+    const unknown = members.find(({ id }) => !this.roster.get(id));
+    const dead = members.find(({ id }) => this.roster.get(id)?.lost);
+    const learner = members.find((member) => member.learner && this.roster.get(member.id)?.up);
     const voters = members.filter((member) => !member.learner);
     const wanted = 1 + Math.floor(this.random() * 5);
     const dice = this.random();
@@ -163,7 +163,7 @@ export class Operators {
     const name = this.name();
     const member = { name, clientAddress: `${name}.early:1`, peerAddress: `${name}.early:2` };
     const wait = (): void => {
-      const led = this.fleet.members.some(({ replica }) => replica?.status().role === 'leader');
+      const led = this.roster.members.some(({ replica }) => replica?.status().role === 'leader');
       if (!led) this.world.after(lookMs, this.world.always, wait);
       else
         for (let asked = 0; asked < earlyAsks; asked++)
@@ -188,7 +188,7 @@ export class Operators {
   /** Sends the change to a random member, and retries on another after a transient error. */
   private change(change: MemberChange, tries = 1): void {
     const { world } = this;
-    const up = this.fleet.members.filter((member) => member.up);
+    const up = this.roster.members.filter((member) => member.up);
     // Moves use a separate random stream, so that they do not affect a seed's other decisions.
     const random = change.kind === 'describe' ? this.places : this.random;
     const member = up[Math.floor(random() * up.length)];
@@ -198,12 +198,12 @@ export class Operators {
     const words = `${change.kind} ${change.kind === 'add' ? `${change.name || change.peerAddress} for ${change.replaces}` : change.id}`;
     world.trace.note('receives', member.id, words);
     const responded = this.calls.expectResponse(member, deadlineMs, words);
-    this.fleet.changes++;
+    this.roster.changes++;
     let settled = false;
     const settle = (reason: string): void => {
       if (settled) return;
       settled = true;
-      this.fleet.changes--;
+      this.roster.changes--;
       world.trace.note('answers', member.id, `${words}: ${reason}`);
       if (reason === 'done') return;
       if (!transientReasons.has(reason) && !finalReasons.has(reason) && reason !== 'down')
@@ -273,21 +273,21 @@ export class Operators {
 
   /** Starts an added member, unless it is already started or has no name yet. */
   start(id: MemberId, name: string): void {
-    if (name !== '' && !this.fleet.get(id)) this.install(id, name).start();
+    if (name !== '' && !this.roster.get(id)) this.install(id, name).start();
   }
 
   /** Retires a removed member after a delay. Until then it may still be restarted. */
   private onRemoved(id: MemberId): void {
-    const member = this.fleet.get(id);
+    const member = this.roster.get(id);
     if (!member) return;
     if (!this.gone.includes(member.name)) this.gone.unshift(member.name);
-    this.world.after(this.random() * 3_000, this.world.always, () => this.fleet.retire(member));
+    this.world.after(this.random() * 3_000, this.world.always, () => this.roster.retire(member));
   }
 
   /** Permanently destroys a host, but only if the remaining members are an intact majority. */
   private lose(): void {
-    const member = this.pick(this.fleet.members);
-    if (mayLoseData(member, this.fleet)) member.destroy();
+    const member = this.pick(this.roster.members);
+    if (mayLoseData(member, this.roster)) member.destroy();
   }
 
   private pick<Item>(items: readonly Item[]): Item {
@@ -301,7 +301,7 @@ export type JoinRejection = 'nobody answers' | 'removed' | 'votes';
  * Whether a member may lose its data. All members must be running and intact and agree on the voters, with no change in
  * progress. The rest must be a majority, even if a learner is promoted at that moment.
  */
-export function mayLoseData(member: SimMember, { members, changes }: Fleet): boolean {
+export function mayLoseData(member: SimMember, { members, changes }: Roster): boolean {
   // A leader counts a lost member as alive for an election timeout. Removing another one meanwhile would lose the
   // quorum permanently.
   if (changes > 0) return false;

@@ -43,7 +43,6 @@ import { Consumer } from './consumers.js';
 import { Contest, contested } from './contest.js';
 import { Deployments, drawDiscovery, Maintenance, MassFailures } from './discovery.js';
 import { Faults } from './faults.js';
-import { Fleet } from './fleet.js';
 import { fillDisks } from './full-disks.js';
 import { History } from './history.js';
 import { LossyLinks } from './links.js';
@@ -57,6 +56,7 @@ import { drawMembershipPlan, Operators } from './operators.js';
 import { GreedyClient, withOverload } from './overload.js';
 import { drawProposers, Proposers } from './proposers.js';
 import { drawReaders, type Reader } from './readers/reader.js';
+import { Roster } from './roster.js';
 import { Session } from './sessions.js';
 import { SlowDisks } from './slow-disks.js';
 import { drawSwarm, type Swarm } from './swarm.js';
@@ -107,8 +107,8 @@ export class Simulation {
   readonly world: World;
   readonly swarm: Swarm;
   readonly history = new History();
-  readonly fleet = new Fleet();
-  readonly members: readonly SimMember[] = this.fleet.members;
+  readonly roster = new Roster();
+  readonly members: readonly SimMember[] = this.roster.members;
   readonly calls: Calls;
   readonly leases: Leases;
   readonly guards: SelfPreservationChecker;
@@ -174,26 +174,26 @@ export class Simulation {
     this.swarm = swarm;
     world.trace.note('has parameters', 'seed', JSON.stringify(swarm));
     this.leaders = new Leaders(world, this.history);
-    const { fleet } = this;
+    const { roster } = this;
     const raftOf = (id: MemberId): Raft | undefined => {
-      const member = fleet.get(id);
+      const member = roster.get(id);
       return member?.lacksData ? undefined : member?.replica?.['components'].consensus.raft;
     };
     this.authority = new Authority(world, raftOf);
     this.promises = new Promises(world, raftOf);
     this.disks = new Disks(world, (id) => {
       const raft = raftOf(id);
-      const platter = fleet.get(id)?.platter;
+      const platter = roster.get(id)?.platter;
       return raft && platter && { raft, platter };
     });
     this.quorums = new Quorums(world);
     this.stickiness = new Stickiness(world);
     this.memberships = new Memberships(world, raftOf);
     this.permanence = new Durability(world, (id) => {
-      const member = fleet.get(id);
+      const member = roster.get(id);
       return member === undefined || member.lost || member.lacksData;
     });
-    this.lostData = new LostData(world, (id) => fleet.get(id));
+    this.lostData = new LostData(world, (id) => roster.get(id));
     this.elections = new Elections(world, raftOf);
     this.logs = new Logs(world);
     this.committed = new Committed(world);
@@ -216,7 +216,7 @@ export class Simulation {
     this.calls = new Calls(world, linearizable, this.exactlyOnce, users ? MEMBER : ANONYMOUS);
     const reshaping = drawMembershipPlan(world.random('reshaping'));
     const ids = Array.from({ length: reshaping?.founders ?? swarm.members }, (_, i) => (i + 1) as MemberId);
-    const network = new SimNetwork(world, swarm, (id) => present(fleet.get(id), 'a member that runs').scope);
+    const network = new SimNetwork(world, swarm, (id) => present(roster.get(id), 'a member that runs').scope);
     this.network = network;
     network.onSent = (message) => {
       this.authority.onSent(message);
@@ -236,13 +236,13 @@ export class Simulation {
       },
       onLoss: (member: SimMember, told: boolean) => {
         this.lostData.onLoss(member.id, told);
-        this.fleet.lossNoticedAt = this.world.now + 2 * this.swarm.electionTicks * tickMs;
+        this.roster.lossNoticedAt = this.world.now + 2 * this.swarm.electionTicks * tickMs;
       },
       onWritten: ({ platter }: SimMember) => this.disks.onWritten(platter),
     };
     const settings = ids.map((id) => ({ id, name: `n${id}`, clientAddress: '', peerAddress: '' }));
     const founders: Origin = { bootstraps: true, members: () => settings };
-    for (const { id, name } of settings) fleet.add(new SimMember(world, swarm, network, founders, id, name, events));
+    for (const { id, name } of settings) roster.add(new SimMember(world, swarm, network, founders, id, name, events));
     world.afterEvent = (scope) => this.look(scope);
     const { calls, members } = this;
     const { exactlyOnce } = this;
@@ -270,20 +270,20 @@ export class Simulation {
     if (!users && drawTenants(world.random('tenants'))) new Tenants(around);
     this.webhooks = !users && drawWebhooks(world.random('webhooks')) ? new Webhooks(around) : undefined;
     this.population = users ? new Population(world, members, swarm.electionTicks * tickMs) : undefined;
-    this.faults = new Faults(world, swarm, network, fleet, calls, reshaping !== undefined);
-    this.slowDisks = new SlowDisks(world, swarm, fleet, this.faults);
-    if (!users && reportBacklogs(world, fleet, this.faults)) this.alarms.expected.add('overload');
-    if (!users && fillDisks(world, fleet, this.faults))
+    this.faults = new Faults(world, swarm, network, roster, calls, reshaping !== undefined);
+    this.slowDisks = new SlowDisks(world, swarm, roster, this.faults);
+    if (!users && reportBacklogs(world, roster, this.faults)) this.alarms.expected.add('overload');
+    if (!users && fillDisks(world, roster, this.faults))
       for (const kind of ['disk', 'diskfull', 'aside'] as const) this.alarms.expected.add(kind);
     this.aimed = new TargetedFaults(world, swarm, members, calls, this.history, this.faults);
     new Contest(world, swarm, network, members, calls, this.faults, around.nextTag);
     new LossyLinks(world, network, members, calls, this.faults);
     const losing = drawLosing(world.random('losing'));
-    this.losses = losing && new Losses(world, losing, fleet, this.faults, reshaping !== undefined);
-    const ghosts = new MessageReplays(world, swarm, fleet, this.faults, losing !== undefined);
+    this.losses = losing && new Losses(world, losing, roster, this.faults, reshaping !== undefined);
+    const ghosts = new MessageReplays(world, swarm, roster, this.faults, losing !== undefined);
     network.replayDelay = (delivery) => ghosts.onCarried(delivery);
     const mixture = drawVersionMix(world.random('mixture'));
-    this.versions = mixture && new Versions(world, mixture, fleet);
+    this.versions = mixture && new Versions(world, mixture, roster);
     if (mixture) world.trace.note('has mixed versions', 'seed', JSON.stringify(mixture));
     for (const member of members) {
       this.versions?.install(member);
@@ -291,11 +291,11 @@ export class Simulation {
     }
     if (!reshaping) return;
     world.trace.note('has membership changes', 'seed', JSON.stringify(reshaping));
-    const operators = new Operators(world, reshaping, fleet, calls, (id, name) => {
+    const operators = new Operators(world, reshaping, roster, calls, (id, name) => {
       const newcomer: Origin = { bootstraps: false, members: (known) => operators.joinResponse(id, name, known) };
       const member = new SimMember(world, swarm, network, newcomer, id, name, events);
       this.versions?.install(member);
-      fleet.add(member);
+      roster.add(member);
       return member;
     });
     this.operators = operators;
@@ -306,7 +306,7 @@ export class Simulation {
   }
 
   run(): Promise<Report> {
-    return this.population ? inSimulatedProcess(this.world, this.fleet, () => this.live()) : this.live();
+    return this.population ? inSimulatedProcess(this.world, this.roster, () => this.live()) : this.live();
   }
 
   private async live(): Promise<Report> {
@@ -348,7 +348,7 @@ export class Simulation {
 
   /** Runs the checkers after every event. */
   private look(scope: Scope): void {
-    for (const member of this.fleet.all) {
+    for (const member of this.roster.all) {
       const { replica } = member;
       // An event of one member changes no other.
       if (!replica || (member.scope !== scope && scope !== this.world.always)) continue;

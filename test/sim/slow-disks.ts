@@ -4,8 +4,8 @@
  */
 import type { Random } from '../../src/base/random.js';
 import type { Faults } from './faults.js';
-import type { Fleet } from './fleet.js';
 import { tickMs } from './members.js';
+import type { Roster } from './roster.js';
 import type { Swarm } from './swarm.js';
 import type { World } from './world.js';
 
@@ -21,7 +21,7 @@ export class SlowDisks {
   constructor(
     private readonly world: World,
     swarm: Swarm,
-    private readonly fleet: Fleet,
+    private readonly roster: Roster,
     faults: Faults,
   ) {
     this.random = world.random('slow disks');
@@ -43,11 +43,11 @@ export class SlowDisks {
     this.times++;
     const syncMs = this.electionMs * (1.5 + this.random() * 1.5);
     this.world.trace.note('all disks are slow', '', Math.round(syncMs));
-    for (const { platter } of this.fleet.all) platter.slowSyncMs = syncMs;
+    for (const { platter } of this.roster.all) platter.slowSyncMs = syncMs;
   }
 
   end(): void {
     this.world.trace.note('all disks are fast again', '', 0);
-    for (const { platter } of this.fleet.all) platter.slowSyncMs = 0;
+    for (const { platter } of this.roster.all) platter.slowSyncMs = 0;
   }
 }

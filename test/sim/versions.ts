@@ -5,8 +5,8 @@
 import { limits } from '../../src/base/limits.js';
 import type { Random } from '../../src/base/random.js';
 import type { Bounds, BoundsAt } from '../../src/core/machine/bounds.js';
-import type { Fleet } from './fleet.js';
 import type { SimMember } from './members.js';
+import type { Roster } from './roster.js';
 import type { World } from './world.js';
 
 export interface VersionMix {
@@ -56,7 +56,7 @@ export class Versions {
   constructor(
     private readonly world: World,
     private readonly mixture: VersionMix,
-    private readonly fleet: Fleet,
+    private readonly roster: Roster,
   ) {
     this.random = world.random('versions');
     this.often(mixture.changeMs, () => this.change());
@@ -75,12 +75,12 @@ export class Versions {
   /** Ends the version changes and upgrades every member. */
   finish(): void {
     this.over = true;
-    for (const member of this.fleet.all) this.give(member, this.newest);
+    for (const member of this.roster.all) this.give(member, this.newest);
   }
 
   /** Asks a random member to raise the feature level. */
   ask(): void {
-    const up = this.fleet.members.filter((member) => member.up);
+    const up = this.roster.members.filter((member) => member.up);
     const asked = up[Math.floor(this.random() * up.length)];
     asked?.replica
       ?.raiseLevel(asked.clock.now() + 2_000)
@@ -89,7 +89,7 @@ export class Versions {
 
   /** Upgrades a member, or less often downgrades it. SimMember upgrades it again if its data directory is too new. */
   private change(): void {
-    const { members } = this.fleet;
+    const { members } = this.roster;
     const member = members[Math.floor(this.random() * members.length)];
     if (!member) return;
     const { oldest, newest } = this.mixture;

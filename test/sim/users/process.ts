@@ -6,8 +6,8 @@
 import crypto from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
-import type { Fleet } from '../fleet.js';
 import { type SimMember, wallClockBase } from '../members.js';
+import type { Roster } from '../roster.js';
 import type { World } from '../world.js';
 
 class Timer {
@@ -18,9 +18,9 @@ class Timer {
   }
 }
 
-export async function inSimulatedProcess<T>(world: World, fleet: Fleet, run: () => Promise<T>): Promise<T> {
+export async function inSimulatedProcess<T>(world: World, roster: Roster, run: () => Promise<T>): Promise<T> {
   const random = world.random('secrets');
-  const member = (): SimMember | undefined => [...fleet.all].find(({ scope }) => scope === world.scope);
+  const member = (): SimMember | undefined => [...roster.all].find(({ scope }) => scope === world.scope);
   const later = (callback: () => void, ms: number, repeats = false, timer = new Timer()): Timer => {
     world.after(member()?.clock.worldTime(ms) ?? ms, world.scope, () => {
       if (!timer.wanted) return;

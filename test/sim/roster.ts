@@ -2,7 +2,7 @@
 import type { MemberId } from '../../src/base/ids.js';
 import type { SimMember } from './members.js';
 
-export class Fleet {
+export class Roster {
   /** The members in service. */
   readonly members: SimMember[] = [];
   /** The number of membership changes that operators are waiting for. */
