@@ -205,7 +205,7 @@ export const since = {
    * events.
    */
   regions: 19,
-  /** Canary analysis compares refusals and durations, which releases and policies can tolerate, and tries jobs. */
+  /** Releases and their policies can tolerate refusals and slowdowns, and canary analysis tries jobs. */
   requestOutcomes: 20,
   /** An analysis result has outside error text only in its quote, so the rest is shown in full to every reader. */
   separateQuotes: 20,
