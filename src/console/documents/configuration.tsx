@@ -31,7 +31,8 @@ export function Configuration({ path: [namespace, ...parts] }: { path: readonly 
   }, [all.data, filter, only]);
   const { query } = useLocation();
   const leaf = name ? <DocumentView name={name} /> : viewOf(namespace, query, all.data);
-  const hasTree = all.data?.length !== 0;
+  // A release's plots need the whole width.
+  const hasTree = all.data?.length !== 0 && leaf?.type !== ReleaseView;
   const asked = `${only} ${filter}`;
   return (
     <div class={hasTree ? `split ${leaf ? 'leaf' : ''}` : undefined}>

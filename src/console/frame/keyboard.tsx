@@ -66,10 +66,15 @@ export function KeyboardHelp({ onClose }: { onClose: () => void }) {
       <dl class="facts">
         <dt>{keys('/')}</dt>
         <dd>Search</dd>
-        <dt>
-          {keys('g')}then {keys(...areas.map(({ key }) => key))}
-        </dt>
-        <dd>{areas.map(({ text }) => text).join(', ')}</dd>
+        <dt>{keys('g')}then a key</dt>
+        <dd class="chords">
+          {areas.map(({ key, text }) => (
+            <span key={key}>
+              {keys(key)}
+              {text}
+            </span>
+          ))}
+        </dd>
         <dt>{keys('↑', '↓', 'Enter', 'Space')}</dt>
         <dd>Move through a list, open, select</dd>
         <dt>{keys('Ctrl', 'Enter')}</dt>

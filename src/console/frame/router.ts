@@ -17,15 +17,15 @@ export type Query = Readonly<Record<string, string | number | boolean | undefine
 const replaceAfterMs = 150;
 
 export const pageLocation = new Store(locationOf(location.href));
-const area = new Store(pageLocation.value.segments[0]);
-pageLocation.subscribe(({ segments }) => area.set(segments[0]));
+const area = new Store(areaOf(pageLocation.value));
+pageLocation.subscribe((next) => area.set(areaOf(next)));
 let replacing: ReturnType<typeof setTimeout> | undefined;
 
 export function useLocation(): PageLocation {
   return useStore(pageLocation);
 }
 
-/** Returns the first path segment. Unlike useLocation(), it does not re-render on every keystroke in a filter. */
+/** Returns the current area. Unlike useLocation(), it does not re-render on every keystroke in a filter. */
 export function useArea(): string | undefined {
   return useStore(area);
 }
@@ -64,6 +64,11 @@ export function startRouter(): void {
     event.preventDefault();
     navigate(link.href);
   });
+}
+
+/** An area is the first path segment, except that a release's page is under /config. */
+function areaOf({ segments: [first], query }: PageLocation): string | undefined {
+  return first === 'config' && query.get('view') === 'releases' && query.has('id') ? 'releases' : first;
 }
 
 function leadsToView(link: HTMLAnchorElement): boolean {

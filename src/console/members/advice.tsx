@@ -16,7 +16,7 @@ interface Props {
 export function Advice(props: Props) {
   return (
     <Section title={`Troubleshooting ${memberName(props.member)}`} class="advice">
-      <ol class="steps">{props.member.state === 'silent' ? <Unreachable {...props} /> : <Behind {...props} />}</ol>
+      <ol class="steps card">{props.member.state === 'silent' ? <Unreachable {...props} /> : <Behind {...props} />}</ol>
     </Section>
   );
 }

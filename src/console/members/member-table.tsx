@@ -9,14 +9,10 @@ import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
 import { memberName, quotaWarning, slowDiskText } from './status-text.js';
 
-export function MemberTable({ cluster, detail }: { cluster: Cluster | undefined; detail: 'least' | 'some' | 'all' }) {
-  const { name, role, state, applied, sync, disk, memory, address, version, uptime } = columnsOf(
-    cluster,
-    detail === 'all',
-  );
+export function MemberTable({ cluster, detail }: { cluster: Cluster | undefined; detail: 'least' | 'all' }) {
+  const { name, role, state, applied, sync, disk, memory, address, version, uptime } = columnsOf(cluster);
   const columns = {
     least: [name, role, state],
-    some: [name, role, state, applied, disk, memory],
     all: [name, role, state, applied, sync, disk, memory, address, version, uptime],
   }[detail];
   return (
@@ -24,7 +20,7 @@ export function MemberTable({ cluster, detail }: { cluster: Cluster | undefined;
   );
 }
 
-function columnsOf(cluster: Cluster | undefined, hasRoom: boolean) {
+function columnsOf(cluster: Cluster | undefined) {
   const quota = cluster?.quotaBytes;
   return {
     name: {
@@ -50,7 +46,7 @@ function columnsOf(cluster: Cluster | undefined, hasRoom: boolean) {
       class: 'num opt',
       cell: reported(({ dataBytes }) => (
         <>
-          {hasRoom && quota !== undefined && (
+          {quota !== undefined && (
             <Meter share={dataBytes / quota} kind={dataBytes >= quotaWarning * quota ? 'roomy warn' : 'roomy'} />
           )}
           {size(dataBytes)} {quota !== undefined && <span class="faint">of {size(quota)}</span>}

@@ -89,7 +89,7 @@ export function LatestChanges({ of, omits }: { of: Live<Recent>; omits?: (entry:
       {latest.length > 0 && (
         <Steady rows={latest} keyOf={({ key }) => key}>
           {(rows, classOf) => (
-            <ol class="log card">
+            <ol class="log">
               {rows.map((row) => (
                 <li key={row.key} class={classOf(row)}>
                   <Time at={row.atMs} />

@@ -40,10 +40,10 @@ export function Schemas({ namespace }: { namespace: string }) {
     <Empty
       icon="yes"
       title="No schemas yet"
-      command={quorate('config', 'schema', 'put', `${namespace}/web/*`, '-')}
+      command={quorate('config', 'schema', 'put', `${namespace}/examples/*`, '-')}
       input='{"required":["port"]}'
     >
-      A JSON Schema applies to one document or to a prefix. This one requires a port in each document under web/.
+      A JSON Schema applies to one document or to a prefix. This one requires a port in each document under examples/.
     </Empty>
   );
   return (

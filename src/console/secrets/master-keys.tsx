@@ -70,7 +70,7 @@ function NewKey({ title, taken }: { title: string; taken: readonly MasterKey[] }
   const [name] = useState(`k${Math.max(0, ...taken.map((key) => Number(key.name.slice(1)) || 0)) + 1}`);
   return (
     <Section title={title}>
-      <ol class="steps">
+      <ol class="steps card">
         <Step title="Generate a key and copy secrets.keys to every member">
           <Command words={['quorate', 'secrets', 'keygen', name]} />
         </Step>

@@ -113,7 +113,10 @@ function QuotaList({ quotas, onAction }: { quotas: readonly Quota[]; onAction: (
         rows={rows}
         keyOf={({ scope, name }) => `${scope}/${name}`}
         empty={
-          <Empty title="No quotas are set" command={quorate('quota', 'set', 'namespace', 'prod', '--bytes', '100MiB')}>
+          <Empty
+            title="No quotas are set"
+            command={quorate('quota', 'set', 'namespace', 'sandbox', '--bytes', '100MiB')}
+          >
             A quota keeps one team from filling the cluster. Without one, only the limits of the whole cluster apply.
           </Empty>
         }
