@@ -71,6 +71,8 @@ export class Camera {
 }
 
 async function findingsOf(page: Page): Promise<string[]> {
-  const isTooWide = await page.evaluate('document.documentElement.scrollWidth > innerWidth');
-  return [...(await axeFindings(page)), ...(isTooWide ? ['the page is wider than its window'] : [])];
+  const isTooWide = await page.evaluate(
+    `[...document.querySelectorAll('html, dialog[open]')].some((each) => each.scrollWidth > each.clientWidth)`,
+  );
+  return [...(await axeFindings(page)), ...(isTooWide ? ['the page or its dialog scrolls sideways'] : [])];
 }

@@ -35,7 +35,7 @@ export async function photographEveryPage(page: Page, camera: Camera, scene: str
   }
 }
 
-/** Registers 10,000 instances on 2,500 hosts: half in one service, and half in 500 others. Some are down. */
+/** Registers 10,000 instances on 5,000 hosts: half in one service, and half in 500 others. Some are down. */
 export async function fillCluster(cluster: TestCluster): Promise<void> {
   const { registry, config } = cluster.client();
   const [port = 0] = await freePorts(1);
@@ -48,8 +48,9 @@ export async function fillCluster(cluster: TestCluster): Promise<void> {
     await config.put(`prod/service-${n}/app.yaml`, 'timeout: 5s\n', { author: 'ann', comment: 'first version' });
   });
   await inParallel(10_000, 200, async (n) => {
-    const place = { address: `127.1.${Math.floor(n / 250) % 10}.${1 + (n % 250)}`, port, zone: 'abc'.charAt(n % 3) };
-    await registry.grant({ ...nameOf(n), ...place, version: '1.4.2' }, { ttlMs: 3_600_000, timeoutMs: 60_000 });
+    const place = { address: `127.1.${Math.floor(n / 250) % 20}.${1 + (n % 250)}`, port, zone: 'abc'.charAt(n % 3) };
+    const status = n % 211 === 0 ? 'DOWN' : 'UP';
+    await registry.grant({ ...nameOf(n), ...place, status, version: '1.4.2' }, { ttlMs: 3_600_000, timeoutMs: 60_000 });
   });
   for (let n = 4980; n < 5012; n++)
     await registry.setStatus(nameOf(n), 'DOWN', { operator: 'ben', reason: 'rack 7 lost power' });

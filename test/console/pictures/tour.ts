@@ -58,15 +58,14 @@ export class Tour {
     await this.show('frozen', 'prod is frozen');
     await confirm(page, 'End freeze of prod', 'End freeze');
     await page.getByText('prod is frozen').waitFor({ state: 'detached' });
-    await page.goto('/services/prod/checkout');
-    await page.getByRole('img', { name: 'Usable instances over time' }).waitFor();
-    await this.camera.take(page, 'trend', page.locator('.trend'));
   }
 
   private async services(): Promise<void> {
-    await this.open('overview', '/', 'Candidates:');
+    await this.open('overview', '/', 'Possible causes');
+    await this.camera.take(this.page, 'overview-end', this.page.getByRole('table').last());
     await this.open('services', '/services', 'payments');
-    await this.open('service', '/services/prod/checkout', 'Candidate changes');
+    await this.open('service', '/services/prod/checkout', 'Possible causes');
+    await this.camera.take(this.page, 'instances', this.page.getByRole('table').last());
     await this.open('subscribers', '/services/prod/checkout?view=subscribers', 'the latest list');
     await this.open('settings', '/services/prod/checkout?view=settings', 'Add check');
     await this.open('instance', '/services/prod/checkout/c-5', 'receives no traffic');
