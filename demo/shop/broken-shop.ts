@@ -20,7 +20,7 @@ export async function brokenShop(): Promise<never> {
   say(`the shop is taking orders, but it has ${faults.length} problems:\n`);
   for (const { complaint } of faults) console.log(`  - ${complaint}`);
   console.log(`
-Each one follows a change. Find it in the timeline and undo it, in the console: http://${cluster.endpoints[0]}/changes
+Each one follows a change. Find it and undo it, in the console: http://${cluster.endpoints[0]}/
 or in another terminal:
 
   export QUORATE_ENDPOINTS=${cluster.endpoints.join(',')}

@@ -24,7 +24,8 @@ describeInBrowser('the broken demo', (visit) => {
     const page = await (await visit([host])).open('/');
     await sees(page.getByRole('article', { name: 'prod/checkout' }).locator('mark'), 'exmaple');
     await sees(page.getByRole('article', { name: 'prod/images' }).locator('ins'), '/readyz');
-    expect(await page.getByRole('article').count()).toBe(2);
+    // On a busy host, a healthy service can briefly fail its check too.
+    await expect.poll(() => page.getByRole('article').count()).toBe(2);
     await expectAccessible(page);
 
     await follow(page, 'prod/images');
@@ -42,8 +43,11 @@ describeInBrowser('the broken demo', (visit) => {
     const dialog = page.getByRole('dialog');
     for (const [at, { change, preview }] of repairs.entries()) {
       const fixed = `fixed: ${faults[at]?.fixed}`;
-      // The click fails if the overview lists the change more than once.
-      await press(page.getByRole('listitem').filter({ hasText: change }), /^Undo change \d+/);
+      const line = page.getByRole('listitem').filter({ hasText: change });
+      // Lists do not change under the pointer.
+      await page.mouse.move(0, 0);
+      await expect.poll(() => line.count()).toBe(1);
+      await press(line, /^Undo change \d+/);
       await sees(dialog.getByRole('list', { name: 'Preview' }), preview);
       expect(programs.output).not.toContain(fixed);
       await press(dialog, 'Undo change');

@@ -98,6 +98,7 @@ describeInBrowser('incidents in the console', (visit) => {
     await sees(page, /19\d more services need attention/);
     await expect.poll(() => cards.getByRole('figure').count()).toBe(3);
     expect(await cards.count()).toBe(8);
+    await sees(page.getByRole('list', { name: 'recent changes' }), 'shop/motd');
     // The cluster lists only 20 degradations, but every card can explain its own.
     for (const _ of [16, 32]) await press(page, 'Show more');
     await press(cards.nth(31), /^Details of/);

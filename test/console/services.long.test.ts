@@ -41,6 +41,7 @@ describeInBrowser('services in the console', (visit) => {
     const checks = [{ kind: 'http', port, path: '/ready', intervalMs: 500, rise: 1, fall: 1 } as const];
 
     for (const id of ['c-1', 'c-2']) await register('checkout', id, { version: '2.0' });
+    await sees(page.getByRole('region', { name: 'Recent changes' }), /c-2.* registered/);
     for (const id of ['c-3', 'c-4']) await register('checkout', id, { version: '2.1', checks });
     await sees(
       page.getByRole('article', { name: 'prod/checkout' }),

@@ -1,13 +1,14 @@
 /** The changes that preceded a degradation. The cluster only knows the order of events, so none is called the cause. */
+import { useState } from 'preact/hooks';
 import type { Degradation } from '../../wire/http/change-log.js';
 import { nameOf } from '../data/services.js';
 import { duration } from '../text/times.js';
 import { list } from '../text/words.js';
+import { Button } from '../ui/button.js';
 import { Steady } from '../ui/steady.js';
 import { Entry } from './entry.js';
 
-/** The overview's cards show this many, and a service's page shows all. */
-export const causesPerCard = 3;
+export const causesAtFirst = 3;
 
 const relationNotes: Readonly<Record<string, string>> = {
   reads: 'Used by this service',
@@ -15,7 +16,9 @@ const relationNotes: Readonly<Record<string, string>> = {
 };
 
 /** Lists the likeliest change first, with its diff open. */
-export function Causes({ of, max }: { of: Degradation; max?: number }) {
+export function Causes({ of }: { of: Degradation }) {
+  const [showsAll, setShowsAll] = useState(false);
+  const more = of.candidates.length - causesAtFirst;
   if (of.candidates.length === 0)
     return (
       <p class="timeline-note">
@@ -25,9 +28,18 @@ export function Causes({ of, max }: { of: Degradation; max?: number }) {
   return (
     <div class="causes">
       <p class="timeline-heading">
-        <strong>Possible causes</strong> Made shortly before, and may be unrelated
+        <strong>Possible causes</strong> Close in time, but may be unrelated
+        {more > 0 && (
+          <Button kind="bare" onClick={() => setShowsAll(!showsAll)}>
+            {showsAll ? 'Show fewer' : `Show ${more} more`}
+          </Button>
+        )}
       </p>
-      <Steady rows={of.candidates.slice(0, max)} keyOf={({ change }) => String(change.id)}>
+      <Steady
+        rows={showsAll ? of.candidates : of.candidates.slice(0, causesAtFirst)}
+        asked={String(showsAll)}
+        keyOf={({ change }) => String(change.id)}
+      >
         {(shown) => (
           <ol class="timeline" aria-label={`Possible causes for ${nameOf(of)}`}>
             {shown.map(({ change, relation }, at) => (

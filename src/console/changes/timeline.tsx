@@ -63,8 +63,9 @@ export function Timeline() {
 function Filters() {
   const namespace = useParameter('namespace');
   const { query } = useLocation();
+  const active = ['namespace', 'service', 'kind', 'since'].filter((name) => query.get(name)).length;
   // A phone folds the other filters away, unless the URL sets one.
-  const [isOpen, setOpen] = useState([...query.keys()].some((name) => name !== 'q'));
+  const [isOpen, setOpen] = useState(active > 0);
   const author = useParameter('author');
   const namespaces = useLive(
     async () => (await api('GET /namespaces', { stale: true })).namespaces.map(({ name }) => name),
@@ -79,7 +80,7 @@ function Filters() {
     <div class="filters timeline-filters">
       <TextFilter label="Search by text or author" />
       <button type="button" class="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-        Filters
+        Filters {active > 0 && <span class="badge info">{active}</span>}
       </button>
       <SelectFilter
         name="namespace"

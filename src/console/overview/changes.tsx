@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { changeKinds } from '../../base/change-kinds.js';
 import { byline } from '../../base/documents/provenance.js';
 import type { ChangeEntry } from '../../wire/http/change-log.js';
 import type { Change } from '../../wire/http/overview.js';
@@ -42,12 +43,21 @@ export function hasChanges({ data }: Live<Recent>): boolean {
 
 async function readChanges(): Promise<Recent> {
   try {
-    const { changes } = await api('GET /change-log', { limit: maxEntries, stale: true });
+    const changes = await readEntries();
     if (changes.length > 0) return { entries: changes, latest: [] };
   } catch (thrown) {
     if (!ApiError.of(thrown).isUnsupported) throw thrown;
   }
   return readLatest();
+}
+
+/** Leaves out the outages if they would crowd out the change that preceded them. */
+async function readEntries(): Promise<ChangeEntry[]> {
+  const read = async (kind?: string) =>
+    (await api('GET /change-log', { kind, limit: maxEntries, stale: true })).changes;
+  const all = await read();
+  const isCrowded = all.filter(({ kind }) => kind === 'outage').length > maxEntries / 2;
+  return isCrowded ? read(changeKinds.filter((kind) => kind !== 'outage').join()) : all;
 }
 
 async function readLatest(): Promise<Recent> {

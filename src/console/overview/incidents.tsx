@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { healthReasonText } from '../../base/registry/health-reason.js';
 import type { ChangeEntry } from '../../wire/http/change-log.js';
 import type { ServiceName } from '../../wire/http/services.js';
-import { Causes, causesPerCard, SilentMembers } from '../changes/causes.js';
+import { Causes, causesAtFirst, SilentMembers } from '../changes/causes.js';
 import { TrendPlot } from '../changes/trend-plot.js';
 import { now } from '../data/live.js';
 import { nameOf } from '../data/services.js';
@@ -33,7 +33,7 @@ export function reportedBy(groups: readonly IncidentGroup[]): (entry: ChangeEntr
   const names = new Set(groups.flat().map(nameOf));
   const causes = groups
     .slice(0, openCards)
-    .flatMap(([first]) => first.degradation?.candidates.slice(0, causesPerCard) ?? []);
+    .flatMap(([first]) => first.degradation?.candidates.slice(0, causesAtFirst) ?? []);
   return (entry) =>
     entry.kind === 'outage' ? names.has(nameOf(entry)) : causes.some(({ change }) => change.id === entry.id);
 }
@@ -146,7 +146,7 @@ function Evidence({ of, isOver }: { of: Incident; isOver: boolean }) {
   const trend = useTrend(of, periodStepMs * (1 + Math.round((Math.max(0, now.value - startMs) * 1.25) / periodStepMs)));
   const { data, error } = trend;
   const degradation = of.degradation ?? data?.degradation;
-  const changes = degradation?.candidates.slice(0, causesPerCard).map(({ change }) => change) ?? [];
+  const changes = degradation?.candidates.slice(0, causesAtFirst).map(({ change }) => change) ?? [];
   return (
     <div class="incident-body">
       <div class="incident-plot">
@@ -171,7 +171,7 @@ function Evidence({ of, isOver }: { of: Incident; isOver: boolean }) {
       </div>
       <div>
         <SilentMembers names={data?.silent ?? []} />
-        {degradation && <Causes of={degradation} max={causesPerCard} />}
+        {degradation && <Causes of={degradation} />}
         {!degradation && data && !isOver && (
           <p class="timeline-note">
             The start of this incident is not recorded. See{' '}

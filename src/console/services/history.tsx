@@ -18,6 +18,7 @@ import type { Trend } from './use-trend.js';
 
 /** About the height of the plot, so that a new change does not move the instances below. */
 const maxLines = 7;
+const maxLinesAfterCauses = 2;
 const periods = [
   { value: '10m', text: '10 min' },
   { value: '', text: '1 hour' },
@@ -49,6 +50,9 @@ export function ServiceHistory({ service, trend, degradation }: Props) {
         {Boolean(service.states.suspect) && (
           <p class="hint">The plot and the timeline count suspect instances as failing.</p>
         )}
+        {Boolean(service.states.replaced) && (
+          <p class="hint">The plot and the timeline count replaced instances as usable until they fail or expire.</p>
+        )}
       </Section>
       <Section title="Changes" beside={all}>
         <Undoable>{data && <Changes of={data} degradation={degradation} />}</Undoable>
@@ -59,7 +63,7 @@ export function ServiceHistory({ service, trend, degradation }: Props) {
 
 function Changes({ of, degradation }: { of: Trend } & Pick<Props, 'degradation'>) {
   const causes = degradation?.candidates.map(({ change }) => change.id) ?? [];
-  const others = of.changes.filter(({ id }) => !causes.includes(id));
+  const others = of.changes.filter(({ id, atMs }) => atMs >= (degradation?.sinceMs ?? 0) && !causes.includes(id));
   const ownWrites = useStore(writes);
   return (
     <div class="card flush">
@@ -67,12 +71,19 @@ function Changes({ of, degradation }: { of: Trend } & Pick<Props, 'degradation'>
       {degradation && <Causes of={degradation} />}
       {degradation && others.length > 0 && (
         <p class="timeline-heading">
-          <strong>Also in this period</strong>
+          <strong>Since then</strong>
         </p>
       )}
       {!degradation && others.length === 0 && <p class="timeline-note">No changes are recorded in this period.</p>}
       <Steady rows={others} keyOf={({ id }) => String(id)} asked={`${of.periodMs} ${causes} ${ownWrites}`}>
-        {(shown, classOf) => <ChangeList of={shown} label="Changes" max={maxLines - causes.length} classOf={classOf} />}
+        {(shown, classOf) => (
+          <ChangeList
+            of={shown}
+            label="Changes"
+            max={causes.length > 0 ? maxLinesAfterCauses : maxLines}
+            classOf={classOf}
+          />
+        )}
       </Steady>
     </div>
   );
