@@ -61,7 +61,7 @@ describeInBrowser('the console stays up to date', (visit) => {
     await cluster.kill(leader);
     await sees(page.locator('h1'), `${leader} is unreachable`);
     await sees(page, `${survivor} and ${third} form a quorum. If one more member fails, writes will fail.`);
-    await sees(page, `quorate cluster replace ${leader} n4`);
+    await sees(page, `cluster replace ${leader} n4`);
     await sees(page.getByRole('row', { name: await cluster.leader() }), 'leader');
     await register('meanwhile');
     await expectAccessible(page);
