@@ -72,6 +72,7 @@ function NewKey({ title, taken }: { title: string; taken: readonly MasterKey[] }
     <Section title={title}>
       <ol class="steps card">
         <Step title="Generate a key and copy secrets.keys to every member">
+          <p>Run this in the directory of cluster.yml.</p>
           <Command words={['quorate', 'secrets', 'keygen', name]} />
         </Step>
         <Step title="Activate the key">
