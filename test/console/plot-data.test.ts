@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import {
   groupByTime,
   indexAt,
+  lastKnownIndex,
   type PlotData,
   stepColumns,
   type Unit,
@@ -28,6 +29,11 @@ it('holds each value until the next one, also before a gap', () => {
     [1, 1, null, null, 0, 0],
   ]);
   expect([-1, 0, 9, 10, 99].map((atMs) => indexAt(data.times, atMs))).toEqual([-1, 0, 0, 1, 2]);
+});
+
+it('finds the last value of a line that has ended', () => {
+  expect(lastKnownIndex(dataOf([1, 0, undefined]))).toBe(1);
+  expect(lastKnownIndex(dataOf([undefined, undefined]))).toBe(1);
 });
 
 it.each([

@@ -34,24 +34,25 @@ describeInBrowser('a plot', (visit) => {
     const page = await (await visit(cluster.endpoints, options)).open(`/services/shop/${service}`);
     const plot = page.getByRole('figure', { name: 'Usable instances' });
     await seesLine(page);
-    return { page, plot, register, slider: plot.getByRole('slider'), tooltip: plot.locator('.plot-tooltip') };
+    return { page, plot, register, slider: plot.getByRole('slider'), time: plot.locator('.plot-time') };
   }
 
   it('has a cursor that stays during updates, and follows the theme and the width', async () => {
-    const { page, plot, register, slider, tooltip } = await open('cart');
+    const { page, plot, register, slider, time } = await open('cart');
+    const tooltip = plot.locator('.plot-tooltip');
     await slider.hover();
     await sees(tooltip, 'Usable 1');
     await page.mouse.move(0, 0);
     await tooltip.waitFor({ state: 'detached' });
 
     await slider.press('Home');
-    const when = await tooltip.locator('strong').innerText();
+    const when = await time.innerText();
     await register(2);
     await sees(plot.locator('figcaption'), 'Usable 2');
     expect(await slider.getAttribute('aria-valuetext')).toContain(`${when}: Usable`);
     await until('the arrow key reaches a later time', async () => {
       await slider.press('ArrowRight');
-      return (await tooltip.locator('strong').innerText()) !== when;
+      return (await time.innerText()) !== when;
     });
     await slider.press('End');
     await sees(tooltip, 'Usable 2');
@@ -65,16 +66,20 @@ describeInBrowser('a plot', (visit) => {
   });
 
   it('works by touch, and opens each of several close markers', async () => {
-    const { page, plot, slider, tooltip } = await open('pay', {
+    const { page, plot, slider, time } = await open('pay', {
       hasTouch: true,
       viewport: { width: 390, height: 800 },
     });
     await slider.tap();
-    await sees(tooltip, 'Usable 1');
+    await time.waitFor();
 
     const policies = ['least_request', 'pick_first'] as const;
     await Promise.all(policies.map((policy) => registry.putService('shop', 'pay', { policy }, { comment: policy })));
     await plot.getByRole('button', { name: /^2 changes/ }).tap();
+    await time.waitFor({ state: 'detached' });
+    await page.keyboard.press('Escape');
+    await plot.getByRole('list').waitFor({ state: 'hidden' });
+    await page.keyboard.press('Enter');
     for (const policy of policies) await sees(plot.getByRole('list'), `“${policy}”`);
     await expectAccessible(page);
     await plot.getByRole('link').last().tap();

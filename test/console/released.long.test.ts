@@ -43,7 +43,10 @@ describeInBrowser('configuration management in the console', (visit) => {
     await sees(page, 'Bake on all consumers');
     await sees(page, 'no requests, metrics or health check in');
     await sees(page, markup);
-    await page.getByRole('figure', { name: 'Failing consumers' }).waitFor();
+    const plot = page.getByRole('figure', { name: 'Failing consumers' });
+    await press(plot, /: Step 1$/);
+    await sees(plot, 'Roll out to 1 consumer');
+    await sees(page, 'No consumer has reported requests');
     await expectAccessible(page);
     await confirm(page, 'Abort');
     await sees(page, 'was aborted');

@@ -1,4 +1,3 @@
-import { byline } from '../../base/documents/provenance.js';
 import type { ChangeEntry, ServiceTrend } from '../../wire/http/change-log.js';
 import { now } from '../data/live.js';
 import { useStore } from '../data/store.js';
@@ -7,7 +6,9 @@ import type { Series, Unit } from '../plot/model.js';
 import { Plot } from '../plot/plot.js';
 import { number, quoted } from '../text/words.js';
 import { Icon } from '../ui/icon.js';
+import { authorOf } from './attribution.js';
 import { changeHref } from './links.js';
+import { lookOf } from './looks.js';
 
 interface Props {
   readonly of: Pick<ServiceTrend, 'points' | 'changes'>;
@@ -46,13 +47,13 @@ export function TrendPlot({ of: { points, changes }, periodMs, compact, incident
 }
 
 function markerOf(change: ChangeEntry): Marker {
-  const { id, atMs, summary, undoneBy, automatic, reason } = change;
+  const { id, atMs, summary, undoneBy, reason } = change;
   return {
     key: id,
     atMs,
-    symbol: <Icon name="changes" />,
+    symbol: <Icon name={lookOf(change).icon} />,
     title: undoneBy ? `${summary} (undone)` : summary,
-    detail: `${byline(change) || (automatic ? 'Automatic' : 'Anonymous')}${quoted(reason)}`,
+    detail: `${authorOf(change)}${quoted(reason)}`,
     href: changeHref(change),
   };
 }

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { now } from '../data/live.js';
 import { Store, useStore } from '../data/store.js';
 import { clock } from '../text/times.js';
-import { indexAt, type Period, type PlotData, positionOf, type ValueAxis, valueText } from './model.js';
+import { indexAt, lastKnownIndex, type Period, type PlotData, positionOf, type ValueAxis, valueText } from './model.js';
 import { Legend } from './values.js';
 
 /** The cursor is a time instead of a position, so it stays on its values when the plot is updated or resized. */
@@ -11,6 +11,22 @@ export type CursorTime = Store<number | undefined>;
 
 export function useCursorTime(): CursorTime {
   return useState(() => new Store<number | undefined>(undefined))[0];
+}
+
+/**
+ * Shows the values at the cursor, or else the last ones. If those are not current, it says when they ended: after a
+ * rollback there are no canaries, and their last values are the reason.
+ */
+export function Readout({ data, cursor }: { data: PlotData; cursor: CursorTime }) {
+  const selected = useStore(cursor);
+  const index = selected === undefined ? lastKnownIndex(data) : indexAt(data.times, selected);
+  const endedAtMs = selected === undefined ? data.times[index + 1] : undefined;
+  return (
+    <>
+      {endedAtMs !== undefined && <span class="plot-age">until {clock(endedAtMs, now.value)}</span>}
+      <Legend of={data} index={index} />
+    </>
+  );
 }
 
 interface Props {
@@ -66,7 +82,7 @@ export function Cursor({ title, data, period: { startMs, endMs }, time, value, c
       aria-valuetext={`${clock(atMs, now.value)}: ${texts.join(', ')}`}
       onPointerDown={onPointer}
       onPointerMove={onPointer}
-      // A finger covers the values, so they stay after it is lifted, until the focus moves on.
+      // After a touch, the cursor stays until the focus moves on.
       onPointerUp={(event) => {
         event.currentTarget.focus({ preventScroll: true });
         onPointer(event);
@@ -87,8 +103,10 @@ export function Cursor({ title, data, period: { startMs, endMs }, time, value, c
               return <i key={label} data-series={kind} style={{ '--y': y }} />;
             })}
           </div>
+          <span class="plot-time" style={{ '--x': position }}>
+            {clock(atMs, now.value)}
+          </span>
           <div class="plot-tooltip" data-side={position > 0.5 ? 'left' : 'right'} style={{ '--x': position }}>
-            <strong>{clock(atMs, now.value)}</strong>
             <Legend of={data} index={index} />
           </div>
         </>

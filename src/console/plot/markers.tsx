@@ -3,7 +3,6 @@ import { useId, useRef, useState } from 'preact/hooks';
 import { now } from '../data/live.js';
 import { clock } from '../text/times.js';
 import { count } from '../text/words.js';
-import { Icon } from '../ui/icon.js';
 import { Time } from '../ui/time.js';
 import { groupByTime, type Period, positionOf } from './model.js';
 
@@ -20,7 +19,7 @@ export interface Marker {
 type Group = readonly [Marker, ...Marker[]];
 
 /** The width of a group's button with its margin, in pixels. */
-const buttonWidth = 48;
+const buttonWidth = 50;
 
 interface Props {
   readonly of: readonly Marker[];
@@ -80,7 +79,8 @@ function MarkerButton({ of: group, noun, position, isOpen, onToggle }: ButtonPro
         aria-label={label}
         popovertarget={id}
       >
-        {group.length > 1 ? [<Icon name="changes" />, group.length] : first.symbol}
+        {first.symbol}
+        {group.length > 1 && <small>+{group.length - 1}</small>}
       </button>
       <ol
         id={id}

@@ -2,7 +2,7 @@
 
 export interface Series {
   readonly label: string;
-  /** A `reference` is dashed, and the others are filled. */
+  /** The `main` series comes first and is filled. A `reference` is dashed. */
   readonly kind: 'main' | 'failure' | 'reference';
   /** One for each of the plot's times. A value holds until the next one, and undefined is a gap. */
   readonly values: readonly (number | undefined)[];
@@ -67,6 +67,12 @@ export function knownValues({ values }: Series): number[] {
 /** Returns the index of the values that hold at a time, or -1 before the first. */
 export function indexAt(times: readonly number[], atMs: number): number {
   return times.findLastIndex((each) => each <= atMs);
+}
+
+/** Returns the index of the main series' last value, or the last index if it has none. */
+export function lastKnownIndex({ times, series: [main] }: PlotData): number {
+  const index = main?.values.findLastIndex((value) => value !== undefined) ?? -1;
+  return index < 0 ? times.length - 1 : index;
 }
 
 export function valueText(value: number | undefined, { format }: Unit): string {

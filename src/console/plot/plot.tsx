@@ -1,8 +1,8 @@
-import { Cursor, type CursorTime, useCursorTime } from './cursor.js';
+import { Cursor, type CursorTime, Readout, useCursorTime } from './cursor.js';
 import { type Marker, Markers } from './markers.js';
 import { type Period, type PlotData, positionOf, stepColumns, timeAxis, valueAxis } from './model.js';
 import { useCanvas } from './use-canvas.js';
-import { Legend, rangeText, ValueTable } from './values.js';
+import { rangeText, ValueTable } from './values.js';
 
 interface Props {
   readonly title: string;
@@ -32,7 +32,7 @@ export function Plot({ title, data, period, markers, markerNoun, shaded, layout,
     <figure class={layout === 'compact' ? 'plot' : 'plot card'} data-layout={layout} aria-label={title}>
       <figcaption>
         {layout === 'panel' && <h3>{title}</h3>}
-        <Legend of={data} index={data.times.length - 1} />
+        <Readout data={data} cursor={cursor ?? ownCursor} />
       </figcaption>
       <div class="plot-body" style={{ '--label-length': Math.max(...labels.map(({ length }) => length)) }}>
         <div ref={host} class="plot-canvas" role="img" aria-label={rangeText(data)} />

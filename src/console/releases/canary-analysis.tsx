@@ -8,6 +8,7 @@ import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
 import { HistoryPlots } from './history-plots.js';
+import { isOpen } from './release-state.js';
 import { RequestComparison } from './request-comparison.js';
 
 type Side = NonNullable<Release['judgement']>['chosen'] & { readonly who: string };
@@ -49,14 +50,14 @@ const serviceColumns: Column<ServiceAnalysis>[] = [
   { title: 'Service', names: true, cell: ({ service }) => service },
   {
     title: 'Canaries',
-    class: 'num opt',
+    class: 'opt',
     cell: ({ canaries, consumers }) => `${number(canaries)} of ${number(consumers)}`,
   },
   { title: 'Health', cell: healthCell },
   {
-    title: 'Evidence',
+    title: 'Evidence of health',
     cell: ({ evidence }) =>
-      evidence.join() === 'health check' ? 'only a health check' : list([...evidence]) || 'nothing',
+      evidence.join() === 'health check' ? 'only a health check' : list([...evidence]) || 'none',
   },
 ];
 
@@ -74,18 +75,29 @@ export function CanaryAnalysis({ of: release }: { of: Release }) {
   const hasRequestTables = services.some(({ outcomes }) => outcomes?.length);
   const verdict = verdictWord(judgement);
   const leftMs = (steps[step - 1]?.forMs ?? 0) - goodMs;
+  const next = `the release ${steps[step - 1]?.approval ? 'asks for approval' : 'advances'} ${ahead(leftMs)}`;
   const outlook = {
-    healthy: `If the canaries stay healthy, the release advances ${ahead(leftMs)}.`,
-    unverified: `Unless a failure shows, the release advances ${ahead(leftMs)}.`,
+    healthy: `If the canaries stay healthy, ${next}.`,
+    unverified: `Unless a failure shows, ${next}.`,
     unhealthy: 'Unless something else explains the failure, the release is rolled back.',
     inconclusive: `${suspended ? 'The canaries have the stable version until the retry' : 'Until there is a result, the release does not advance'}. After 15 minutes, it pauses.`,
   };
+  const beside = (
+    <>
+      <span class={`badge ${tones[verdict]}`}>{verdict}</span>
+      <span class="more quiet">
+        Analyzed <Time at={atMs} />
+      </span>
+    </>
+  );
   return (
     <>
-      <Section title="Canary analysis" beside={<State tone={tones[verdict]}>{verdict}</State>}>
-        <p class="lead breaks">
-          Analyzed <Time at={atMs} />. {(runs || state === 'WAITING') && sentence(why)} {runs && outlook[verdict]}
-        </p>
+      <Section title="Canary analysis" beside={beside}>
+        {isOpen(release) && (
+          <p class="lead breaks">
+            {sentence(why)} {runs && outlook[verdict]}
+          </p>
+        )}
         {services.length > 0 && (
           <Table label="Services" columns={serviceColumns} rows={services} keyOf={({ service }) => service} />
         )}

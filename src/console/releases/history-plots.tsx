@@ -16,22 +16,30 @@ export function HistoryPlots({ of: release }: { of: Release }) {
   const phases = phasesOf(judgement.history, beganAtMs);
   const markers = phases.map((phase) => phaseMarker(phase, release));
   if (!isOpen(release)) markers.push(endMarker(release));
+  const hasRequests = judgement.history.some(
+    ({ canaries, control }) => (canaries.errorRate ?? control.errorRate) !== undefined,
+  );
   return (
-    <div class="release-panels">
-      {panelsOf(judgement.history, conditions).map((panel) => (
-        <Plot
-          key={panel.title}
-          title={panel.title}
-          layout="panel"
-          data={panel}
-          period={{ startMs: beganAtMs, endMs: Math.max(judgement.atMs, movedAtMs) }}
-          markers={markers}
-          markerNoun="event"
-          shaded={phases.filter(({ kind }) => kind === 'suspension')}
-          cursor={cursor}
-        />
-      ))}
-    </div>
+    <>
+      <div class="release-panels">
+        {panelsOf(judgement.history, conditions).map((panel) => (
+          <Plot
+            key={panel.title}
+            title={panel.title}
+            layout="panel"
+            data={panel}
+            period={{ startMs: beganAtMs, endMs: Math.max(judgement.atMs, movedAtMs) }}
+            markers={markers}
+            markerNoun="event"
+            shaded={phases.filter(({ kind }) => kind === 'suspension')}
+            cursor={cursor}
+          />
+        ))}
+      </div>
+      {!hasRequests && (
+        <p class="hint">No consumer has reported requests, so their outcomes and durations are unknown.</p>
+      )}
+    </>
   );
 }
 

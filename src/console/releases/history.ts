@@ -15,7 +15,7 @@ const plain: Unit = { format: (value) => String(Number(value.toPrecision(4))) };
 
 const measures: readonly Measure[] = [
   ['Failed requests', rate, ({ errorRate, hungRate = 0 }) => errorRate && errorRate - hungRate],
-  ['Refused requests', rate, ({ refusedRate }) => refusedRate],
+  ['Refused requests', { ...rate, minTop: 0.2 }, ({ refusedRate }) => refusedRate],
   ['Hung requests', rate, ({ hungRate }) => hungRate],
   ['Median duration', duration, ({ p50Ms }) => p50Ms],
   ['90th percentile duration', duration, ({ p90Ms }) => p90Ms],

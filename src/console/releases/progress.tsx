@@ -22,7 +22,7 @@ export function Progress({ of: release }: { of: Release }) {
           <span>Promotion</span>
           {isPromoted ? <State tone="ok">done</State> : !isOpen(release) && 'not promoted'}
         </p>
-        <h3>Becomes the stable version</h3>
+        <h3>New stable version</h3>
         <p class="quiet small">for all consumers</p>
       </li>
     </ol>
