@@ -38,7 +38,7 @@ describeInBrowser('a plot', (visit) => {
   }
 
   it('has a cursor that stays during updates, and follows the theme and the width', async () => {
-    const { page, plot, register, slider, time } = await open('cart');
+    const { page, plot, register, slider, time } = await open('cart', { viewport: { width: 1920, height: 1080 } });
     const tooltip = plot.locator('.plot-tooltip');
     await slider.hover();
     await sees(tooltip, 'Usable 1');
@@ -48,7 +48,7 @@ describeInBrowser('a plot', (visit) => {
     await slider.press('Home');
     const when = await time.innerText();
     await register(2);
-    await sees(plot.locator('figcaption'), 'Usable 2');
+    await plot.getByRole('img', { name: /^Usable: (between 1 and )?2/ }).waitFor();
     expect(await slider.getAttribute('aria-valuetext')).toContain(`${when}: Usable`);
     await until('the arrow key reaches a later time', async () => {
       await slider.press('ArrowRight');
@@ -75,7 +75,7 @@ describeInBrowser('a plot', (visit) => {
 
     const policies = ['least_request', 'pick_first'] as const;
     await Promise.all(policies.map((policy) => registry.putService('shop', 'pay', { policy }, { comment: policy })));
-    await plot.getByRole('button', { name: /^2 changes/ }).tap();
+    await plot.getByRole('button', { name: /\+1 more$/ }).tap();
     await time.waitFor({ state: 'detached' });
     await page.keyboard.press('Escape');
     await plot.getByRole('list').waitFor({ state: 'hidden' });

@@ -40,7 +40,6 @@ export function TrendPlot({ of: { points, changes }, periodMs, compact, incident
       data={{ times, series, unit }}
       period={{ startMs: Math.max(endMs - periodMs, Math.min(...allTimes)), endMs }}
       markers={changes.map(markerOf).reverse()}
-      markerNoun="change"
       shaded={incidentAtMs === undefined ? [] : [{ startMs: incidentAtMs, endMs: Number.POSITIVE_INFINITY }]}
     />
   );

@@ -98,7 +98,7 @@ export class PlotCanvas {
     const line = { stroke: () => this.color(color), points: { show: false } };
     if (kind === 'reference') return { ...line, width: 1.5, dash: [4 * devicePixelRatio, 4 * devicePixelRatio] };
     if (kind === 'failure') return { ...line, width: 1.5 };
-    return { ...line, width: 2, fill: () => this.color(`color-mix(in srgb, ${color} 12%, transparent)`) };
+    return { ...line, width: 2, fill: () => this.color(`color-mix(in srgb, ${color} 14%, var(--page))`) };
   }
 
   /** A canvas understands neither `var()` nor `light-dark()`, so an element resolves them. */

@@ -17,9 +17,9 @@ export function useCursorTime(): CursorTime {
  * Shows the values at the cursor, or else the last ones. If those are not current, it says when they ended: after a
  * rollback there are no canaries, and their last values are the reason.
  */
-export function Readout({ data, cursor }: { data: PlotData; cursor: CursorTime }) {
+export function Readout({ data, period, cursor }: Pick<Props, 'data' | 'period' | 'cursor'>) {
   const selected = useStore(cursor);
-  const index = selected === undefined ? lastKnownIndex(data) : indexAt(data.times, selected);
+  const index = selected === undefined ? lastKnownIndex(data) : indexAt(data.times, Math.max(period.startMs, selected));
   const endedAtMs = selected === undefined ? data.times[index + 1] : undefined;
   return (
     <>

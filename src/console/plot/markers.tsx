@@ -2,14 +2,13 @@ import type { ComponentChildren } from 'preact';
 import { useId, useRef, useState } from 'preact/hooks';
 import { now } from '../data/live.js';
 import { clock } from '../text/times.js';
-import { count } from '../text/words.js';
 import { Time } from '../ui/time.js';
 import { groupByTime, type Period, positionOf } from './model.js';
 
 export interface Marker {
   readonly key: string | number;
   readonly atMs: number;
-  /** An icon or a number. */
+  /** An icon, or the number that ends the title. */
   readonly symbol: ComponentChildren;
   readonly title: string;
   readonly detail?: string | undefined;
@@ -23,14 +22,13 @@ const buttonWidth = 50;
 
 interface Props {
   readonly of: readonly Marker[];
-  readonly noun: string;
   readonly time: Period;
   /** The length of the time axis in pixels. */
   readonly width: number;
 }
 
 /** Draws a line for each marker. Markers that are too close for a button each share one, which lists them all. */
-export function Markers({ of: markers, noun, time, width }: Props) {
+export function Markers({ of: markers, time, width }: Props) {
   // The groups are kept while one is open, so that a live update cannot remove or reorder its list.
   const [open, setOpen] = useState<{ group: Group; groups: readonly Group[] }>();
   const groups = open?.groups ?? groupByTime(markers, (buttonWidth / width) * (time.endMs - time.startMs));
@@ -43,7 +41,6 @@ export function Markers({ of: markers, noun, time, width }: Props) {
         <MarkerButton
           key={group[0].key}
           of={group}
-          noun={noun}
           position={positionOf(group[0].atMs, time)}
           isOpen={open?.group === group}
           onToggle={(isOpen) => setOpen(isOpen ? { group, groups } : undefined)}
@@ -55,18 +52,17 @@ export function Markers({ of: markers, noun, time, width }: Props) {
 
 interface ButtonProps {
   readonly of: Group;
-  readonly noun: string;
   readonly position: number;
   readonly isOpen: boolean;
   readonly onToggle: (isOpen: boolean) => void;
 }
 
-function MarkerButton({ of: group, noun, position, isOpen, onToggle }: ButtonProps) {
+function MarkerButton({ of: group, position, isOpen, onToggle }: ButtonProps) {
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);
   const [first] = group;
-  const when = clock(first.atMs, now.value);
-  const label = group.length > 1 ? `${count(group.length, noun)} from ${when}` : `${when}: ${first.title}`;
+  const others = group.length > 1 ? ` +${group.length - 1}` : '';
+  const label = `${clock(first.atMs, now.value)}: ${first.title}${others && `${others} more`}`;
   const anchor = isOpen ? button.current?.getBoundingClientRect() : undefined;
   return (
     <>
@@ -80,7 +76,7 @@ function MarkerButton({ of: group, noun, position, isOpen, onToggle }: ButtonPro
         popovertarget={id}
       >
         {first.symbol}
-        {group.length > 1 && <small>+{group.length - 1}</small>}
+        {others && <small>{others}</small>}
       </button>
       <ol
         id={id}

@@ -9,8 +9,6 @@ interface Props {
   readonly data: PlotData;
   readonly period: Period;
   readonly markers: readonly Marker[];
-  /** Names a marker, such as "change". */
-  readonly markerNoun: string;
   /** Periods to highlight, such as an incident. */
   readonly shaded: readonly Period[];
   /** A `panel` shows its title, and a `section` is under a heading already. `compact` is for use within a card, and has no table. */
@@ -20,7 +18,7 @@ interface Props {
 }
 
 /** Plots values over time. Only the axes and lines are on a canvas, so everything else is accessible HTML. */
-export function Plot({ title, data, period, markers, markerNoun, shaded, layout, cursor }: Props) {
+export function Plot({ title, data, period, markers, shaded, layout, cursor }: Props) {
   const ownCursor = useCursorTime();
   const time = timeAxis(period);
   const value = valueAxis(data, layout === 'compact' ? 3 : 5);
@@ -32,7 +30,7 @@ export function Plot({ title, data, period, markers, markerNoun, shaded, layout,
     <figure class={layout === 'compact' ? 'plot' : 'plot card'} data-layout={layout} aria-label={title}>
       <figcaption>
         {layout === 'panel' && <h3>{title}</h3>}
-        <Readout data={data} cursor={cursor ?? ownCursor} />
+        <Readout data={data} period={period} cursor={cursor ?? ownCursor} />
       </figcaption>
       <div class="plot-body" style={{ '--label-length': Math.max(...labels.map(({ length }) => length)) }}>
         <div ref={host} class="plot-canvas" role="img" aria-label={rangeText(data)} />
@@ -45,7 +43,7 @@ export function Plot({ title, data, period, markers, markerNoun, shaded, layout,
               style={{ '--x': positionOf(startMs, time), '--end': positionOf(endMs, time) }}
             />
           ))}
-          {areaWidth > 0 && <Markers of={visibleMarkers} noun={markerNoun} time={time} width={areaWidth} />}
+          {areaWidth > 0 && <Markers of={visibleMarkers} time={time} width={areaWidth} />}
           <Cursor title={title} data={data} period={period} time={time} value={value} cursor={cursor ?? ownCursor} />
         </div>
       </div>

@@ -107,7 +107,7 @@ export function CanaryAnalysis({ of: release }: { of: Release }) {
         {services.map((each) => (
           <RequestComparison key={each.service} of={each} />
         ))}
-        <Section title="Consumers">
+        <Section title={judgement.history?.at(-1)?.suspended ? 'Consumers while suspended' : 'Consumers'}>
           <Table
             label="Canary analysis counts"
             columns={hasRequestTables ? columns : [...columns, errorColumn]}

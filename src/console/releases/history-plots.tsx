@@ -30,7 +30,6 @@ export function HistoryPlots({ of: release }: { of: Release }) {
             data={panel}
             period={{ startMs: beganAtMs, endMs: Math.max(judgement.atMs, movedAtMs) }}
             markers={markers}
-            markerNoun="event"
             shaded={phases.filter(({ kind }) => kind === 'suspension')}
             cursor={cursor}
           />
@@ -51,7 +50,7 @@ function phaseMarker({ kind, step, startMs }: Phase, { steps }: Release): Marker
       title: 'Suspended',
       detail: 'The canaries returned to the stable version.',
     },
-    retry: { symbol: step, title: `Step ${step} retried`, detail: 'The canaries received the new version again.' },
+    retry: { symbol: step, title: `Retry of step ${step}`, detail: 'The canaries received the new version again.' },
   };
   return { key: `${kind} ${startMs}`, atMs: startMs, ...texts[kind] };
 }

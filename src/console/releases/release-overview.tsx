@@ -31,6 +31,12 @@ const columns: readonly Column<OpenRelease>[] = [
   { title: 'Changed', class: 'num opt', cellClass: 'quiet', cell: ({ movedAtMs }) => <Time at={movedAtMs} /> },
 ];
 
+const pastReleases = (
+  <a class="more" href="/changes?kind=release">
+    Release history
+  </a>
+);
+
 export function ReleaseOverview() {
   const { releases } = useStore(inProgress);
   if (useSession().may.readDocuments.length === 0)
@@ -41,7 +47,7 @@ export function ReleaseOverview() {
         A canary release rolls out a change to some consumers first. Each namespace in{' '}
         <a href="/config">Configuration</a> lists its past releases.
       </Head>
-      <Section title="In progress">
+      <Section title="In progress" beside={pastReleases}>
         <Table
           label="Releases in progress"
           columns={columns}
