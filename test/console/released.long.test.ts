@@ -64,7 +64,7 @@ describeInBrowser('configuration management in the console', (visit) => {
     await review(page, '2');
     expect(
       await page.evaluate('performance.getEntriesByType("resource").map(({ name }) => name).join()'),
-    ).not.toContain('/later-');
+    ).not.toContain('/canvas-');
     await press(page, 'Rollout and schedule options');
     await page.getByLabel('as a canary release').check();
     await page.getByLabel('based on canary analysis').uncheck();

@@ -57,7 +57,8 @@ export class PlotCanvas {
           ...axis,
           size: () => host.clientHeight - area.offsetTop - area.offsetHeight,
           gap: 8,
-          space: () => Math.max(60, area.offsetWidth / 12),
+          // Short periods have seconds in their labels.
+          space: (_plot, _axis, min, max) => Math.max(max - min < 6 * minute ? 56 : 42, area.offsetWidth / 12),
           incrs: tickIntervals,
           values: (_plot, ticks, _axis, _space, intervalMs) => ticks.map((atMs) => timeLabel(atMs, intervalMs)),
         },

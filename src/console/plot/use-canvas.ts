@@ -8,7 +8,7 @@ export function useCanvas(series: readonly Series[], drawing: Drawing) {
   const area = useRef<HTMLDivElement>(null);
   const canvas = useRef<PlotCanvas | undefined>(undefined);
   const [{ Canvas, hasFailed }, setLoaded] = useState<{ Canvas?: typeof PlotCanvas; hasFailed?: boolean }>({});
-  const [areaWidth, setAreaWidth] = useState(0);
+  const [areaSize, setAreaSize] = useState<DOMRectReadOnly>();
   const kinds = series.map(({ kind }) => kind);
 
   useLayoutEffect(() => {
@@ -16,7 +16,7 @@ export function useCanvas(series: readonly Series[], drawing: Drawing) {
       (module) => setLoaded({ Canvas: module.PlotCanvas }),
       () => setLoaded({ hasFailed: true }),
     );
-    const observer = new ResizeObserver(() => setAreaWidth(area.current?.offsetWidth ?? 0));
+    const observer = new ResizeObserver(([entry]) => setAreaSize(entry?.contentRect));
     if (area.current) observer.observe(area.current);
     return () => observer.disconnect();
   }, []);
@@ -30,5 +30,5 @@ export function useCanvas(series: readonly Series[], drawing: Drawing) {
 
   useLayoutEffect(() => canvas.current?.update(drawing));
 
-  return { host, area, areaWidth, hasFailed };
+  return { host, area, areaWidth: areaSize?.width ?? 0, hasFailed };
 }
