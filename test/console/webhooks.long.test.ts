@@ -89,7 +89,7 @@ describeInBrowser('the webhooks view', (visit) => {
 
     await press(page, 'Remove');
     await submit('Remove webhook');
-    await sees(page, 'There are no webhooks yet');
+    await sees(page, 'No webhooks yet');
     await expectFocusInView(page);
   });
 });
