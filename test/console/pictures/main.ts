@@ -41,8 +41,9 @@ const scenes: Readonly<Record<string, Scene>> = {
     const shop = new Shop(cluster.endpoints);
     try {
       await shop.open();
+      if (values.readme) return await photographOverview(page, shop);
       await breakShop(shop);
-      await (values.readme ? photographOverview(page) : new Tour(page, cluster, shop, camera).run());
+      await new Tour(page, cluster, shop, camera).run();
     } finally {
       await shop.close();
     }
