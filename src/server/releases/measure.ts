@@ -102,8 +102,10 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
     const before = sumOfCounts(working.flatMap((each) => observations.beforeOf(each) ?? []));
     const peers = cohort.control.filter(({ name }) => !setAside.has(name));
     const comparison = { cohort: { ...cohort, control: peers }, memory: counted, tolerated, observations };
-    const isFix = healed > 0 || cohort.canaries.some(({ wasDown }) => wasDown);
     const isRetry = memory.incident?.retried.includes(cohort.name) === true;
+    // A release that is already under suspicion is a fix only if most of its canaries needed one.
+    const wereFailing = Math.max(healed, cohort.canaries.filter(({ wasDown }) => wasDown).length);
+    const isFix = wereFailing > (isRetry ? cohort.canaries.length / 2 : 0);
     const measurements = {
       cohort,
       baseline: own.baseline,

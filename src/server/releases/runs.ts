@@ -61,8 +61,8 @@ export function scheduleOf(runs: readonly Run[], servesRequests = false): Schedu
   });
   const everyMs = medianOf(intervals);
   if (everyMs === undefined || longestMs > limits.jobRunMs) return undefined;
-  // A single short pause is more likely the restart of a worker.
-  if (intervals.length === 1 && everyMs < 2 * longestMs) return undefined;
+  // A worker that restarts shows a single short pause, or a long first run followed by a loop of short ones.
+  if (everyMs < (intervals.length === 1 ? 2 * longestMs : (usual.at(-1)?.lastedMs ?? 0))) return undefined;
   return (runs[0]?.endedMs ?? 0) < 3 * everyMs + 2 * hungMsOf(longestMs) ? { everyMs, longestMs } : undefined;
 }
 

@@ -67,9 +67,15 @@ export function withExplanations(suspects: readonly Suspect[], now: Circumstance
   const isUncontrolled = affected.every(({ cohort }) =>
     cohort.control.every(({ name }) => now.rivalOf([name], false) !== undefined),
   );
+  // Two releases that are undone together probably saw the same harm.
+  const isConcurrent = affected.some(({ cohort }) =>
+    cohort.control.some(
+      ({ name }) => Math.abs((now.sharedUntil(name) ?? Number.POSITIVE_INFINITY) - suspension.clock) < attributionMs,
+    ),
+  );
   const doubt = elapsedMs <= attributionMs && now.doubt ? `the consumer list may be wrong: ${now.doubt}` : undefined;
   const services = affected.map(({ cohort }) => cohort.name);
-  const rival = outage || isUncontrolled ? now.rivalIn(services, suspension.isRepeat) : undefined;
+  const rival = outage || isUncontrolled || isConcurrent ? now.rivalIn(services, suspension.isRepeat) : undefined;
   return {
     ...suspension,
     isShared: suspension.isShared || now.rivalOf(names, false) !== undefined,
