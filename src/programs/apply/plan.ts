@@ -102,6 +102,7 @@ export async function makePlan(session: Session, directory: Directory, options: 
   await dryRun(context, steps);
   problems.throwIfAny();
 
+  for (const kind of resourceKinds) context.warnings.push(...((await kind.warnings?.(outcome)) ?? []));
   if (directory.skippedSecrets > 0)
     context.warnings.push(`the values of ${counted(directory.skippedSecrets, 'secret')} were not compared`);
   const created = new Set(changes.filter(({ action }) => action === 'create').map(idOf));

@@ -37,6 +37,8 @@ export interface ResourceKind<Spec = unknown, Value extends object = object> {
   steps(change: ResourceChange<Value>, context: StepContext): readonly Step[];
   /** Checks the rules that involve several resources. It runs whenever a plan changes any resource. */
   validate?(outcome: Outcome): AsyncIterable<Violation>;
+  /** Returns warnings about changes that are valid, but may not have the intended effect. */
+  warnings?(outcome: Outcome): Promise<readonly string[]>;
   /** Converts a value to a manifest entry. By default, the value is the entry. */
   describe?(name: string, value: Value, save: (file: string, text: string) => string): object;
 }

@@ -1,10 +1,9 @@
-/** The options, display and warnings for a service's routing settings. */
+/** The options and display of a service's routing settings. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { limits } from '../../../base/limits.js';
-import { preferred, remainingPercent, retryCodes, splitByVersion } from '../../../base/registry/traffic.js';
-import type { QuorateClient, RetryCode, Routing, ServiceInfo, VersionShare } from '../../../client/index.js';
+import { remainingPercent, retryCodes } from '../../../base/registry/traffic.js';
+import type { RetryCode, Routing, ServiceInfo, VersionShare } from '../../../client/index.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
-import type { Terminal } from '../../../terminal/terminal.js';
 
 export interface RoutingOptions {
   readonly split?: readonly VersionShare[];
@@ -71,32 +70,6 @@ export function routingRows({ routing }: ServiceInfo): [string, string][] {
     rows.push(['split', `${listed.join(', ')}, other versions ${remainingPercent(routing.split)}%`]);
   }
   return rows;
-}
-
-/** Warns about settings that do not have the effect that they suggest, for example because of a misspelled version. */
-export async function warnAboutRouting(terminal: Terminal, client: QuorateClient, info: ServiceInfo): Promise<void> {
-  const { hashHeader, split = [] } = info.routing ?? {};
-  const warn = (text: string) => terminal.writeError(`warning: ${text}`);
-  if (hashHeader && info.policy !== 'consistent_hash')
-    warn(`the hash header only applies to consistent_hash, and the service's policy is ${info.policy}`);
-  if (split.length === 0) return;
-  const { chosen } = preferred(await client.registry.listInstances(info.namespace, info.name));
-  const running = new Set(chosen.map(({ version }) => version));
-  for (const { version, percent } of split)
-    if (!running.has(version))
-      warn(
-        `no usable instance has version "${version}"${percent > 0 ? `, so its ${percent}% goes to other versions` : ''}; "quorate service instances ${info.namespace}/${info.name}" lists the versions`,
-      );
-  const groups = splitByVersion(chosen, split);
-  for (const { version, percent } of split) {
-    const group = groups.find(({ instances }) => instances.some((instance) => instance.version === version));
-    const actual = Number(((group?.share ?? 0) * 100).toFixed(2));
-    if (actual <= percent) continue;
-    const gets = group?.version === version ? `${actual}% of the traffic` : 'traffic';
-    warn(
-      `version "${version}" gets ${gets} despite its share of ${percent}%, because other versions have no usable instance`,
-    );
-  }
 }
 
 function shares(text: string, previous: readonly VersionShare[] = []): VersionShare[] {

@@ -5,20 +5,19 @@ import type {
   BalancingPolicy,
   GuardSettings,
   HealthCheck,
-  QuorateClient,
   ServiceInfo,
   ServiceSettings,
 } from '../../../client/index.js';
 import { callCommand, hasOwnOptions } from '../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { duration, positive, type ServiceName, serviceName } from '../../../terminal/parse.js';
+import { serviceWarnings } from '../../../terminal/service-warnings.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { addCheckOptions, type CheckOptions, checksOf, withOptions } from '../../check-options.js';
 import { overrideOption } from '../../override-option.js';
 import { RenamedOption } from '../../renamed-option.js';
-import { addRoutingOptions, changedRouting, type RoutingOptions, warnAboutRouting } from './routing.js';
-import { minUsableWarning, selfPreservationWarning } from './size-warnings.js';
+import { addRoutingOptions, changedRouting, type RoutingOptions } from './routing.js';
 import { serviceText } from './status.js';
 
 interface Options extends CheckOptions, RoutingOptions {
@@ -148,28 +147,16 @@ Examples:
             `warning: ${name.namespace}/${name.service} had no instances or settings, so this created it; check the name, which is case-sensitive`,
           );
         }
-        await warnAboutRouting(terminal, client, after);
-        await warnAboutInstances(terminal, client, after, options);
+        const warnings = await serviceWarnings(client, name, {
+          ...after.routing,
+          policy: after.policy,
+          hasChecks: options.check !== undefined,
+          minUsable: options.minUsable,
+          selfPreservationMin: after.guard.off ? undefined : options.guardAtLeast,
+        });
+        for (const warning of warnings) terminal.writeError(`warning: ${warning}`);
       }),
     );
-}
-
-/** Warns about the changed settings that do not suit the service's current instances. */
-async function warnAboutInstances(
-  terminal: Terminal,
-  client: QuorateClient,
-  info: ServiceInfo,
-  { check, minUsable, guardAtLeast }: Options,
-): Promise<void> {
-  if (!check && !minUsable && !guardAtLeast) return;
-  const instances = await client.registry.listInstances(info.namespace, info.name);
-  const own = instances.filter(({ checks }) => checks.length > 0).length;
-  const warnings = [
-    check && own > 0 && `${own} of ${instances.length} instances have checks of their own, and do not use these`,
-    minUsable && minUsableWarning(info, instances),
-    guardAtLeast && selfPreservationWarning(info, instances),
-  ];
-  for (const warning of warnings) if (warning) terminal.writeError(`warning: ${warning}`);
 }
 
 function changed(before: ServiceInfo, options: Options): ServiceSettings {

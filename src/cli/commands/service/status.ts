@@ -7,13 +7,14 @@ import { callCommand } from '../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { counted, time } from '../../../terminal/output/table.js';
 import { type InstanceName, type ServiceName, serviceOrInstance } from '../../../terminal/parse.js';
+import { serviceWarnings } from '../../../terminal/service-warnings.js';
 import { type Session, withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { checkText } from '../../check-options.js';
 import { asOperator } from './as-operator.js';
 import { warningIfLast } from './last-usable.js';
 import { hintNoInstances } from './no-instances.js';
-import { routingRows, warnAboutRouting } from './routing.js';
+import { routingRows } from './routing.js';
 import { status } from './selector-options.js';
 
 interface Options {
@@ -85,7 +86,8 @@ Examples:
           printResult(info, () => serviceText(info));
           if (info.version === 0 && !Object.values(info.statuses).some(Boolean))
             await hintNoInstances(session, terminal, name);
-          await warnAboutRouting(terminal, client, info);
+          const warnings = await serviceWarnings(client, name, { ...info.routing, policy: info.policy });
+          for (const warning of warnings) terminal.writeError(`warning: ${warning}`);
         }),
     );
 }

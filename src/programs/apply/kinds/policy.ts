@@ -3,6 +3,7 @@ import { concurrently } from '../../../base/async/concurrently.js';
 import { degradations } from '../../../base/documents/degradation.js';
 import { limits } from '../../../base/limits.js';
 import type { ReleasePolicy, ReleaseStep } from '../../../client/index.js';
+import { policyWarnings } from '../../../terminal/policy-warnings.js';
 import { checkConditions, checkStepDuration, stepsOf } from '../../../validation/rollout.js';
 import type { Cluster } from '../cluster.js';
 import { duration, durationMs, durationText, positive, texts, withoutDefaults } from '../fields.js';
@@ -76,6 +77,16 @@ export const policyKind: ResourceKind<Policy, Policy> = {
       if (count > limits.releasePolicies)
         yield { message: `namespace ${namespace} can have at most ${limits.releasePolicies} release policies` };
     }
+  },
+  async warnings(outcome) {
+    const found: string[] = [];
+    for (const { name, desired } of outcome.changes(policyKind)) {
+      if (!desired) continue;
+      const names = [...(await outcome.after(policyKind, namespaceOf(name))).keys()];
+      for (const warning of policyWarnings(name, rulesOf(desired), names, 'requireRelease'))
+        found.push(`policy ${name}: ${warning}`);
+    }
+    return found;
   },
 };
 

@@ -8,6 +8,7 @@ import { settingsMessage } from '../../../client/registry/service.js';
 import { checkSettings, selfPreservationDefaults } from '../../../core/model/service-settings.js';
 import { checkNamespace, checkServiceName } from '../../../core/model/validate.js';
 import { serviceName } from '../../../terminal/parse.js';
+import { serviceWarnings } from '../../../terminal/service-warnings.js';
 import { registryService } from '../../../wire/proto/gen/quorate.js';
 import { duration, durationMs, durationText, positive, withoutDefaults } from '../fields.js';
 import type { ResourceKind } from '../resource-kind.js';
@@ -73,6 +74,18 @@ export const serviceKind: ResourceKind<Spec, Service> = {
     const needsTrial = !force && desired.checks?.every(hasAllSecrets);
     const dryRun = () => cluster.tryChecks(settingsMessage(namespace, service, settingsOf(desired)));
     return [{ phase: 'finish', run, ...(needsTrial && { dryRun }) }];
+  },
+  async warnings(outcome) {
+    const found = await concurrently(outcome.changes(serviceKind), ({ name, desired = {} }) => {
+      const { policy = defaultBalancingPolicy, checks, selfPreservation, ...others } = desired;
+      return serviceWarnings(outcome.cluster.client, serviceName(name), {
+        ...others,
+        policy,
+        hasChecks: checks !== undefined,
+        selfPreservationMin: selfPreservation?.off ? undefined : selfPreservation?.atLeast,
+      });
+    });
+    return found.flat();
   },
 };
 

@@ -1,11 +1,11 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import { closestMatch } from '../../../../base/documents/key-pattern.js';
 import { formatDuration } from '../../../../base/text/duration.js';
 import type { Freeze, ReleasePolicy, ReleaseStep } from '../../../../client/index.js';
 import { callCommand } from '../../../../terminal/call.js';
 import { formatStepSize, freezeText } from '../../../../terminal/output/release-text.js';
 import { type Cell, table } from '../../../../terminal/output/table.js';
 import { namespaceName } from '../../../../terminal/parse.js';
+import { policyWarnings } from '../../../../terminal/policy-warnings.js';
 import { type Session, withClient } from '../../../../terminal/session.js';
 import type { Terminal } from '../../../../terminal/terminal.js';
 import { withSubcommands } from '../../../subcommands.js';
@@ -66,25 +66,12 @@ Examples:
         };
         const policies = await session.client.config.policies.put(name, rules);
         print(session, name, policies);
-        for (const warning of warningsOf(name, options, policies)) terminal.writeError(`warning: ${warning}`);
+        const [namespace] = name.split('/');
+        const names = policies.map(({ pattern }) => `${namespace}/${pattern}`);
+        for (const warning of policyWarnings(name, rules, names, '--require-release'))
+          terminal.writeError(`warning: ${warning}`);
       }).catch(rethrowWithFlagNames),
     );
-}
-
-/** Names the ways in which the policy protects less than its author may expect. */
-function* warningsOf(name: string, options: PolicyOptions, policies: readonly ReleasePolicy[]): Generator<string> {
-  const pattern = name.slice(name.indexOf('/') + 1);
-  const wider = closestMatch(
-    policies.filter((each) => each.pattern !== pattern),
-    pattern,
-  );
-  if (wider) yield `this policy replaces all rules of ${wider.pattern} for its documents`;
-  if (!/\*$|\.\w+$/.test(name))
-    yield `this policy applies only to the document with exactly this name; use '${name}/*' for the documents under it`;
-  if ((options.requireSignal || options.requireTraffic) && !options.requireRelease)
-    yield 'direct writes are still allowed; --require-release rejects them';
-  if (options.to?.[0]?.percent === 100 && !options.where && !options.service)
-    yield 'the first step reaches all consumers';
 }
 
 function listCommand(terminal: Terminal): Command {
