@@ -41,9 +41,6 @@ it.concurrent('the tutorial rolls back a bad commit and fails no request', { tim
     npm_config_offline: 'true',
     npm_config_audit: 'false',
     npm_config_update_notifier: 'false',
-    GIT_AUTHOR_NAME: 'reader',
-    GIT_COMMITTER_NAME: 'reader',
-    EMAIL: 'reader@example.com',
   });
   // `quorate up` uses this file instead of writing one with the default ports.
   const members = await membersOnFreePorts();

@@ -48,7 +48,7 @@ export class Checkout {
       return new Checkout(directory, undefined, failureOf(error));
     }
     const head = await GitHead.of(folder, terminal);
-    if (!head) return new Checkout(directory, undefined, 'HEAD is not a commit');
+    if (!head) return new Checkout(directory, undefined, 'its Git branch has no commits yet: commit the files');
     const { remote, branch, prefix } = await head.location();
     const [repository = '', name = '', within = ''] = [repositoryOf(remote), branch, `/${prefix}`].map((text) =>
       text.slice(0, limits.labelLength),

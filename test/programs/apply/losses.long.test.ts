@@ -1,4 +1,5 @@
 /** Ways in which an apply could lose someone's work, and exit with 0. */
+import { execFileSync } from 'node:child_process';
 import { cpSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -27,6 +28,12 @@ describe('a checkout', () => {
   beforeEach(() => {
     repository = new Repository('ours');
     first = repository.commit(files('shop', { a: '1' }));
+  });
+
+  it('without a commit is not applied', async () => {
+    write(manifest());
+    for (const words of [['init'], ['add', '.']]) execFileSync('git', words, { cwd: 'shop', stdio: 'pipe' });
+    expect(await site.unchanged('apply shop')).toMatchObject(failure(4, 'has no commits yet: commit the files'));
   });
 
   it('that Git cannot read is not applied, even the first time', async () => {
