@@ -63,7 +63,8 @@ export function withHints(message: string, command: Command): string {
       : commandsMatching(stray, command)
           .slice(0, 4)
           .map((each) => `"${pathOf(each)}"`);
-  const withSuggestions = meant.length === 0 ? safe : `${safe.split('\n')[0]}\n(Did you mean ${meant.join(' or ')}?)`;
+  const hint = meant.length > 0 ? `Did you mean ${meant.join(' or ')}?` : explanationOf(message, command);
+  const withSuggestions = hint ? `${safe.split('\n')[0]}\n(${hint})` : safe;
   const help = pathOf(command).replace('quorate', 'quorate help');
   if (command.commands.length > 0) return `${withSuggestions}\n"${help}" lists the commands.`;
   const runsProgram = command.registeredArguments.some((each) => each.name() === 'program');
@@ -72,6 +73,15 @@ export function withHints(message: string, command: Command): string {
       ? '\n(If this option is for your program, put -- before the program.)'
       : '';
   return `${withSuggestions}${dashes}\nUsage: ${pathOf(command)} ${command.usage()}\n"${help}" shows the options and examples.`;
+}
+
+function explanationOf(message: string, { commands, registeredArguments }: Command): string | undefined {
+  // Commander would suggest --context or --json, which only look alike.
+  if (commands.length === 0 && /unknown option '--(?:comment|reason)['=]/.test(message))
+    return 'This command does not take a comment.';
+  if (message.includes('too many arguments') && registeredArguments.at(-1)?.name() === 'value')
+    return 'Quote a value that contains spaces.';
+  return undefined;
 }
 
 function commandsWithOption(message: string, command: Command): string[] {
