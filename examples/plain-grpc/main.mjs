@@ -5,12 +5,17 @@ import { stayRegistered } from './register.mjs';
 import { watchDocument, watchService } from './watch.mjs';
 
 const { QUORATE_ENDPOINTS, QUORATE_TOKEN, QUORATE_CACERT } = process.env;
+const [id = 'g1', port = '8080'] = process.argv.slice(2);
+if (id.startsWith('-') || !/^\d+$/.test(port)) fail(new Error('usage: node main.mjs [ID] [PORT]'));
+const endpoints = (QUORATE_ENDPOINTS || '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103').split(',');
+for (const endpoint of endpoints)
+  if (!/^[^\s/]+:\d+$/.test(endpoint)) fail(new Error(`QUORATE_ENDPOINTS: expected host:port, got "${endpoint}"`));
+
 const cluster = new Cluster({
-  endpoints: (QUORATE_ENDPOINTS || '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103').split(','),
+  endpoints,
   token: QUORATE_TOKEN,
   ca: QUORATE_CACERT && readFileSync(QUORATE_CACERT),
 });
-const [id = 'g1', port = '8080'] = process.argv.slice(2);
 const greeter = { namespace: 'demo', service: 'greeter' };
 
 const stopping = new AbortController();

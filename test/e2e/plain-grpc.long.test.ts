@@ -13,8 +13,8 @@ import { until } from '../support/until.js';
 const directory = path.resolve(import.meta.dirname, '../../examples/plain-grpc');
 const greeter = { namespace: 'demo', service: 'greeter', address: '127.0.0.1' };
 
-function startExample({ onTestFinished }: TestContext, env: NodeJS.ProcessEnv) {
-  const program = new RunningCommand(spawn(process.execPath, [path.join(directory, 'main.mjs')], { env }));
+function startExample({ onTestFinished }: TestContext, env: NodeJS.ProcessEnv, words: readonly string[] = []) {
+  const program = new RunningCommand(spawn(process.execPath, [path.join(directory, 'main.mjs'), ...words], { env }));
   onTestFinished(() => program.signal('SIGKILL'));
   const printed = (label: string) =>
     program.output.split('\n').flatMap((line) => (line.startsWith(label) ? line.slice(label.length + 1) : []));
@@ -32,6 +32,15 @@ it('imports only the two gRPC packages', ({ expect }) => {
     .map(({ specifier }) => specifier)
     .filter((specifier) => !/^(?:node:|\.\/)/.test(specifier));
   expect(new Set(imported)).toEqual(new Set(['@grpc/grpc-js', '@grpc/proto-loader']));
+});
+
+it.for([
+  { words: ['g2', 'abc'], endpoints: '127.0.0.1:1', error: 'usage:' },
+  { words: [], endpoints: '127.0.0.1:1/', error: 'expected host:port' },
+])('rejects invalid input with $error', async ({ words, endpoints, error }, context) => {
+  const { expect } = context;
+  const { program } = startExample(context, { QUORATE_ENDPOINTS: endpoints }, words);
+  expect(await program.ended()).toMatchObject({ code: 1, errors: expect.stringContaining(error) });
 });
 
 it.concurrent('keeps its lease and misses no change while the leader and its own member fail', async (context) => {
