@@ -1,5 +1,5 @@
 import type { Page } from 'playwright-core';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { QuorateClient } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
 import { describeInBrowser, expectAccessible, follow, press, sees } from './in-browser.js';
@@ -72,7 +72,7 @@ describeInBrowser('incidents in the console', (visit) => {
     expect(await linesWith(page, 'quota')).toBe(1);
   });
 
-  it('reports a service that has no instances left, and so is in no list', async () => {
+  it('reports a service that has no instances left', async () => {
     await register('lost', 'mail', 1);
     await client.registry.deregister({ namespace: 'lost', service: 'mail', id: 'i1' });
     const page = await (await visit(cluster.endpoints)).open('/');
@@ -82,6 +82,29 @@ describeInBrowser('incidents in the console', (visit) => {
     );
     await follow(page, 'lost/mail');
     await sees(page.locator('h1'), 'lost/mail is down');
+  });
+
+  it('counts the same incidents in the navigation, the service list and the overview', async () => {
+    const own = await TestCluster.start({ members: 1 });
+    onTestFinished(() => own.stop());
+    const { registry } = own.client();
+    const add = (service: string, id: string, status: 'UP' | 'DOWN' = 'UP') =>
+      registry.grant({ namespace: 'prod', service, id, address: '127.0.0.1', port: 0, status }, { ttlMs: 3_600_000 });
+    for (const service of ['healthy', 'shrunk']) await add(service, 'a');
+    for (const service of ['gone', 'shrunk']) {
+      for (const status of ['UP', 'DOWN'] as const) await add(service, 'b', status);
+      await registry.deregister({ namespace: 'prod', service, id: 'b' });
+    }
+    const page = await (await visit(own.endpoints)).open('/services?state=attention');
+    await sees(page.getByRole('row', { name: /gone/ }), 'no usable instance');
+    await sees(page.getByRole('row', { name: /shrunk/ }), '1 lost');
+    await sees(page, '2 services');
+    const badge = page.getByRole('link', { name: /^Services/ }).locator('.badge');
+    expect(await badge.innerText()).toBe('2');
+    await follow(page, 'Overview');
+    await sees(page.locator('h1'), '2 issues need attention');
+    await add('gone', 'b');
+    await expect.poll(() => badge.innerText()).toBe('1');
   });
 
   it('bounds its cards and its requests when hundreds of services fail', async () => {

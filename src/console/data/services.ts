@@ -2,6 +2,7 @@
  * Summaries of all services, loaded once and then updated from the event stream. Every view needs them for the
  * navigation badges.
  */
+import type { Degradation } from '../../wire/http/change-log.js';
 import type { Events } from '../../wire/http/events.js';
 import type { Output } from '../../wire/http/routes.js';
 import type { ServiceName, ServiceSummary } from '../../wire/http/services.js';
@@ -9,10 +10,13 @@ import { api } from './api.js';
 import { Store } from './store.js';
 import type { StreamEvent } from './stream-messages.js';
 import { type Live, LiveRead } from './use-live.js';
+import { slowPoll } from './use-slow-poll.js';
 
 export interface Service extends ServiceSummary {
   /** The number of subscribers, or undefined while loading. */
   readonly subscribers?: number | undefined;
+  /** The recorded decline. Unlike the states, it accounts for instances that are gone. */
+  readonly degradation?: Degradation | undefined;
 }
 
 /**
@@ -21,7 +25,7 @@ export interface Service extends ServiceSummary {
  */
 const restMs = 650;
 
-export const emptySummary = {
+const emptySummary = {
   revision: 0,
   instances: 0,
   called: 0,
@@ -33,6 +37,8 @@ export const emptySummary = {
 const unread = { data: undefined, error: undefined, reload() {} };
 
 export const services = new Store<Live<readonly Service[]>>(unread);
+/** Shows whether the services' `degradation` fields have loaded. */
+export const degradations = new Store<Live<readonly Degradation[]>>(unread);
 
 export function nameOf({ namespace, service }: ServiceName): string {
   return `${namespace}/${service}`;
@@ -48,35 +54,59 @@ export function followServices(mayRead: boolean): () => void {
   const list = new ServiceList();
   const summaries = new LiveRead(async () => (mayRead ? list.read() : []), { restMs });
   const counts = new LiveRead(async () => (mayRead ? (await api('GET /subscribers/services', {})).services : []));
+  const declines = new LiveRead(
+    async () => (mayRead ? (await api('GET /degradations', { stale: true })).degradations : []),
+    { backsOff: true },
+  );
+  const isDue = slowPoll();
   const show = () => {
     const state = summaries.state.value;
-    services.set({ ...state, data: state.data && joined(state.data, counts.state.value.data) });
+    services.set({
+      ...state,
+      data: state.data && joined(state.data, counts.state.value.data, declines.state.value.data),
+    });
+    degradations.set(declines.state.value);
   };
   const cleanups = [
     summaries.state.subscribe(show),
     counts.state.subscribe(show),
+    declines.state.subscribe(show),
     summaries.start((event) => list.onEvent(event)),
     counts.start((event) => event.name === 'subscribers' && event.data.services),
+    declines.start((event) => isDue(event) || outdatesDegradations(event)),
   ];
   return () => {
     for (const end of cleanups) end();
     services.set(unread);
+    degradations.set(unread);
   };
 }
 
+/** Only a service's change can start a degradation, but any change can undo one of its possible causes. */
+function outdatesDegradations({ name, data }: StreamEvent): boolean {
+  if (name !== 'changes') return false;
+  return data.services.length > 0 || data.removedServices.length > 0 || Boolean(degradations.value.data?.length);
+}
+
 /**
- * Adds subscriber counts to the summaries. A service without instances has no summary, but is listed if it has
- * subscribers.
+ * Adds subscriber counts and degradations to the summaries. A service without instances has no summary, but is listed
+ * if it has either.
  */
 function joined(
   summaries: readonly ServiceSummary[],
   counts: Output<'GET /subscribers/services'>['services'] | undefined,
+  declines: readonly Degradation[] = [],
 ): Service[] {
   const all = new Map<string, Service>(
     summaries.map((summary) => [nameOf(summary), { ...summary, subscribers: counts && 0 }]),
   );
   for (const counted of counts ?? [])
     all.set(nameOf(counted), { ...(all.get(nameOf(counted)) ?? emptySummary), ...counted });
+  for (const degradation of declines) {
+    const { namespace, service } = degradation;
+    const known = all.get(nameOf(degradation)) ?? { ...emptySummary, namespace, service, subscribers: counts && 0 };
+    all.set(nameOf(known), { ...known, degradation });
+  }
   return [...all.values()];
 }
 

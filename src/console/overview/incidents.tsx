@@ -18,7 +18,7 @@ import { Name } from '../ui/name.js';
 import { ReadFailure } from '../ui/notice.js';
 import { Steady } from '../ui/steady.js';
 import { Time } from '../ui/time.js';
-import type { IncidentGroup } from './use-incidents.js';
+import type { IncidentGroup } from './incident-groups.js';
 
 /** Only an open card sends requests, so the page's cost does not grow with the number of failing services. */
 const openCards = 3;

@@ -156,6 +156,6 @@ function ofMember(member: Member, known: Cluster): DescribedIssue {
 }
 
 function ofService(service: Service): Issue[] {
-  const tone = incidentOf(service, undefined)?.tone;
+  const tone = incidentOf(service)?.tone;
   return tone ? [{ subject: nameOf(service), area: 'services', tone }] : [];
 }

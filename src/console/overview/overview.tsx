@@ -1,9 +1,9 @@
-import { useRef } from 'preact/hooks';
+import { useMemo, useRef } from 'preact/hooks';
 import type { Cluster } from '../../wire/http/cluster.js';
 import { FreezeNotices } from '../changes/freezes.js';
 import { Undoable } from '../changes/undo.js';
 import { cluster as clusterStore } from '../data/cluster.js';
-import { nameOf, type Service, services } from '../data/services.js';
+import { degradations as degradationsStore, nameOf, type Service, services } from '../data/services.js';
 import { useStore } from '../data/store.js';
 import { InProgressList } from '../documents/in-progress-list.js';
 import { href } from '../frame/router.js';
@@ -20,10 +20,10 @@ import { Steady } from '../ui/steady.js';
 import { Time } from '../ui/time.js';
 import { FirstChanges, hasChanges, LatestChanges, useChanges } from './changes.js';
 import { FirstSteps } from './first-steps.js';
+import { incidentGroups } from './incident-groups.js';
 import { Incidents, reportedBy } from './incidents.js';
 import { type DescribedIssue, issues as needsStore } from './issues.js';
 import { Traffic } from './traffic.js';
-import { useIncidents } from './use-incidents.js';
 
 const maxIssues = 5;
 
@@ -33,7 +33,8 @@ export function Overview() {
   const needs = useStore(needsStore);
   const registry = useStore(services);
   const changes = useChanges();
-  const { groups, degradations } = useIncidents();
+  const degradations = useStore(degradationsStore);
+  const groups = useMemo(() => incidentGroups(registry.data ?? []), [registry.data]);
   const wasEmpty = useRef(false);
   if (!cluster || !needs || !(changes.data || changes.error))
     return (
@@ -73,7 +74,7 @@ export function Overview() {
 
   const described = needs.filter((need) => 'title' in need);
   const affected = new Set(groups.flat().map(nameOf));
-  const total = described.length + affected.size;
+  const total = needs.length;
   const attention = `${total === 0 ? 'Nothing needs' : count(total, 'issue needs', 'issues need')} attention`;
   const isKnown = registry.data && (total > 0 || degradations.data || degradations.error?.isUnsupported);
   return (

@@ -5,7 +5,8 @@ import { useStore } from '../data/store.js';
 import { documentHref } from '../documents/names.js';
 import { href } from '../frame/router.js';
 import { keyQuery } from '../keys/key-query.js';
-import { addressOf, attentionOf, usableCount } from '../services/states.js';
+import { incidentOf } from '../services/incident.js';
+import { addressOf, usableCount } from '../services/states.js';
 import { readable } from '../text/bytes.js';
 import { count, number } from '../text/words.js';
 import type { IconName } from '../ui/icon.js';
@@ -66,7 +67,7 @@ export function contentSearch(text: string): Found {
 function ServiceState({ name }: { name: string }) {
   const service = useStore(services).data?.find((each) => nameOf(each) === name);
   if (!service) return <>service</>;
-  const tone = attentionOf(service);
+  const tone = incidentOf(service)?.tone;
   if (!tone) return <>{count(service.instances, 'instance')}</>;
   return <State tone={tone}>{`${number(usableCount(service))} of ${number(service.instances)} usable`}</State>;
 }

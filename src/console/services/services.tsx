@@ -14,20 +14,14 @@ import { State } from '../ui/state.js';
 import { manyRows, Table } from '../ui/table.js';
 import { type Column, useOrder } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
-import {
-  attentionOf,
-  fallbackText,
-  rankOf,
-  regionsText,
-  stateStyles,
-  ticksOf,
-  usableCount,
-  worstState,
-} from './states.js';
+import { incidentOf } from './incident.js';
+import { fallbackText, rankOf, regionsText, stateStyles, ticksOf, usableCount, worstState } from './states.js';
 
+const needsAttention = (service: Service) => incidentOf(service) !== undefined;
 const byName = (a: Service, b: Service) => compare(a.namespace, b.namespace) || compare(a.service, b.service);
 const orders = {
-  State: (a: Service, b: Service) => rankOf(a) - rankOf(b) || byName(a, b),
+  State: (a: Service, b: Service) =>
+    Number(!needsAttention(a)) - Number(!needsAttention(b)) || rankOf(a) - rankOf(b) || byName(a, b),
   Service: byName,
   Changed: (a: Service, b: Service) => b.revision - a.revision || byName(a, b),
 };
@@ -78,7 +72,7 @@ export function Services() {
   const [namespace, state, typed] = [useParameter('namespace'), useParameter('state'), useParameter('q')];
   const { order, sorted } = useOrder(live.data, orders);
   const namespaces = useMemo(() => [...new Set(sorted?.map((each) => each.namespace))].sort(), [sorted]);
-  const allTroubled = useMemo(() => sorted?.filter(attentionOf), [sorted]);
+  const allTroubled = useMemo(() => sorted?.filter(needsAttention), [sorted]);
   const [named, troubled] = useMemo(() => {
     const matches = matcher(typed);
     const fits = (each: Service) =>
@@ -147,17 +141,20 @@ export function Services() {
 }
 
 function ServiceState({ service }: { service: Service }) {
-  if (usableCount(service) === 0 && attentionOf(service)) return <State tone="bad">no usable instance</State>;
+  const incident = incidentOf(service);
+  if (usableCount(service) === 0 && incident) return <State tone="bad">no usable instance</State>;
   if (service.instances === 0) return <State tone="rest">no instances</State>;
-  if (service.failover) return <State tone={attentionOf(service) ?? 'warn'}>failover to {regionsText(service)}</State>;
+  if (service.failover) return <State tone={incident?.tone ?? 'warn'}>failover to {regionsText(service)}</State>;
   const state = worstState(service);
+  if (state === 'usable' && incident?.degradation)
+    return <State tone={incident.tone}>{number(incident.degradation.usableBefore - service.instances)} lost</State>;
   if (state === 'usable') return <State tone="ok">all usable</State>;
   const { tone, icon, word } = stateStyles[state];
   const affected = service.states[state] ?? 0;
   const stillCalled = service.failOpen && (state === 'failing' || state === 'suspect');
   const text = stillCalled ? `${word}, ${fallbackText(state)}` : word;
   return (
-    <State tone={tone} icon={icon}>
+    <State tone={incident?.tone ?? tone} icon={icon}>
       {number(affected)} {text}
     </State>
   );
