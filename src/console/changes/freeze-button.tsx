@@ -4,10 +4,13 @@ import { limits } from '../../base/limits.js';
 import { parseDuration } from '../../base/text/duration.js';
 import { api } from '../data/api.js';
 import { useSession } from '../data/session.js';
+import { useDebounced } from '../data/use-debounced.js';
 import { useAuthor } from '../documents/permissions.js';
 import { Button } from '../ui/button.js';
+import { Notice } from '../ui/notice.js';
 import { TextField } from '../ui/text-field.js';
 import { WriteDialog } from '../ui/write-dialog.js';
+import { useNamespaces } from './use-namespaces.js';
 
 /** @param props.namespace The namespace to suggest; may be empty. */
 export function FreezeButton({ namespace }: { namespace: string }) {
@@ -34,6 +37,8 @@ function FreezeDialog({ suggested, onClose }: { suggested: string; onClose: () =
     until: `+${duration.trim()}`,
     author: useAuthor(),
   };
+  const known = useNamespaces();
+  const typed = useDebounced(freeze.namespace);
   return (
     <WriteDialog
       title="Freeze a namespace"
@@ -49,6 +54,9 @@ function FreezeDialog({ suggested, onClose }: { suggested: string; onClose: () =
         registrations, drains and overrides still work. It does not cover {omissions.rawKeys}.
       </p>
       <TextField label="Namespace" value={namespace} onChange={setNamespace} />
+      {typed && known && !known.includes(typed) && (
+        <Notice tone="warn">This namespace has no documents or services. Check its spelling.</Notice>
+      )}
       <TextField
         label="Reason"
         hint="Shown to everyone whose change is rejected."

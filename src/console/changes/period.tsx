@@ -18,6 +18,8 @@ const custom = 'custom';
 /** Converts a timestamp, or a duration before now, to Unix milliseconds. Returns undefined if it is neither. */
 export function timeOf(text: string): number | undefined {
   const ageMs = parseDuration(text);
+  // Date.parse() reads even "5" as a date in 2001.
+  if (ageMs === undefined && !/\d{4}/.test(text)) return undefined;
   const atMs = ageMs === undefined ? Date.parse(text) : now.value - ageMs;
   return Number.isNaN(atMs) ? undefined : Math.max(0, atMs);
 }

@@ -1,13 +1,11 @@
 import { useMemo, useState } from 'preact/hooks';
 import { changeKinds, omissions } from '../../base/change-kinds.js';
 import type { ChangeEntry } from '../../wire/http/change-log.js';
-import { api } from '../data/api.js';
 import { now, writes } from '../data/live.js';
 import { nameOf, services } from '../data/services.js';
 import { useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
 import { useDebounced } from '../data/use-debounced.js';
-import { useLive } from '../data/use-live.js';
 import { navigate, setQuery, useLocation } from '../frame/router.js';
 import { dayName } from '../text/times.js';
 import { Button } from '../ui/button.js';
@@ -26,7 +24,11 @@ import { FreezeNotices } from './freezes.js';
 import { PeriodFilter } from './period.js';
 import { RollbackDialog } from './rollback-dialog.js';
 import { Undoable } from './undo.js';
-import { useTimeline } from './use-timeline.js';
+import { useNamespaces } from './use-namespaces.js';
+import { ignoredFilters, useTimeline } from './use-timeline.js';
+
+/** Keeps the URL within a member's limit on request headers, even if every character is percent-encoded. */
+const maxSearchLength = 512;
 
 /** The /changes page: all changes that the user can see, newest first. */
 export function Timeline() {
@@ -63,14 +65,13 @@ export function Timeline() {
 function Filters() {
   const namespace = useParameter('namespace');
   const { query } = useLocation();
-  const active = ['namespace', 'service', 'kind', 'since'].filter((name) => query.get(name)).length;
+  const active = [namespace, query.get('service'), query.get('kind'), query.get('since') || query.get('until')].filter(
+    Boolean,
+  ).length;
   // A phone folds the other filters away, unless the URL sets one.
   const [isOpen, setOpen] = useState(active > 0);
   const author = useParameter('author');
-  const namespaces = useLive(
-    async () => (await api('GET /namespaces', { stale: true })).namespaces.map(({ name }) => name),
-    [],
-  );
+  const namespaces = useNamespaces();
   const known = useStore(services).data;
   const names = useMemo(
     () => (known ?? []).filter((each) => !namespace || each.namespace === namespace).map(nameOf),
@@ -78,7 +79,7 @@ function Filters() {
   );
   return (
     <div class="filters timeline-filters">
-      <TextFilter label="Search by text or author" />
+      <TextFilter label="Search by text or author" maxLength={maxSearchLength} />
       <button type="button" class="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
         Filters {active > 0 && <span class="badge info">{active}</span>}
       </button>
@@ -86,7 +87,7 @@ function Filters() {
         name="namespace"
         label="Namespace"
         all="All namespaces"
-        values={namespaces.data ?? []}
+        values={namespaces ?? []}
         resets="service"
       />
       <SelectFilter name="service" label="Service" all="All services" values={names} />
@@ -94,7 +95,7 @@ function Filters() {
       <PeriodFilter />
       {author && (
         <Button onClick={() => setQuery({ author: '' })}>
-          By {author}
+          <span class="timeline-author">By {author}</span>
           <Icon name="no" />
           <span class="hidden">: clear this filter</span>
         </Button>
@@ -120,6 +121,11 @@ function Entries() {
       <Filters />
       {isUnused && <NoChanges />}
       <ReadFailure what="the changes" of={pages} />
+      {ignoredFilters(query).map(({ name, expected }) => (
+        <Notice key={name} tone="warn">
+          Ignored “{name}={query.get(name)}” in the URL. Expected {expected}.
+        </Notice>
+      ))}
       <SilentMembers names={unreachable} />
       {data?.[0]?.unknownService && <Notice tone="warn">There is no such service as {query.get('service')}.</Notice>}
       {query.has('group') && (

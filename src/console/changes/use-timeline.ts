@@ -42,11 +42,22 @@ export function useTimeline(asked: string) {
   );
 }
 
+/** Lists the parameters that cannot be parsed, and so filter nothing. The member validates the others. */
+export function ignoredFilters(query: URLSearchParams) {
+  const { service, sinceMs, untilMs } = filterOf(query);
+  const time = 'a duration such as 2h, or a timestamp such as 2027-03-01T09:00Z';
+  return [
+    { name: 'service', parsed: service, expected: 'a namespace and a name, such as prod/checkout' },
+    { name: 'since', parsed: sinceMs, expected: time },
+    { name: 'until', parsed: untilMs, expected: time },
+  ].filter(({ name, parsed }) => query.get(name) && parsed === undefined);
+}
+
 function filterOf(query: URLSearchParams) {
   const get = (name: string) => query.get(name) ?? '';
   const service = parseName(get('service'));
   return {
-    namespace: service.namespace || get('namespace') || undefined,
+    namespace: (service.key && service.namespace) || get('namespace') || undefined,
     service: service.key || undefined,
     kind: get('kind') || undefined,
     author: get('author').trim() || undefined,

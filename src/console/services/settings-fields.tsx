@@ -1,10 +1,17 @@
 import { useState } from 'preact/hooks';
-import type { Check, Settings } from '../../wire/http/services.js';
+import type { Check, Instance, Settings } from '../../wire/http/services.js';
+import { count, number } from '../text/words.js';
 import { Button } from '../ui/button.js';
+import { Notice } from '../ui/notice.js';
 
 export interface Field<T> {
   readonly value: T;
   readonly onChange: (value: T) => void;
+}
+
+/** A threshold that the service may be too small for. That is not an error, because the service may grow. */
+interface Threshold<T> extends Field<T> {
+  readonly instances: readonly Instance[] | undefined;
 }
 
 const policies = {
@@ -119,18 +126,26 @@ export function DrainTimeField({ value, onChange }: Field<number>) {
   );
 }
 
-export function MinUsableField({ value, onChange }: Field<number>) {
+export function MinUsableField({ value, instances, onChange }: Threshold<number>) {
+  // As in the cluster's own check, suspect and replaced instances do not count.
+  const usable = instances?.filter(({ state }) => state === 'usable').length;
   return (
     <div class="field">
       <div class="fields">
         <Amount label="Minimum usable instances" unset="none" value={value} onChange={onChange} />
       </div>
       <p class="hint">Operators cannot drain an instance or take it out of service if fewer would remain.</p>
+      {usable !== undefined && value > 0 && usable <= value && (
+        <Notice tone="warn">
+          This service has {count(usable, 'usable instance')}, so drains and maintenance must be forced until it has{' '}
+          {number(value + 1)}.
+        </Notice>
+      )}
     </div>
   );
 }
 
-export function SelfPreservationField({ value, onChange }: Field<Settings['guard']>) {
+export function SelfPreservationField({ value, instances, onChange }: Threshold<Settings['guard']>) {
   const edit = (change: Partial<Settings['guard']>) => onChange({ ...value, ...change });
   return (
     <div class="field">
@@ -151,6 +166,12 @@ export function SelfPreservationField({ value, onChange }: Field<Settings['guard
             onChange={(holdMs) => edit({ holdMs })}
           />
         </div>
+      )}
+      {!value.off && instances && instances.length < value.atLeast && (
+        <p class="hint">
+          This service has {count(instances.length, 'instance')}, so self-preservation cannot trigger until it has{' '}
+          {number(value.atLeast)}.
+        </p>
       )}
     </div>
   );

@@ -119,8 +119,16 @@ function Form({ name, instances, published }: Props & { published: Parts }) {
         <RetryField value={shown.retry} onChange={(retry) => edit({ retry })} />
         <ChecksField value={shown.checks} onChange={(checks) => edit({ checks })} />
         <DrainTimeField value={shown.minDrainMs ?? 0} onChange={(minDrainMs) => edit({ minDrainMs })} />
-        <MinUsableField value={shown.minUsable ?? 0} onChange={(minUsable) => edit({ minUsable })} />
-        <SelfPreservationField value={shown.guard} onChange={(selfPreservation) => edit({ guard: selfPreservation })} />
+        <MinUsableField
+          value={shown.minUsable ?? 0}
+          instances={instances}
+          onChange={(minUsable) => edit({ minUsable })}
+        />
+        <SelfPreservationField
+          value={shown.guard}
+          instances={instances}
+          onChange={(selfPreservation) => edit({ guard: selfPreservation })}
+        />
       </fieldset>
       {override.field(manages && isFrozen)}
       <div class="actions field">

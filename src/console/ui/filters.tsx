@@ -11,10 +11,12 @@ export function TextFilter({
   name = 'q',
   label,
   placeholder = label,
+  maxLength,
 }: {
   name?: string;
   label: string;
   placeholder?: string;
+  maxLength?: number;
 }) {
   return (
     <input
@@ -23,6 +25,7 @@ export function TextFilter({
       placeholder={placeholder}
       autocomplete="off"
       autocapitalize="none"
+      maxLength={maxLength}
       spellcheck={false}
       value={useParameter(name)}
       onInput={(event) => setQuery({ [name]: event.currentTarget.value })}

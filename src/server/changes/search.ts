@@ -5,7 +5,9 @@ import type { Change } from '../../wire/proto/plain-change.js';
  * The test takes an entry as the viewer receives it, so that a match reveals nothing that is hidden from them.
  */
 export function searchFor(search: string): ((change: Change) => boolean) | undefined {
-  const words = [...new Set(search.toLowerCase().match(/\S+/g))];
+  // People quote phrases, and paste names with the punctuation around them.
+  const typed = search.toLowerCase().match(/[^\s"“”`,]+/g) ?? [];
+  const words = [...new Set(typed.map((word) => word.replace(/(?<=\p{L})[.:;]$/u, '')))];
   if (words.length === 0) return undefined;
   return (change) => {
     const text = textOf(change).toLowerCase();

@@ -155,7 +155,7 @@ it('searches the words that the caller may read, and no others', async () => {
   await site.client.registry.putService('prod', 'web', { checks });
   const reader = site.userWith('config read prod', 'service read prod');
   const found = (search: string) => summaries(reader, { search });
-  for (const search of ['ZOË', ' (a+b)  pool ', 'app.json zo'])
+  for (const search of ['ZOË', ' (a+b)  pool ', 'app.json zo', '"pool zoë"', '“pool”, app.json.'])
     expect(await found(search), search).toEqual(['Published prod/app.json version 1']);
   expect(await found('readyz')).toEqual(['Changed the settings of prod/web: checks']);
   for (const search of ['zoë readyz', '.*', 'hunter2', 'base.json']) expect(await found(search), search).toEqual([]);
