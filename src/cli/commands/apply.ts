@@ -4,6 +4,7 @@ import { Apply, type ApplyOptions, type Result } from '../../programs/apply/appl
 import { Checkout } from '../../programs/apply/checkout.js';
 import { Directory } from '../../programs/apply/directory.js';
 import { commentOf } from '../../programs/apply/documents/in-progress.js';
+import { NotPublished } from '../../programs/apply/follow.js';
 import { directoryCommand, reportingProblems } from '../../programs/apply/options.js';
 import type { Plan } from '../../programs/apply/plan.js';
 import { changeLine, planJson, planText } from '../../programs/apply/plan-text.js';
@@ -107,7 +108,7 @@ async function apply(directory: Directory, given: Options, session: Session, ter
     show(plan);
   };
   const result = await run.run(first, accept).catch((error: unknown) => {
-    if (run.done.length > 0)
+    if (run.done.length > 0 && !(error instanceof NotPublished))
       terminal.writeError('the steps marked "done" have taken effect; applying again continues from there');
     throw error;
   });

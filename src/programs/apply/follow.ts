@@ -15,12 +15,15 @@ interface Progress {
   readonly next?: Pending;
 }
 
+/** A release or proposal has ended without publishing its changes. */
+export class NotPublished extends CommandError {}
+
 const pollMs = 500;
 
 /**
  * Returns the releases and proposals that have not ended. They are polled until all have ended or paused, or the signal
  * aborts. With a signal that has already aborted, they are looked at once.
- * @throws CommandError if one is rolled back, aborted, withdrawn or outdated
+ * @throws NotPublished if one is rolled back, aborted, withdrawn or outdated
  */
 export async function follow(
   config: ConfigClient,
@@ -35,7 +38,7 @@ export async function follow(
     // A release that a proposal starts is appended, so this loop visits it too.
     for (const pending of open) {
       const progress = await progressOf(config, pending).catch(ignoreOutage);
-      if (progress?.state === 'failed') throw new CommandError(progress.line);
+      if (progress?.state === 'failed') throw new NotPublished(progress.line);
       if (progress && progress.stage !== stages.get(pending)) print(progress.line);
       if (progress) stages.set(pending, progress.stage);
       if (progress?.next) open.push(progress.next);

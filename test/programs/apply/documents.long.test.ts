@@ -141,6 +141,7 @@ describe('a release policy', () => {
     const following = site.quorate('apply shop --follow');
     site.rollBack(await openRelease());
     expect(await following).toMatchObject(failure(1, 'rolled back'));
+    expect((await following).errors).not.toContain('have taken effect');
     write({ 'documents/dev/c': '1' });
     for (const verb of ['plan', 'apply'])
       expect(await site.unchanged(`${verb} shop`)).toMatchObject(failure(4, /prod\/a: .*TAKEN_BACK/));
