@@ -86,9 +86,11 @@ export class CanaryAnalyzer {
 
   /** Returns the services on which the release is being tried again after a failure. */
   private retriesOf(release: Release): readonly string[] {
-    const { step, incident } = memoryOf(this.options.replica.machine.releases.analysisResultOf(release)) ?? {};
+    const { step, incident, services = [] } = memoryOf(this.options.replica.machine.releases.analysisResultOf(release)) ?? {};
     if (release.state !== 'RUNNING' || step !== currentStep(release) || !incident || incident.suspension) return [];
-    return [...incident.retried, ...incident.suspects.flatMap(({ service, isRetried }) => (isRetried ? service : []))];
+    // The retry of a step reaches every service, including those in which no harm has shown yet.
+    if (incident.retried.length > 0) return [...incident.retried, ...services.map(({ name }) => name)];
+    return incident.suspects.flatMap(({ service, isRetried }) => (isRetried ? service : []));
   }
 
   /**

@@ -256,9 +256,9 @@ function resumeWhenQuiet(
     suspects.map(({ service }) => service),
     incident.retried,
   );
-  const ahead = now.claimRetry(retried);
+  const ahead = now.claimRetry(now.services.map(({ cohort }) => cohort.name));
   // A release that has healed canaries goes ahead at once, because the other retry may be unable to pass without it.
-  if (ahead !== undefined && !retried.some((service) => serviceOf(service, now)?.healed))
+  if (ahead !== undefined && !now.services.some(({ healed }) => healed > 0))
     return { incident, finding: unsure(`suspended until release ${ahead} has been retried`), isQueued: true };
   const degraded = suspects.filter((_, at) => others === undefined && suspectStates[at] === 'unchanged');
   const setAside = union(
