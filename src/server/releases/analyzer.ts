@@ -8,6 +8,7 @@ import type { Outcome } from '../../core/machine/types.js';
 import { currentStep, type Release } from '../../core/model/releases/release.js';
 import type { Replica } from '../../replica/types.js';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
+import { clusterWideName } from './cohort.js';
 import type { ConsumerSource } from './consumer-list.js';
 import { memoryOf } from './measure.js';
 import type { MetricSource } from './metrics/prometheus.js';
@@ -86,11 +87,15 @@ export class CanaryAnalyzer {
 
   /** Returns the services on which the release is being tried again after a failure. */
   private retriesOf(release: Release): readonly string[] {
-    const { step, incident, services = [] } = memoryOf(this.options.replica.machine.releases.analysisResultOf(release)) ?? {};
+    const memory = memoryOf(this.options.replica.machine.releases.analysisResultOf(release));
+    const { step, incident, services = [] } = memory ?? {};
     if (release.state !== 'RUNNING' || step !== currentStep(release) || !incident || incident.suspension) return [];
     // The retry of a step reaches every service, including those in which no harm has shown yet.
-    if (incident.retried.length > 0) return [...incident.retried, ...services.map(({ name }) => name)];
-    return incident.suspects.flatMap(({ service, isRetried }) => (isRetried ? service : []));
+    const names =
+      incident.retried.length > 0
+        ? [...incident.retried, ...services.map(({ name }) => name)]
+        : incident.suspects.flatMap(({ service, isRetried }) => (isRetried ? service : []));
+    return names.map((name) => clusterWideName(release.namespace, name));
   }
 
   /**

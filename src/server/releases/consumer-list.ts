@@ -56,8 +56,8 @@ export interface ConsumerList extends Coverage {
   readonly awaitsBake?: boolean;
   /** Groups of jobs whose every run has another name, so that no run can be selected in advance. */
   readonly unnamedJobs?: readonly string[];
-  /** At most one for each service. They are not among the followers. */
-  readonly exitedCanaries?: readonly ExitedCanary[];
+  /** They are not among the followers. */
+  readonly exitedCanaries?: readonly (ExitedCanary & Pick<WatchRow, 'endedMs'>)[];
 }
 
 /** A long-running canary that has exited without a known cause. */

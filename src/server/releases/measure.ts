@@ -27,7 +27,7 @@ export interface Memory {
   /** When the release started or was last resumed. */
   readonly deliveredAt: number;
   readonly services: readonly ServiceMemory[];
-  /** Those whose service has had no consumer since. Members forget exits before the analysis gives up. */
+  /** Exited canaries whose service has no consumer left. Members forget exits before the analysis gives up. */
   readonly exitedCanaries?: readonly ExitedCanary[] | undefined;
   readonly incident?: Incident | undefined;
 }
@@ -127,21 +127,27 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
   const present = new Set(kept.map(({ name }) => name));
   const away = memory.services.filter(({ name }) => !present.has(name));
   const busiest = [...kept, ...away].sort((a, b) => weightOf(b) - weightOf(a)).slice(0, limits.rememberedServices);
-  const exitedCanaries = withoutSuccessor(
-    [...(memory.exitedCanaries ?? []), ...(round.exitedCanaries ?? [])],
-    consumers,
-  );
+  const exitedCanaries = exitsWithoutSuccessor(round, memory, cohorts, clock);
   return { services, consumers, values: metrics.values, memory: { ...memory, services: busiest, exitedCanaries } };
 }
 
-function withoutSuccessor(
-  exited: readonly ExitedCanary[],
-  consumers: readonly ExaminedConsumer[],
+function exitsWithoutSuccessor(
+  { exitedCanaries = [] }: Round,
+  memory: Memory,
+  cohorts: readonly Cohort[],
+  clock: number,
 ): ExitedCanary[] | undefined {
+  // An older exit is either in the memory already, or a person has advanced the release despite it.
+  const recent = exitedCanaries.filter(
+    ({ endedMs = 0 }) => clock - endedMs > memory.attemptedAt - limits.restartGraceMs,
+  );
+  const exited = [...(memory.exitedCanaries ?? []), ...recent];
   if (exited.length === 0) return undefined;
   // A canary that turns out to be a job comes back under its name, but in a cohort of its own.
-  const present = new Set(consumers.map(({ job, name, cohort }) => (job ? name : cohort)));
-  return [...new Map(exited.map((each) => [each.cohort, each])).values()]
+  const present = new Set(
+    cohorts.flatMap(({ name, consumers }) => consumers.map((each) => (each.job ? each.name : name))),
+  );
+  return [...new Map(exited.map(({ name, cohort }) => [cohort, { name, cohort }])).values()]
     .filter(({ name, cohort }) => !present.has(name) && !present.has(cohort))
     .slice(0, limits.rememberedServices);
 }

@@ -35,7 +35,7 @@ export function mergeWatches(rows: readonly WatchRow[]): Omit<ConsumerList, keyo
   }
   const followers: ReleaseConsumer[] = [];
   const unnamedJobs: string[] = [];
-  const exited = new Map<string, string>();
+  const exited: Slot[] = [];
   for (const [name, slots] of groups) {
     const recycling = recyclingOf(slots.map(({ runs }) => runs));
     const unnamed = unnamedRunsIn(slots);
@@ -43,14 +43,18 @@ export function mergeWatches(rows: readonly WatchRow[]): Omit<ConsumerList, keyo
     for (const slot of slots) {
       const consumer = unnamed?.has(slot) ? undefined : mergeSlot(slot, recycling);
       if (consumer) followers.push(consumer);
-      else if (!unnamed?.has(slot) && hasQuit(slot)) exited.set(cohortNameOf(slot.identity), slot.identity.name);
+      else if (!unnamed?.has(slot) && hasQuit(slot)) exited.push(slot);
     }
   }
   const knownRanks = new Set(rows.map(({ place, runs }) => (runs ? undefined : place)));
   return {
     followers,
     unnamedJobs,
-    exitedCanaries: [...exited].map(([cohort, name]) => ({ cohort, name })),
+    exitedCanaries: exited.map(({ identity }) => ({
+      name: identity.name,
+      cohort: cohortNameOf(identity),
+      endedMs: identity.endedMs,
+    })),
     knownRanks,
     awaitsBake: rows.some(({ awaitsBake }) => awaitsBake),
   };

@@ -125,6 +125,19 @@ const cases: readonly (readonly [string, Change['expected'], Partial<Change & Sc
       ] as const,
   ),
   [
+    'the operator advances past a service whose only worker has exited',
+    promoted(0),
+    {
+      services: [web, { ...worker, name: 'mail', size: 1, restartMs: 86_400_000 }],
+      ...harm('exits', { services: ['mail'], ...late }),
+      steps: [
+        { count: 2, forMs: 60_000 },
+        { count: 3, forMs: 60_000 },
+      ],
+      advanceAtMs: 300_000,
+    },
+  ],
+  [
     'a sole instance fails',
     rolledBack(1, 'prod/web failed ('),
     { ...harm('fails checks'), services: [{ ...web, size: 1 }] },

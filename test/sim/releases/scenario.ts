@@ -80,6 +80,8 @@ export interface Change {
   readonly harm?: Harm | undefined;
   /** A service that is broken from the start, and works again with this value. */
   readonly heals?: { readonly service: string; readonly symptom: Symptom } | undefined;
+  /** When the operator advances the release, whatever the analysis says. */
+  readonly advanceAtMs?: number;
   /** When the operator restarts a canary, as the manual advises, and how long that takes. */
   readonly restart?: { readonly afterMs: number; readonly downMs: number } | undefined;
 }

@@ -116,7 +116,8 @@ export class FleetSimulation {
   }
 
   /** An operator looks at the release now and then, and does what it asks for. */
-  private async operate({ release, canaries }: Trial): Promise<void> {
+  private async operate({ release, canaries, change }: Trial): Promise<void> {
+    if (this.cluster.nowMs === change.advanceAtMs) return this.cluster.approve(release.id);
     const result = this.cluster.machine.releases.analysisResultOf(release);
     if (result?.clock !== this.cluster.nowMs || !isOpen(release) || !this.dice.chance(0.3)) return;
     const service = /no canary of prod\/(\w+) has started successfully/.exec(result.why)?.[1];
