@@ -18,19 +18,21 @@ export function windowStartOf({ sinceMs }: Pick<Decline, 'sinceMs'>): number {
 
 /**
  * Returns the closest changes first, except that instances leaving by themselves come last: that is more often a symptom.
+ * @param recent the entries since the start of its window or earlier, newest first
  * @param at the service's position in the query of `relations`
  */
 export async function candidatesOf(
   { machine }: MachineHost,
   viewer: Viewer,
   declined: DeclinedService,
+  recent: readonly ChangeEntry[],
   relations: Relations,
   at: number,
 ): Promise<CandidateChange[]> {
   const found: { readonly relation: Relation; readonly entry: ChangeEntry }[] = [];
   const symptoms: typeof found = [];
   const startMs = windowStartOf(declined);
-  await scan(machine.changeLog.before(), (stored) => {
+  await scan(recent, (stored) => {
     if (stored.revision > declined.revision || stored.atMs < startMs) return true;
     if (stored.kind === 'outage' || stored.kind === 'failover' || stored.kind === 'history') return true;
     // These have no revision of their own, but that of the write before them.

@@ -46,7 +46,7 @@ const maxDegradations = 20;
 /** A page ends early once its entries have this many characters, so that it fits in a message. */
 const pageCharacters = 512 * 1_024;
 /** A search must describe every entry that it examines, so it yields more often and its pages can end early. */
-const searched = { perTurn: 256, perPage: 5_000 };
+const searchLimits = { perTurn: 256, perPage: 5_000 };
 
 export class ChangeReader {
   private readonly documents: ServiceDocuments;
@@ -79,7 +79,7 @@ export class ChangeReader {
       const entry = matches(stored) && visiblePart(stored, viewer);
       // A release must match through a document that the viewer may read.
       if (!entry || !matches(entry)) return true;
-      more = changes.length >= limit || characters > pageCharacters || examined++ >= searched.perPage;
+      more = changes.length >= limit || characters > pageCharacters || examined++ >= searchLimits.perPage;
       if (more) return false;
       lastId = entry.id;
       const change = view.describe(entry);
@@ -87,7 +87,7 @@ export class ChangeReader {
       characters += JSON.stringify(change).length;
       return changes.push(change) > 0;
     };
-    await scan(changeLog.before(beforeId), visit, isFound && searched.perTurn);
+    await scan(changeLog.before(beforeId), visit, isFound && searchLimits.perTurn);
     // A program that only reads documents is no registered service. A quota or a restore concerns any name.
     const isInUse = changes.some((change) => change.service !== '' || change.documents.length > 0);
     return {
@@ -138,12 +138,18 @@ export class ChangeReader {
   async candidates(viewer: Viewer, declined: readonly DeclinedService[]) {
     const lists: CandidateChange[][] = [];
     if (declined.length === 0) return { lists, silent: [] };
+    const sinceMs = Math.min(...declined.map(windowStartOf));
     const relations = await this.documents.relations({
       services: declined.map(({ namespace, service }) => ({ namespace, service })),
-      sinceMs: Math.min(...declined.map(windowStartOf)),
+      sinceMs,
+    });
+    // Members' clocks can put times out of order, so the whole log is scanned, but only once for all services.
+    const recent: ChangeEntry[] = [];
+    await scan(this.replica.machine.changeLog.before(), (entry): undefined => {
+      if (entry.atMs >= sinceMs) recent.push(entry);
     });
     for (const [at, each] of declined.entries())
-      lists.push(await candidatesOf(this.replica, viewer, each, relations, at));
+      lists.push(await candidatesOf(this.replica, viewer, each, recent, relations, at));
     return { lists, silent: relations.silent };
   }
 }
