@@ -29,6 +29,14 @@ describeInBrowser('incidents in the console', (visit) => {
     expect(await page.innerText('h1')).not.toContain('Nothing needs attention');
   });
 
+  it('does not claim that no release is in progress while it cannot read them', async () => {
+    const visitor = await visit(cluster.endpoints);
+    await visitor.context.route(/v1\/releases\?/, (route) => route.fulfill({ status: 503, json: { message: 'busy' } }));
+    const page = await visitor.open('/releases');
+    await sees(page, 'Cannot load the releases');
+    expect(await page.innerText('main')).not.toContain('No release is in progress');
+  });
+
   it('shows an incident and its changes once, and keeps a preview open when it ends', async () => {
     const setStatus = (id: string, status: 'UP' | 'DOWN') =>
       client.registry.setStatus({ namespace: 'pay', service: 'api', id }, status, {

@@ -9,7 +9,7 @@ import { ApiError, api } from './api.js';
 import { now } from './live.js';
 import { Store, useStore } from './store.js';
 import type { StreamEvent } from './stream-messages.js';
-import { LiveRead } from './use-live.js';
+import { type Live, LiveRead } from './use-live.js';
 
 type Freeze = Output<'GET /freezes'>['freezes'][number];
 
@@ -22,26 +22,37 @@ export interface InProgress {
 
 const nothing: InProgress = { releases: [], proposals: [], freezes: [] };
 export const inProgress = new Store(nothing);
+/** Shows whether the releases and proposals have loaded. */
+export const inProgressRead = new Store<Live<unknown> | undefined>(undefined);
 
 /** Keeps the open releases, proposals and freezes up to date. Returns a function that stops it. */
 export function followInProgress({ readDocuments, readServices }: Session['may']): () => void {
   // Only the readers of a namespace's documents get its events, but a freeze also concerns those of its services.
   const pollsFreezes = readServices.length > 0 && !readDocuments.includes('*');
   const stops = [
-    readDocuments.length > 0 && follow(readOpen, (event) => outdatesProposal(event, inProgress.value.proposals)),
+    readDocuments.length > 0 &&
+      follow(readOpen, (event) => outdatesProposal(event, inProgress.value.proposals), inProgressRead),
     (readDocuments.length > 0 || pollsFreezes) &&
       follow(readFreezes, ({ name }) => pollsFreezes && name === 'heartbeat'),
   ];
   return () => {
     for (const stop of stops) if (stop) stop();
     inProgress.set(nothing);
+    inProgressRead.set(undefined);
   };
 }
 
 /** Reads a part of `inProgress` whenever a namespace changes or `isOutdated` returns true. */
-function follow(read: () => Promise<Partial<InProgress>>, isOutdated: (event: StreamEvent) => boolean): () => void {
+function follow(
+  read: () => Promise<Partial<InProgress>>,
+  isOutdated: (event: StreamEvent) => boolean,
+  status?: typeof inProgressRead,
+): () => void {
   const live = new LiveRead(read, { backsOff: true });
-  const unsubscribe = live.state.subscribe(({ data }) => inProgress.set({ ...inProgress.value, ...data }));
+  const unsubscribe = live.state.subscribe((state) => {
+    inProgress.set({ ...inProgress.value, ...state.data });
+    status?.set(state);
+  });
   const stop = live.start((event) => changesNamespace(event) || isOutdated(event));
   return () => {
     unsubscribe();

@@ -36,7 +36,7 @@ export function Overview() {
   const degradations = useStore(degradationsStore);
   const groups = useMemo(() => incidentGroups(registry.data ?? []), [registry.data]);
   const wasEmpty = useRef(false);
-  if (!cluster || !needs || !(changes.data || changes.error))
+  if (!cluster || !needs || (needs.length === 0 && !changes.data && !changes.error))
     return (
       <>
         <Head title="Overview" heading={<span class="hidden">Overview</span>} />
@@ -76,7 +76,8 @@ export function Overview() {
   const affected = new Set(groups.flat().map(nameOf));
   const total = needs.length;
   const attention = `${total === 0 ? 'Nothing needs' : count(total, 'issue needs', 'issues need')} attention`;
-  const isKnown = registry.data && (total > 0 || degradations.data || degradations.error?.isUnsupported);
+  const isKnown =
+    registry.data && (total > 0 || (degradations.error ? degradations.error.isUnsupported : degradations.data));
   return (
     <Undoable>
       <Head title="Overview" heading={cluster.hasQuorum && isKnown ? attention : clusterHeading(cluster)}>

@@ -30,7 +30,7 @@ export function Progress({ of: release }: { of: Release }) {
 }
 
 function StepState({ of, position }: { of: Release; position: number }) {
-  const { share, tone, text } = standingOf(of, position);
+  const { share, tone, text } = stepStatusOf(of, position);
   return (
     <>
       <Bar share={share} tone={tone} />
@@ -41,7 +41,7 @@ function StepState({ of, position }: { of: Release; position: number }) {
   );
 }
 
-function standingOf(release: Release, position: number) {
+function stepStatusOf(release: Release, position: number) {
   const { state, step, steps, byGuard, byHand, suspended, awaitsApproval, judgement } = release;
   if (position > step) return { share: 0, text: !isOpen(release) && (state === 'FOR_ALL' ? 'skipped' : 'not started') };
   if (position < step || state === 'FOR_ALL') return { share: 1, text: <State tone="ok">done</State> };

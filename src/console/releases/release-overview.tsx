@@ -1,12 +1,13 @@
 /** The Releases area: the releases in progress in all namespaces, and how well releases protect each service. */
 import { byline } from '../../base/documents/provenance.js';
 import type { OpenRelease } from '../../wire/http/releases.js';
-import { inProgress } from '../data/in-progress.js';
+import { inProgress, inProgressRead } from '../data/in-progress.js';
 import { useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
 import { fullName, releaseHref } from '../documents/names.js';
 import { number } from '../text/words.js';
 import { Head, Section } from '../ui/layout.js';
+import { ReadFailure } from '../ui/notice.js';
 import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
@@ -39,6 +40,7 @@ const pastReleases = (
 
 export function ReleaseOverview() {
   const { releases } = useStore(inProgress);
+  const read = useStore(inProgressRead);
   if (useSession().may.readDocuments.length === 0)
     return <Head title="Releases">You do not have access to any document.</Head>;
   return (
@@ -48,13 +50,16 @@ export function ReleaseOverview() {
         <a href="/config">Configuration</a> lists its past releases.
       </Head>
       <Section title="In progress" beside={pastReleases}>
-        <Table
-          label="Releases in progress"
-          columns={columns}
-          rows={releases}
-          keyOf={({ id }) => String(id)}
-          empty={<NoReleases title="No release is in progress" namespace="prod" />}
-        />
+        {read && <ReadFailure what="the releases" of={read} />}
+        {(releases.length > 0 || !read?.error) && (
+          <Table
+            label="Releases in progress"
+            columns={columns}
+            rows={read?.data ? releases : undefined}
+            keyOf={({ id }) => String(id)}
+            empty={<NoReleases title="No release is in progress" namespace="prod" />}
+          />
+        )}
       </Section>
       <Section title="Protection">
         <Protection />

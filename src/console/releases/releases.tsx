@@ -7,10 +7,10 @@ import { useSession } from '../data/session.js';
 import { draftsHref, releaseHref } from '../documents/names.js';
 import { NamespaceHead } from '../documents/namespace-tabs.js';
 import { list } from '../text/words.js';
-import { NoReleases } from './no-releases.js';
 import { PagedTable } from '../ui/paged-table.js';
 import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
+import { NoReleases } from './no-releases.js';
 import { ReleaseState } from './release-state.js';
 
 const columns: Column<Release>[] = [

@@ -63,7 +63,7 @@ export function ServiceHistory({ service, trend, degradation }: Props) {
 
 function Changes({ of, degradation }: { of: Trend } & Pick<Props, 'degradation'>) {
   const causes = degradation?.candidates.map(({ change }) => change.id) ?? [];
-  const others = of.changes.filter(({ id, atMs }) => atMs >= (degradation?.sinceMs ?? 0) && !causes.includes(id));
+  const others = of.changes.filter(({ id }) => !causes.includes(id));
   const ownWrites = useStore(writes);
   return (
     <div class="card flush">
@@ -71,7 +71,7 @@ function Changes({ of, degradation }: { of: Trend } & Pick<Props, 'degradation'>
       {degradation && <Causes of={degradation} />}
       {degradation && others.length > 0 && (
         <p class="timeline-heading">
-          <strong>Since then</strong>
+          <strong>Other changes</strong>
         </p>
       )}
       {!degradation && others.length === 0 && <p class="timeline-note">No changes are recorded in this period.</p>}
