@@ -59,7 +59,8 @@ export class MemberReplica implements Replica {
 
   private constructor(
     private readonly options: ReplicaOptions,
-    private readonly components: Components,
+    /** For the simulator's checkers. The server sees only the Replica interface. */
+    readonly components: Components,
   ) {
     this.clusterId = options.identity.clusterId;
     this.memberId = options.identity.memberId;

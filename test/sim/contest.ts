@@ -125,13 +125,12 @@ export class Contest {
   /** Crashes a member in the moments after a new leader's entries have replaced its own. */
   private crashOnceReplaced(member: SimMember): void {
     const { world } = this;
-    const lastTerm = member.replica?.['components'].consensus.raft.state.log.lastTerm;
+    const lastTerm = member.replica?.components.consensus.raft.state.log.lastTerm;
     const { scope } = member;
     let looks = 0;
     const look = (): void => {
       if (this.faults.over || member.scope !== scope || !member.up || looks++ > 500) return;
-      if (member.replica?.['components'].consensus.raft.state.log.lastTerm === lastTerm)
-        world.after(1, world.always, look);
+      if (member.replica?.components.consensus.raft.state.log.lastTerm === lastTerm) world.after(1, world.always, look);
       else
         world.after(this.moment(3), world.always, () =>
           this.unlessOver(() => member.scope === scope && member.crash(this.random() < this.swarm.powerLoss)),

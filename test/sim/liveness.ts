@@ -176,7 +176,7 @@ export class Liveness {
   private async raiseLevel(versions: Versions): Promise<void> {
     const { roster, world } = this.simulation;
     const [some] = this.alive;
-    const { records = [] } = some?.replica?.['components'].consensus.raft.state.membership ?? {};
+    const { records = [] } = some?.replica?.components.consensus.raft.state.membership ?? {};
     if (records.some(({ id }) => roster.get(id)?.lost !== false)) return;
     const ask = (): void => {
       if (this.alive.every(({ replica }) => replica?.machine.level === versions.newest)) return;
@@ -239,7 +239,7 @@ export class Liveness {
   /** Returns the membership once it is not joint, all members use it, and all pending promotions are done. */
   private settledMembership(operators: Operators): Membership | undefined {
     const { roster, members } = this.simulation;
-    const leader = members.find(({ replica }) => replica?.status().role === 'leader')?.replica?.['components'].consensus
+    const leader = members.find(({ replica }) => replica?.status().role === 'leader')?.replica?.components.consensus
       .raft.state;
     if (!leader || leader.memberships.index > leader.commit || leader.membership.outgoing.length > 0) return undefined;
     const { voters, learners, records = [] } = leader.membership;
@@ -253,8 +253,7 @@ export class Liveness {
       // The member was wiped, and all peers in its settings have since left.
       if (member.lacksData && !member.isKnownTo(members.filter(({ id }) => voters.includes(id)))) member.destroy();
       if (member.lost) continue;
-      if (member.replica?.['components'].consensus.raft.state.membership.voters.join() !== voters.join())
-        return undefined;
+      if (member.replica?.components.consensus.raft.state.membership.voters.join() !== voters.join()) return undefined;
     }
     return leader.membership;
   }
@@ -262,7 +261,7 @@ export class Liveness {
   private words(): string {
     const state = ({ id, lost, removed, replica }: SimMember): string => {
       if (!replica) return `${id} ${lost ? 'lost' : removed ? 'removed' : 'down'}`;
-      const { role, membership, memberships, commit } = replica['components'].consensus.raft.state;
+      const { role, membership, memberships, commit } = replica.components.consensus.raft.state;
       const { voters, outgoing, learners } = membership;
       return `${id} ${role}, entry ${memberships.index} of ${commit}: ${voters.join()} | ${outgoing.join()} | ${learners.join()}`;
     };

@@ -119,7 +119,7 @@ export class SimMember {
   get isIntact(): boolean {
     if (!this.replica?.bootstrapped) return false;
     // Use the persisted state, because a crash would undo anything newer.
-    const { term, recovering } = this.replica['components'].consensus.raft.state.persistence;
+    const { term, recovering } = this.replica.components.consensus.raft.state.persistence;
     return term > 0 && !recovering;
   }
   /** Whether the member has lost data and has not finished recovering. */
@@ -220,7 +220,7 @@ export class SimMember {
       },
     });
     // The workloads do not model rejected writes, so a full disk makes its member step aside but rejects nothing.
-    Object.defineProperty(replica['components'].monitors.diskSpace, 'headroom', { value: Number.POSITIVE_INFINITY });
+    Object.defineProperty(replica.components.monitors.diskSpace, 'headroom', { value: Number.POSITIVE_INFINITY });
     this.booting = false;
     this.transport = transport;
     this.store = store;

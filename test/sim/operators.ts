@@ -234,7 +234,7 @@ export class Operators {
     replica: NonNullable<SimMember['replica']>,
   ): void {
     this.made++;
-    const { removed = [], voters, records = [] } = replica['components'].peers.applied;
+    const { removed = [], voters, records = [] } = replica.components.peers.applied;
     if (change.kind === 'add') {
       const { name, peerAddress } = change;
       const isMember = records.some((record) => record.id === id && (name === '' || record.name === name));
@@ -305,7 +305,7 @@ export function mayLoseData(member: SimMember, { members, changes }: Roster): bo
   // A leader counts a lost member as alive for an election timeout. Removing another one meanwhile would lose the
   // quorum permanently.
   if (changes > 0) return false;
-  const states = members.map(({ replica }) => replica?.['components'].consensus.raft.state);
+  const states = members.map(({ replica }) => replica?.components.consensus.raft.state);
   const voters = states[0]?.membership.voters ?? [];
   const agree = members.every(({ isIntact, lacksData }, i) => {
     const { memberships, commit, membership } = states[i] ?? {};

@@ -177,7 +177,7 @@ export class Simulation {
     const { roster } = this;
     const raftOf = (id: MemberId): Raft | undefined => {
       const member = roster.get(id);
-      return member?.lacksData ? undefined : member?.replica?.['components'].consensus.raft;
+      return member?.lacksData ? undefined : member?.replica?.components.consensus.raft;
     };
     this.authority = new Authority(world, raftOf);
     this.promises = new Promises(world, raftOf);
@@ -353,7 +353,7 @@ export class Simulation {
       // An event of one member changes no other.
       if (!replica || (member.scope !== scope && scope !== this.world.always)) continue;
       this.observe(member);
-      const raft = replica['components'].consensus.raft;
+      const raft = replica.components.consensus.raft;
       this.invariants.onStep(raft);
       this.leaders.onStep(raft);
       this.authority.onStep(raft);
@@ -386,7 +386,7 @@ export class Simulation {
     const apply = machine.apply.bind(machine);
     machine.apply = (batch, own) => {
       const applied = apply(batch, own);
-      const entry = this.history.describe(member.id, replica['components'].consensus.raft.state.term, batch, applied);
+      const entry = this.history.describe(member.id, replica.components.consensus.raft.state.term, batch, applied);
       const known = this.history.entries[batch.index];
       if (known) this.committed.onApplied(known, entry);
       else {

@@ -61,8 +61,8 @@ export class TargetedFaults {
     if (this.swarm.focus.on === 'nothing' || this.faults.over || !replica) return;
     const { machine } = replica;
     const { revision, compactedRevision: compacted } = machine;
-    const installing = replica['components'].applier.installing;
-    const { term } = replica['components'].consensus.status;
+    const installing = replica.components.applier.installing;
+    const { term } = replica.components.consensus.status;
     const before = this.seen.get(member);
     this.seen.set(member, { runs, installing, term, compacted, revision });
     if (!before || before.runs !== runs) return;
@@ -72,7 +72,7 @@ export class TargetedFaults {
     if (compacted !== before.compacted) this.trigger('compacted', member);
     if (revision !== before.revision && this.history.changes[revision]?.every(({ current }) => current.deleted))
       this.trigger('deletion newest', member);
-    if (replica['components'].persister.busy) this.trigger('writing', member);
+    if (replica.components.persister.busy) this.trigger('writing', member);
   }
 
   private trigger(moment: Trigger, member: SimMember): void {

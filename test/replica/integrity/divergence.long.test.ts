@@ -122,7 +122,7 @@ describe('the disk comparison', () => {
       await cluster.tick();
     }
     expect(alarms()).toEqual(['', '', '']);
-    const passed = cluster.leader?.running['components'].consistencyCheck['pass']['from'];
+    const passed = cluster.leader?.running.components.consistencyCheck['pass']['from'];
     expect(passed?.length).toBeGreaterThan(0);
   });
 });

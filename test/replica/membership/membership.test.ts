@@ -81,7 +81,7 @@ it('a member added by peer address alone keeps its ID and gets its name when it 
     expect(infoAt(member, id)).toMatchObject({ clientAddress: '127.0.0.1:7104', learner: true });
   }
   expect(asked.running.membersHash).not.toBe(hash);
-  expect(asked.running['components'].peers.applied).toMatchObject({
+  expect(asked.running.components.peers.applied).toMatchObject({
     learners: [id],
     records: [{}, {}, {}, { promote: false }],
   });
@@ -129,5 +129,5 @@ it('updating a peer address takes effect on all members and changes nothing else
   // log.
   expect(await changed(asked, { ...describe, id: 1 as MemberId, peerAddress: '127.0.0.1:7998' })).toBe(1);
   expect(infoAt(asked, 1 as MemberId)?.peerAddress).toBe('127.0.0.1:7201');
-  expect(asked.running['components'].peers.applied.records?.[0]?.peerAddress).toBe('127.0.0.1:7998');
+  expect(asked.running.components.peers.applied.records?.[0]?.peerAddress).toBe('127.0.0.1:7998');
 });

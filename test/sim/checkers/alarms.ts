@@ -21,7 +21,7 @@ export class Alarms {
     const leader = members.find(({ replica }) => replica?.status().role === 'leader')?.replica;
     return (
       leader !== undefined &&
-      members.every(({ id }) => (leader['components'].consistencyCheck['agreed'].get(id) ?? 0) >= index)
+      members.every(({ id }) => (leader.components.consistencyCheck['agreed'].get(id) ?? 0) >= index)
     );
   }
 }

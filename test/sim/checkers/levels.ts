@@ -30,7 +30,7 @@ export class Levels {
 
   /** Checks the level entries that the leader appended in its own term. */
   private onLeading(member: SimMember): void {
-    const raft = member.replica?.['components'].consensus.raft.state;
+    const raft = member.replica?.components.consensus.raft.state;
     if (raft?.role !== 'leader') return;
     const { id, term, log, membership } = raft;
     const looked = this.looked.get(id);
