@@ -10,7 +10,7 @@ import (
 const slowScore, timeoutScore, maxScore = 10, 100, 200
 
 // shortTimeouts recognizes callers that time out before the disconnect threshold. One such request looks like a closed
-// tab, but a healthy server cannot have many: only a twentieth of its requests outlast its 95th percentile.
+// tab, but a healthy server rarely has many: only a twentieth of its requests outlast its 95th percentile.
 type shortTimeouts struct {
 	mu        sync.Mutex
 	latest    [100]time.Duration

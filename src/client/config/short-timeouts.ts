@@ -1,6 +1,6 @@
 /**
  * Recognizes callers that time out before the disconnect threshold. One such request looks like a closed tab, but a
- * healthy server cannot have many: only a twentieth of its requests outlast its 95th percentile.
+ * healthy server rarely has many: only a twentieth of its requests outlast its 95th percentile.
  */
 
 const [minSamples, maxSamples] = [20, 100];

@@ -52,7 +52,7 @@ function perMille(part: number, total: number): number {
 
 /**
  * A full history drops the sample whose neighbors are closest, so that it keeps covering the whole release. The first
- * and last samples of a phase go last, because they show when it started and why it ended.
+ * and last samples of a phase are dropped last, because they show when it started and why it ended.
  */
 export function withSample(history: readonly Sample[], sample: Sample): readonly Sample[] {
   if (JSON.stringify(history.at(-1)?.slice(1)) === JSON.stringify(sample.slice(1))) return history;

@@ -271,8 +271,8 @@ class GrowthEstimate {
 }
 
 /**
- * Returns the feature level of the records that an adapter's txn has read. Its writes would not do: a request that finds
- * no record writes nothing, and must be rejected too. Every txn on a directory reads its lock.
+ * Returns the feature level of the records that an adapter's txn has read. It uses the reads, because a request that finds
+ * no record writes nothing, but must be rejected too. Every txn on a directory reads its lock.
  */
 function levelOfRecords(compares: readonly Compare[]): number {
   for (const { key } of compares) {
