@@ -1,7 +1,6 @@
 /** Decides whether a service has an incident, and names it. Every view and badge uses this, so that they agree. */
 import type { Degradation } from '../../wire/http/change-log.js';
 import type { ServiceName } from '../../wire/http/services.js';
-import type { Service } from '../data/services.js';
 import { count } from '../text/words.js';
 import { attentionOf, type Counted, regionsText } from './states.js';
 
@@ -15,7 +14,10 @@ export interface Incident extends ServiceName {
 }
 
 /** @param reported It is read less often than the summary, and is ignored if the summary shows a recovery. */
-export function incidentOf(summary: Service, reported = summary.degradation): Incident | undefined {
+export function incidentOf(
+  summary: Counted & { readonly degradation?: Degradation | undefined },
+  reported = summary.degradation,
+): Incident | undefined {
   const { namespace, service, states, problem } = summary;
   const attention = attentionOf(summary);
   if (!attention && (states.usable ?? 0) >= (reported?.usableBefore ?? 0)) return undefined;
