@@ -68,14 +68,14 @@ async function play(): Promise<void> {
       const modules = needsBuild(release, values.short, names) ? releasedModules : releasedDefinitions;
       pairs.push(await installRelease(work, release, checkout, modules));
     });
-  const left = Object.entries(groups)
+  const planned = Object.entries(groups)
     .filter(([name]) => names.includes(name))
     .flatMap(([name, entry]) =>
       pairs
         .filter(({ release }) => applies(entry, release, values.short))
         .map((versions) => ({ name, entry, versions })),
     );
-  const worker = async () => {
+  const worker = async (left: typeof planned) => {
     for (let next = left.shift(); next !== undefined; next = left.shift()) {
       const { name, entry, versions } = next;
       const checks = checksOf(`${versions.release.version} ${name}`);
@@ -88,7 +88,9 @@ async function play(): Promise<void> {
       checks.note(`took ${((performance.now() - begin) / 1_000).toFixed(0)} s`);
     }
   };
-  await Promise.all(Array.from({ length: atOnce }, worker));
+  const concurrent = planned.filter(({ entry }) => !entry.runsAlone);
+  await Promise.all(Array.from({ length: atOnce }, () => worker(concurrent)));
+  await worker(planned.filter(({ entry }) => entry.runsAlone));
 }
 
 function checksOf(group: string): Checks {

@@ -26,12 +26,14 @@ interface Entry {
   readonly version?: string;
   /** False if the group reads only the release's .proto files and cluster.yml, which need no build. */
   readonly runsRelease?: false;
+  /** True if the group starts so many programs that another one beside it would miss its deadlines. */
+  readonly runsAlone?: true;
 }
 
 /** The longest first, so that the workers finish together. */
 export const groups: Readonly<Record<string, Entry>> = {
   'old-members': { play: oldMembers, only: 'live', short: 'none' },
-  'open-releases': { play: openReleases, only: 'live', short: 'none' },
+  'open-releases': { play: openReleases, only: 'live', short: 'none', runsAlone: true },
   rolling: { play: rolling, short: 'newest' },
   state: { play: state, only: 'live', short: 'newest' },
   interface: { play: publicInterface, only: 'live', short: 'newest' },
