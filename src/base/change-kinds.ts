@@ -35,3 +35,6 @@ export const omissions = {
 } as const;
 
 export type Omission = keyof typeof omissions;
+
+/** Keeps a timeline search's URL within a member's limit on request headers, even if it is all percent-encoded. */
+export const maxSearchLength = 512;

@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks';
-import { changeKinds, omissions } from '../../base/change-kinds.js';
+import { changeKinds, maxSearchLength, omissions } from '../../base/change-kinds.js';
 import type { ChangeEntry } from '../../wire/http/change-log.js';
 import { now, writes } from '../data/live.js';
 import { nameOf, services } from '../data/services.js';
@@ -26,9 +26,6 @@ import { RollbackDialog } from './rollback-dialog.js';
 import { Undoable } from './undo.js';
 import { useNamespaces } from './use-namespaces.js';
 import { ignoredFilters, useTimeline } from './use-timeline.js';
-
-/** Keeps the URL within a member's limit on request headers, even if every character is percent-encoded. */
-const maxSearchLength = 512;
 
 /** The /changes page: all changes that the user can see, newest first. */
 export function Timeline() {

@@ -1,5 +1,5 @@
 /** `quorate.v1.ChangeService`. */
-import { changeKinds } from '../../base/change-kinds.js';
+import { changeKinds, maxSearchLength } from '../../base/change-kinds.js';
 import { QuorateError } from '../../base/errors.js';
 import { since } from '../../base/levels.js';
 import { need } from '../../core/model/grant.js';
@@ -25,8 +25,6 @@ import type { Handlers } from '../../server/grpc/handlers.js';
 import type { ServiceName } from '../../server/registry/indexed-service.js';
 import type * as wire from '../../wire/proto/gen/quorate.js';
 import { changeService } from '../../wire/proto/gen/quorate.js';
-
-const maxSearchLength = 512;
 
 export function serveChanges(table: Handlers, reader: ChangeReader): void {
   table.unary(changeService.list, (request, call) => onListChanges(request, call, reader));
