@@ -32,7 +32,7 @@ export async function releaseBad(fleet: Fleet, mode: BadValue): Promise<Verdict>
   if (state === 'TAKEN_BACK') return { summary: `back ${Math.round((movedAtMs - begun.beganAtMs) / 1_000)}s` };
   // A failure that cannot be attributed, or that comes and goes, only has to stop the release. A member that stalls on
   // an overloaded host could have caused the failure, so the analysis then suspends the release and retries it.
-  const hasStalled = seen.some(({ judgement }) => judgement?.why.includes('may not be the cause, as no response from'));
+  const hasStalled = seen.some(({ judgement }) => judgement?.why.includes('list may be wrong: no response from'));
   if (hasStalled) return { summary: 'held after a stall' };
   const mayBeHeld = fleet.consumer.names !== undefined || mode === 'crash-loops';
   return { summary: 'held', violation: mayBeHeld ? undefined : `not rolled back: ${seen.at(-1)?.judgement?.why}` };
