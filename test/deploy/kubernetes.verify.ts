@@ -57,7 +57,7 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
     });
 
   const loseVolume = (pod: string) =>
-    type(`kubectl -n quorate delete pvc data-${pod} --wait=false; kubectl -n quorate delete pod ${pod}`);
+    type(`kubectl -n quorate delete pvc/data-${pod} pod/${pod} --wait=false`);
 
   beforeAll(async () => {
     machines = Hosts.make([elsewhere]);
@@ -119,7 +119,7 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
 
   test('the cluster recovers after all pods are deleted at once', async () => {
     const before = await voters(3);
-    await type('kubectl -n quorate delete pods --all; deploy/kubernetes/rollout.sh');
+    await type('kubectl -n quorate delete pods --all --wait=false; deploy/kubernetes/rollout.sh');
     expect(await voters(3)).toEqual(before);
   });
 

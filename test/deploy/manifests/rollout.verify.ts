@@ -86,14 +86,14 @@ test('a broken image stops after one pod, and a rollback repairs it', async () =
 });
 
 test('all pods return after a full restart', async () => {
-  await desk.type('kubectl -n quorate delete pods --all');
+  await desk.type('kubectl -n quorate delete pods --all --wait=false');
   expect(await rollout()).toContain('all 3 pods are up to date and available');
 });
 
 test('members may share a node with onePerNode=false', async () => {
   await upgrade('onePerNode=false');
   // The anti-affinity of the old pods would keep a fourth pod off their nodes.
-  await desk.type('kubectl -n quorate delete pods --all');
+  await desk.type('kubectl -n quorate delete pods --all --wait=false');
   await upgrade('replicas=4');
   await rollout();
   expect(new Set(await placement()).size).toBe(3);
