@@ -56,8 +56,7 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
       return members.length === count && members.every(({ learner }) => !learner) && members.map(({ id }) => id);
     });
 
-  const loseVolume = (pod: string) =>
-    type(`kubectl -n quorate delete pvc/data-${pod} pod/${pod} --wait=false`);
+  const loseVolume = (pod: string) => type(`kubectl -n quorate delete pvc/data-${pod} pod/${pod} --wait=false`);
 
   beforeAll(async () => {
     machines = Hosts.make([elsewhere]);

@@ -205,7 +205,10 @@ class Round implements Scene {
   /** Waits until the condition holds for all rows whose programs have not failed. Returns those for which it does not. */
   private async within(holds: (row: OutageRow) => boolean, rows: readonly OutageRow[]): Promise<OutageRow[]> {
     const pending = () => rows.filter((row) => !holds(row) && !this.programs.get(row)?.failure);
-    for (const endMs = Date.now() + limitMs; pending().length > 0 && Date.now() < endMs; ) await pause(250);
+    const endMs = Date.now() + limitMs;
+    const hasTime = ({ running, prepared }: OutageRow) =>
+      Date.now() < endMs + ((running && prepared.consumer.maxBackoffMs) ?? 0);
+    while (pending().some(hasTime)) await pause(250);
     return pending();
   }
 
