@@ -8,6 +8,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { consulRequest } from '../../../../support/agent.js';
 import type { Hosts } from '../../../../support/hosts.js';
+import { httpGet } from '../../../../support/http-get.js';
 import { until } from '../../../../support/until.js';
 import { kill, type System } from './systems.js';
 
@@ -54,6 +55,8 @@ class Host {
     await this.killAgent();
     const line = await this.system.agentLine(this.node, this.address, this.definitions);
     this.agent = this.network.start(this.address, line, { stdio: ['ignore', 'ignore', 'inherit'] });
+    // Until then the relay closes connections at once, which can hang a process's first fetch() on Node.js 20.
+    await eventually(`${this.node} listens`, () => httpGet(`http://${this.address}:8500/v1/agent/self`).then(Boolean));
     await eventually(`${this.node} has joined`, async () => (await this.get(`health/node/${this.node}`)).length > 1);
   }
 
