@@ -112,8 +112,10 @@ class Round implements Scene {
       await event.run(this);
       await this.cluster.untilReady();
       await this.provide(lateId);
-      await this.within((row) => row.isControl || this.hasFoundLate(row), this.active);
-      const verdicts = new Map(this.rows.map((row) => [row, this.verdictOf(row)]));
+      const overdue = await this.within((row) => row.isControl || this.hasFoundLate(row), this.active);
+      // The control is expected to be stuck, so the drill does not wait for it.
+      const isStuck = (row: OutageRow) => (row.isControl ? !this.hasFoundLate(row) : overdue.includes(row));
+      const verdicts = new Map(this.rows.map((row) => [row, this.verdictOf(row, isStuck(row))]));
       const failed = [...verdicts].filter(([row, { violation }]) => violation && !row.isControl);
       console.error(`${service}: ${failed.length} failed after ${Math.round((Date.now() - this.startMs) / 1_000)} s`);
       for (const [row, { violation }] of failed) console.error(`  ${row.name}: ${violation}`);
@@ -202,14 +204,18 @@ class Round implements Scene {
       });
   }
 
-  /** Waits until the condition holds for all rows whose programs have not failed. Returns those for which it does not. */
+  /** Waits until the condition holds for all rows whose programs have not failed. Returns those that ran out of time. */
   private async within(holds: (row: OutageRow) => boolean, rows: readonly OutageRow[]): Promise<OutageRow[]> {
-    const pending = () => rows.filter((row) => !holds(row) && !this.programs.get(row)?.failure);
+    const overdue: OutageRow[] = [];
+    const isPending = (row: OutageRow) => !overdue.includes(row) && !holds(row) && !this.programs.get(row)?.failure;
     const endMs = Date.now() + limitMs;
     const hasTime = ({ running, prepared }: OutageRow) =>
       Date.now() < endMs + ((running && prepared.consumer.maxBackoffMs) ?? 0);
-    while (pending().some(hasTime)) await pause(250);
-    return pending();
+    while (rows.some(isPending)) {
+      await pause(250);
+      overdue.push(...rows.filter((row) => isPending(row) && !hasTime(row)));
+    }
+    return overdue;
   }
 
   private requestsOf(row: OutageRow) {
@@ -223,7 +229,7 @@ class Round implements Scene {
     return this.requestsOf(row).some(({ by }) => by === lateId);
   }
 
-  private verdictOf(row: OutageRow): Verdict {
+  private verdictOf(row: OutageRow, isStuck: boolean): Verdict {
     const requests = this.requestsOf(row);
     const failed = requests.filter(({ error }) => error);
     const summary = `${failed.length}/${requests.length}`;
@@ -233,8 +239,7 @@ class Round implements Scene {
     if (failed[0])
       return { summary, violation: `${failed[0].error} (${summary}, ${seconds[0]} to ${seconds.at(-1)} s)` };
     if (this.idle.has(row)) return { summary: 'blocked', violation: 'it sent no requests while the event lasted' };
-    if (this.active.includes(row) && !this.hasFoundLate(row))
-      return { summary: 'stuck', violation: 'it did not find the instance that was added afterward' };
+    if (isStuck) return { summary: 'stuck', violation: 'it did not find the new instance in time' };
     return { summary };
   }
 }
