@@ -81,7 +81,16 @@ export class Site {
   }
 
   async untilAlarms(wanted: string, deadlineMs = 60_000): Promise<void> {
-    await until(`the alarms are "${wanted}"`, async () => (await this.alarms()) === wanted, deadlineMs, 100);
+    let found = '';
+    const matches = async (): Promise<boolean> => {
+      found = await this.alarms();
+      return found === wanted;
+    };
+    await until(`the alarms are "${wanted}"`, matches, deadlineMs, 100).catch(async (cause: unknown) => {
+      throw new Error(`the alarms are "${found}", with ${Math.round((await this.freeBytes()) / MiB)} MiB free`, {
+        cause,
+      });
+    });
   }
 
   /** Resolves to false if the put is rejected for lack of space. */

@@ -28,7 +28,8 @@ describe('a disk that another program fills', () => {
   ] as const)(
     'when another program fills the disk of %s, it steps aside and later returns',
     async ([_role, name, canLose], context) => {
-      const site = await Site.start(context, 256, '', [name]);
+      // Catching up briefly takes over three times the size of the data, which must not leave the disk low on space.
+      const site = await Site.start(context, 512, '', [name]);
       const { cluster, client } = site;
       const admin = cluster.pinned('n2');
       if (name === 'n4') {
