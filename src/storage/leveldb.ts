@@ -8,6 +8,7 @@ import { corruption, diskFailure } from './corruption.js';
 import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, DiskUsage, Scan, StartupPage } from './disk.js';
 import { DataFiles } from './leveldb-files/data-files.js';
 import type { Files, Verified } from './leveldb-files/open-files.js';
+import { slicesOf } from './leveldb-files/slices.js';
 import { UnreadableFile } from './leveldb-files/unreadable.js';
 import { RecordStore } from './record-store.js';
 import { keys } from './schema.js';
@@ -156,10 +157,14 @@ export class LevelDisk implements Disk {
 
   /** Flushes the memtable to a table. LevelDB does not sync a rotated log, so its data is not durable until then. */
   flush(): Promise<void> {
-    return this.compact(keys.identity, keys.identity);
+    return this.compactRange(keys.identity, keys.identity);
   }
 
   async compact(from: Buffer, to: Buffer): Promise<void> {
+    for (const slice of slicesOf(from, to, this.files.tables)) await this.compactRange(...slice);
+  }
+
+  private async compactRange(from: Buffer, to: Buffer): Promise<void> {
     const { db } = this;
     assert(canCompact(db), 'the database must support compactRange');
     await this.read('write to', () => db.compactRange(from, to));

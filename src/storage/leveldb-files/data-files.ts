@@ -6,7 +6,7 @@ import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { present } from '../../base/assert.js';
 import { withLock } from '../../base/system/directory-lock.js';
-import { currentManifest } from './manifest.js';
+import { currentManifest, type TableEntry } from './manifest.js';
 import { CURRENT } from './names.js';
 import { type Files, type Verified, VerifiedFiles } from './open-files.js';
 import { deleteLossMarker, deleteQuarantined, readLoss, repair } from './repair.js';
@@ -64,6 +64,11 @@ export class DataFiles {
     const loss = await readLoss(this.directory);
     this.lost = loss !== undefined;
     return loss;
+  }
+
+  /** The live tables as of the last check() or release of logs. */
+  get tables(): Iterable<TableEntry> {
+    return present(this.running, 'the database must be open').manifest.tables;
   }
 
   /** Called after each batch, before the write is acknowledged. It is on the hot path and rarely returns a promise. */

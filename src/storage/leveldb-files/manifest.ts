@@ -80,6 +80,11 @@ export class ManifestReader {
     this.state = new State(this.name);
   }
 
+  /** The live tables as of the last read(). */
+  get tables(): Iterable<TableEntry> {
+    return this.state.tables.values();
+  }
+
   /**
    * Returns the current state, reading only what was appended since the last call.
    * @throws UnreadableFile

@@ -29,7 +29,7 @@ export class RunningFiles {
     private readonly links: HardLinks,
     readonly note: SyncMarker,
     private readonly manifestName: string,
-    private readonly manifest: ManifestReader,
+    readonly manifest: ManifestReader,
     private readonly manifestCopy: ManifestCopy,
   ) {}
 
