@@ -28,8 +28,7 @@ describe('a disk that another program fills', () => {
   ] as const)(
     'when another program fills the disk of %s, it steps aside and later returns',
     async ([_role, name, canLose], context) => {
-      // Catching up briefly takes over three times the size of the data, which must not leave the disk low on space.
-      const site = await Site.start(context, 512, '', [name]);
+      const site = await Site.start(context, 256, '', [name]);
       const { cluster, client } = site;
       const admin = cluster.pinned('n2');
       if (name === 'n4') {
@@ -192,6 +191,10 @@ describe('a disk that writes fill', () => {
       const rate = Math.round((seen.written * value.length) / 1_000 / elapsedMs);
       console.log(`${rate} MB/s, ${seen.rejected} rejections, at least ${Math.round(seen.leastFree / MiB)} MiB free`);
       expect(cluster.output('n2')).toContain('the disk of n3 is low on space');
+      // Once one small disk has room, the quorum does not need the other, so no history is given up for it.
+      await until('at most one disk is low', async () => /^(disk n[13])?$/.test(await site.alarms()), 60_000, 100);
+      await site.client.call(kvService.deleteRange, { key });
+      await site.client.call(clusterService.compact, {});
       await site.untilAlarms('');
     },
   );

@@ -13,9 +13,12 @@ import type { MemberReports } from './member-reports.js';
 /** Until the disk is full, history is given up only if that may free this much. */
 const worthwhileBytes = 16 * 2 ** 20;
 const compactionIntervalMs = 1_000;
-/** LevelDB cannot drop records that a backup or scan is reading, so a full disk gets another rewrite after this long. */
+/**
+ * A disk that stays low gets another rewrite after this long. A rewrite cannot drop records that a backup or scan is
+ * reading, or log entries that are trimmed later.
+ */
 const retryMs = 30_000;
-/** The free space that a rewrite needs at most. Running out of space during one would stop the member. */
+/** The free space that a rewrite usually needs. Running out of space during one would stop the member. */
 const rewriteBytes = 32 * 2 ** 20;
 
 export class DiskCleanup {
@@ -54,7 +57,7 @@ export class DiskCleanup {
   run(machine: StateMachine, now: number): Promise<void> | undefined {
     const { own } = this.space;
     if (!own || own.state === 'ok' || now < this.nextRewrite) return undefined;
-    const isRetry = own.state === 'full' && now - this.rewrittenAt >= retryMs;
+    const isRetry = now - this.rewrittenAt >= retryMs;
     if (machine.compacting || (machine.compactedRevision === this.rewritten && !isRetry)) {
       this.scrubbedAt = undefined;
       return undefined;

@@ -117,6 +117,15 @@ describe('when the disk of a follower that the quorum needs runs low', () => {
     expect([low.disk.compactions > rewrites, writer.disk.compactions]).toEqual([isCompacted, 0]);
   });
 
+  test('it rewrites its tables again while the disk stays low, and stops once there is space', async () => {
+    await start();
+    await setFree(500 * MiB, 'disk');
+    await cluster.until('it has rewritten them twice', () => low.disk.compactions === 2, 999);
+    await setFree(5 * GiB, '');
+    await cluster.tick(999);
+    expect(low.disk.compactions).toBe(2);
+  });
+
   test('its last report stops counting once it is down', async () => {
     await start();
     await setFree(200 * MiB, 'diskfull');
