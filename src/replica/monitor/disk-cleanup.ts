@@ -26,6 +26,8 @@ export class DiskCleanup {
   /** The value of DiskSpace.writtenBytes at the last compaction. */
   private writtenAtCompaction = 0;
   private isMeasured = false;
+  /** The compacted revision when the disk was last low. A rewrite that was already running covers only part of it. */
+  private wanted: Revision | undefined;
   /** The compacted revision that the last rewrite covered. */
   private rewritten: Revision | undefined;
   /** The applied index by which the latest compaction had finished. */
@@ -56,16 +58,18 @@ export class DiskCleanup {
   /** Starts a rewrite if one is due. */
   run(machine: StateMachine, now: number): Promise<void> | undefined {
     const { own } = this.space;
-    if (!own || own.state === 'ok' || now < this.nextRewrite) return undefined;
-    const isRetry = now - this.rewrittenAt >= retryMs;
-    if (machine.compacting || (machine.compactedRevision === this.rewritten && !isRetry)) {
+    if (!own) return undefined;
+    if (own.state !== 'ok') this.wanted = machine.compactedRevision;
+    if (this.wanted === undefined || now < this.nextRewrite) return undefined;
+    const isRetry = own.state !== 'ok' && now - this.rewrittenAt >= retryMs;
+    if (machine.compacting || (this.wanted === this.rewritten && !isRetry)) {
       this.scrubbedAt = undefined;
       return undefined;
     }
     this.scrubbedAt ??= machine.appliedIndex;
     if (this.store.chainIndex < this.scrubbedAt) return undefined;
     this.scrubbedAt = undefined;
-    return this.rewrite(own, machine.compactedRevision, now);
+    return this.rewrite(own, this.wanted, now);
   }
 
   private async rewrite({ freeBytes }: DiskStatus, compacted: Revision, startedAt: number): Promise<void> {

@@ -1,5 +1,5 @@
 /** The disk alarms, early compaction and the rejection of writes. `npm run verify -- disk` uses a real file system. */
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import { thresholdsOf } from '../../../src/replica/monitor/disk-thresholds.js';
 import { bulk, del, deregister, document, publish, put, register, txn } from '../../core/machine/builders.js';
@@ -124,6 +124,23 @@ describe('when the disk of a follower that the quorum needs runs low', () => {
     await setFree(5 * GiB, '');
     await cluster.tick(999);
     expect(low.disk.compactions).toBe(2);
+  });
+
+  test('a compaction during a rewrite gets its own rewrite, even if the first one frees enough space', async () => {
+    await start();
+    let finish = (): void => {};
+    const slow = new Promise<void>((resolve) => {
+      finish = resolve;
+    });
+    const rewrite = vi.spyOn(low.disk, 'compact').mockReturnValueOnce(slow);
+    await setFree(500 * MiB, 'disk');
+    await cluster.until('a rewrite has started', () => rewrite.mock.calls.length === 1);
+    await send({ kind: 'compact', revision: writer.running.machine.revision });
+    await cluster.tick(5);
+    await setFree(5 * GiB, '');
+    finish();
+    await cluster.tick(999);
+    expect(rewrite).toHaveBeenCalledTimes(2);
   });
 
   test('its last report stops counting once it is down', async () => {
