@@ -19,7 +19,7 @@ const languageExample = (name, needs) => [
 const tasks = {
   verify: {
     all: [
-      'Runs the tasks below, except those of soak, on HEAD in a worktree, and prints one table; --affected RANGE selects tasks (90 min; needs root, Debian and micromamba)',
+      'Runs the tasks below, except those of soak, on HEAD in a worktree, and prints one table; --affected RANGE selects tasks (2.5 h; needs root, Debian and micromamba)',
       { isRunner: true },
       [...ts('tools/verify/main.ts'), 'all'],
     ],
@@ -49,7 +49,7 @@ const tasks = {
       [...ts('test/fuzz/main.ts'), '--minutes', '15'],
     ],
     compat: [
-      'Compatibility with every release (5 min; needs a full clone, Python, Go, Java and Maven)',
+      'Compatibility with every release (15 min; needs a full clone, Python, Go, Java and Maven)',
       { needs: ['full-clone', 'go', 'java', 'python'], reads: ['src/protocols', 'clients'] },
       ts('test/compat/main.ts'),
     ],
@@ -70,7 +70,7 @@ const tasks = {
       vitest('test/release/vitest.config.ts'),
     ],
     deploy: [
-      'The procedures of docs/operations on hosts in network namespaces; parts: production, systemd, agent-shutdown, operations, slow-links, container, compose, kubernetes (15 min; needs root and Prometheus)',
+      'The procedures of docs/operations on hosts in network namespaces; parts: production, systemd, agent-shutdown, operations, slow-links, container, compose, kubernetes (11 min; needs root and Prometheus)',
       {
         needs: ['root', 'iproute2', 'podman', 'compose', 'kubernetes', 'promtool'],
         reads: ['src/console', 'deploy', ...adapters('dns', 'etcd', 'nacos', 'xds')],
@@ -79,7 +79,7 @@ const tasks = {
       vitest('test/deploy/vitest.config.ts'),
     ],
     manifests: [
-      'The Helm chart and the sidecar on a real control plane, and the alert rules; parts: chart, rollout, pods, procedures, region-sync, alerts; --update regenerates deploy/kubernetes (17 min; needs root, Helm 3 and 4, promtool and Kubernetes)',
+      'The Helm chart and the sidecar on a real control plane, and the alert rules; parts: chart, rollout, pods, procedures, region-sync, alerts; --update regenerates deploy/kubernetes (10 min; needs root, Helm 3 and 4, promtool and Kubernetes)',
       {
         needs: ['root', 'iproute2', 'kubernetes', 'helm', 'helm3', 'promtool'],
         reads: ['deploy', 'src/programs/kubernetes', ...adapters('consul', 'dns', 'etcd', 'nacos', 'xds')],
@@ -92,7 +92,7 @@ const tasks = {
       vitest('test/identity/vitest.config.ts'),
     ],
     'kubernetes-sync': [
-      '`quorate kubernetes sync` on a real control plane with kube-proxy and CoreDNS; parts: objects, traffic, lifecycle (6 min; needs root, helm, Kubernetes, CoreDNS and nftables)',
+      '`quorate kubernetes sync` on a real control plane with kube-proxy and CoreDNS; parts: objects, traffic, lifecycle (3 min; needs root, helm, Kubernetes, CoreDNS and nftables)',
       {
         needs: ['root', 'iproute2', 'nftables', 'kubernetes', 'helm', 'coredns'],
         reads: ['deploy/helm', 'src/programs/kubernetes', ...adapters('consul', 'dns', 'eureka', 'nacos')],
@@ -148,7 +148,7 @@ const tasks = {
       ts('test/drills/regions/main.ts'),
     ],
     servers: [
-      "The guides' recipes for servers and job runners through bad releases and restarts (15 min; needs Linux, Python, Go, Java 17, Maven, a C compiler, nginx and Redis)",
+      "The guides' recipes for servers and job runners through bad releases and restarts (18 min; needs Linux, Python, Go, Java 17, Maven, a C compiler, nginx and Redis)",
       {
         needs: ['go', 'java', 'nginx', 'python', 'python-headers', 'c-compiler', 'redis'],
         reads: [
