@@ -42,7 +42,10 @@ export interface Disk {
   bytes(): Promise<number>;
   /** Returns undefined if the file system does not report its size. */
   usage(): Promise<DiskUsage | undefined>;
-  /** Rewrites the files that contain deleted records in [from, to), to give their space back. */
+  /**
+   * Rewrites the files that contain deleted records in [from, to), to give their space back. Waits for open snapshots
+   * to close.
+   */
   compact(from: Buffer, to: Buffer): Promise<void>;
 }
 

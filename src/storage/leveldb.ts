@@ -56,6 +56,8 @@ export class LevelDisk implements Disk {
    */
   private found: Files | undefined;
   private readonly files: DataFiles;
+  /** Resolves once all snapshots taken so far are closed. */
+  private snapshotsClosed = Promise.resolve();
   private closing = false;
 
   constructor(
@@ -161,7 +163,11 @@ export class LevelDisk implements Disk {
   }
 
   async compact(from: Buffer, to: Buffer): Promise<void> {
-    for (const slice of slicesOf(from, to, this.files.tables)) await this.compactRange(...slice);
+    for (const slice of slicesOf(from, to, this.files.tables)) {
+      // Deleted records that a snapshot can read would move to the last level, which later compactions skip.
+      await this.snapshotsClosed;
+      await this.compactRange(...slice);
+    }
   }
 
   private async compactRange(from: Buffer, to: Buffer): Promise<void> {
@@ -171,7 +177,9 @@ export class LevelDisk implements Disk {
   }
 
   snapshot(): LevelSnapshot {
-    return this.readNow(() => new LevelSnapshot(this, explicitSnapshot(this.db)));
+    const snapshot = this.readNow(() => new LevelSnapshot(this, explicitSnapshot(this.db)));
+    this.snapshotsClosed = this.snapshotsClosed.then(() => snapshot.closed);
+    return snapshot;
   }
 
   scan(from: Buffer, to: Buffer, snapshot?: DiskSnapshot): Scan {
@@ -231,6 +239,11 @@ class LevelBatch implements DiskBatch {
 }
 
 class LevelSnapshot implements DiskSnapshot {
+  private onClosed = (): void => {};
+  readonly closed = new Promise<void>((resolve) => {
+    this.onClosed = resolve;
+  });
+
   constructor(
     private readonly disk: LevelDisk,
     readonly taken: ReturnType<typeof explicitSnapshot>,
@@ -239,7 +252,7 @@ class LevelSnapshot implements DiskSnapshot {
     return this.disk.get(key, this);
   }
   close(): Promise<void> {
-    return this.taken.close();
+    return this.taken.close().finally(this.onClosed);
   }
 }
 

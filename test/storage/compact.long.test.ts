@@ -11,7 +11,7 @@ const value = Buffer.alloc(MiB / 2);
 const keyOf = (n: number) => Buffer.of(0xf0, n);
 const [from, to] = [Buffer.of(0xf0), Buffer.of(0xf1)];
 
-it('compacts changes at both ends of a range without copying the data between them, and frees all of it', async () => {
+async function open() {
   const directory = temporaryDirectory();
   const disk = new LevelDisk(directory, undefined);
   onTestFinished(async () => {
@@ -24,6 +24,11 @@ it('compacts changes at both ends of a range without copying the data between th
     change(batch);
     expect(await new Promise((done) => disk.write(batch, false, done))).toBeUndefined();
   };
+  return { directory, disk, write };
+}
+
+it('compacts changes at both ends of a range without copying the data between them, and frees all of it', async () => {
+  const { directory, disk, write } = await open();
   for (let n = 1; n <= count; n++) await write((batch) => batch.put(keyOf(n), value));
   await disk.flush();
   // Like a member's metadata and its newest key version.
@@ -39,5 +44,19 @@ it('compacts changes at both ends of a range without copying the data between th
 
   for (let n = 0; n <= count + 1; n++) await write((batch) => batch.del(keyOf(n)));
   await disk.compact(from, to);
+  expect(await disk.bytes()).toBeLessThan(value.length);
+});
+
+it('frees the records that a snapshot was reading when the compaction was requested', async () => {
+  const { disk, write } = await open();
+  await write((batch) => batch.put(keyOf(1), value));
+  await disk.flush();
+  const snapshot = disk.snapshot();
+  await write((batch) => batch.del(keyOf(1)));
+  const compacted = disk.compact(from, to);
+  // Enough rounds of LevelDB's background thread for a compaction that does not wait.
+  for (let round = 0; round < 10; round++) await disk.flush();
+  await snapshot.close();
+  await compacted;
   expect(await disk.bytes()).toBeLessThan(value.length);
 });

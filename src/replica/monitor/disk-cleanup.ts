@@ -13,10 +13,7 @@ import type { MemberReports } from './member-reports.js';
 /** Until the disk is full, history is given up only if that may free this much. */
 const worthwhileBytes = 16 * 2 ** 20;
 const compactionIntervalMs = 1_000;
-/**
- * A disk that stays low gets another rewrite after this long. A rewrite cannot drop records that a backup or scan is
- * reading, or log entries that are trimmed later.
- */
+/** A disk that stays low gets another rewrite after this long, for the log entries that were trimmed meanwhile. */
 const retryMs = 30_000;
 /** The free space that a rewrite usually needs. Running out of space during one would stop the member. */
 const rewriteBytes = 32 * 2 ** 20;
@@ -84,8 +81,8 @@ export class DiskCleanup {
       this.rewritten = compacted;
       this.rewrittenAt = startedAt;
     }
-    // Leave LevelDB at least half of its time for its own compactions.
+    // Leave LevelDB as much time for its own compactions. The pause is capped, as a rewrite may wait for a backup.
     const now = this.now();
-    this.nextRewrite = now + (hasRoom ? now - startedAt : compactionIntervalMs);
+    this.nextRewrite = now + (hasRoom ? Math.min(now - startedAt, retryMs) : compactionIntervalMs);
   }
 }
