@@ -1,17 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { clearRange } from '../../src/storage/clear-range.js';
-import { LevelDisk } from '../../src/storage/leveldb.js';
-import { removeDirectory, temporaryDirectory } from '../../src/testing/cleanup.js';
+import { temporaryDisk } from './temporary-disk.js';
 
 it('lets a concurrent compaction delete its input files, so that clearing needs no second copy on disk', async () => {
-  const directory = temporaryDirectory();
-  const disk = new LevelDisk(directory, undefined);
-  onTestFinished(async () => {
-    await disk.close();
-    await removeDirectory(directory);
-  });
-  await disk.open();
+  const disk = await temporaryDisk();
   const write = (batch: ReturnType<typeof disk.batch>) =>
     new Promise<unknown>((done) => disk.write(batch, false, done));
   // Two tables with interleaved keys, which a compaction must merge.

@@ -1,9 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import type { DiskBatch } from '../../src/storage/disk.js';
-import { LevelDisk } from '../../src/storage/leveldb.js';
-import { removeDirectory, temporaryDirectory } from '../../src/testing/cleanup.js';
+import { temporaryDisk } from './temporary-disk.js';
 
 const MiB = 2 ** 20;
 const count = 160;
@@ -12,23 +11,17 @@ const keyOf = (n: number) => Buffer.of(0xf0, n);
 const [from, to] = [Buffer.of(0xf0), Buffer.of(0xf1)];
 
 async function open() {
-  const directory = temporaryDirectory();
-  const disk = new LevelDisk(directory, undefined);
-  onTestFinished(async () => {
-    await disk.close();
-    await removeDirectory(directory);
-  });
-  await disk.open();
+  const disk = await temporaryDisk();
   const write = async (change: (batch: DiskBatch) => void) => {
     const batch = disk.batch();
     change(batch);
     expect(await new Promise((done) => disk.write(batch, false, done))).toBeUndefined();
   };
-  return { directory, disk, write };
+  return { disk, write };
 }
 
 it('compacts changes at both ends of a range without copying the data between them, and frees all of it', async () => {
-  const { directory, disk, write } = await open();
+  const { disk, write } = await open();
   for (let n = 1; n <= count; n++) await write((batch) => batch.put(keyOf(n), value));
   await disk.flush();
   // Like a member's metadata and its newest key version.
@@ -37,7 +30,7 @@ it('compacts changes at both ends of a range without copying the data between th
   await disk.compact(from, to);
 
   // LevelDB logs the output size of each step, which is the free space that the step needs.
-  const log = await readFile(path.join(directory, 'LOG'), 'latin1');
+  const log = await readFile(path.join(disk.directory, 'LOG'), 'latin1');
   const outputs = [...log.matchAll(/Compacted .* => (\d+) bytes/g)].map(([, bytes]) => Number(bytes) / MiB);
   expect(outputs).not.toEqual([]);
   expect(Math.max(...outputs)).toBeLessThan(32);
