@@ -15,6 +15,7 @@ export const releases: readonly Release[] = [
   { version: '0.3.0', commit: 'ac54a0311ab8d90df17d4b78a3092f22f90a221e', level: 14 },
   { version: '0.4.0', commit: '4018d556137d8e145c582aa1e3678b16283ce675', level: 17 },
   { version: '0.5.0', commit: '2c75416194743a222f52d6665b37534d98800b1e', level: 19 },
+  { version: '0.6.0', commit: 'a85e0db03c63b689a7fa7899360cca5dde7957a9', level: 20 },
 ];
 
 /** Whether `release` is `version` or a later one. */
