@@ -2,7 +2,7 @@
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { run } from '../../src/cli/program.js';
 import { readJoinFile } from '../../src/member/settings/join-file.js';
 import { FakeTerminal } from './fake-terminal.js';
@@ -82,4 +82,26 @@ test.each([
 ])('rejects %j', async (line, words) => {
   await quorate('certs', 'ca', '--cluster', 'shop');
   expect(await quorate(...line)).toMatchObject({ code: 2, errors: expect.stringContaining(words) });
+});
+
+test('an expiring CA causes a warning, and an expired one issues nothing until it is rotated', async () => {
+  await quorate('certs', 'ca', '--cluster', 'shop');
+  const issueAll = async () => [
+    await invite('n1'),
+    await quorate('certs', 'member', 'n2', '10.0.0.2'),
+    await quorate('certs', 'client', 'billing'),
+  ];
+  const all = (code: number, errors: unknown) => Array(3).fill(expect.objectContaining({ code, errors }));
+  const advance = (days: number) => vi.setSystemTime(Date.now() + days * 86_400_000);
+  onTestFinished(() => void vi.useRealTimers());
+  advance(3_645);
+  expect(await issueAll()).toEqual(all(0, expect.stringMatching(/^warning: the CA expires on .*rotate-ca/)));
+  const { cert } = joinFile('n1');
+  advance(10);
+  expect(await issueAll()).toEqual(all(4, expect.stringMatching(/the CA .* expired on .*rotate-ca/)));
+  expect(joinFile('n1').cert).toBe(cert);
+  await quorate('certs', 'rotate-ca');
+  await quorate('certs', 'rotate-ca', '--finish');
+  expect(await issueAll()).toEqual(all(0, ''));
+  expect((await quorate('certs', 'show')).code).toBe(0);
 });

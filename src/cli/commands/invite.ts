@@ -7,7 +7,7 @@ import { formatOf, localCommand, printResult } from '../../terminal/call.js';
 import { endpoints, filePath, port } from '../../terminal/parse.js';
 import type { Terminal } from '../../terminal/terminal.js';
 import { RenamedOption } from '../renamed-option.js';
-import { host, nodeName, openAuthority, type ValidityOptions, withDays } from './certs/folder.js';
+import { host, nodeName, openIssuer, type ValidityOptions, withDays } from './certs/folder.js';
 
 interface Options extends ValidityOptions {
   readonly clientPort: number;
@@ -62,7 +62,7 @@ Examples:
   quorate invite n4 10.0.0.4 --members 10.0.0.1:7101,10.0.0.2:7101`,
     )
     .action(async (name: string, address: string, options: Options, command: Command) => {
-      const { folder, authority } = await openAuthority(options);
+      const { folder, authority } = await openIssuer(options, terminal);
       const { certifyMember } = await import('../pki/authority.js');
       const client = formatAddress({ host: address, port: options.clientPort });
       const others = folder.invited.filter((member) => member.name !== name).map((member) => member.client);

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { formatOf, localCommand, printResult } from '../../../terminal/call.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import type { CertificatePaths } from '../../pki/folder.js';
-import { hosts, memberName, nodeName, openAuthority, type ValidityOptions, withDays } from './folder.js';
+import { hosts, memberName, nodeName, openIssuer, type ValidityOptions, withDays } from './folder.js';
 
 export function memberCertificateCommand(terminal: Terminal): Command {
   return withDays(localCommand('member', 'issue a member certificate'))
@@ -19,7 +19,7 @@ Examples:
   quorate certs member n1 10.0.0.1 n1.internal`,
     )
     .action(async (name: string, addresses: string[], options: ValidityOptions, command: Command) => {
-      const { folder } = await openAuthority(options);
+      const { folder } = await openIssuer(options, terminal);
       printPaths(await folder.addMember(name, addresses, options.days), command, terminal);
     });
 }
@@ -35,7 +35,7 @@ Examples:
   quorate status --endpoints https://10.0.0.1:7101 --cacert certs/ca.crt --cert certs/client-billing.crt --key certs/client-billing.key`,
     )
     .action(async (name: string, options: ValidityOptions, command: Command) => {
-      const { folder } = await openAuthority(options);
+      const { folder } = await openIssuer(options, terminal);
       printPaths(await folder.addClient(name, options.days), command, terminal);
     });
 }

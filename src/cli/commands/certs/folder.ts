@@ -1,5 +1,6 @@
 /** Helpers shared by the certificate commands. The X.509 library is loaded lazily to keep other commands fast. */
 
+import { X509Certificate } from 'node:crypto';
 import { isIPv6 } from 'node:net';
 import path from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
@@ -8,6 +9,7 @@ import { errorMessage } from '../../../base/thrown.js';
 import { settingsFileOf } from '../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { filePath, positive } from '../../../terminal/parse.js';
+import type { Terminal } from '../../../terminal/terminal.js';
 import type { CertificateFolder } from '../../pki/folder.js';
 
 export interface FolderOptions {
@@ -47,6 +49,30 @@ export async function openAuthority(options: FolderOptions) {
   } catch (error) {
     throw new CommandError(errorMessage(error), CommandExit.NOT_FOUND);
   }
+}
+
+/**
+ * Opens the CA to issue a certificate, which cannot outlast it. Warns if that shortens the certificate.
+ * @throws CommandError if there is no CA, or it has expired
+ */
+export async function openIssuer(options: ValidityOptions, terminal: Terminal) {
+  const opened = await openAuthority(options);
+  const { dayOf, expiryOf } = await import('../../../net/tls/credentials.js');
+  const { maxValidityDays } = await import('../../pki/authority.js');
+  const end = expiryOf(new X509Certificate(opened.authority.cert));
+  const daysLeft = (end - Date.now()) / 86_400_000;
+  if (daysLeft <= 0)
+    throw new CommandError(
+      `the CA in ${options.dir} expired on ${dayOf(end)}, so nobody would trust a new certificate: ` +
+        'run "quorate certs rotate-ca" and "quorate certs rotate-ca --finish", ' +
+        'then issue all certificates again and distribute ca.crt',
+      CommandExit.PRECONDITION,
+    );
+  if (daysLeft < (options.days ?? maxValidityDays))
+    terminal.writeError(
+      `warning: the CA expires on ${dayOf(end)}, and this certificate with it: replace the CA with "quorate certs rotate-ca"`,
+    );
+  return opened;
 }
 
 /** Parses a name by the same rules as the settings file. */
