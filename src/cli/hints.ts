@@ -67,12 +67,18 @@ export function withHints(message: string, command: Command): string {
   const withSuggestions = hint ? `${safe.split('\n')[0]}\n(${hint})` : safe;
   const help = pathOf(command).replace('quorate', 'quorate help');
   if (command.commands.length > 0) return `${withSuggestions}\n"${help}" lists the commands.`;
-  const runsProgram = command.registeredArguments.some((each) => each.name() === 'program');
-  const dashes =
-    runsProgram && message.includes('unknown option')
-      ? '\n(If this option is for your program, put -- before the program.)'
-      : '';
+  const dashes = dashesHint(message, command);
   return `${withSuggestions}${dashes}\nUsage: ${pathOf(command)} ${command.usage()}\n"${help}" shows the options and examples.`;
+}
+
+/** Explains how to pass an argument that starts with a dash. */
+function dashesHint(message: string, { registeredArguments }: Command): string {
+  const names = registeredArguments.map((each) => each.name());
+  if (names.length === 0 || !message.includes('unknown option')) return '';
+  if (names.includes('program')) return '\n(If this option is for your program, put -- before the program.)';
+  // A value can look like any option. Elsewhere, a plain long option is more likely a mistake.
+  if (!names.includes('value') && /unknown option '--[a-z][a-z-]*['=]/.test(message)) return '';
+  return '\n(If this is an argument that starts with a dash, put -- before it, after all options.)';
 }
 
 function explanationOf(message: string, { commands, registeredArguments }: Command): string | undefined {

@@ -75,7 +75,7 @@ export class RangeResponseEncoder {
   next(): Buffer | undefined {
     if (!this.writer) {
       if (!this.measure()) return undefined;
-      checkResponseSize(this.total, limits.etcdResponseBytes);
+      checkResponseSize(this.total, limits.etcdResponseBytes, 'limit');
       this.writer = new WireWriter(this.total);
       writeHeader(this.writer, this.header);
     }

@@ -34,7 +34,7 @@ export function readRange(
     if (step) return step();
     try {
       const last = pages.next(current);
-      checkResponseSize(pages.bytes, limits.etcdResponseBytes);
+      checkResponseSize(pages.bytes, limits.etcdResponseBytes, 'limit');
       call.reserveResponse(pages.bytes);
       if (!last) return false;
       step = respond(pages.result, pages.current);

@@ -75,7 +75,7 @@ class RangeFiller {
     const pages = pagesOf(query.revision > 0 ? query : { ...query, revision }, revision);
     for (;;) {
       const isLast = pages.next(call.machine);
-      checkResponseSize(this.bytes + pages.bytes, limits.etcdResponseBytes);
+      checkResponseSize(this.bytes + pages.bytes, limits.etcdResponseBytes, 'limit');
       call.reserveResponse(this.bytes + pages.bytes);
       if (isLast) break;
       yield;

@@ -54,7 +54,7 @@ export function onListInstances(request: ListInstancesRequest, call: UnaryCall<L
       instances.push(instance);
       // Fail before the rest is read and encoded.
       minResponseBytes += minSizeOf(instance);
-      checkResponseSize(minResponseBytes, limits.clientMessageBytes);
+      checkResponseSize(minResponseBytes, limits.clientMessageBytes, 'page_size');
       checksum = withShare(checksum, instanceShare(instancePath(version.key), version.modRevision));
     }
     last = instance.id;

@@ -13,12 +13,13 @@ import type { Calls } from './calls.js';
 import type { Dialect } from './dialect.js';
 import { headerOf } from './header.js';
 import { fingerprintOf } from './request-fingerprint.js';
-import { checkResponseSize } from './response-size.js';
+import { checkResponseSize, limitFieldOf } from './response-size.js';
 import type { Failure } from './status.js';
 
 /** A unary RPC with a protobuf response. */
 export class UnaryCall<Res extends object> extends Call<Res> {
   private readonly counted: CountedCall | undefined;
+  private limitField: string | undefined;
 
   constructor(
     calls: Calls,
@@ -38,6 +39,7 @@ export class UnaryCall<Res extends object> extends Call<Res> {
    */
   handle<Req extends object>(rpc: string, request: Req, onCall: (request: Req, call: this) => void): void {
     this.caller.fingerprint = fingerprintOf(rpc, request);
+    this.limitField = limitFieldOf(request);
     onCall(request, this);
   }
 
@@ -85,7 +87,7 @@ export class UnaryCall<Res extends object> extends Call<Res> {
   }
 
   private respond(bytes: Buffer): void {
-    checkResponseSize(bytes.length, this.dialect.maxResponseBytes);
+    checkResponseSize(bytes.length, this.dialect.maxResponseBytes, this.limitField);
     this.reserveResponse(bytes.length);
     this.finish();
     this.counted?.onEnd(OK);

@@ -179,6 +179,7 @@ describe('lists', () => {
     expect(await api.client.failure(listInstances, request)).toMatchObject({
       code: Code.RESOURCE_EXHAUSTED,
       reason: 'ANSWER_TOO_LARGE',
+      text: expect.stringContaining('page_size'),
     });
     expect(await listed({ selector: { statuses: [2] } })).toEqual([]);
   });

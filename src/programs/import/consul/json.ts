@@ -1,6 +1,6 @@
 /** Parses the JSON of Consul's responses and export files. */
 import * as z from 'zod';
-import { parseJson } from '../../../base/json/parse-json.js';
+import { parseJson, syntaxProblemIn } from '../../../base/json/parse-json.js';
 
 /** The flags of a key have 64 bits, which a JavaScript number cannot hold, so they are quoted before parsing. */
 const unquotedFlags = /("flags"\s*:\s*)(\d+)(?=\s*[,}])/gi;
@@ -13,7 +13,8 @@ export const flags = z
 /** @param failure creates the error for text that is not JSON or does not match the schema */
 export function parseWithSchema<T>(text: string, schema: z.ZodType<T>, failure: (reason: string) => Error): T {
   const json = parseJson(text.replace(unquotedFlags, '$1"$2"'));
-  if (json === undefined) throw failure('it is not valid JSON, or it is incomplete');
+  if (json === undefined)
+    throw failure(`it is not valid JSON at line ${syntaxProblemIn(text)?.line ?? 1}, or it is incomplete`);
   const result = schema.safeParse(json);
   if (result.success) return result.data;
   const { path = [], message = '' } = result.error.issues[0] ?? {};

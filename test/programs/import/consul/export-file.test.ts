@@ -59,6 +59,8 @@ it('fails for an empty export, which is what a token without permissions gets', 
 
 it.each([
   [exported.slice(0, -4), 'not valid JSON'],
+  [exported.replace('"aGk="', '"aGk=",'), 'not valid JSON at line 6'],
+  [exported.replace('\t{', '\t// comment\n\t{'), 'not valid JSON at line 2'],
   ['{"key":"a","value":"1"}', 'expected a JSON array'],
   ['[{"key":"a","value":""},{"key":"b","value":"plain text"}]', '[1].value: expected base64'],
   ['[{"key":"a","flags":18446744073709551616,"value":""}]', '[0].flags: expected an unsigned 64-bit integer'],
