@@ -58,6 +58,11 @@ function readAgent(fields: StoredFields, addressProblem: string | undefined): Ag
     id: fields.requiredText('id') ?? printableId(fields.raw('id')),
     name: fields.requiredText('name') ?? printableId(fields.raw('name')),
     address: typeof address === 'string' ? fields.text('address') : undefined,
+    ports: fields.objects('ports')?.map((entry) => ({
+      name: entry.requiredText('name') ?? '',
+      port: entry.integer('port', 0, 65_535) ?? 0,
+      isDefault: entry.flag('isDefault'),
+    })),
     tags: fields.texts('tags'),
     taggedAddresses: fields.map('taggedAddresses', (entries, tag) => {
       const entry = entries.object(tag);

@@ -68,6 +68,12 @@ export interface TaggedAddress {
   readonly port: number;
 }
 
+export interface ServicePort {
+  readonly name: string;
+  readonly port: number;
+  readonly isDefault?: boolean;
+}
+
 export interface AgentRecord {
   readonly node: string;
   /** The original Consul service id and name, which may contain characters that keys do not allow. */
@@ -75,6 +81,8 @@ export interface AgentRecord {
   readonly name: string;
   /** If absent, the node's address is used. */
   readonly address?: string;
+  /** The registration's `Ports`. The instance's main port and named ports are derived from them. */
+  readonly ports?: readonly ServicePort[];
   readonly tags?: readonly string[];
   readonly taggedAddresses?: Readonly<Record<string, TaggedAddress>>;
   readonly weights?: { readonly passing: number; readonly warning: number };

@@ -6,6 +6,7 @@ import { goDuration } from './duration.js';
 import { consulError } from './error.js';
 import { duration, flag, integer, listOf, mapOf, struct, text, textMap, texts } from './json-body.js';
 import { checkCheckCount } from './record-limits.js';
+import { portsField, servicePorts } from './service-ports.js';
 
 /** Check fields common to the agent, catalog and transaction APIs. */
 export const checkFields = { ID: text, CheckID: text, Name: text, Notes: text, Status: text, ServiceID: text };
@@ -52,6 +53,7 @@ export const serviceFields = {
   Tags: texts,
   Address: text,
   Port: integer,
+  Ports: portsField,
   Meta: textMap,
   TaggedAddresses: mapOf(struct({ Address: text, Port: integer })),
   Weights: struct({ Passing: integer, Warning: integer }),
@@ -76,11 +78,11 @@ const scriptTimeoutMs = 30_000;
 
 /** @throws QuorateError 400 */
 export function serviceDefinition(node: string, body: ServiceBody): ServiceDefinition {
-  const { Name: name = '', Address: address = '', Port: port = 0, Meta: meta = {}, Weights: weights } = body;
+  const { Name: name = '', Address: address = '', Meta: meta = {}, Weights: weights } = body;
   if (name === '') throw consulError(400, 'Missing service name');
   if (address === '0.0.0.0' || address === '::' || address === '[::]')
     throw consulError(400, 'Invalid service address');
-  if (port < 0 || port > 65_535) throw consulError(400, `Invalid port ${port}`);
+  const { port, ports } = servicePorts(body.Port ?? 0, body.Ports);
   const { Passing = 1, Warning = 1 } = weights ?? {};
   if (Passing < 1 || Warning < 0)
     throw consulError(400, 'Invalid Weights: Passing must be greater than 0 and Warning greater or equal than 0');
@@ -99,6 +101,7 @@ export function serviceDefinition(node: string, body: ServiceBody): ServiceDefin
       id: body.ID || name,
       name,
       ...(address !== '' && { address }),
+      ...(ports.length > 0 && { ports }),
       ...(body.Tags && body.Tags.length > 0 && { tags: body.Tags }),
       ...(tagged.length > 0 && { taggedAddresses: Object.fromEntries(tagged) }),
       ...(weights && { weights: { passing: weights.Passing ?? 1, warning: weights.Warning ?? 1 } }),

@@ -37,7 +37,6 @@ const service: Fields = {
   SidecarService: noMesh,
   Proxy: noMesh,
   SocketPath: 'services are reached by address and port only',
-  Ports: 'a service has only one port',
   Locality: noLocality,
   PeerName: noPeering,
   Token: tokenElsewhere,

@@ -116,8 +116,11 @@ class Reader {
     validateKeys('service', service);
     const given = objectsAt(service, 'check', 'checks').filter((check) => Object.keys(check).length > 0);
     const checks = given.map((check) => this.splitScript(check));
+    // A single `ports` block is read as an object, but the API takes only a list.
+    const ports = objectsAt(service, 'ports');
     const body = JSON.stringify({
-      ...without(service, 'check', 'checks', 'token', 'namespace'),
+      ...without(service, 'ports', 'check', 'checks', 'token', 'namespace'),
+      ...(ports.length > 0 && { ports }),
       Checks: checks.map(({ check }) => check),
     });
     const decoded = decodeBody(body, serviceBody);

@@ -10,7 +10,7 @@ import type { Ignore } from './agent-settings.js';
 
 const scopeKeys = ['token', 'namespace', 'partition'];
 /** Consul accepts these keys, but they have no effect here. */
-const unusedServiceKeys = ['connect', 'proxy', 'socket_path', 'ports', 'locality'];
+const unusedServiceKeys = ['connect', 'proxy', 'socket_path', 'locality'];
 const unusedCheckKeys = ['shell', 'os_service', 'output_max_size'];
 const inheritedKeys = ['token', 'namespace', 'serviceid'];
 
@@ -65,6 +65,8 @@ export function reportUnusedKeys(
   if (kind === 'check' && !valueAt(definition, 'serviceid'))
     report(kind, definition, (key) => key === 'deregistercriticalserviceafter', 'the check has no service_id');
   reportUnknown('service.weights', valueAt(definition, 'weights'), 'passing', 'warning');
+  for (const port of [valueAt(definition, 'ports')].flat())
+    reportUnknown('service.ports', port, 'name', 'port', 'default');
   for (const [tag, address] of Object.entries(valueAt(definition, 'taggedaddresses') ?? {}))
     reportUnknown(`service.tagged_addresses.${tag}`, address, 'address', 'port');
 }

@@ -162,3 +162,12 @@ it.each([
   expect(() => read({ [name]: content })).toThrow(name);
   expect(() => read({ [name]: content })).toThrow(message);
 });
+
+it.each([
+  ['a.hcl', 'service { name = "web"\n ports { name = "http", port = 80, default = true } }'],
+  ['a.hcl', 'service { name = "web"\n ports = [{ name = "http", port = 80, default = true }] }'],
+  ['a.json', '{"service":{"name":"web","ports":[{"name":"http","port":80,"default":true}]}}'],
+])('reads a single entry of "ports" in %s as a list', (name, content) => {
+  expect(bodiesOf({ [name]: content })).toMatchObject([{ ports: [{ name: 'http', port: 80, default: true }] }]);
+  expect(() => read({ [name]: content.replace('true', 'false') })).toThrow('must be marked as Default');
+});

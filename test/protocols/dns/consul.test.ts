@@ -36,6 +36,21 @@ const known = zoneWith(
 
 describe('names in the consul zone', () => {
   test.each([
+    ['_web._tcp.service.admin.port.consul', ['SRV 1 81 n1.node.dc1.consul']],
+    ['web.service.dc1.dc.admin.port.consul', ['SRV 1 81 n1.node.dc1.consul']],
+    ['web.service.http.port.dc1.dc.consul', ['SRV 1 80 n1.node.dc1.consul']],
+    ['web.service.other.port.consul', []],
+    ['web.service.admin.port.dc2.dc.consul', []],
+  ])('%s selects a named port', (name, records) => {
+    const ports = [
+      { name: 'http', port: 80, isDefault: true },
+      { name: 'Admin', port: 81 },
+    ];
+    const zone = zoneWith({ address: '10.0.0.1', ...agent({ ports }) }, { address: '10.0.0.2' });
+    expect(dataOf(ask(zone, name, 'SRV').answers)).toEqual(records);
+  });
+
+  test.each([
     ['web.service.consul', 'A', ['A 10.0.0.1', 'A 10.0.0.5']],
     ['WEB.Service.DC1.consul', 'A', ['A 10.0.0.1', 'A 10.0.0.5']],
     ['blue.web.service.consul', 'A', ['A 10.0.0.1']],

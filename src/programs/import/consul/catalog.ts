@@ -25,6 +25,7 @@ const serviceSchema = z.object({
   Tags: listOf(z.string()),
   Address: text,
   Port: number,
+  Ports: listOf(z.object({ Name: text, Port: number, Default: orElse(z.boolean(), false) })),
   SocketPath: text,
   Meta: textMap,
   TaggedAddresses: orElse(z.record(z.string(), z.object({ Address: text, Port: number })), {}),
@@ -142,12 +143,13 @@ export function entryDigest(entry: CatalogNode | CatalogService): string {
 }
 
 function serviceFields({ service }: CatalogService): readonly unknown[] {
-  const { Service, Tags, Address, Port, Meta, TaggedAddresses, Weights, EnableTagOverride } = service;
+  const { Service, Tags, Address, Port, Ports, Meta, TaggedAddresses, Weights, EnableTagOverride } = service;
   // Consul agents derive these tagged addresses from the service's own address, but the catalog API does not.
   const tagged = sorted(TaggedAddresses).filter(
     ([tag, value]) => !(/^[lw]an_ipv[46]$/.test(tag) && value.Address === Address && value.Port === Port),
   );
-  return [Service, Tags, Address, Port, sorted(Meta), tagged, Weights, EnableTagOverride];
+  // Appended, so that the digests of other services match those in the state files of earlier versions.
+  return [Service, Tags, Address, Port, sorted(Meta), tagged, Weights, EnableTagOverride, ...Ports];
 }
 
 function sorted<T>(map: Readonly<Record<string, T>>): readonly (readonly [string, T])[] {

@@ -7,6 +7,7 @@ import { instanceKey } from '../../../core/model/registry-keys.js';
 import { sanitizeName } from '../../../core/model/sanitize-name.js';
 import type { ServiceDefinition } from '../../../foreign/consul/definitions.js';
 import { checkGrowth } from '../../../foreign/consul/record-limits.js';
+import { namedPortsOf } from '../../../foreign/consul/service-ports.js';
 import type { RecordTxn } from '../../../server/call/record-txn.js';
 import { InstanceStatus } from '../../../wire/proto/gen/quorate/v1/InstanceStatus.js';
 import { endAgentLease } from '../agent/agent-leases.js';
@@ -52,7 +53,7 @@ export function registerService(
     id: instanceId(node, id),
     address: agent.address ?? address,
     port,
-    ports: {},
+    ports: namedPortsOf(agent.ports),
     weight: Math.min(maxWeight, consulWeightUnit * (agent.weights?.passing ?? 1)),
     metadata: meta,
     zone: '',

@@ -11,6 +11,7 @@ import {
   nodeKey,
   nodeMaintenance,
   nodeRecordOf,
+  type ServicePort,
 } from '../../../core/model/agent-record.js';
 import { problemOutput } from '../../../core/model/agent-record-reader.js';
 import { isUsable } from '../../../core/model/instance.js';
@@ -219,6 +220,10 @@ function taggedJson({ agent, nodeAddress, port }: ServiceView): Json {
   return Object.fromEntries(tagged);
 }
 
+function portJson({ name, port, isDefault = false }: ServicePort): Json {
+  return { Name: name, Port: port, Default: isDefault };
+}
+
 function weightsJson({ weights }: Pick<AgentRecord, 'weights'>): Json {
   return { Passing: weights?.passing ?? 1, Warning: weights?.warning ?? 1 };
 }
@@ -232,6 +237,7 @@ export function agentServiceJson(view: ServiceView, datacenter: string): { reado
     Tags: agent.tags ?? [],
     Meta: meta,
     Port: port,
+    ...(agent.ports && { Ports: agent.ports.map(portJson) }),
     Address: agent.address ?? '',
     TaggedAddresses: taggedJson(view),
     Weights: weightsJson(agent),
@@ -281,6 +287,7 @@ export function catalogServiceJson(
     ServiceWeights: weightsJson(view),
     ServiceMeta: meta,
     ServicePort: port,
+    ...(agent.ports && { ServicePorts: agent.ports.map(portJson) }),
     ServiceSocketPath: '',
     ServiceEnableTagOverride: agent.enableTagOverride ?? false,
     ServiceProxy: { Mode: '', MeshGateway: {}, Expose: {} },
@@ -301,6 +308,7 @@ export function serviceJson(view: ServiceView): { readonly [name: string]: Json 
     TaggedAddresses: taggedJson(view),
     Meta: meta,
     Port: port,
+    ...(agent.ports && { Ports: agent.ports.map(portJson) }),
     Weights: weightsJson(view),
     EnableTagOverride: agent.enableTagOverride ?? false,
     Proxy: { Mode: '', MeshGateway: {}, Expose: {} },

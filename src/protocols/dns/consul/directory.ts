@@ -3,7 +3,7 @@
 import type { Key } from '../../../base/ids.js';
 import { isInService } from '../../../base/registry/condition.js';
 import { type Host, hostOf } from '../../../base/registry/host.js';
-import { agentOfVersion, consulWeights } from '../../../core/model/agent-record.js';
+import { agentOfVersion, consulWeights, type ServicePort } from '../../../core/model/agent-record.js';
 import { need, type RequiredPermission } from '../../../core/model/grant.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import { fieldsFrom } from '../../../core/model/protocol-fields.js';
@@ -24,6 +24,8 @@ export interface ConsulEndpoint {
   readonly hasOwnAddress: boolean;
   readonly host: Host | undefined;
   readonly port: number;
+  /** The `Ports` of a Consul registration. */
+  readonly ports?: readonly ServicePort[] | undefined;
   readonly weight: number;
 }
 
@@ -88,6 +90,7 @@ export class ConsulDirectory {
       hasOwnAddress: !agent || agent.address !== undefined,
       host: hostOf(row.address),
       port: row.port,
+      ports: agent?.ports,
       weight: isWarning ? warning : passing,
       usable,
     };

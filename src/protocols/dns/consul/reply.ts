@@ -65,7 +65,7 @@ class ReplyBuilder {
       case 'reverse':
         return this.forReverse(parsed.address);
       case 'service':
-        return this.forService(this.endpointsOf(parsed.service, parsed.tag));
+        return this.forService(this.endpointsOf(parsed.service, parsed.tag), parsed.port);
     }
   }
 
@@ -104,7 +104,8 @@ class ReplyBuilder {
     return this.reply.answer(targets.map((data) => ({ type: 'PTR', name: this.name, ttl, data })));
   }
 
-  private forService(endpoints: readonly ConsulEndpoint[]): Reply {
+  private forService(all: readonly ConsulEndpoint[], portName: string | undefined): Reply {
+    const endpoints = portName === undefined || this.type !== Type.SRV ? all : atPort(all, portName);
     // A service without healthy instances is treated as nonexistent (NXDOMAIN).
     if (endpoints.length === 0) return this.reply.nxdomain();
     if (this.type === Type.SRV) return this.srv(endpoints);
@@ -195,4 +196,12 @@ class ReplyBuilder {
 
 function addressRecord(name: string, { kind, text }: Host): AddressRecord {
   return { type: kind === 'ipv4' ? 'A' : 'AAAA', name, ttl, data: text };
+}
+
+/** Leaves out the instances that lack the port. */
+function atPort(endpoints: readonly ConsulEndpoint[], lowercaseName: string): ConsulEndpoint[] {
+  return endpoints.flatMap((endpoint) => {
+    const named = endpoint.ports?.find(({ name }) => name.toLowerCase() === lowercaseName);
+    return named ? [{ ...endpoint, port: named.port }] : [];
+  });
 }

@@ -280,3 +280,16 @@ it('adopts the copies of an earlier import that did not label them', async () =>
   expect(await test.run()).toEqual(equal);
   expect(await passing()).toBe(1);
 });
+
+it('copies named ports, and notices when one changes', async () => {
+  for (const Port of [9090, 9091]) {
+    const Ports = [
+      { Name: 'http', Port: 80, Default: true },
+      { Name: 'metrics', Port, Default: false },
+    ];
+    const services = { web: { Service: 'web', Port: 80, Ports, checks: [] } };
+    consul.setNode('n1', { ...webNode('127.0.0.1'), services });
+    expect(await test.run()).toEqual(equal);
+    expect((await test.cluster.get('health/service/web')).json).toMatchObject([{ Service: { Port: 80, Ports } }]);
+  }
+});

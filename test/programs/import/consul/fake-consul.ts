@@ -13,6 +13,7 @@ export interface FakeCheck {
 export interface FakeService {
   readonly Service: string;
   readonly Port?: number;
+  readonly Ports?: readonly { readonly Name: string; readonly Port: number; readonly Default: boolean }[];
   readonly Address?: string;
   readonly Kind?: string;
   readonly Meta?: Readonly<Record<string, string>>;
