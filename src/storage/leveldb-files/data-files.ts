@@ -6,6 +6,7 @@ import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { present } from '../../base/assert.js';
 import { withLock } from '../../base/system/directory-lock.js';
+import { syncDirectory } from '../../base/system/sync-directory.js';
 import { currentManifest, type TableEntry } from './manifest.js';
 import { CURRENT } from './names.js';
 import { type Files, type Verified, VerifiedFiles } from './open-files.js';
@@ -35,11 +36,7 @@ export class DataFiles {
    * @throws UnreadableFile if repair is impossible, in which case nothing was changed
    */
   async prepare(verified: Promise<Verified> | undefined): Promise<Files | undefined> {
-    await mkdir(path.dirname(this.directory), { recursive: true });
-    // Not recursive, because a recursive mkdir would not report an existing file as an error.
-    await mkdir(this.directory, { mode: 0o700 }).catch((error: unknown) => {
-      if (!hasCode(error, 'EEXIST')) throw error;
-    });
+    await createDirectory(this.directory, 0o700);
     try {
       return await (await (verified ?? VerifiedFiles.open(this.directory))).take();
     } catch (error) {
@@ -60,6 +57,8 @@ export class DataFiles {
 
   /** Starts monitoring after the database is open. Returns a description of any data loss found at startup. */
   async opened(): Promise<string | undefined> {
+    // LevelDB has replaced CURRENT without syncing the directory, and CURRENT leads to the new log.
+    await syncDirectory(this.directory);
     this.running = await RunningFiles.open(this.directory);
     const loss = await readLoss(this.directory);
     this.lost = loss !== undefined;
@@ -139,4 +138,21 @@ export class DataFiles {
     this.lost = false;
     await deleteLossMarker(this.directory);
   }
+}
+
+/** Creates a directory and its parents durably, unless the name exists. */
+async function createDirectory(directory: string, mode = 0o777): Promise<void> {
+  const parent = path.dirname(directory);
+  try {
+    await mkdir(directory, { mode });
+  } catch (error) {
+    if (hasCode(error, 'EEXIST')) return;
+    if (!hasCode(error, 'ENOENT') || parent === directory) throw error;
+    await createDirectory(parent);
+    await mkdir(directory, { mode });
+  }
+  await syncDirectory(parent).catch((error: unknown) => {
+    // A parent may be writable without being readable.
+    if (!hasCode(error, 'EACCES')) throw error;
+  });
 }

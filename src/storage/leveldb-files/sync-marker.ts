@@ -6,6 +6,7 @@
 import { fstatSync, writeSync } from 'node:fs';
 import { type FileHandle, open, readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { syncDirectory } from '../../base/system/sync-directory.js';
 import type { HardLinks } from './hard-links.js';
 import { nameOf, numbered } from './names.js';
 import { MARKER_BYTES, SYNC_MARKER, type SyncedLog, writeMarker } from './synced-lengths.js';
@@ -60,9 +61,12 @@ export class SyncMarker {
     return true;
   }
 
-  /** Switches to the log that received the last batch. Returns false if there is no newer log. */
+  /** Switches to the log that received the last batch, and makes its name durable. Returns false if there is none. */
   async follow(synced: boolean): Promise<boolean> {
     const newer = [...(await logsIn(this.directory))].filter(([number]) => number > this.number);
+    if (newer.length === 0) return false;
+    // LevelDB syncs the directory only with the manifest, so a power loss could drop a new log despite its own sync.
+    await syncDirectory(this.directory);
     for (const [number, name] of newer) {
       const log = await openLog(path.join(this.directory, name)).catch((error: unknown) => {
         // This log has already been flushed to a table and deleted.
@@ -79,7 +83,6 @@ export class SyncMarker {
       const { size } = await log.stat();
       await this.switchLog(log, { number, length: size }, synced).close();
     }
-    if (newer.length === 0) return false;
     if (synced) this.scheduleWrite();
     return true;
   }
