@@ -6,6 +6,7 @@ import { ExitCode, FatalError } from '../base/errors.js';
 import { AUDIT_DIRECTORY } from '../base/settings/audit-directory.js';
 import { renamePath } from '../base/system/platform.js';
 import { syncDirectory } from '../base/system/sync-directory.js';
+import { saveFirstHint } from '../base/text/rebuild-hint.js';
 import { termAfterLoss } from '../core/raft/accepted-loss.js';
 import type { CorruptDirectory } from './corruption.js';
 import { foreign } from './corruption.js';
@@ -30,11 +31,11 @@ export function unrecoverable(directory: string, loss: Loss | undefined, others:
   );
 }
 
-/** The error for a member whose applied changes the cluster discarded when it accepted data loss. */
+/** The error for a member whose applied changes the cluster has discarded, through accepted data loss or a rollback. */
 export function divergedError(directory: string, reason: string): FatalError {
   return foreign(
     directory,
-    `contains changes that the cluster discarded when data loss was accepted (${reason}): move it aside and restart this member, which will then catch up from the others`,
+    `contains changes that the cluster discarded (${reason}), because data loss was accepted or a member lost writes unnoticed. ${saveFirstHint}. Then move it aside and restart this member, which will then catch up from the others`,
   );
 }
 

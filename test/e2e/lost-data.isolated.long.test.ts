@@ -2,7 +2,7 @@
  * Truncated data files. Members recover from the others. If no majority has all the data, they refuse to start until an
  * operator accepts the loss.
  */
-import { readdir, rm, truncate } from 'node:fs/promises';
+import { cp, readdir, rename, rm, truncate } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { ExitCode } from '../../src/base/errors.js';
@@ -108,4 +108,31 @@ it('a bootstrap member that forgets later joins recovers, and accept-loss does n
   await cluster.leader();
   expect((await cluster.pinned('n1').config.get('test/x'))?.text()).toBe('1');
   await expectEqualStates(cluster);
+}, 240_000);
+
+it('the only member with a write that a rolled-back voter forgot tells the operator to save its data', async () => {
+  const three = await startWithData(3);
+  const directory = three.dataDirectory('n2');
+  await three.signal('n2', 'SIGTERM');
+  await cp(directory, `${directory}.copy`, { recursive: true });
+  three.boot('n2');
+  await expectEqualStates(three);
+  await three.signal('n3', 'SIGTERM');
+  await three.pinned('n1').config.put('test/lost', '1', { timeoutMs: 60_000 });
+  await three.kill('n2');
+  await three.signal('n1', 'SIGTERM');
+  await three.removeData('n2');
+  await rename(`${directory}.copy`, directory);
+  for (const name of ['n2', 'n3']) three.boot(name);
+  await three.client('n2', 'n3').config.put('test/y', '1', { timeoutMs: 60_000 });
+  expect(await three.client('n2', 'n3').config.get('test/lost')).toBeUndefined();
+
+  three.boot('n1');
+  // It exits if it still has the log entry that conflicts. Otherwise the consistency check raises an alarm.
+  const advice = await until(
+    'it is noticed',
+    async () => /.*(discarded|diverged).*/.exec(three.output('n1'))?.[0],
+    60_000,
+  );
+  expect(advice).toMatch(/only copy of acknowledged writes.*before/);
 }, 240_000);

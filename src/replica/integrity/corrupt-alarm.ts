@@ -1,6 +1,6 @@
 /** Builds the alarms for members whose data has diverged. */
 import type { MemberId } from '../../base/ids.js';
-import { rebuildHint } from '../../base/text/rebuild-hint.js';
+import { rebuildHint, saveFirstHint } from '../../base/text/rebuild-hint.js';
 import type { Alarm } from '../monitor/alarms.js';
 import type { Difference } from './differences.js';
 
@@ -24,7 +24,7 @@ function minorityMessage(difference: Difference, name: string): string {
   const what = difference.slice
     ? `has data on disk that differs from the majority (detected at ${time(difference)})`
     : `has diverged from the majority since ${positionOf(difference)}`;
-  return `${name} ${what}, and rejects requests that depend on its data: stop ${name}, move its data directory away and restart it; it then catches up from the other members and does not vote until it has recovered; ${rebuildHint}`;
+  return `${name} ${what}, and rejects requests that depend on its data. ${saveFirstHint}. Then stop ${name}, move its data directory away and restart it; it then catches up from the other members and does not vote until it has recovered; ${rebuildHint}`;
 }
 
 function sidesMessage(differences: readonly Difference[], nameOf: (member: MemberId) => string): string {
@@ -33,7 +33,7 @@ function sidesMessage(differences: readonly Difference[], nameOf: (member: Membe
   const names = [...sides.values()].map((side) => side.join(' and ')).join(' versus ');
   const [first] = [...differences].sort((a, b) => a.index - b.index);
   const since = first ? ` since ${positionOf(first)}` : '';
-  return `the members' data has diverged${since}, and no group has a majority: ${names}; if a member is down, start it, because it may break the tie; otherwise decide which group is correct, make one of its members the leader (quorate cluster transfer-leader NAME), then for each member of the other groups, one at a time, stop it, move its data directory away and restart it; ${rebuildHint}`;
+  return `the members' data has diverged${since}, and no group has a majority: ${names}; if a member is down, start it, because it may break the tie; otherwise decide which group is correct, make one of its members the leader (quorate cluster transfer-leader NAME), then for each member of the other groups, one at a time, stop it, move its data directory away and restart it; keep those directories, which may hold the only copy of acknowledged writes; ${rebuildHint}`;
 }
 
 function time({ foundAt }: Difference): string {

@@ -41,7 +41,9 @@ test('all members report a diverged follower until it is wiped and has caught up
   await cluster.tick(soonTicks);
   expect(alarms()).toEqual(Array.from({ length: 3 }, () => `corrupt ${diverged.id}`));
   expect(cluster.running.filter(({ running }) => running.differsFromMajority)).toEqual([diverged]);
-  expect(diverged.running.alarms[0]?.message).toMatch(/has diverged from the majority .* move its data directory/);
+  expect(diverged.running.alarms[0]?.message).toMatch(
+    /has diverged from the majority .* save it first.* move its data directory/,
+  );
   // A restart alone does not fix the divergence.
   await diverged.stop();
   await diverged.start();
