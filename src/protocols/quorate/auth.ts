@@ -24,7 +24,10 @@ export function serveUsers(table: Handlers, anonymous: AnonymousCallers, sso: Ss
   );
   table.unary(authService.whoAmI, onWhoAmI);
   table.unary(authService.change, onChange);
-  table.unary(authService.exchangeJwt, onExchangeJwt);
+  table.unary(authService.exchangeJwt, (request, call) => {
+    call.require(need.status);
+    whenIdentified(call, () => onExchangeJwt(request, call));
+  });
   table.unary(authService.list, onList);
   table.unary(authService.whoCan, onWhoCan);
   table.unary(authService.listAnonymousCallers, (_request, call) => {
@@ -55,8 +58,13 @@ export function logOut<Res>(call: Call<Res>, done: (isPending: boolean) => void)
   whenIdentified(call, () => call.after(call.caller.logout(), (isCommitted) => done(!isCommitted)));
 }
 
-/** For requests that need no quorum. An unknown session may have just been created on another member, so catch up. */
+/**
+ * For requests that need no quorum. Catches up if the caller's session may have just been created on another member,
+ * or if this member lacks the data to identify anyone.
+ */
 export function whenIdentified<Res>(call: Call<Res>, step: () => void): void {
-  if (call.caller.principal !== UNKNOWN_CALLER || call.caller.isLoggedOut) step();
-  else call.after(call.authenticator.catchUp(), () => call.proceed(step));
+  const { caller, authenticator } = call;
+  const isUnknown = caller.principal === UNKNOWN_CALLER || (caller.isAnonymous && authenticator.lacksData);
+  if (!isUnknown || caller.isLoggedOut) step();
+  else call.after(authenticator.catchUp(), () => call.proceed(step));
 }

@@ -3,7 +3,6 @@
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { wallNow } from '../../base/wall-clock.js';
-import { need } from '../../core/model/grant.js';
 import { checkRange, checkTokenHash } from '../../core/model/validate.js';
 import { changeAuth } from '../../server/call/change-auth.js';
 import { headerOf } from '../../server/call/header.js';
@@ -13,7 +12,6 @@ import { tokenView } from './auth-reads.js';
 
 /** A repeated request only extends the token, so it needs no request ID. */
 export function onExchangeJwt({ sha256, ttlMs }: ExchangeJwtRequest, call: UnaryCall<ChangeAuthResponseIn>): void {
-  call.require(need.status);
   checkTokenHash(sha256);
   checkRange(ttlMs, 'ttl_ms', 1, limits.derivedTokenMs);
   const { principal: parent, workload } = call.caller;

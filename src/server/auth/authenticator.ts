@@ -28,7 +28,10 @@ export class Authenticator {
   private readonly changesByUser = new Map<Principal, Serial>();
 
   constructor(
-    private readonly replica: Pick<Replica, 'machine' | 'readBarrier' | 'staleSinceMs' | 'status' | 'submit'>,
+    private readonly replica: Pick<
+      Replica,
+      'isEmpty' | 'machine' | 'readBarrier' | 'staleSinceMs' | 'status' | 'submit'
+    >,
     readonly hasher = new PasswordHasher(),
     keys?: Pick<KnownIssuers, 'refreshForUnknownKey'>,
   ) {
@@ -143,15 +146,20 @@ export class Authenticator {
   /**
    * Waits briefly for this member to apply writes that another member has just acknowledged. A partitioned member times
    * out and uses its local state.
-   * @throws QuorateError MEMBER_STARTING if the member is still replaying the leader's log, and so would reject valid
-   * credentials
+   * @throws QuorateError MEMBER_STARTING if the member lacks data or is still replaying the leader's log, and so would
+   * reject valid credentials or report that authentication is disabled
    */
   catchUp(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.replica.readBarrier(performance.now() + limits.permissionsCatchUpMs, (error) =>
-        error && this.isReplaying ? reject(catchingUpError()) : resolve(),
+        error && (this.lacksData || this.isReplaying) ? reject(catchingUpError()) : resolve(),
       );
     });
+  }
+
+  /** True if this member is empty or has lost data, so that it cannot know which users the cluster has. */
+  get lacksData(): boolean {
+    return this.replica.isEmpty === true || this.replica.status().recovering;
   }
 
   private get isReplaying(): boolean {
