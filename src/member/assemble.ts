@@ -11,6 +11,7 @@ import type { Log } from '../base/log.js';
 import { packageVersion } from '../base/package.js';
 import { parseAddress } from '../base/settings/address.js';
 import { heapLimit } from '../base/system/memory.js';
+import { isSupervised } from '../base/system/parent-channel.js';
 import { errorMessage } from '../base/thrown.js';
 import { useWallClock } from '../base/wall-clock.js';
 import type { Proposal } from '../core/model/proposal.js';
@@ -188,7 +189,7 @@ async function openReplica(
     identity,
     members,
     bootstraps,
-    isLocalCluster: process.connected,
+    isLocalCluster: isSupervised(),
     incarnation: stored.incarnation,
     store,
     stored,

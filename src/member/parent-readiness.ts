@@ -1,4 +1,4 @@
-import { type ReadyResponse, readyQuery, stopRequest } from '../base/system/parent-channel.js';
+import { isSupervised, type ReadyResponse, readyQuery, stopRequest } from '../base/system/parent-channel.js';
 import { requestTermination } from '../base/system/termination-signals.js';
 import type { Replica } from '../replica/types.js';
 
@@ -6,7 +6,7 @@ const readTimeoutMs = 1_000;
 
 /** Handles the messages of `quorate up`. Call it once the ports are open; Node.js queues earlier messages. */
 export function serveParentReadiness(replica: Replica): void {
-  if (!process.connected) return;
+  if (!isSupervised()) return;
   process.on('message', (message) => {
     if (message === stopRequest) requestTermination();
     if (message !== readyQuery) return;

@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { packageFile } from '../base/package.js';
 import { memberGcFlags, withHeap } from '../base/system/memory.js';
-import { type ReadyResponse, readyQuery, stopRequest } from '../base/system/parent-channel.js';
+import { type ReadyResponse, readyQuery, stopRequest, supervisedVariable } from '../base/system/parent-channel.js';
 import { platform } from '../base/system/platform.js';
 import { errorMessageOf, Lines } from './output.js';
 
@@ -44,7 +44,7 @@ export class MemberProcess {
   ) {
     this.child = spawn(program, args, {
       cwd,
-      env: { ...process.env, ...env },
+      env: { ...process.env, ...env, ...(supervised && { [supervisedVariable]: '1' }) },
       stdio: supervised ? ['ignore', 'pipe', 'pipe', 'ipc'] : ['ignore', 'pipe', 'pipe'],
       detached: supervised,
     });

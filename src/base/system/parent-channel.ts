@@ -1,3 +1,11 @@
+/** Set by `quorate up` and `quorate/testing`. An IPC channel alone proves nothing: process managers open one too. */
+export const supervisedVariable = 'QUORATE_SUPERVISED';
+
+/** Returns true if this member's parent starts all members of the cluster, and speaks the protocol below. */
+export function isSupervised(): boolean {
+  return process.env[supervisedVariable] === '1' && process.connected === true;
+}
+
 /**
  * The readiness query that `quorate up` sends to its members. It uses IPC because the client port may require a login.
  */

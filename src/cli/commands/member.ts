@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { formatAddress } from '../../base/settings/address.js';
+import { isSupervised } from '../../base/system/parent-channel.js';
 import { requestTermination } from '../../base/system/termination-signals.js';
 import type { Credentials, TlsOptions } from '../../client/index.js';
 import { loadSettings } from '../../member/settings/settings.js';
@@ -181,7 +182,7 @@ function tlsOf(settings: string | undefined, name: string): TlsOptions | undefin
 
 /** Stops the member when the IPC channel to `quorate up` closes, so that it does not outlive its parent. */
 function stopWithParent(): void {
-  if (!process.connected) return;
+  if (!isSupervised()) return;
   process.once('disconnect', requestTermination);
   process.channel?.unref();
 }
