@@ -1,6 +1,6 @@
 /**
  * Checks that a lease expires with the first entry stamped at or after its deadline and never earlier, that only an
- * overload extends it, and that the cluster clock does not outrun real time.
+ * overload extends it, that an acknowledged renewal is committed, and that the cluster clock does not outrun real time.
  */
 
 import { type Key, type LeaseId, NO_LEASE } from '../../../src/base/ids.js';
@@ -27,6 +27,8 @@ export class Leases {
   private clock = 0;
   /** By lease: the virtual time at which its last acknowledged renewal was sent. */
   private readonly promised = new Map<LeaseId, number>();
+  /** By lease: the virtual time at which its last keep-alive was first applied. */
+  private readonly keptAlive = new Map<LeaseId, number>();
 
   /**
    * @param fastest the maximum clock rate relative to real time. Undefined if clocks jump, which disables the real-time
@@ -45,12 +47,16 @@ export class Leases {
 
   /** Records an acknowledged renewal that was sent at `calledAt`. */
   onRenewed(id: LeaseId, calledAt: number): void {
+    if ((this.keptAlive.get(id) ?? -1) < calledAt)
+      this.world.violated('leases', `a keep-alive of lease ${id} was acknowledged, but is not committed`);
     this.promised.set(id, Math.max(calledAt, this.promised.get(id) ?? 0));
   }
 
   /** Called the first time any member applies an entry. */
   onApplied(batch: Batch, { meta, writes, changes }: Applied): void {
     const { clock } = meta;
+    for (const { command } of batch.runs.flatMap(({ requests }) => requests))
+      if (command.kind === 'leaseKeepAlive') for (const id of command.ids) this.keptAlive.set(id, this.world.now);
     if (batch.runs.length === 0) this.onExpiries(writes, changes, clock);
     for (const each of changes) for (const { current } of each.changes) this.attach(current);
     if (clock < this.clock) this.world.violated('leases', `the cluster clock went back from ${this.clock} to ${clock}`);

@@ -181,6 +181,23 @@ export const electionBugs: readonly Mutant[] = [
     seeds: 300,
   },
   {
+    name: 'early-pre-vote-needs-only-majority',
+    plants: 'The pre-vote at startup, before any election timer has expired, succeeds with a majority.',
+    why: 'Members that have just started have not heard from the live leader yet, so together they would depose it.',
+    edits: [
+      {
+        file: 'src/core/raft/candidate.ts',
+        find: '    else if (raft.isEarlyRound && !raft.hasAllVotes) return;\n',
+        replace: '',
+      },
+    ],
+    seeds: 0,
+    unit: {
+      test: 'test/core/raft/pre-vote.test.ts',
+      because: 'a needless election after restarts breaks none of its invariants',
+    },
+  },
+  {
     name: 'leader-gives-up-slow-disk',
     plants: 'A leader with a slow disk transfers leadership even if all other disks are as slow.',
     why: 'A past bug: the leader did not compare its disk with those of its followers.',

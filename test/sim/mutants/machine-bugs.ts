@@ -267,7 +267,8 @@ export const machineBugs: readonly Mutant[] = [
           "    if (command.kind === 'leaseKeepAlive' && this.deps.consensus.status.role === 'leader' && !this.deps.loop.stopped) {\n      const ttlsMs = command.ids.map((id) => machine.lease(id)?.ttlMs ?? 0);\n      const renewal = this.pending.add(encodeCommand(command, requestId), deadlineMs, () => {}, queue);\n      this.deps.loop.schedule();\n      this.options.scheduler.defer(() => done(undefined, { result: { kind: 'leaseKeepAlive', ttlsMs }, revision: this.deps.machine().revision }));\n      return renewal;\n    }\n    const bytes = encodeCommand(command, requestId, named,",
       },
     ],
-    seeds: 300,
+    seeds: 10,
+    expect: ['leases'],
   },
   {
     name: 'compaction-drops-version-read-at-it',
