@@ -43,13 +43,14 @@ import { type AnalysisMove, noteMove } from '../server/releases/notice.js';
 import { divergedError, unrecoverable } from '../storage/lost-data.js';
 import { lastRunOf, markOutdated, notRestoredError } from '../storage/outdated.js';
 import { type Api, assembleApi } from './api.js';
+import { DiskSurvey } from './disk-survey.js';
 import type { StartupState } from './open-member.js';
 import { serveParentReadiness } from './parent-readiness.js';
 import { ResetListener } from './reset-listener.js';
 import { boundAddress } from './settings/listening.js';
 import type { MemoryBudget } from './settings/memory-budget.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
-import { auditDirectoryOf } from './settings/settings.js';
+import { auditDirectoryOf, membersOnHostOf } from './settings/settings.js';
 import { stateAge } from './state-age.js';
 
 /** How long a stopping leader waits for the leadership transfer. */
@@ -87,7 +88,12 @@ export async function assemble(context: MemberContext): Promise<readonly Compone
   });
   const { replica, transport } = await openReplica(context, connections);
   const restoreWallClock = useWallClock(() => replica.wallMs());
-  const audit = new Audit(replica, log, { ...settings.audit, directory: auditDirectoryOf(settings, self) });
+  const audit = new Audit(replica, log, {
+    ...settings.audit,
+    directory: auditDirectoryOf(settings, self),
+    dataDirectory: self.dataDirectory,
+    members: membersOnHostOf(settings, self).length,
+  });
   const backups = await backupSchedule(context, replica);
   const mirror = new InstanceMirror(replica);
   const instances = new ServiceIndex(replica, mirror);
@@ -201,7 +207,7 @@ async function openReplica(
     keepLogBytes: settings.retention.logBytes,
     quotaBytes: context.memoryBudget.quotaBytes,
     maxBytes: context.memoryBudget.maxBytes,
-    disk: settings.disk,
+    disk: { ...settings.disk, largestUse: new DiskSurvey(settings, self, log).largestUse },
     reconnect: {
       downMs: context.downMs,
       maxBackoffMs: settings.members.some((each) => each.xdsAddress) || self.xdsAddress ? limits.xdsBackoffMs : 0,

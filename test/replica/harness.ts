@@ -11,6 +11,7 @@ import type { Command } from '../../src/core/machine/commands/all.js';
 import type { Outcome, PutCommand, RangeQuery } from '../../src/core/machine/types.js';
 import type { KeyVersion } from '../../src/core/model/key-version.js';
 import { type ReplicaBounds, replicaBounds } from '../../src/replica/bounds.js';
+import type { DiskSettings } from '../../src/replica/monitor/disk-thresholds.js';
 import { MemberReplica } from '../../src/replica/replica.js';
 import type { Waiting } from '../../src/replica/types.js';
 import { endRecovery } from '../../src/storage/lost-data.js';
@@ -40,6 +41,7 @@ export interface Options {
   /** The highest feature level that the members initially support. */
   readonly knownLevel?: number;
   readonly comparesClocks?: boolean;
+  readonly disk?: DiskSettings;
 }
 
 /** Records the response to a request. */
@@ -129,7 +131,7 @@ export class TestMember {
         electionTicks,
         retentionMs: cluster.options.retentionMs,
         quotaBytes: this.quotaBytes,
-        disk: {},
+        disk: cluster.options.disk ?? {},
         comparesClocks: cluster.options.comparesClocks ?? false,
         keepLogBytes: cluster.options.keepLogBytes ?? 64 * 1024 * 1024,
         random: seededRandom(id * 100 + run),

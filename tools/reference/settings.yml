@@ -294,10 +294,11 @@ audit:
   # Parent of the audit log directories; each member uses a subdirectory named after it.
   # Default: audit/ in the member's data directory
   # directory: /var/log/quorate
-  # Size at which an audit log file is rotated. Default: 64MiB
-  size: 64MiB
+  # Size at which an audit log file is rotated.
+  # Default: 64MiB, or less on a small volume unless `audit.files` is set (docs/reference/audit-log.md)
+  # size: 64MiB
   # Approximate number of full audit log files that each member keeps. Default: 10
-  files: 10
+  # files: 10
 
 log:
   # Log level: debug, info, warn or error. Default: info

@@ -380,8 +380,8 @@ const audit = section({
   mode: falseAsOff(choice(['auto', 'always', 'off'])).default('auto'),
   reads: z.boolean({ error: 'must be true or false' }).default(false),
   directory: file('a directory').optional(),
-  size: size('64KiB', '256MiB').prefault('64MiB'),
-  files: count(2).max(limits.auditFiles, `must be at most ${limits.auditFiles}`).default(10),
+  size: size('64KiB', '256MiB').optional(),
+  files: count(2).max(limits.auditFiles, `must be at most ${limits.auditFiles}`).optional(),
 });
 
 const snapshots = section({

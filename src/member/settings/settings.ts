@@ -7,8 +7,9 @@ import type { z } from 'zod';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { at, positionOf } from '../../base/formats/position.js';
 import { type ClusterId, keyOfText, type MemberId } from '../../base/ids.js';
+import { MiB } from '../../base/limits/units.js';
 import type { ConfiguredLimits } from '../../base/quotas/caller-limits.js';
-import { formatAddress } from '../../base/settings/address.js';
+import { formatAddress, parseAddress } from '../../base/settings/address.js';
 import { AUDIT_DIRECTORY } from '../../base/settings/audit-directory.js';
 import type { BasePath } from '../../base/settings/base-paths.js';
 import type { EnabledProtocols } from '../../base/settings/optional-protocols.js';
@@ -131,10 +132,13 @@ export interface Settings {
   readonly zookeeperDiscovery: readonly BasePath[];
   readonly nacos: SettingsFile['nacos'];
   readonly apollo: Omit<SettingsFile['apollo'], 'enabled'>;
-  readonly audit: Pick<SettingsFile['audit'], 'mode' | 'reads' | 'files'> & {
+  readonly audit: Pick<SettingsFile['audit'], 'mode' | 'reads'> & {
     /** Absolute path of the directory that has one subdirectory per member. By default the data directory is used. */
     readonly directory: string | undefined;
     readonly fileBytes: number;
+    readonly files: number;
+    /** True if neither of the two was set, so that the retention may shrink to fit a small volume. */
+    readonly isDefault: boolean;
   };
   /** Undefined if no backups are scheduled. */
   readonly snapshots: SnapshotSettings | undefined;
@@ -285,7 +289,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
   const { enabled: isConsulEnabled, ...consul } = settings.consul;
   const { enabled: isEurekaEnabled, ...eureka } = settings.eureka;
   const { enabled: isApolloEnabled, ...apollo } = settings.apollo;
-  const { size, directory, ...audit } = settings.audit;
+  const { size, files, directory, ...audit } = settings.audit;
   return {
     file,
     clusterName: settings.cluster,
@@ -359,7 +363,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
     nacos: settings.nacos,
     apollo,
     xdsAdvertised: settings.xds.advertise && formatAddress(settings.xds.advertise),
-    audit: { ...audit, directory, fileBytes: size },
+    audit: { ...audit, directory, fileBytes: size ?? 64 * MiB, files: files ?? 10, isDefault: !size && !files },
     snapshots: snapshots && { directory: snapshots.directory, everyMs: snapshots.every, keep: snapshots.keep },
     keyFile: settings.secrets.keys,
     log: settings.log,
@@ -369,4 +373,10 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
 
 export function auditDirectoryOf({ audit }: Settings, { name, dataDirectory }: MemberSettings): string {
   return audit.directory === undefined ? path.join(dataDirectory, AUDIT_DIRECTORY) : path.join(audit.directory, name);
+}
+
+/** Returns this member and the listed members that have the same host, as under `quorate up`. */
+export function membersOnHostOf({ members }: Settings, self: MemberSettings): MemberSettings[] {
+  const hostOf = ({ peerAddress }: MemberSettings) => parseAddress(peerAddress)?.host;
+  return [self, ...members.filter((member) => member.name !== self.name && hostOf(member) === hostOf(self))];
 }

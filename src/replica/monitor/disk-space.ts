@@ -9,6 +9,7 @@ import type { MemberId } from '../../base/ids.js';
 import type { DiskUsage } from '../../storage/disk.js';
 import type { Alarm, Alarms } from './alarms.js';
 import { type DiskSettings, type DiskStatus, stateOf, thresholdsOf } from './disk-thresholds.js';
+import { diskUseText } from './disk-use.js';
 import type { MemberReports } from './member-reports.js';
 
 /**
@@ -56,7 +57,7 @@ export class DiskSpace {
     private readonly members: { readonly list: readonly { readonly id: MemberId; readonly name: string }[] },
     private readonly cluster: Pick<MemberReports, 'bottleneck' | 'send'>,
     private readonly alarms: Pick<Alarms, 'list' | 'set'>,
-    /** Returns the sentence that ends an alarm's message. */
+    /** Returns the sentence that ends an alarm's message if the database takes the most space. */
     private readonly consumerText: () => string = () => '',
   ) {}
 
@@ -76,7 +77,8 @@ export class DiskSpace {
 
   /** Explains why writes are rejected. */
   get fullMessage(): string {
-    return this.tightest ? fullMessage(this.tightest.name, this.tightest.report) : '';
+    const { tightest } = this;
+    return tightest ? fullMessage(tightest.name, tightest.report) + diskUseText(tightest.report.use) : '';
   }
 
   tick(now: number): void {
@@ -96,19 +98,21 @@ export class DiskSpace {
     const { store } = this.options;
     this.isMeasuring = true;
     const usage = await store.usage();
+    if (usage) {
+      const { freeBytes } = usage;
+      const thresholds = thresholdsOf(settings, usage.totalBytes);
+      const state = stateOf(freeBytes, thresholds, this.own?.state ?? 'ok');
+      const { writtenBytes } = this;
+      const use = state !== 'ok' && settings.largestUse ? await settings.largestUse() : undefined;
+      this.record(this.self, { state, freeBytes, reserveBytes: thresholds.reserveBytes, use }, writtenBytes);
+      this.cluster.send();
+    }
     this.isMeasuring = false;
-    if (!usage) return;
-    const { freeBytes } = usage;
-    const thresholds = thresholdsOf(settings, usage.totalBytes);
-    const state = stateOf(freeBytes, thresholds, this.own?.state ?? 'ok');
-    const status = { state, freeBytes, reserveBytes: thresholds.reserveBytes };
-    this.record(this.self, status);
-    this.cluster.send();
   }
 
-  record(member: MemberId, status: DiskStatus): void {
+  record(member: MemberId, status: DiskStatus, writtenBytes = this.writtenBytes): void {
     const at = this.options.scheduler.now();
-    this.reports.set(member, { ...status, at, writtenBytes: this.writtenBytes });
+    this.reports.set(member, { ...status, at, writtenBytes });
     if (status.state !== 'ok') this.lowAt.set(member, at);
     if (status.state === 'full') this.fullAt.set(member, at);
     this.evaluate(at);
@@ -141,10 +145,11 @@ export class DiskSpace {
       const kind = isRecent(this.fullAt.get(id)) ? 'diskfull' : 'disk';
       const known = this.alarms.list.find((alarm) => alarm.kind === kind && alarm.member === id);
       const isContained = report.state === 'full' ? !isLimiting : (known?.isContained ?? false);
-      if (known?.isContained === isContained) raised[kind].push(known);
+      const useText = diskUseText(report.use);
+      if (known?.isContained === isContained && known.message.includes(useText)) raised[kind].push(known);
       else {
         const describe = kind === 'disk' ? lowMessage : isContained ? containedMessage : fullMessage;
-        const message = describe(name, report) + this.consumerText();
+        const message = describe(name, report) + useText + (report.use === 'database' ? this.consumerText() : '');
         const since = known?.since ?? this.options.scheduler.wall();
         raised[kind].push({ kind, member: id, since, message, isContained });
       }

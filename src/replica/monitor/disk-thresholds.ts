@@ -1,4 +1,5 @@
 /** When a disk counts as low on space, and when as full. */
+import type { DiskUse } from './disk-use.js';
 
 const MiB = 2 ** 20;
 /** A state ends only once the free space exceeds its threshold by this factor, so that it does not flap. */
@@ -12,6 +13,8 @@ export type DiskState = (typeof diskStates)[number];
 export interface DiskSettings {
   readonly reserveBytes?: number | undefined;
   readonly warningBytes?: number | undefined;
+  /** Called for each measurement of a low disk. It must resolve promptly. */
+  readonly largestUse?: () => Promise<DiskUse | undefined>;
 }
 
 /** One member's disk, as last measured. */
@@ -20,6 +23,8 @@ export interface DiskStatus {
   readonly freeBytes: number;
   /** The free space below which the member steps aside, or writes that add data are rejected. */
   readonly reserveBytes: number;
+  /** What takes the most space. Undefined if that is unknown, or if the disk has enough space. */
+  readonly use?: DiskUse | undefined;
 }
 
 export interface DiskThresholds {

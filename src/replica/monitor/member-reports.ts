@@ -10,6 +10,7 @@ import type { Membership } from '../../core/raft/types.js';
 import { DiskReport } from '../../wire/proto/gen/internal.js';
 import type { DiskMessage, Transport } from '../transport/transport.js';
 import { type DiskStatus, diskStates } from './disk-thresholds.js';
+import { diskUses } from './disk-use.js';
 
 /** The index of each value is its number in a DiskReport. */
 const shortages = [undefined, 'disk', 'memory', 'clock'] as const;
@@ -167,14 +168,15 @@ export class MemberReports {
 
 function encode({ disk, data, phase, shortage, isActive }: Report): Uint8Array {
   const condition = { phase: phases.indexOf(phase), shortage: shortages.indexOf(shortage), active: isActive };
-  return DiskReport.encode({ ...disk, state: diskStates.indexOf(disk.state), ...condition, ...data });
+  const space = { ...disk, state: diskStates.indexOf(disk.state), largestUse: diskUses.indexOf(disk.use) };
+  return DiskReport.encode({ ...space, ...condition, ...data });
 }
 
 function decode(bytes: Uint8Array): Report {
   const report = DiskReport.decode(bytes);
   const { freeBytes, reserveBytes, appliedIndex, memoryBytes, historyBytes, storedBytes } = report;
   return {
-    disk: { state: diskStates[report.state] ?? 'ok', freeBytes, reserveBytes },
+    disk: { state: diskStates[report.state] ?? 'ok', freeBytes, reserveBytes, use: diskUses[report.largestUse] },
     data: { appliedIndex, memoryBytes, historyBytes, storedBytes },
     phase: phases[report.phase] ?? 'paused',
     shortage: shortages[report.shortage],

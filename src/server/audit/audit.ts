@@ -7,15 +7,16 @@ import type { Log } from '../../base/log.js';
 import type { Replica } from '../../replica/types.js';
 import type { ListAuditRequest } from '../../wire/proto/gen/quorate.js';
 import { DeniedRequests } from './denied-requests.js';
-import { AuditDirectory, type FileSettings } from './directory.js';
+import { AuditDirectory } from './directory.js';
 import { type Action, Actor, type AuditOutcome, entryText, type Who } from './entry.js';
 import { Heads } from './heads.js';
 import { LineBuffer } from './line-buffer.js';
 import { listPage, type Page } from './list.js';
+import { type RetentionSettings, retentionFor } from './retention.js';
 import { type VerifiedFile, verifyNext } from './verify.js';
 import { AuditWriter } from './writer.js';
 
-export interface AuditSettings extends FileSettings {
+export interface AuditSettings extends RetentionSettings {
   /** `auto` records only while authentication is enabled. */
   readonly mode: 'auto' | 'always' | 'off';
   readonly reads: boolean;
@@ -36,6 +37,7 @@ export class Audit {
   private readonly heads: Heads;
   private readonly readers = new Serial();
   private readonly boundary: Boundary;
+  private fitted: Promise<void> | undefined;
   private timer: NodeJS.Timeout | undefined;
 
   constructor(
@@ -84,7 +86,7 @@ export class Audit {
   verifyNext(after: string, sinceMs: number): Promise<VerifiedFile | undefined> {
     return this.read(async () => {
       const names = await this.directory.names();
-      await this.heads.commit();
+      await this.commitHeads();
       return verifyNext(this.directory, names, this.heads, after, sinceMs);
     });
   }
@@ -93,7 +95,7 @@ export class Audit {
     if (this.settings.mode === 'off') return;
     // Commit the audit files' latest hashes to the cluster now. If there is no leader yet, the timer below retries
     // after a minute.
-    void this.boundary.round(committing, () => this.heads.commit().catch(rethrowBugs));
+    void this.boundary.round(committing, () => this.commitHeads().catch(rethrowBugs));
     this.timer = setInterval(() => {
       this.boundary.retry('summarizing denied requests', () => this.denials.endMinute());
       void this.commit();
@@ -122,7 +124,18 @@ export class Audit {
 
   private async commit(): Promise<void> {
     if (this.settings.mode === 'off') return;
-    await this.boundary.round(committing, () => this.heads.commit().catch(this.onCommitFailed));
+    await this.boundary.round(committing, () => this.commitHeads().catch(this.onCommitFailed));
+  }
+
+  /** The volume is measured here, and only once, so that a hung one does not hold up the member's start. */
+  private async commitHeads(): Promise<void> {
+    const { settings, directory, log } = this;
+    if (settings.mode !== 'off')
+      this.fitted ??= retentionFor(settings, log).then((retention) => {
+        directory.settings = { ...settings, ...retention };
+      });
+    await this.fitted;
+    await this.heads.commit();
   }
 
   private readonly onCommitFailed = (error: unknown): void => {

@@ -1,12 +1,15 @@
 /** A member's audit files. Each is named after its creation time, so names sort by age and are never reused. */
-import { readdir, rm } from 'node:fs/promises';
+import { readdir, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 
-export interface FileSettings {
-  /** The directory of the audit files. Members must not share it. */
-  readonly directory: string;
+export interface Retention {
   readonly fileBytes: number;
   readonly files: number;
+}
+
+export interface FileSettings extends Retention {
+  /** The directory of the audit files. Members must not share it. */
+  readonly directory: string;
 }
 
 const namePattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z\.jsonl(?:\.kept)?$/;
@@ -34,7 +37,8 @@ export function ifMissing(error: NodeJS.ErrnoException): undefined {
 export class AuditDirectory {
   private lastCreatedMs = 0;
 
-  constructor(readonly settings: FileSettings) {}
+  /** @param settings replaced once the retention has been fitted to the volume */
+  constructor(public settings: FileSettings) {}
 
   pathOf(name: string): string {
     return path.join(this.settings.directory, name);
@@ -51,6 +55,14 @@ export class AuditDirectory {
     const newest = begunAtMs((await this.names()).at(-1) ?? '') || 0;
     this.lastCreatedMs = Math.max(Date.now(), newest + 1, this.lastCreatedMs + 1);
     return `${new Date(this.lastCreatedMs).toISOString().replace(/[-:]/g, '')}.jsonl`;
+  }
+
+  /** Returns the size of the files on disk, without excerpts. */
+  async bytes(): Promise<number> {
+    let bytes = 0;
+    for (const name of await this.names())
+      if (!isExcerpt(name)) bytes += (await stat(this.pathOf(name)).catch(ifMissing))?.size ?? 0;
+    return bytes;
   }
 
   async removeBefore(oldest: string): Promise<void> {

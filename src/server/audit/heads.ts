@@ -1,4 +1,5 @@
 import { Serial } from '../../base/async/serial.js';
+import { mebibytes } from '../../base/bytes.js';
 import { MEMBER } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
@@ -13,6 +14,7 @@ import { type AuditDirectory, isExcerpt } from './directory.js';
 import { writeExcerpt } from './excerpt.js';
 import type { LineBuffer } from './line-buffer.js';
 import { recoverFile } from './recover.js';
+import { type Expiry, expiryOf, maxBytesOf } from './retention.js';
 import type { AuditWriter } from './writer.js';
 
 /**
@@ -27,6 +29,8 @@ export class Heads {
    * recovery has run.
    */
   private recovered: readonly AuditHead[] | undefined;
+  /** This process has deleted the files before this name, although the cluster may still have their heads. */
+  private deletedBefore = '';
 
   constructor(
     private readonly replica: Replica,
@@ -45,31 +49,19 @@ export class Heads {
     return new Map(own.map(({ head }) => [head.file, head]));
   }
 
-  /**
-   * The oldest audit file or excerpt to retain, or '' to retain all files. Retention is measured in bytes, so the short files left
-   * by restarts do not shorten the history. It uses the recorded lengths instead of the sizes on disk, so files planted
-   * by an attacker cannot force a deletion.
-   */
+  /** The oldest audit file or excerpt to retain, or '' to retain all files. */
   get oldestKept(): string {
-    const { files, fileBytes } = this.directory.settings;
-    const heads = this.all;
-    const closed = heads
-      .filter(({ file }) => !isExcerpt(file))
-      .reverse()
-      .slice(1);
-    let bytes = 0;
-    for (const [at, head] of closed.entries()) {
-      bytes += head.bytes;
-      if (bytes < (files - 1) * fileBytes && at + 2 < limits.auditFiles) continue;
-      const before = heads[heads.indexOf(head) - 1];
-      return before && isExcerpt(before.file) ? before.file : head.file;
-    }
-    return '';
+    return this.expiry(this.known()).oldest;
   }
 
-  /** The latest known head of each file, oldest file first. */
-  private get all(): AuditHead[] {
-    const heads = [...this.committed.values(), ...(this.recovered ?? []), ...this.writer.synced.values()];
+  private expiry(heads: readonly AuditHead[]): Expiry {
+    const expiry = expiryOf(heads, this.directory.settings, this.writer.synced);
+    return expiry.oldest > this.deletedBefore ? expiry : { oldest: this.deletedBefore, tailBytes: 0 };
+  }
+
+  /** Returns the latest known head of each file, oldest file first. */
+  private known(recovered = this.recovered ?? []): AuditHead[] {
+    const heads = [...this.committed.values(), ...recovered, ...this.writer.synced.values()];
     return [...new Map(heads.map((head) => [head.file, head])).values()].sort((a, b) => (a.file < b.file ? -1 : 1));
   }
 
@@ -79,64 +71,106 @@ export class Heads {
    */
   commit(): Promise<void> {
     return this.serial.runShared(async () => {
+      if (!this.recovered) await this.trimBeforeRecovery();
       this.recovered ??= await this.recover();
       await this.lines.afterLines(() => this.writer.sync());
-      await this.keepExcerpt();
-      const heads = [...this.recovered, ...this.writer.synced.values()];
-      if (heads.length === 0) return;
-      const oldest = this.oldestKept;
-      await this.directory.removeBefore(oldest);
-      for (const name of this.writer.synced.keys()) if (name < oldest) this.writer.synced.delete(name);
+      const oldest = await this.deleteExpired(this.recovered);
       if (this.replica.machine.level < since.users) return;
       const { committed } = this;
-      const moved = heads.filter((head) => {
+      const moved = [...this.recovered, ...this.writer.synced.values()].filter((head) => {
         const before = committed.get(head.file);
         return head.file >= oldest && (!before || isAfter(head, before));
       });
-      if (moved.length > 0) await this.submit(moved, oldest);
+      const [first = oldest] = committed.keys();
+      if (moved.length > 0 || first < oldest) await this.submit(moved, oldest);
       this.recovered = [];
     });
   }
 
-  private async keepExcerpt(): Promise<void> {
-    const { oldestKept } = this;
-    if (isExcerpt(oldestKept)) return;
-    const expired = this.all.filter(({ file }) => file < oldestKept);
+  /**
+   * Recovery needs a read barrier, which a member cannot pass while it has stepped aside because this log fills its
+   * disk. So an oversized log is first trimmed by the heads in the local state.
+   */
+  private async trimBeforeRecovery(): Promise<void> {
+    if ((await this.directory.bytes()) <= maxBytesOf(this.directory.settings)) return;
+    const recovered = await this.closeFiles(await this.earlierFiles());
+    await this.deleteExpired(recovered.map(({ head }) => head));
+  }
+
+  /** Replaces the expired files with an excerpt, and returns the oldest name that is retained. */
+  private async deleteExpired(recovered: readonly AuditHead[]): Promise<string> {
+    const heads = this.known(recovered);
+    const { oldest, tailBytes } = this.expiry(heads);
+    const hasExcerpt = isExcerpt(oldest) && heads.some(({ file }) => file === oldest);
+    let kept = oldest;
+    if (oldest > this.deletedBefore && !hasExcerpt) {
+      const expired = heads.filter(({ file }) => file < oldest);
+      kept = (await this.keepExcerpt(expired, tailBytes)) ?? oldest;
+      if (tailBytes > 0) this.reportTrim(expired, tailBytes);
+    }
+    this.deletedBefore = kept;
+    await this.directory.removeBefore(kept);
+    for (const name of this.writer.synced.keys()) if (name < kept) this.writer.synced.delete(name);
+    return kept;
+  }
+
+  /** Returns the excerpt's name, if one was written. */
+  private async keepExcerpt(expired: readonly AuditHead[], tailBytes: number): Promise<string | undefined> {
     const previous = expired.findLastIndex(({ file }) => isExcerpt(file));
     // The files are deleted regardless, because the cause may be a full disk.
-    const head = await writeExcerpt(this.directory, expired.slice(Math.max(0, previous))).catch((error: unknown) =>
-      this.log.warn({ why: String(error) }, 'failed to write the audit log excerpt; its entries are lost'),
+    const head = await writeExcerpt(this.directory, expired.slice(Math.max(0, previous)), tailBytes).catch(
+      (error: unknown) =>
+        this.log.warn({ why: String(error) }, 'failed to write the audit log excerpt; its entries are lost'),
     );
-    if (head) this.writer.synced.set(head.file, head);
+    if (!head) return undefined;
+    this.writer.synced.set(head.file, head);
+    return head.file;
+  }
+
+  private reportTrim(expired: readonly AuditHead[], tailBytes: number): void {
+    const bytes = expired.reduce((sum, head) => sum + head.bytes, -tailBytes);
+    const detail = `deleted the oldest ${mebibytes(bytes)} of the audit log, which exceeded its retention`;
+    this.log.warn({ directory: this.directory.settings.directory }, detail);
+    this.lines.addOwn({ action: 'audit trim', name: expired.at(-1)?.file ?? '', detail });
   }
 
   private async recover(): Promise<readonly AuditHead[]> {
-    const { directory, writer, lines, replica } = this;
-    const earlier = await lines.afterLines(async () =>
-      (await directory.names()).filter((name) => !writer.synced.has(name)),
-    );
+    const { directory, lines, replica } = this;
+    const earlier = await this.earlierFiles();
     if (earlier.length === 0) return [];
     await new Promise<void>((resolve, reject) => {
       replica.readBarrier(deadline(), (error) => (error ? reject(error) : resolve()));
     });
-    const { committed } = this;
-    const newest = [...committed.keys()].at(-1) ?? '';
-    const [oldest = ''] = committed.keys();
-    const heads: AuditHead[] = [];
-    for (const name of earlier) {
-      const isNew = name > (isExcerpt(name) ? oldest : newest);
-      const known = committed.get(name) ?? (isNew ? emptyHead(name) : undefined);
-      if (!known || known.closed) continue;
-      const head = await recoverFile(directory.pathOf(name), known);
-      heads.push(head);
+    const recovered = await this.closeFiles(earlier);
+    for (const { known, head } of recovered) {
       // Do not record a recovery that found no new lines while authentication is disabled. The entry would create a new
       // audit file, which the next start would have to recover and report in turn.
       if (head.lines === known.lines && !replica.machine.auth.enabled) continue;
       const detail = `it was left open; ${head.lines - known.lines} lines after line ${known.lines} are taken as found`;
-      lines.addOwn({ action: 'audit recover', name, detail });
+      lines.addOwn({ action: 'audit recover', name: head.file, detail });
     }
-    if (heads.length > 0) await syncDirectory(directory.settings.directory);
-    return heads;
+    if (recovered.length > 0) await syncDirectory(directory.settings.directory);
+    return recovered.map(({ head }) => head);
+  }
+
+  /** Returns the names of the files that earlier processes wrote. */
+  private earlierFiles(): Promise<string[]> {
+    const { directory, writer, lines } = this;
+    return lines.afterLines(async () => (await directory.names()).filter((name) => !writer.synced.has(name)));
+  }
+
+  /** Closes those of the files that were left open, and returns their committed and their new heads. */
+  private async closeFiles(names: readonly string[]): Promise<{ known: AuditHead; head: AuditHead }[]> {
+    const { committed } = this;
+    const newest = [...committed.keys()].at(-1) ?? '';
+    const [oldest = ''] = committed.keys();
+    const closed = [];
+    for (const name of names) {
+      const isNew = name > (isExcerpt(name) ? oldest : newest);
+      const known = committed.get(name) ?? (isNew ? emptyHead(name) : undefined);
+      if (known && !known.closed) closed.push({ known, head: await recoverFile(this.directory.pathOf(name), known) });
+    }
+    return closed;
   }
 
   private submit(heads: readonly AuditHead[], oldest: string): Promise<void> {

@@ -16,7 +16,7 @@ import { filesOf, liveTables, verifyTables } from './verify.js';
 import { type LogPrefix, readPrefix } from './write-ahead.js';
 
 /** The quarantine directory for replaced and discarded files. It is deleted once a later start finds no problems. */
-const QUARANTINE = 'aside';
+export const QUARANTINE = 'aside';
 /** The data loss marker. It preserves the loss across restarts until the store has recorded it in a synced write. */
 const LOST = 'lost';
 

@@ -2,6 +2,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import { thresholdsOf } from '../../../src/replica/monitor/disk-thresholds.js';
+import type { DiskUse } from '../../../src/replica/monitor/disk-use.js';
 import { bulk, del, deregister, document, publish, put, register, txn } from '../../core/machine/builders.js';
 import { type Options, TestCluster, type TestMember } from '../harness.js';
 
@@ -80,6 +81,22 @@ describe('when the disk of a follower that the quorum needs runs low', () => {
     expect(await send(...upkeep)).toEqual(upkeep.map(() => 'OK'));
     await setFree(2 * GiB, '');
     expect(await send(put('d', '1'))).toEqual(['OK']);
+  });
+
+  test('the alarms name what takes the space, and blame stored data only if that is the database', async () => {
+    let use: DiskUse | undefined;
+    await start({ disk: { largestUse: async () => use } });
+    await setFree(200 * MiB, 'diskfull');
+    expect(writer.running.alarms[0]?.message).not.toContain('largest');
+    for (const [each, text] of [
+      ['audit', 'the audit log'],
+      ['database', 'the database. The largest consumer is'],
+      ['other', 'other programs'],
+    ] as const) {
+      use = each;
+      await cluster.until('the alarm changes', () => writer.running.alarms[0]?.message.includes(text) === true, 999);
+      expect(writer.running.alarms[0]?.message.includes('largest consumer')).toBe(each === 'database');
+    }
   });
 
   test('the diskfull alarm outlasts a short recovery, but writes resume at once', async () => {

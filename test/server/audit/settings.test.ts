@@ -9,8 +9,9 @@ const parse = (audit: string) =>
   );
 
 it.each([
-  ['', 'etc/data/n1/audit', { mode: 'auto', reads: false, fileBytes: 64 << 20, files: 10 }],
-  ['mode: off, directory: trail, size: 1MiB', 'etc/trail/n1', { mode: 'off', fileBytes: 1 << 20 }],
+  ['', 'etc/data/n1/audit', { mode: 'auto', reads: false, fileBytes: 64 << 20, files: 10, isDefault: true }],
+  ['files: 10', 'etc/data/n1/audit', { fileBytes: 64 << 20, isDefault: false }],
+  ['mode: off, directory: trail, size: 1MiB', 'etc/trail/n1', { mode: 'off', fileBytes: 1 << 20, isDefault: false }],
 ])('reads audit: { %s }', (text, directory, audit) => {
   const settings = parse(text);
   expect(settings.audit).toMatchObject(audit);
