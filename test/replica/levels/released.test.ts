@@ -21,9 +21,7 @@ const levels = [1, ...Array.from({ length: frozen - 8 }, (_, i) => 9 + i)];
  * and the scenario covers later features.
  */
 const recordings = levels.flatMap((level) =>
-  level > 1 && level < 20 && highestLevels.includes(level)
-    ? [`level-${level}`, `level-${level}-scenario`]
-    : [`level-${level}`],
+  level > 1 && highestLevels.includes(level) ? [`level-${level}`, `level-${level}-scenario`] : [`level-${level}`],
 );
 
 interface Recorded {
