@@ -1,7 +1,8 @@
-/** Builds a program of one file against a version of the Python, Go or Java library. */
+/** Builds programs of one file each against a version of the Python, Go or Java library. */
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { present } from '../../src/base/assert.js';
 import { cache } from './built-release.js';
 import { runOrThrow } from './processes.js';
 
@@ -16,10 +17,10 @@ interface Language {
   /** Its programs in programs/libraries, by the release that they were written for. */
   readonly programs: Readonly<Record<string, string>>;
   /**
+   * Builds all programs together, so that the library is compiled once. Returns the program for each source file.
    * @param directory an empty directory for the result
-   * @param source the program's file
    */
-  build(library: string, directory: string, source: string): Promise<Program>;
+  build(library: string, directory: string, sources: readonly string[]): Promise<(source: string) => Program>;
 }
 
 /** These options make a short-lived JVM cheaper. */
@@ -30,7 +31,7 @@ export const languages: Readonly<Record<string, Language>> = {
   python: {
     programs: { '0.4.0': 'surface.py', '0.5.0': 'surface050.py' },
     tools: { python3: 'python3' },
-    build: async (library, _directory, source) => ({
+    build: async (library) => (source) => ({
       command: ['python3', '-B', source],
       env: { PYTHONPATH: path.join(library, 'src') },
     }),
@@ -38,29 +39,36 @@ export const languages: Readonly<Record<string, Language>> = {
   go: {
     programs: { '0.4.0': 'surface.go', '0.5.0': 'surface050.go' },
     tools: { go: 'golang from backports, or run .ci/install-go' },
-    async build(library, cwd, source) {
-      cpSync(source, path.join(cwd, 'main.go'));
+    async build(library, cwd, sources) {
+      const nameOf = (source: string) => path.basename(source, '.go');
+      for (const source of sources) cpSync(source, path.join(cwd, nameOf(source), 'main.go'));
       const dependency = `require quorate/client v0.0.0\nreplace quorate/client => ${JSON.stringify(library)}`;
       writeFileSync(path.join(cwd, 'go.mod'), `module surface\ngo 1.23\n${dependency}\n`);
-      await runOrThrow(['go', 'build', '-mod=mod', '-buildvcs=false', '-o', 'surface'], { cwd });
-      return { command: [path.join(cwd, 'surface')] };
+      await runOrThrow(['go', 'build', '-mod=mod', '-buildvcs=false', '-o', 'bin/', './...'], { cwd });
+      return (source) => ({ command: [path.join(cwd, 'bin', nameOf(source))] });
     },
   },
   java: {
-    programs: { '0.4.0': 'Surface.java', '0.5.0': 'Surface050.java' },
+    programs: { '0.4.0': 'Surface.java', '0.5.0': 'Surface050.java', '0.6.0': 'Surface060.java' },
     tools: { javac: 'default-jdk-headless', mvn: 'maven' },
-    async build(library, directory, source) {
+    async build(library, directory, sources) {
       const root = path.join(library, 'src/main/java');
-      const sources = readdirSync(root, { recursive: true, encoding: 'utf8' })
+      const classes = readdirSync(root, { recursive: true, encoding: 'utf8' })
         .filter((file) => file.endsWith('.java') && file !== 'module-info.java')
         .map((file) => path.join(root, file));
       const classpath = ['-cp', [directory, ...(await jarsOf(library, directory))].join(path.delimiter)];
       const options = [...lightJvm.map((option) => `-J${option}`), '-encoding', 'UTF-8', '--release', '17'];
-      await runOrThrow(['javac', ...options, ...classpath, '-d', directory, ...sources, source]);
-      return { command: ['java', ...lightJvm, ...classpath, path.basename(source, '.java')] };
+      await runOrThrow(['javac', ...options, ...classpath, '-d', directory, ...classes, ...sources]);
+      return (source) => ({ command: ['java', ...lightJvm, ...classpath, path.basename(source, '.java')] });
     },
   },
 };
+
+/** @param directory an empty directory for the result */
+export async function buildProgram(name: string, library: string, directory: string, source: string): Promise<Program> {
+  const programOf = await present(languages[name], `the language ${name}`).build(library, directory, [source]);
+  return programOf(source);
+}
 
 /** Returns the library's dependencies. Maven is slow to start, so it runs only for a pom.xml that it has not seen. */
 async function jarsOf(library: string, cwd: string): Promise<string[]> {

@@ -9,7 +9,7 @@ import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { connect } from 'quorate';
 import { table } from '../../../src/terminal/output/table.js';
-import { languages, type Program } from '../../../test/compat/languages.js';
+import { buildProgram, languages, type Program } from '../../../test/compat/languages.js';
 import { launch, stop } from '../../../test/compat/processes.js';
 import { Cluster, type StoreKind } from '../../cluster/cluster.js';
 import type { FleetOptions } from '../phases.js';
@@ -127,11 +127,10 @@ async function measure(cluster: Cluster, name: string, options: LibraryOptions):
 }
 
 async function programOf(name: string, clients: string, directory: string): Promise<Program> {
-  const language = languages[name];
   const source = path.join(import.meta.dirname, sources[name] ?? 'program.ts');
-  if (!language) return { command: [process.execPath, '--import', 'tsx', source] };
+  if (!(name in languages)) return { command: [process.execPath, '--import', 'tsx', source] };
   mkdirSync(directory);
-  return language.build(path.resolve(clients, name), directory, source);
+  return buildProgram(name, path.resolve(clients, name), directory, source);
 }
 
 function plansOf({ programs, services, startMs }: LibraryOptions): LibraryPlan[] {

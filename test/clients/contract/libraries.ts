@@ -3,9 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { build as bundle } from 'esbuild';
-import { present } from '../../../src/base/assert.js';
 import { packageFile } from '../../../src/base/package.js';
-import { languages } from '../../compat/languages.js';
+import { buildProgram } from '../../compat/languages.js';
 import { runOrThrow } from '../../compat/processes.js';
 import { buildOnce, directoryOf } from '../../support/cached-build.js';
 import { dependenciesOf, lightJvm } from '../../support/java.js';
@@ -77,8 +76,7 @@ export const libraries: Readonly<Record<LibraryName, Library>> = {
     callers: ['Client.Timeout', 'Transport'],
     probe: 'go version',
     async build({ clients }, directory) {
-      const { build } = present(languages.go, 'the Go build');
-      const { command } = await build(path.join(clients, 'go'), directory, programOf('go/main.go'));
+      const { command } = await buildProgram('go', path.join(clients, 'go'), directory, programOf('go/main.go'));
       // This takes effect in a build with GOFLAGS=-race.
       return { command, env: { GORACE: 'halt_on_error=1 atexit_sleep_ms=0' } };
     },

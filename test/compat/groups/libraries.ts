@@ -5,8 +5,8 @@
  * A program runs in an empty directory. Its arguments are a namespace of its own and the cluster's CA file. The
  * environment has the member's address, which accepts TLS and plain text, a token, and an instance with a free port.
  *
- * From 0.5.0 on, a program caches the document cached/limit and the service cached/web. Once the members have stopped,
- * it runs again in that directory with the other version of its library. Its namespace is then `offline`, for which it
+ * The programs of 0.5.0 cache the document cached/limit and the service cached/web. Once the members have stopped, each
+ * runs again in that directory with the other version of its library. Its namespace is then `offline`, for which it
  * only reads the two. The TypeScript client and `config sync` do the same.
  */
 import { accessSync, constants, mkdtempSync, readFileSync } from 'node:fs';
@@ -42,6 +42,7 @@ interface Server {
 /** One program with both versions of its library. */
 interface Subject extends Readonly<Record<Version, Program>> {
   readonly name: string;
+  readonly endsInServer?: boolean;
   readonly writesCaches: boolean;
   check(checks: Checks, title: string, ran: Ran, cwd: string): Promise<void>;
 }
@@ -83,16 +84,25 @@ async function buildPrograms({ versions: { release, work }, checks }: Play): Pro
       console.log(`NOT TRIED WITH ${missing}: the ${language} library needs it (Debian: ${tools[missing]})`);
       continue;
     }
-    for (const [since, file] of Object.entries(programs).filter(([since]) => isAtLeast(release, since))) {
-      const name = `${language}-${since.replaceAll('.', '')}`;
-      const source = path.join(import.meta.dirname, '../programs/libraries', file);
-      const buildWith = (version: Version) =>
-        checks.check(`${name}: the program builds with the ${version} library`, () =>
-          build(path.join(sources[version], language), mkdtempSync(path.join(work, `${name}-${version}-`)), source),
-        );
-      const [fresh, old] = [await buildWith('new'), await buildWith('old')];
-      if (fresh && old) subjects.push({ name, new: fresh, old, writesCaches: since !== '0.4.0', check: expectSteps });
-    }
+    const chosen = Object.entries(programs)
+      .filter(([since]) => isAtLeast(release, since))
+      .map(([since, file]) => ({ since, source: path.join(import.meta.dirname, '../programs/libraries', file) }));
+    const files = chosen.map(({ source }) => source);
+    const buildWith = (version: Version) =>
+      checks.check(`${language}: the programs build with the ${version} library`, () =>
+        build(path.join(sources[version], language), mkdtempSync(path.join(work, `${language}-${version}-`)), files),
+      );
+    const [fresh, old] = [await buildWith('new'), await buildWith('old')];
+    if (!fresh || !old) continue;
+    for (const { since, source } of chosen)
+      subjects.push({
+        name: `${language}-${since.replaceAll('.', '')}`,
+        new: fresh(source),
+        old: old(source),
+        endsInServer: since === '0.4.0',
+        writesCaches: since === '0.5.0',
+        check: expectSteps,
+      });
   }
   return subjects;
 }
@@ -155,8 +165,7 @@ async function runOnline(checks: Checks, online: Run): Promise<void> {
   const title = `${subject.name}: ${library} library, ${server.version} server`;
   const namespace = `${subject.name}-${library}`;
   await subject.check(checks, title, await runProgram(online, namespace), cwd);
-  // Only the programs of 0.4.0 end in the built-in server.
-  if (subject.writesCaches) return;
+  if (!subject.endsInServer) return;
   await checks.check(`${title}: the built-in server deregisters when the program exits`, async () => {
     const { session, token } = server;
     const served = await session.http(`GET /api/v1/services/${namespace}/served`, undefined, { token });

@@ -13,7 +13,7 @@ import type { Play } from '../group.js';
 import type { Program } from '../languages.js';
 import { MixedCluster, membersOnFreePorts } from '../mixed-cluster.js';
 import { isAtLeast } from '../releases.js';
-import type { Installed, Version } from '../versions.js';
+import type { Installed, Version, Versions } from '../versions.js';
 
 /** After `stable`, the phases start with the release, with the first upgraded member and with the new feature level. */
 type Phase = 'stable' | 'released' | 'mixed' | 'upgraded';
@@ -45,10 +45,9 @@ const refuses: Behavior = ({ isNew }) => isNew && { status: 429 };
 /** Older members keep no refusals or durations, so these must not look new after the upgrade. */
 const noisy: Behavior = () => (Math.random() < 0.4 ? { status: 404 } : { ms: 300 });
 
-const cases: Readonly<Record<string, Case>> = {
+const commonCases: Readonly<Record<string, Case>> = {
   'a good value': { state: 'running', behavior: { stable: noisy } },
   'a value that starts to fail': { state: 'running', behavior: { mixed: fails }, badWith: libraries },
-  'a value that refuses requests': { state: 'running', behavior: { stable: refuses }, badWith: ['new'] },
   'a good value, paused': { state: 'paused', behavior: { stable: noisy } },
   'a bad value, paused': { state: 'paused', behavior: { upgraded: fails }, badWith: libraries },
   'a good value in an outage': { state: 'suspended', behavior: { released: outage, upgraded: works } },
@@ -58,6 +57,14 @@ const cases: Readonly<Record<string, Case>> = {
     badWith: libraries,
   },
 };
+
+function casesOf({ release }: Versions): Readonly<Record<string, Case>> {
+  // From 0.6.0 on, refusals that start with the canary would end it before the upgrade.
+  const refusing: Case = isAtLeast(release, '0.6.0')
+    ? { state: 'running', behavior: { mixed: refuses }, badWith: libraries }
+    : { state: 'running', behavior: { stable: refuses }, badWith: ['new'] };
+  return { ...commonCases, 'a value that refuses requests': refusing };
+}
 
 export async function openReleases(play: Play): Promise<void> {
   const { versions } = play;
@@ -109,7 +116,7 @@ async function run(play: Play, site: Site<Cluster>, cluster: MixedCluster): Prom
 async function startCells({ versions }: Play, site: Site<Cluster>): Promise<Cell[]> {
   const { token } = await site.addUser('apps', ['config read default/*', 'service register default/*']);
   const programs = { old: await programIn(versions.old), new: await programIn(versions.new) };
-  const cells = Object.entries(cases).flatMap(([name, each], at) =>
+  const cells = Object.entries(casesOf(versions)).flatMap(([name, each], at) =>
     libraries.map((library) => {
       const shop = new Shop(site, token, programs[library], `${library}-${at}`);
       site.onStop(() => shop.stop());

@@ -7,6 +7,8 @@ interface Metric {
 
 /** Labels whose values are fixed by the product and are therefore compared too. */
 const namedValues = new Set(['stage', 'cause']);
+/** It has samples only shortly after a named user's write. The other usage metrics have the same labels. */
+const shortLived = 'quorate_usage_writes_per_second';
 
 /** Returns the types and labels of all metrics, in the recorded format. */
 export function metricsOf({ status, type, text }: HttpResponse): Record<string, unknown> {
@@ -16,6 +18,7 @@ export function metricsOf({ status, type, text }: HttpResponse): Record<string, 
   for (const [, name = '', labels = ''] of text.matchAll(/^([a-z]\w*)(?:\{(.*)\})? /gm)) {
     const metric = metrics.get(name) ?? metrics.get(name.replace(/_(bucket|sum|count)$/, ''));
     if (!metric) throw new Error(`the metric ${name} has no type`);
+    if (name === shortLived) continue;
     for (const [, label = '', value = ''] of labels.matchAll(/(\w+)="([^"]*)"/g))
       metric.labels[namedValues.has(label) ? `${label}=${value}` : label] = true;
   }

@@ -129,7 +129,7 @@ const steps: Steps = {
     });
     await session.cli('region status --json');
     await session.cli('region cleanup --name eu --services mall/pay --json');
-    const page = await session.http('GET /api/v1/change-log?namespace=mall&service=pay');
+    const page = await session.http('GET /api/v1/change-log?namespace=mall&service=pay&kind=failover');
     expectContains(page, { changes: [{ action: 'failback' }, { action: 'failover' }] });
   },
 

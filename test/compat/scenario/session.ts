@@ -16,6 +16,7 @@ interface HttpOptions {
   readonly login?: string;
   /** Stops reading a stream after this many lines. */
   readonly lines?: number;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 export class Session {
@@ -42,11 +43,11 @@ export class Session {
   async http(
     route: string,
     body?: object | string,
-    { status = 200, token, login, lines }: HttpOptions = {},
+    { status = 200, token, login, lines, headers: given }: HttpOptions = {},
   ): Promise<unknown> {
     const [method = '', path = ''] = this.fill(route).split(' ');
     const authorization = token ? `Bearer ${this.fill(token)}` : login && `Basic ${btoa(login)}`;
-    const headers = { accept: 'application/json', ...(authorization && { authorization }) };
+    const headers = { accept: 'application/json', ...(authorization && { authorization }), ...given };
     const response = await request(this.address, { method, path, body, lines, headers });
     expectEqual(response.status, status, `${route}: ${response.text.slice(0, 200)}: status`);
     this.requests.push(`${method} ${path.split('?')[0]}`);

@@ -3,6 +3,7 @@ import { type MemberSettings, membersOnFreePorts } from '../mixed-cluster.js';
 import { isAtLeast, type Release } from '../releases.js';
 import { stage040 } from './added-in-040.js';
 import { stage050 } from './added-in-050.js';
+import { stage060 } from './added-in-060.js';
 import { read020, read030 } from './read.js';
 import { rest020, rest030 } from './rest.js';
 import { type Steps, steps020, steps030 } from './resume.js';
@@ -27,6 +28,7 @@ const stages: readonly Stage[] = [
   { since: '0.3.0', write: write030, read: read030, steps: steps030, rest: rest030 },
   stage040,
   stage050,
+  stage060,
 ];
 
 /** Returns members with the listeners that the release's stages use. */

@@ -21,7 +21,17 @@ export function expectSameValues(checks: Checks, what: string, before: Noted, af
 /** For a session that reads the same data after a restore, which skips ahead and compacts the cluster's revision. */
 export function expectRestoredValues(checks: Checks, what: string, before: Noted, after: Noted): Promise<void> {
   const transcript = new Map([...before.transcript].map(([request, result]) => [request, withReleasesPaused(result)]));
-  return compare(checks, what, { transcript }, after, (field) => !volatile.has(field), changedByRestore);
+  const restored = {
+    transcript: new Map([...after.transcript].map(([request, result]) => [request, withoutRestore(result)])),
+  };
+  return compare(checks, what, { transcript }, restored, (field) => !volatile.has(field), changedByRestore);
+}
+
+/** A restore adds an entry to the timeline, which is listed for every namespace and service. */
+function withoutRestore(result: unknown): unknown {
+  if (!isRecord(result) || !isRecord(result.body) || !Array.isArray(result.body.changes)) return result;
+  const changes = result.body.changes.filter((entry) => !isRecord(entry) || entry.kind !== 'restore');
+  return { ...result, body: { ...result.body, changes } };
 }
 
 /** A restore pauses the running releases, which rewrites their records. */

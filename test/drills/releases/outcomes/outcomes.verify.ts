@@ -2,10 +2,9 @@
 import { mkdtempSync } from 'node:fs';
 import path from 'node:path';
 import { expect, it } from 'vitest';
-import { present } from '../../../../src/base/assert.js';
 import { Serial } from '../../../../src/base/async/serial.js';
 import { packageFile } from '../../../../src/base/package.js';
-import { languages, type Program } from '../../../compat/languages.js';
+import { buildProgram, type Program } from '../../../compat/languages.js';
 import { type Column, type Row, runDrill } from '../../drill.js';
 import { Site } from '../../site.js';
 import { type Event, events, release } from './events.js';
@@ -16,7 +15,8 @@ type Subject = Row & Program;
 const selected = new RegExp(`^refuses$|${process.env.EVENTS ?? ''}`);
 const typescript = (site: Site) => site.commandOf(new URL('programs/shop.ts', import.meta.url));
 const library = (name: string, file: string) => (site: Site) =>
-  present(languages[name], name).build(
+  buildProgram(
+    name,
     packageFile(`clients/${name}`),
     mkdtempSync(path.join(site.cluster.directory, name)),
     path.join(import.meta.dirname, 'programs', file),
