@@ -333,6 +333,12 @@ export const reasons = {
    */
   STREAM_GAP: Code.ABORTED,
   /**
+   * The member canceled a backup, because the client read almost nothing for a minute, or because the member needed the disk
+   * space that the backup was holding.
+   * @action Start it again. If the disk is low, free some space first, or take the backup from another member.
+   */
+  BACKUP_CANCELED: Code.ABORTED,
+  /**
    * The text is not a supported JSON Schema (docs/guides/schemas-and-layers.md), is too large, or exceeds the
    * namespace's number of schemas.
    * @action Correct the schema.

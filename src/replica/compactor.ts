@@ -34,14 +34,15 @@ export class Compactor {
     >,
     private readonly deps: Dependencies,
   ) {
-    const { retentionMs, store, scheduler } = options;
+    const { retentionMs, store, scheduler, log } = options;
     this.retention = retentionMs === undefined ? undefined : new Retention(retentionMs);
-    this.diskCleanup = new DiskCleanup(deps.monitors.diskSpace, deps.monitors, store, () => scheduler.now());
+    this.diskCleanup = new DiskCleanup(deps.monitors.diskSpace, deps.monitors, store, log, () => scheduler.now());
   }
 
   tick(now: number): void {
     const { consensus, applier, monitors, trimmer } = this.deps;
     this.compactRevisions(now);
+    this.diskCleanup.releaseSnapshots()?.catch(this.options.onFatal);
     if (applier.installing) return;
     const isDiskLow = (monitors.diskSpace.own?.state ?? 'ok') !== 'ok';
     trimmer.run(consensus.raft, applier.machine.appliedIndex, isDiskLow)?.catch(this.options.onFatal);

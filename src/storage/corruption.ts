@@ -32,6 +32,12 @@ export function corruption(directory: string, what: string, cause?: unknown): Co
   return new CorruptDirectory(directory, what, cause);
 }
 
+/** Describes key versions that are stored although they had been deleted (leveldb-iterator.ts). */
+export function describeSurplus(versions: number): string {
+  const count = versions === 1 ? '1 deleted key version has' : `${versions} deleted key versions have`;
+  return `${count} come back, through a LevelDB bug that affects releases up to 0.6.0`;
+}
+
 /** The error for a directory that is intact but belongs to another member or another version of Quorate. */
 export function foreign(directory: string, message: string): FatalError {
   return new FatalError(`data directory ${directory} ${message}`, ExitCode.DATA);

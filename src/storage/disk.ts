@@ -31,9 +31,10 @@ export interface Disk {
   write(batch: DiskBatch, synced: boolean, done: (error: unknown) => void): void;
   /** Makes all earlier writes durable, including those in write-ahead logs that the database has already rotated. */
   flush(): Promise<void>;
-  snapshot(): DiskSnapshot;
-  /** Scans the records in [from, to) in key order, as of `snapshot` or the time of the call. */
-  scan(from: Buffer, to: Buffer, snapshot?: DiskSnapshot): Scan;
+  /** Scans the records in [from, to) in key order, as of the call. A write in flight is included fully or not at all. */
+  scan(from: Buffer, to: Buffer): Scan;
+  /** Like scan(), for a reader that may take long. */
+  snapshot(from: Buffer, to: Buffer): DiskSnapshot;
   /**
    * Like scan(), for state machine records (machineRange in schema.ts) that have not been written since the disk was
    * opened. The first call can be much faster, which speeds up startup.
@@ -43,10 +44,10 @@ export interface Disk {
   /** Returns undefined if the file system does not report its size. */
   usage(): Promise<DiskUsage | undefined>;
   /**
-   * Rewrites the files that contain deleted records in [from, to), to give their space back. Waits for open snapshots
-   * to close.
+   * Rewrites the files that contain deleted records in [from, to), to give their space back. It works in slices, and
+   * asks `hasRoom` before each. Returns false if it stopped early.
    */
-  compact(from: Buffer, to: Buffer): Promise<void>;
+  compact(from: Buffer, to: Buffer, hasRoom: () => Promise<boolean>): Promise<boolean>;
 }
 
 /** The size of the file system that holds the data directory, and how much of it this process can still use. */
@@ -61,9 +62,9 @@ export interface DiskBatch {
   readonly length: number;
 }
 
-export interface DiskSnapshot {
-  get(key: Buffer): Buffer | undefined;
-  close(): Promise<void>;
+export interface DiskSnapshot extends Scan {
+  /** The size of the obsolete files that it still reads. They are deleted by the first flush after it is closed. */
+  pinnedBytes(): number;
 }
 
 export type DiskRecord = readonly [key: Buffer, value: Buffer];

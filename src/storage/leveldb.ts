@@ -1,6 +1,7 @@
 /** The LevelDB implementation of Disk. */
 import { readdir, stat, statfs } from 'node:fs/promises';
 import path from 'node:path';
+import type { ClassicLevel } from 'classic-level';
 import { Level } from 'level';
 import { assert } from '../base/assert.js';
 import { type FatalError, QuorateError } from '../base/errors.js';
@@ -9,13 +10,14 @@ import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, DiskUsage, Scan, Startu
 import { DataFiles } from './leveldb-files/data-files.js';
 import type { Files, Verified } from './leveldb-files/open-files.js';
 import { slicesOf } from './leveldb-files/slices.js';
+import { findSplitKeys, markChecked } from './leveldb-files/split-keys.js';
 import { UnreadableFile } from './leveldb-files/unreadable.js';
+import { type Database, openIterator, type RecordIterator } from './leveldb-iterator.js';
 import { RecordStore } from './record-store.js';
 import { keys } from './schema.js';
 import type { Loss, StoreOptions } from './store.js';
 
 const PAGE_RECORDS = 1000;
-const PAGE_BYTES = 256 * 1024;
 
 const WRITE_BUFFER_BYTES = 8 * 1024 * 1024;
 
@@ -43,11 +45,7 @@ export class LevelStore extends RecordStore {
   }
 }
 
-type Database = Level<Buffer, Buffer>;
 const chainedBatch = (db: Database) => db.batch();
-const explicitSnapshot = (db: Database): ReturnType<Database['snapshot']> => db.snapshot();
-const iterate = (db: Database, from: Buffer, to: Buffer, snapshot: LevelSnapshot | undefined) =>
-  db.iterator({ gte: from, lt: to, highWaterMarkBytes: PAGE_BYTES, ...(snapshot ? { snapshot: snapshot.taken } : {}) });
 
 export class LevelDisk implements Disk {
   private opened: Database | undefined;
@@ -56,13 +54,13 @@ export class LevelDisk implements Disk {
    */
   private found: Files | undefined;
   private readonly files: DataFiles;
-  /** Resolves once all snapshots taken so far are closed. */
-  private snapshotsClosed = Promise.resolve();
   private closing = false;
 
+  /** @param sizes overrides LevelDB's memtable and table sizes, so that a test reaches compactions with little data */
   constructor(
     readonly directory: string,
     private readonly verified: Promise<Verified> | undefined,
+    private readonly sizes: { readonly writeBufferSize?: number; readonly maxFileSize?: number } = {},
   ) {
     this.files = new DataFiles(directory, () => this.flush());
   }
@@ -71,10 +69,15 @@ export class LevelDisk implements Disk {
     try {
       this.found = await this.files.prepare(this.verified);
       const createIfMissing = await this.files.isNew();
+      const splitKeys = await findSplitKeys(this.directory);
       // Construct the LevelDB handle only after the files are verified, because the constructor immediately starts
       // opening the database and rewriting its files.
-      this.opened = new Level<Buffer, Buffer>(this.directory, { ...databaseOptions(), createIfMissing });
+      this.opened = new Level<Buffer, Buffer>(this.directory, { ...databaseOptions(), ...this.sizes, createIfMissing });
       await this.opened.open();
+      const batch = this.opened.batch();
+      for (const { key, value, deleted } of splitKeys) deleted ? batch.del(key) : batch.put(key, value);
+      await batch.write({ sync: true });
+      await markChecked(this.directory);
       const what = await this.files.opened();
       return what === undefined ? undefined : { what };
     } catch (error) {
@@ -136,8 +139,8 @@ export class LevelDisk implements Disk {
     return this.opened;
   }
 
-  get(key: Buffer, snapshot?: LevelSnapshot): Buffer | undefined {
-    return this.readNow(() => (snapshot ? this.db.getSync(key, { snapshot: snapshot.taken }) : this.db.getSync(key)));
+  get(key: Buffer): Buffer | undefined {
+    return this.readNow(() => this.db.getSync(key));
   }
 
   batch(): LevelBatch {
@@ -162,35 +165,31 @@ export class LevelDisk implements Disk {
     return this.compactRange(keys.identity, keys.identity);
   }
 
-  async compact(from: Buffer, to: Buffer): Promise<void> {
+  async compact(from: Buffer, to: Buffer, hasRoom: () => Promise<boolean>): Promise<boolean> {
     for (const slice of slicesOf(from, to, this.files.tables)) {
-      // Deleted records that a snapshot can read would move to the last level, which later compactions skip.
-      await this.snapshotsClosed;
+      if (!(await hasRoom())) return false;
       await this.compactRange(...slice);
     }
+    return true;
   }
 
-  private async compactRange(from: Buffer, to: Buffer): Promise<void> {
-    const { db } = this;
-    assert(canCompact(db), 'the database must support compactRange');
-    await this.read('write to', () => db.compactRange(from, to));
+  private compactRange(from: Buffer, to: Buffer): Promise<void> {
+    const db = native(this.db);
+    return this.read('write to', () => db.compactRange(from, to));
   }
 
-  snapshot(): LevelSnapshot {
-    const snapshot = this.readNow(() => new LevelSnapshot(this, explicitSnapshot(this.db)));
-    this.snapshotsClosed = this.snapshotsClosed.then(() => snapshot.closed);
-    return snapshot;
+  scan(from: Buffer, to: Buffer): Scan {
+    return this.readNow(() => new LevelScan(this, openIterator(this.db, from, to)));
   }
 
-  scan(from: Buffer, to: Buffer, snapshot?: DiskSnapshot): Scan {
-    assert(
-      snapshot === undefined || snapshot instanceof LevelSnapshot,
-      'a snapshot must be read on the disk that created it',
-    );
-    return new LevelScan(
-      this,
-      this.readNow(() => iterate(this.db, from, to, snapshot)),
-    );
+  snapshot(from: Buffer, to: Buffer): DiskSnapshot {
+    return this.readNow(() => new LevelSnapshot(this, openIterator(this.db, from, to)));
+  }
+
+  /** The size of each live table, by file number. LevelDB lists them as ` NUMBER:BYTES[FIRST .. LAST]`. */
+  liveTables(): ReadonlyMap<number, number> {
+    const list = this.readNow(() => native(this.db).getProperty('leveldb.sstables'));
+    return new Map([...list.matchAll(/^ (\d+):(\d+)\[/gm)].map(([, table, bytes]) => [Number(table), Number(bytes)]));
   }
 
   scanAtStartup(from: Buffer, to: Buffer): Scan<StartupPage> {
@@ -238,34 +237,26 @@ class LevelBatch implements DiskBatch {
   }
 }
 
-class LevelSnapshot implements DiskSnapshot {
-  private onClosed = (): void => {};
-  readonly closed = new Promise<void>((resolve) => {
-    this.onClosed = resolve;
-  });
-
-  constructor(
-    private readonly disk: LevelDisk,
-    readonly taken: ReturnType<typeof explicitSnapshot>,
-  ) {}
-  get(key: Buffer): Buffer | undefined {
-    return this.disk.get(key, this);
-  }
-  close(): Promise<void> {
-    return this.taken.close().finally(this.onClosed);
-  }
-}
-
 class LevelScan implements Scan {
   constructor(
-    private readonly disk: LevelDisk,
-    private readonly iterator: ReturnType<typeof iterate>,
+    protected readonly disk: LevelDisk,
+    private readonly iterator: RecordIterator,
   ) {}
   next(): Promise<readonly DiskRecord[]> {
     return this.disk.read('read', () => this.iterator.nextv(PAGE_RECORDS));
   }
   close(): Promise<void> {
     return this.iterator.close();
+  }
+}
+
+/** An iterator keeps every table that was live when it was opened, even those outside its range. */
+class LevelSnapshot extends LevelScan implements DiskSnapshot {
+  private readonly tables = this.disk.liveTables();
+
+  pinnedBytes(): number {
+    const live = this.disk.liveTables();
+    return [...this.tables].reduce((sum, [table, bytes]) => (live.has(table) ? sum : sum + bytes), 0);
   }
 }
 
@@ -283,6 +274,11 @@ class FoundScan implements Scan<StartupPage> {
 }
 
 /** The `level` package's types declare only the methods that also exist in browsers. */
-function canCompact(db: object): db is { compactRange(from: Buffer, to: Buffer): Promise<void> } {
-  return 'compactRange' in db && typeof db.compactRange === 'function';
+function native(db: Database): ClassicLevel<Buffer, Buffer> {
+  assert(isNative(db), 'the database must be LevelDB');
+  return db;
+}
+
+function isNative(db: object): db is ClassicLevel<Buffer, Buffer> {
+  return 'compactRange' in db;
 }

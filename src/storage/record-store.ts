@@ -21,7 +21,7 @@ import {
 } from './opening.js';
 import { RecordVerifier } from './record-verifier.js';
 import { decodeStoredMeta, type StoredMeta } from './records.js';
-import { loadMachine, readEntries, scanVersions } from './scans.js';
+import { hashRecords, loadMachine, readEntries, scanVersions } from './scans.js';
 import { after, generationKey, keys, logKey, machineRange, Prefix, stateKey, versionKey } from './schema.js';
 import { type Installer, SnapshotReceiver } from './snapshot-receiver.js';
 import { SnapshotStream } from './snapshot-stream.js';
@@ -29,6 +29,7 @@ import type {
   Identity,
   IdentityChoice,
   Loss,
+  SliceHash,
   Snapshot,
   SnapshotRecord,
   StagedSnapshot,
@@ -58,6 +59,8 @@ export class RecordStore implements Store {
   private clearing: Promise<void> | undefined;
   private isClosing = false;
   private staged: SnapshotReceiver | undefined;
+  /** The open snapshots, oldest first. */
+  private readonly snapshots = new Set<SnapshotStream>();
   /** True if nothing has been written since open(). */
   private untouched = true;
 
@@ -220,16 +223,58 @@ export class RecordStore implements Store {
 
   async openSnapshot(): Promise<Snapshot> {
     const { generation } = this.opened();
-    const snapshot = this.disk.snapshot();
-    const key = stateKey(generation);
-    const stored = snapshot.get(key);
-    if (stored === undefined) await snapshot.close();
-    assert(stored !== undefined, 'a snapshot requires at least one applied entry');
-    const state = this.verifier.decode(key, stored, decodeStoredMeta);
-    const meta = { index: state.appliedIndex, term: state.appliedTerm, membership: state.membership };
-    return new SnapshotStream(meta, this.disk, generation, snapshot, (record) =>
-      this.verifier.value(record[0], record[1]),
+    const { appliedIndex, appliedTerm, membership } = this.storedMeta();
+    const scan = this.disk.snapshot(
+      generationKey(Prefix.machine, generation),
+      generationKey(Prefix.machine, generation + 1),
     );
+    if (this.storedMeta().appliedIndex !== appliedIndex) {
+      // The write in flight has just landed, and the scan may include it.
+      await scan.close();
+      return this.openSnapshot();
+    }
+    const snapshot: SnapshotStream = new SnapshotStream(
+      { index: appliedIndex, term: appliedTerm, membership },
+      generation,
+      scan,
+      (record) => this.verifier.value(record[0], record[1]),
+      () => this.snapshots.delete(snapshot),
+    );
+    this.snapshots.add(snapshot);
+    return snapshot;
+  }
+
+  pinnedBytes(): number | undefined {
+    const [oldest] = this.snapshots;
+    return oldest?.pinnedBytes();
+  }
+
+  async cancelSnapshots(error: Error): Promise<void> {
+    const pinning = [...this.snapshots].filter((snapshot) => snapshot.pinnedBytes() > 0);
+    await Promise.all(pinning.map((snapshot) => snapshot.cancel(error)));
+    await this.disk.flush();
+  }
+
+  async hashSlice(at: Index, from: Uint8Array, to: Uint8Array, maxBytes: number): Promise<SliceHash | undefined> {
+    const { generation } = this.opened();
+    const begin = generationKey(Prefix.machine, generation);
+    const end = to.length === 0 ? generationKey(Prefix.machine, generation + 1) : Buffer.concat([begin, to]);
+    const scan = this.disk.scan(Buffer.concat([begin, from]), end);
+    // The scan's index is between that of the last completed write and the one that is on disk now.
+    if (this.chainIndex !== at || this.storedMeta().appliedIndex !== at) {
+      await scan.close();
+      return undefined;
+    }
+    const { hash, to: next } = await hashRecords(scan, this.verifier, maxBytes);
+    return { hash, to: next ?? (to.length === 0 ? undefined : to) };
+  }
+
+  /** Reads the state machine's metadata from disk, where a write in flight may already have changed it. */
+  private storedMeta(): StoredMeta {
+    const key = stateKey(this.opened().generation);
+    const stored = this.disk.get(key);
+    assert(stored !== undefined, 'a snapshot requires at least one applied entry');
+    return this.verifier.decode(key, stored, decodeStoredMeta);
   }
 
   async stageSnapshot(): Promise<StagedSnapshot> {
@@ -265,10 +310,10 @@ export class RecordStore implements Store {
     return this.disk.usage();
   }
 
-  async reclaim(): Promise<void> {
+  async reclaim(hasRoom: () => Promise<boolean>): Promise<boolean> {
     // A rewrite would only copy the records that are about to be deleted.
     await this.clearing;
-    await this.disk.compact(Buffer.of(Prefix.log), machineRange[1]);
+    return this.disk.compact(Buffer.of(Prefix.log), machineRange[1], hasRoom);
   }
 
   async close(): Promise<void> {

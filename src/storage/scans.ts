@@ -3,11 +3,13 @@ import type { Index, Revision } from '../base/ids.js';
 import type { KeyVersion } from '../core/model/key-version.js';
 import type { Entry } from '../core/raft/types.js';
 import { DecodeError } from '../wire/proto/decode-error.js';
+import { ChainHash } from './chain.js';
+import { describeSurplus } from './corruption.js';
 import { type Disk, forEachPage, type Scan, type StartupPage } from './disk.js';
 import type { RecordVerifier } from './record-verifier.js';
 import { decodeEntry, decodeSnapshotRecord, decodeStoredMeta } from './records.js';
 import { GENERATION_BYTES, isOf, Kind, logKey, Prefix, versionKey } from './schema.js';
-import type { SnapshotRecord } from './store.js';
+import type { SliceHash, SnapshotRecord } from './store.js';
 
 export async function readEntries(
   disk: Disk,
@@ -66,6 +68,26 @@ function versionOf(key: Buffer, value: Buffer): KeyVersion {
   return record.version;
 }
 
+/** Hashes state machine records until it has read `maxBytes`. The result has the key at which it stopped early. */
+export async function hashRecords(scan: Scan, verifier: RecordVerifier, maxBytes: number): Promise<SliceHash> {
+  // Hashing each record's checksum is enough, because the checksum covers its key and value.
+  const hash = new ChainHash();
+  let bytes = 0;
+  let to: Uint8Array | undefined;
+  await forEachPage(scan, (page) => {
+    for (const [key, stored] of page) {
+      if (bytes >= maxBytes) {
+        to = Buffer.from(key.subarray(GENERATION_BYTES));
+        return false;
+      }
+      hash.written(stored.readInt32BE(verifier.value(key, stored).length));
+      bytes += key.length + stored.length;
+    }
+    return true;
+  });
+  return { hash: hash.toString(), to };
+}
+
 /**
  * Visits all state machine records except the metadata record. To detect records hidden by a corrupt key, it checks
  * that the metadata comes first with an applied index of at least `known`, that the version count matches, and that a
@@ -119,7 +141,7 @@ export async function loadMachine(
   });
   if (expected === undefined) return false;
   if (!ended) throw verifier.inconsistent("the state machine's last record is not followed by the log start record");
-  if (versions !== expected)
-    throw verifier.inconsistent(`there are ${versions} versions, but ${expected} were written`);
-  return true;
+  if (versions === expected) return true;
+  const cause = versions > expected ? `: ${describeSurplus(versions - expected)}` : '';
+  throw verifier.inconsistent(`there are ${versions} versions, but ${expected} were written${cause}`);
 }

@@ -5,9 +5,8 @@ import { assert } from '../base/assert.js';
 import { limits } from '../base/limits.js';
 import { SIGNING_KEY_RECORD } from '../core/machine/auth/table.js';
 import type { SnapshotMeta } from '../core/raft/types.js';
-import { ChainHash } from './chain.js';
 import { CHECKSUM_BYTES } from './checksum.js';
-import { type Disk, type DiskRecord, type DiskSnapshot, forEachPage } from './disk.js';
+import type { DiskRecord, DiskSnapshot } from './disk.js';
 import { isSameKey } from './leveldb-files/run.js';
 import { GENERATION_BYTES, generationKey, Kind, Prefix } from './schema.js';
 import type { Snapshot } from './store.js';
@@ -22,27 +21,33 @@ export const FRAME_BYTES = 8;
 export class SnapshotStream implements Snapshot {
   /** The hash of the whole stream. Set once all chunks have been read. */
   private sha256: Hash | undefined;
-  private closed = false;
+  private isStarted = false;
+  private canceled: Error | undefined;
 
-  /** @param check verifies a record and returns its value. Throws a FatalError if the record is corrupt. */
+  /**
+   * @param scan the state machine's records in `generation`
+   * @param check verifies a record and returns its value. Throws a FatalError if the record is corrupt.
+   * @param onClose called when the snapshot stops using the disk
+   */
   constructor(
     readonly start: SnapshotMeta,
-    private readonly disk: Disk,
     private readonly generation: number,
-    private readonly snapshot: DiskSnapshot,
+    private readonly scan: DiskSnapshot,
     private readonly check: (record: DiskRecord) => Buffer,
+    private readonly onClose: () => void,
   ) {}
 
   async *chunks(use: 'member' | 'file' = 'member'): AsyncGenerator<Uint8Array> {
+    assert(!this.isStarted, 'a snapshot can be read only once');
+    this.isStarted = true;
     const hash = createHash('sha256');
     const chunker = new Chunker(this.check);
     const from = generationKey(Prefix.machine, this.generation);
-    const to = generationKey(Prefix.machine, this.generation + 1);
     const secret = Buffer.concat([from, Buffer.of(Kind.named), Buffer.from(SIGNING_KEY_RECORD)]);
-    const scan = this.disk.scan(from, to, this.snapshot);
     try {
       for (;;) {
-        const page = await scan.next();
+        if (this.canceled) throw this.canceled;
+        const page = await this.scan.next();
         for (const record of page) if (use === 'member' || !isSameKey(secret, record[0])) chunker.add(record);
         for (const chunk of page.length === 0 ? chunker.rest() : chunker.cut()) {
           hash.update(chunk);
@@ -51,7 +56,7 @@ export class SnapshotStream implements Snapshot {
         if (page.length === 0) break;
       }
     } finally {
-      await scan.close();
+      await this.close();
     }
     this.sha256 = hash;
   }
@@ -62,36 +67,19 @@ export class SnapshotStream implements Snapshot {
     return this.sha256.copy().update(following).digest('hex');
   }
 
-  async hashSlice(
-    from: Uint8Array,
-    to: Uint8Array,
-    maxBytes: number,
-  ): Promise<{ readonly hash: string; readonly to: Uint8Array | undefined }> {
-    const begin = generationKey(Prefix.machine, this.generation);
-    const end = to.length === 0 ? generationKey(Prefix.machine, this.generation + 1) : Buffer.concat([begin, to]);
-    // Hashing each record's checksum is enough, because the checksum covers its key and value.
-    const hash = new ChainHash();
-    let bytes = 0;
-    let next: Uint8Array | undefined;
-    await forEachPage(this.disk.scan(Buffer.concat([begin, from]), end, this.snapshot), (page) => {
-      for (const record of page) {
-        const [key, stored] = record;
-        if (bytes >= maxBytes) {
-          next = Buffer.from(key.subarray(GENERATION_BYTES));
-          return false;
-        }
-        hash.written(stored.readInt32BE(this.check(record).length));
-        bytes += key.length + stored.length;
-      }
-      return true;
-    });
-    return { hash: hash.toString(), to: next ?? (to.length === 0 ? undefined : to) };
+  pinnedBytes(): number {
+    return this.scan.pinnedBytes();
   }
 
-  async close(): Promise<void> {
-    if (this.closed) return;
-    this.closed = true;
-    await this.snapshot.close();
+  /** Releases the disk without waiting for the reader, which gets `error` when it continues. */
+  cancel(error: Error): Promise<void> {
+    this.canceled = error;
+    return this.close();
+  }
+
+  close(): Promise<void> {
+    this.onClose();
+    return this.scan.close();
   }
 }
 

@@ -146,6 +146,18 @@ export interface Store extends VersionReader {
   chainAt(index: Index): string | undefined;
   /** Opens a consistent snapshot of the state machine as of the last completed write. The caller must close() it. */
   openSnapshot(): Promise<Snapshot>;
+  /**
+   * Returns the disk space that the oldest open snapshot keeps from being freed, or undefined if none is open. It grows
+   * as the data is rewritten, up to the size of the store when the snapshot was opened.
+   */
+  pinnedBytes(): number | undefined;
+  /** Frees the space of the snapshots that pin any. Their readers get `error`. */
+  cancelSnapshots(error: Error): Promise<void>;
+  /**
+   * Hashes the state machine's records with keys in [from, to), stopping after `maxBytes`. An empty `to` means the last
+   * record. Returns undefined if the records on disk are not those of index `at`.
+   */
+  hashSlice(at: Index, from: Uint8Array, to: Uint8Array, maxBytes: number): Promise<SliceHash | undefined>;
   /** Starts receiving a snapshot from another member. Aborts any unfinished one. */
   stageSnapshot(): Promise<StagedSnapshot>;
   /**
@@ -166,8 +178,11 @@ export interface Store extends VersionReader {
   diskBytes(): Promise<number>;
   /** Measures the file system. Returns undefined if it does not report its size. */
   usage(): Promise<DiskUsage | undefined>;
-  /** Gives the space of deleted log entries and key versions back to the file system. It needs some free space itself. */
-  reclaim(): Promise<void>;
+  /**
+   * Gives the space of deleted log entries and key versions back to the file system. It needs some free space itself, so
+   * it asks `hasRoom` before each step. Returns false if it stopped early.
+   */
+  reclaim(hasRoom: () => Promise<boolean>): Promise<boolean>;
   /**
    * Waits for the in-flight write and closes the store. Queued writes and ongoing reads are dropped, and their promises
    * never settle.
@@ -175,25 +190,22 @@ export interface Store extends VersionReader {
   close(): Promise<void>;
 }
 
+export interface SliceHash {
+  readonly hash: string;
+  /** Where hashing stopped, or undefined after the last record. */
+  readonly to: Uint8Array | undefined;
+}
+
 /** A readable Raft snapshot. At the same index, it is byte-identical on every member. */
 export interface Snapshot {
   readonly start: SnapshotMeta;
   /**
-   * Streams the snapshot in chunks.
+   * Streams the snapshot in chunks. It can be called only once.
    * @param use 'file' omits the session signing key, which hash() then also excludes
    */
   chunks(use?: 'member' | 'file'): AsyncIterable<Uint8Array>;
   /**
-   * Hashes the snapshot records with keys in [from, to), stopping after `maxBytes`. An empty `to` means the end of the
-   * snapshot. The returned `to` is where hashing stopped, or undefined at the end of the snapshot.
-   */
-  hashSlice(
-    from: Uint8Array,
-    to: Uint8Array,
-    maxBytes: number,
-  ): Promise<{ readonly hash: string; readonly to: Uint8Array | undefined }>;
-  /**
-   * Returns the hex SHA-256 of all chunks plus `following`. Reads the whole snapshot if chunks() has not been consumed.
+   * Returns the hex SHA-256 of all chunks plus `following`. Reads the whole snapshot if chunks() has not been called.
    */
   hash(following?: Uint8Array): Promise<string>;
   close(): Promise<void>;

@@ -149,11 +149,11 @@ export class SimDisk implements Disk {
     await this.platter.pageRead();
     await this.inner.flush();
   }
-  snapshot(): DiskSnapshot {
-    return this.inner.snapshot();
+  scan(from: Buffer, to: Buffer): Scan {
+    return new SlowScan(this.inner.scan(from, to), this.platter);
   }
-  scan(from: Buffer, to: Buffer, snapshot?: DiskSnapshot): Scan {
-    return new SlowScan(this.inner.scan(from, to, snapshot), this.platter);
+  snapshot(from: Buffer, to: Buffer): DiskSnapshot {
+    return Object.assign(this.scan(from, to), { pinnedBytes: () => 0 });
   }
   scanAtStartup(from: Buffer, to: Buffer): Scan {
     return this.scan(from, to);
@@ -166,8 +166,8 @@ export class SimDisk implements Disk {
     return this.inner.usage();
   }
 
-  compact(): Promise<void> {
-    return this.inner.compact();
+  compact(from: Buffer, to: Buffer, hasRoom: () => Promise<boolean>): Promise<boolean> {
+    return this.inner.compact(from, to, hasRoom);
   }
 }
 

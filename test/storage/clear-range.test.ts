@@ -20,7 +20,7 @@ it('lets a concurrent compaction delete its input files, so that clearing needs 
   const writer = {
     async write(batch: ReturnType<typeof disk.batch>) {
       await write(batch);
-      await disk.compact(from, to);
+      await disk.compact(from, to, async () => true);
       peak = Math.max(peak, await disk.bytes());
     },
   };

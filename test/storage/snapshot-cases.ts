@@ -1,9 +1,16 @@
 /** The store suite's tests for loading state, Raft snapshots and the chain hash. */
 import { describe, expect, test } from 'vitest';
+import { present } from '../../src/base/assert.js';
 import { clusterTime, type Index, index, keyOfText, type LeaseId, revision } from '../../src/base/ids.js';
 import { limits } from '../../src/base/limits.js';
 import type { Outcome, Write } from '../../src/core/machine/types.js';
-import { SnapshotError, type SnapshotRecord, type Store, type StoredState } from '../../src/storage/store.js';
+import {
+  type SliceHash,
+  SnapshotError,
+  type SnapshotRecord,
+  type Store,
+  type StoredState,
+} from '../../src/storage/store.js';
 import {
   applied,
   drop,
@@ -134,19 +141,16 @@ export function snapshotCases({ store, another, load, reopen }: Cases): void {
   describe('snapshot slices', () => {
     /** Hashes a snapshot slice by slice, and returns each hash with its end key. */
     async function slices(of: Store, maxBytes: number): Promise<[string, string][]> {
-      const snapshot = await of.openSnapshot();
       const found: [string, string][] = [];
-      for (let from: Uint8Array | undefined = Buffer.alloc(0); from; ) {
-        const { hash, to }: { hash: string; to: Uint8Array | undefined } = await snapshot.hashSlice(
-          from,
-          Buffer.alloc(0),
-          maxBytes,
-        );
-        expect((await snapshot.hashSlice(from, to ?? Buffer.alloc(0), Infinity)).hash).toBe(hash);
+      const end = Buffer.alloc(0);
+      for (let from: Uint8Array | undefined = end; from; ) {
+        const slice: SliceHash | undefined = await of.hashSlice(of.chainIndex, from, end, maxBytes);
+        const { hash, to }: SliceHash = present(slice, 'the store is at its own index');
+        expect(await of.hashSlice(of.chainIndex, from, to ?? end, Infinity)).toEqual({ hash, to });
         found.push([hash, Buffer.from(to ?? []).toString('hex')]);
         from = to;
       }
-      await snapshot.close();
+      expect(await of.hashSlice(index(of.chainIndex - 1), end, end, maxBytes)).toBeUndefined();
       return found;
     }
 

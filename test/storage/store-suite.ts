@@ -205,7 +205,7 @@ export function storeSuite(name: string, makeBench: () => Promise<StoreFixture>)
         const failed: unknown[] = [];
         const snapshot = await store.openSnapshot();
         const readers = [
-          snapshot.hash(),
+          store.hashSlice(index(20), Buffer.alloc(0), Buffer.alloc(0), 1e9),
           snapshot.hash().finally(() => snapshot.close()),
           store.readEntries(index(1), index(20), 1e9),
           store.scanVersions(revision(0), revision(100), 1e9),

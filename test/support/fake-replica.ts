@@ -369,7 +369,6 @@ export class FakeReplica implements Replica {
       async *chunks() {
         yield* chunks;
       },
-      hashSlice: () => Promise.resolve({ hash: '', to: undefined }),
       hash: (following = new Uint8Array(0)) => Promise.resolve(hash.copy().update(following).digest('hex')),
       close: () => {
         this.openSnapshots--;

@@ -38,7 +38,11 @@ export interface MemoryDiskOptions {
 export class MemoryDisk implements Disk {
   /** The free space that usage() reports, on a disk of 1 TiB. */
   freeBytes: number | undefined;
+  /** The space that each open snapshot reports as pinned. */
+  pinnedBytes = 0;
+  /** The number of slices that compact() has rewritten, and how many it needs each time. */
   compactions = 0;
+  slices = 1;
   readonly directory: string;
   /** If set, the next write fails with this error and stores nothing. */
   failNextWrite: Error | undefined;
@@ -145,16 +149,12 @@ export class MemoryDisk implements Disk {
     this.makeDurable();
   }
 
-  snapshot(): MemorySnapshot {
-    return new MemorySnapshot(this.records.clone());
+  scan(from: Buffer, to: Buffer): Scan {
+    return new MemoryScan(this.records.clone(), from, to);
   }
 
-  scan(from: Buffer, to: Buffer, snapshot?: DiskSnapshot): Scan {
-    assert(
-      snapshot === undefined || snapshot instanceof MemorySnapshot,
-      'the snapshot belongs to another kind of disk',
-    );
-    return new MemoryScan(snapshot?.records ?? this.records.clone(), from, to);
+  snapshot(from: Buffer, to: Buffer): DiskSnapshot {
+    return Object.assign(this.scan(from, to), { pinnedBytes: () => this.pinnedBytes });
   }
 
   scanAtStartup(from: Buffer, to: Buffer): Scan {
@@ -173,8 +173,12 @@ export class MemoryDisk implements Disk {
     return this.freeBytes === undefined ? undefined : { totalBytes: 2 ** 40, freeBytes: this.freeBytes };
   }
 
-  async compact(): Promise<void> {
-    this.compactions++;
+  async compact(_from: Buffer, _to: Buffer, hasRoom: () => Promise<boolean>): Promise<boolean> {
+    for (let slice = 0; slice < this.slices; slice++) {
+      if (!(await hasRoom())) return false;
+      this.compactions++;
+    }
+    return true;
   }
 
   private makeDurable(): void {
@@ -211,14 +215,6 @@ class MemoryBatch implements DiskBatch {
       else records.delete(key);
     }
   }
-}
-
-class MemorySnapshot implements DiskSnapshot {
-  constructor(readonly records: Records) {}
-  get(key: Buffer): Buffer | undefined {
-    return this.records.get(key.toString('latin1'));
-  }
-  async close(): Promise<void> {}
 }
 
 class MemoryScan implements Scan {

@@ -78,6 +78,8 @@ export const clusterLimits = {
    * state.
    */
   snapshotBarrierMs: 4_000,
+  /** A backup is canceled if its queue does not drain for this long, because it keeps obsolete files on the disk. */
+  backupStallMs: 60_000,
   /** The interval at which members exchange their client counts, and a read replica checks that it keeps up. */
   balanceRoundMs: 1_000,
   /** A member without a leader serves stale lists after this long, or after two election timeouts if that is longer. */

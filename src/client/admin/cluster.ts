@@ -204,6 +204,7 @@ export class ClusterClient {
   /**
    * Streams a consistent backup in chunks. The generator returns the backup's SHA-256 in lowercase hex.
    * @throws QuorateError UNREACHABLE if the member fails midway. A backup cannot be resumed on another member.
+   * @throws QuorateError BACKUP_CANCELED if the caller stops reading for a minute, or the member's disk fills up
    */
   async *snapshot(options?: { readonly signal?: AbortSignal }): AsyncGenerator<Uint8Array, string, undefined> {
     if (this.connection.closed) throw cancelled('the client is closed');

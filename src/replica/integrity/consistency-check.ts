@@ -286,14 +286,9 @@ export class ConsistencyCheck {
    * past that index.
    */
   private async read(index: Index, { from, to }: Slice): Promise<ContentsStateIn['slice']> {
-    const snapshot = await this.options.store.openSnapshot();
-    try {
-      if (snapshot.start.index !== index) return undefined;
-      const { hash, to: end } = await snapshot.hashSlice(from, to, to.length > 0 ? Infinity : this.bounds.compareBytes);
-      return { hash, ...(end && { to: Buffer.from(end) }) };
-    } finally {
-      await snapshot.close();
-    }
+    const maxBytes = to.length > 0 ? Infinity : this.bounds.compareBytes;
+    const read = await this.options.store.hashSlice(index, from, to, maxBytes);
+    return read && { hash: read.hash, ...(read.to && { to: Buffer.from(read.to) }) };
   }
 
   private sendState({ leader: to, token }: PendingQuery, state: ContentsStateIn): void {

@@ -2,8 +2,14 @@
  * Frees space while this member's disk is low. If the quorum needs the member, it requests a compaction, and does so
  * itself because the leader may run a version that does not know about disks. After any compaction it makes LevelDB
  * rewrite its tables, which would otherwise keep the deleted records until later writes push them out.
+ *
+ * An open snapshot, such as a backup's, pins the tables that a rewrite replaces. Rewrites make way for it until writes
+ * would be rejected, and then it is canceled.
  */
+import { mebibytes } from '../../base/bytes.js';
+import { QuorateError } from '../../base/errors.js';
 import type { Index, Revision } from '../../base/ids.js';
+import type { Log } from '../../base/log.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Store } from '../../storage/store.js';
 import type { DiskSpace } from './disk-space.js';
@@ -32,11 +38,17 @@ export class DiskCleanup {
   private rewrittenAt = Number.NEGATIVE_INFINITY;
   /** Infinite during a rewrite. */
   private nextRewrite = 0;
+  /** The last measurement for which open snapshots were considered. */
+  private considered: DiskStatus | undefined;
 
   constructor(
     private readonly space: Pick<DiskSpace, 'own' | 'writtenBytes'>,
     private readonly cluster: Pick<MemberReports, 'needsOwnDisk'>,
-    private readonly store: Pick<Store, 'chainIndex' | 'diskBytes' | 'reclaim'>,
+    private readonly store: Pick<
+      Store,
+      'chainIndex' | 'diskBytes' | 'usage' | 'reclaim' | 'pinnedBytes' | 'cancelSnapshots'
+    >,
+    private readonly log: Log,
     private readonly now: () => number,
   ) {}
 
@@ -50,6 +62,22 @@ export class DiskCleanup {
     this.nextCompaction = now + compactionIntervalMs;
     this.writtenAtCompaction = writtenBytes;
     return true;
+  }
+
+  /** Cancels the open snapshots if they hold space that writes need. */
+  releaseSnapshots(): Promise<void> | undefined {
+    const { own } = this.space;
+    if (!own || own === this.considered) return undefined;
+    this.considered = own;
+    const headroom = own.freeBytes - own.reserveBytes;
+    const isInDanger = own.freeBytes < 2 * rewriteBytes;
+    if (headroom >= rewriteBytes && !isInDanger) return undefined;
+    // A disk that would be just as full without the snapshot is no reason to go without a backup.
+    const pinnedBytes = this.store.pinnedBytes() ?? 0;
+    if (pinnedBytes <= (isInDanger ? 0 : Math.abs(headroom))) return undefined;
+    this.log.warn({ pinnedBytes }, 'the disk is almost full; canceling the backups and Raft snapshots being read');
+    const message = `the backup was canceled because it was holding ${mebibytes(pinnedBytes)} of a disk that is almost full; free up space and start it again, or take it from another member`;
+    return this.store.cancelSnapshots(new QuorateError('BACKUP_CANCELED', message));
   }
 
   /** Starts a rewrite if one is due. */
@@ -66,23 +94,32 @@ export class DiskCleanup {
     this.scrubbedAt ??= machine.appliedIndex;
     if (this.store.chainIndex < this.scrubbedAt) return undefined;
     this.scrubbedAt = undefined;
-    return this.rewrite(own, this.wanted, now);
+    return this.rewrite(this.wanted, now);
   }
 
-  private async rewrite({ freeBytes }: DiskStatus, compacted: Revision, startedAt: number): Promise<void> {
+  private async rewrite(compacted: Revision, startedAt: number): Promise<void> {
     this.nextRewrite = Number.POSITIVE_INFINITY;
     const storeBytes = await this.store.diskBytes();
     // History from before this process started may be worth compacting too.
     if (!this.isMeasured) this.writtenAtCompaction = Math.min(0, this.space.writtenBytes - storeBytes);
     this.isMeasured = true;
-    const hasRoom = freeBytes >= Math.min(storeBytes, rewriteBytes);
-    if (hasRoom) {
-      await this.store.reclaim();
+    const isDone = await this.store.reclaim(() => this.hasRoom(Math.min(storeBytes, rewriteBytes)));
+    if (isDone) {
       this.rewritten = compacted;
       this.rewrittenAt = startedAt;
     }
-    // Leave LevelDB as much time for its own compactions. The pause is capped, as a rewrite may wait for a backup.
+    // Leave LevelDB as much time for its own compactions.
     const now = this.now();
-    this.nextRewrite = now + (hasRoom ? Math.min(now - startedAt, retryMs) : compactionIntervalMs);
+    this.nextRewrite = now + Math.max(Math.min(now - startedAt, retryMs), isDone ? 0 : compactionIntervalMs);
+  }
+
+  /** Returns true if the next slice of a rewrite may run. */
+  private async hasRoom(neededBytes: number): Promise<boolean> {
+    const usage = await this.store.usage();
+    const { own } = this.space;
+    if (!usage || !own) return false;
+    // While writes are accepted, a rewrite must not be what gets a snapshot canceled.
+    const spareSnapshot = own.state !== 'full' && this.store.pinnedBytes() !== undefined;
+    return usage.freeBytes >= neededBytes + (spareSnapshot ? own.reserveBytes + rewriteBytes : 0);
   }
 }

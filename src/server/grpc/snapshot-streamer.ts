@@ -1,3 +1,4 @@
+import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { need } from '../../core/model/grant.js';
 import type { Snapshot } from '../../storage/store.js';
@@ -62,10 +63,22 @@ export abstract class SnapshotStreamer implements Running {
     });
   }
 
+  /** Rejects if the client has stopped reading. */
   private untilWritable(): Promise<void> {
-    return new Promise((resolve) => {
-      this.resume = resolve;
-      if (this.cancelled) resolve();
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => reject(stalledError()), limits.backupStallMs);
+      this.resume = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+      if (this.cancelled) this.resume();
     });
   }
+}
+
+function stalledError(): QuorateError {
+  return new QuorateError(
+    'BACKUP_CANCELED',
+    `the backup was canceled because the client read almost nothing for ${limits.backupStallMs / 1_000} s; start it again, and write it to a file before any slow processing`,
+  );
 }

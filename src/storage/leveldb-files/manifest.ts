@@ -34,11 +34,14 @@ export interface Manifest {
    * one.
    */
   readonly lastSequence: number;
+  /** Files with this or a higher number were created after the manifest's last edit. */
+  readonly nextFile: number;
   /** Returns true if the write-ahead log with this number has not been flushed to a table yet. */
   isLive(log: number): boolean;
 }
 
 export interface TableEntry {
+  readonly level: number;
   readonly bytes: number;
   /** The smallest and largest user keys. */
   readonly smallest: Buffer;
@@ -124,6 +127,7 @@ class State implements Manifest {
   readonly tables = new Map<number, TableEntry>();
   firstLog = 0;
   lastSequence = 0;
+  nextFile = 0;
   private previousLog = 0;
   /** Required fields not seen yet. The first version edit may list only the tables. */
   private readonly missing = new Set<number>([Tag.log, Tag.nextFile, Tag.sequence]);
@@ -157,7 +161,7 @@ class State implements Manifest {
           this.lastSequence = applyEdit.varint();
           break;
         case Tag.nextFile:
-          applyEdit.varint();
+          this.nextFile = applyEdit.varint();
           break;
         case Tag.compaction:
           applyEdit.varint();
@@ -168,11 +172,11 @@ class State implements Manifest {
           this.tables.delete(applyEdit.varint());
           break;
         case Tag.added: {
-          applyEdit.varint();
+          const level = applyEdit.varint();
           const number = applyEdit.varint();
           const bytes = applyEdit.varint();
           const first = applyEdit.text();
-          added.push([number, { bytes, first, smallest: userKey(first), largest: userKey(applyEdit.text()) }]);
+          added.push([number, { level, bytes, first, smallest: userKey(first), largest: userKey(applyEdit.text()) }]);
           break;
         }
         default:

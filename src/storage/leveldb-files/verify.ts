@@ -23,7 +23,7 @@ export interface LiveFiles {
   readonly plain: boolean;
 }
 
-interface LiveTable extends TableEntry {
+export interface LiveTable extends TableEntry {
   readonly file: string;
 }
 

@@ -6,6 +6,7 @@ import type { MemberId } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { clusterService, configService } from '../../../src/wire/proto/gen/quorate.js';
 import { type Api, collect, startApi } from '../../server/api-client.js';
+import { overrideLimit } from '../../support/override-limit.js';
 import { until } from '../../support/until.js';
 
 let api: Api;
@@ -194,6 +195,18 @@ describe('snapshot', () => {
     stream.cancel();
     await until('the snapshot is closed', () => api.replica.openSnapshots === 0);
     expect(taken).toBeLessThan(200);
+  });
+
+  test('is released once its client has stopped reading, which then learns why', async () => {
+    overrideLimit('backupStallMs', 100);
+    api.replica.snapshotChunks = Array(200).fill(Buffer.alloc(256 * 1024));
+    const stream = api.client.serverStream(snapshot, {});
+    await once(stream, 'data');
+    stream.pause();
+    await until('the snapshot is closed', () => api.replica.openSnapshots === 0);
+    const { messages, error } = await collect(stream.resume());
+    expect(error).toMatchObject({ code: Code.ABORTED, reason: 'BACKUP_CANCELED' });
+    expect(messages.length).toBeLessThan(200);
   });
 
   test('that cannot be read ends with an error instead of being truncated', async () => {

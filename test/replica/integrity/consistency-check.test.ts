@@ -61,8 +61,8 @@ class FakeMember {
       get chainIndex(): Index {
         return (cluster.member(id).chain.length - 1) as Index;
       },
-      openSnapshot: () =>
-        Promise.resolve({ start: { index: this.chain.length - 1 }, hashSlice: this.hashSlice, close: async () => {} }),
+      hashSlice: async (at: Index, from: Uint8Array, to: Uint8Array, maxBytes: number) =>
+        at === this.chain.length - 1 ? this.hashSlice(from, to, maxBytes) : undefined,
     };
     Object.assign(options, {
       identity: { memberId: id },

@@ -1,8 +1,10 @@
 /** The disk alarms, early compaction and the rejection of writes. `npm run verify -- disk` uses a real file system. */
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import { present } from '../../../src/base/assert.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import { thresholdsOf } from '../../../src/replica/monitor/disk-thresholds.js';
 import type { DiskUse } from '../../../src/replica/monitor/disk-use.js';
+import type { Snapshot } from '../../../src/storage/store.js';
 import { bulk, del, deregister, document, publish, put, register, txn } from '../../core/machine/builders.js';
 import { type Options, TestCluster, type TestMember } from '../harness.js';
 
@@ -146,8 +148,8 @@ describe('when the disk of a follower that the quorum needs runs low', () => {
   test('a compaction during a rewrite gets its own rewrite, even if the first one frees enough space', async () => {
     await start();
     let finish = (): void => {};
-    const slow = new Promise<void>((resolve) => {
-      finish = resolve;
+    const slow = new Promise<boolean>((resolve) => {
+      finish = () => resolve(true);
     });
     const rewrite = vi.spyOn(low.disk, 'compact').mockReturnValueOnce(slow);
     await setFree(500 * MiB, 'disk');
@@ -158,6 +160,61 @@ describe('when the disk of a follower that the quorum needs runs low', () => {
     finish();
     await cluster.tick(999);
     expect(rewrite).toHaveBeenCalledTimes(2);
+  });
+
+  test('a rewrite stops at the slice for which the space has run out, and is repeated once there is room', async () => {
+    await start();
+    low.disk.slices = 5;
+    const usage = low.disk.usage.bind(low.disk);
+    vi.spyOn(low.disk, 'usage').mockImplementation(async () =>
+      low.disk.compactions === 2 ? { totalBytes: 2 ** 40, freeBytes: 1 } : usage(),
+    );
+    low.disk.freeBytes = 500 * MiB;
+    await cluster.tick(200);
+    expect(low.disk.compactions).toBe(2);
+    vi.restoreAllMocks();
+    await cluster.until('it has rewritten all slices', () => low.disk.compactions === 7, 200);
+  });
+
+  test('a rewrite makes way for a backup that starts meanwhile, and continues after it', async () => {
+    await start();
+    low.disk.slices = 5;
+    const usage = low.disk.usage.bind(low.disk);
+    let backup: Promise<Snapshot> | undefined;
+    vi.spyOn(low.disk, 'usage').mockImplementation(() => {
+      if (low.disk.compactions === 2) backup ??= low.store?.openSnapshot();
+      return usage();
+    });
+    await setFree(280 * MiB, 'disk');
+    await cluster.tick(200);
+    expect(low.disk.compactions).toBe(2);
+    await (await backup)?.close();
+    await cluster.until('it has rewritten all slices', () => low.disk.compactions === 7, 200);
+  });
+
+  // The reserve is 256 MiB.
+  test.each([
+    [500, 900, 'finishes', 'the disk has room'],
+    [280, 10, 'finishes', 'little of the space is its own'],
+    [280, 30, 'is canceled', 'it is about to get writes rejected'],
+    [200, 60, 'is canceled', 'writes are rejected because of it'],
+    [200, 50, 'finishes', 'writes would be rejected anyway'],
+    [40, 1, 'is canceled', 'the disk could run out'],
+    [40, 0, 'finishes', 'it holds nothing'],
+  ])('with %i MiB free, a backup that holds %i MiB %s: %s', async (free, pinned, outcome) => {
+    await start();
+    await cluster.tick(5);
+    const backup = await present(low.store, 'it is running').openSnapshot();
+    low.disk.pinnedBytes = pinned * MiB;
+    await setFree(free * MiB, free > 256 ? 'disk' : 'diskfull');
+    await cluster.tick(20);
+    if (free < 256) expect(low.disk.compactions).toBeGreaterThan(0);
+    const read = backup.hash().then(
+      () => 'finishes',
+      (error) => (error.reason === 'BACKUP_CANCELED' ? 'is canceled' : error),
+    );
+    expect(await read).toBe(outcome);
+    expect(low.store?.pinnedBytes()).toBeUndefined();
   });
 
   test('its last report stops counting once it is down', async () => {

@@ -1,0 +1,105 @@
+/** A backup whose client stops reading, on a real member. With RELEASE=0.6.0, that release runs instead, and fails. */
+import { execFile } from 'node:child_process';
+import { mkdir } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { expect, type TestContext, test } from 'vitest';
+import { limits } from '../../src/base/limits.js';
+import { kvService } from '../../src/wire/proto/gen/etcd.js';
+import { releasedCommand } from '../compat/built-release.js';
+import { ApiClient } from '../server/api-client.js';
+import { TestCluster } from '../support/cluster.js';
+import { until } from '../support/until.js';
+import { MiB, value } from './site.js';
+
+const run = promisify(execFile);
+const { RELEASE } = process.env;
+
+async function start({ onTestFinished }: TestContext, diskMiB?: number) {
+  const cluster = await TestCluster.prepare({ members: 1 });
+  const directory = cluster.dataDirectory('n1');
+  const etcd = new ApiClient(Number(cluster.member('n1').client.split(':')[1]));
+  onTestFinished(async () => {
+    etcd.close();
+    await cluster.kill('n1');
+    if (diskMiB) await run('umount', [directory]);
+    await cluster.stop();
+  });
+  await mkdir(directory, { recursive: true });
+  if (diskMiB) await run('mount', ['-t', 'tmpfs', '-o', `size=${diskMiB}m,mode=0700`, 'none', directory]);
+  const script = RELEASE && (await releasedCommand(RELEASE));
+  const boot = async () => {
+    cluster.boot('n1', { script });
+    await cluster.leader();
+  };
+  await boot();
+  let written = 0;
+  /** Writes to `keys` keys in turn, and returns the number of rejected puts. */
+  const write = async (bytes: number, keys = Number.POSITIVE_INFINITY): Promise<number> => {
+    let rejected = 0;
+    for (let sent = 0; sent < bytes; sent += value.length) {
+      const put = { key: Buffer.from(`k${written++ % keys}`), value };
+      await etcd.call(kvService.put, put).catch(({ text }) => {
+        expect(text).toBe('etcdserver: mvcc: database space exceeded');
+        rejected++;
+      });
+    }
+    return rejected;
+  };
+  return { cluster, client: cluster.client(), boot, write };
+}
+
+async function finish(backup: AsyncIterable<Uint8Array>): Promise<void> {
+  for await (const _ of backup);
+}
+
+test('a role that is deleted during a stalled backup stays deleted', async (context) => {
+  const { cluster, client, boot, write } = await start(context);
+  const grants = Array.from({ length: 250 }, (_, i) => `key read ${'x'.repeat(220)}${i}`);
+  await client.auth.addRole('large', grants);
+  await write(20 * MiB);
+  const backup = client.cluster.snapshot();
+  await backup.next();
+  for (let i = 0; i < 60; i++) await client.auth.grant('large', [`key read ${i}`]);
+  await client.auth.deleteRole('large');
+  await write(42 * MiB);
+  await finish(backup);
+  for (let round = 0; round < 5; round++) {
+    await write(40 * MiB);
+    await cluster.signal('n1', 'SIGTERM');
+    await boot();
+    expect((await client.auth.roles()).map(({ name }) => name)).not.toContain('large');
+  }
+});
+
+test('a stalled backup is canceled when the disk runs low, and writes go on', async (context) => {
+  const { client, write } = await start(context, 320);
+  await write(50e6, 100);
+  const backup = client.cluster.snapshot();
+  await backup.next();
+  let rejected = 0;
+  for (let round = 0; round < 6; round++) {
+    rejected += await write(50e6, 100);
+    await until('writes are accepted', async () => (await write(1, 100)) === 0, 20_000, 100);
+  }
+  console.log(`${rejected} of 600 puts were rejected`);
+  await expect(finish(backup)).rejects.toMatchObject({
+    reason: 'BACKUP_CANCELED',
+    message: expect.stringContaining('almost full'),
+  });
+});
+
+test('a backup that is slow but moving outlasts the stall limit, and one that has stopped does not', async (context) => {
+  const { client, write } = await start(context);
+  await write(40 * MiB);
+  const [stalled, slow] = [client.cluster.snapshot(), client.cluster.snapshot()];
+  await stalled.next();
+  const endsAt = performance.now() + 1.25 * limits.backupStallMs;
+  // A chunk a second is the scenario, not a wait.
+  while (performance.now() < endsAt) await Promise.all([slow.next(), sleep(1_000)]);
+  await finish(slow);
+  await expect(finish(stalled)).rejects.toMatchObject({
+    reason: 'BACKUP_CANCELED',
+    message: expect.stringContaining('read almost nothing for 60 s'),
+  });
+});
