@@ -1,13 +1,15 @@
 /** Summarizes the contents of a snapshot file. */
 
-import type { Key } from '../../base/ids.js';
+import type { LeaseId } from '../../base/ids.js';
 import { CHILD_BYTES, memoryOf, memoryOfZnode } from '../../core/machine/footprint.js';
+import type { LeaseState } from '../../core/machine/types.js';
 import { REGISTRY_ROOT } from '../../core/model/registry-keys.js';
 import { decodeSnapshotRecord, decodeStoredMeta, type StoredMeta } from '../../storage/records.js';
 import { GENERATION_BYTES, Kind } from '../../storage/schema.js';
 import type { SnapshotFileMetadata } from '../../storage/snapshot-file-layout.js';
 import type { SnapshotRecord } from '../../storage/store.js';
 import { DecodeError } from '../../wire/proto/decode-error.js';
+import { LiveKeys } from './live-keys.js';
 import { invalidSnapshot } from './snapshot-error.js';
 import { SnapshotFile } from './snapshot-file.js';
 import { type RawRecord, snapshotRecords } from './snapshot-records.js';
@@ -20,7 +22,11 @@ export interface SnapshotSummary {
   readonly keys: number;
   /** Number of key versions, including old versions and tombstones. */
   readonly versions: number;
+  /** How many of the versions had been deleted, and came back on the member that the snapshot was taken from. */
+  readonly surplus: number;
   readonly leases: number;
+  /** Expired replacements for the leases of keys that came back without theirs. */
+  readonly missingLeases: ReadonlyMap<LeaseId, LeaseState>;
   /** The state machine's estimate of the memory needed to load the snapshot. */
   readonly memoryBytes: number;
   /** File size. */
@@ -28,21 +34,21 @@ export interface SnapshotSummary {
   readonly sha256: string;
 }
 
-type Verified = Omit<SnapshotSummary, 'keys' | 'memoryBytes'> & { readonly znodeBytes: number };
+type Verified = Omit<SnapshotSummary, 'keys' | 'memoryBytes' | 'missingLeases'> & { readonly znodeBytes: number };
 type OnRecord = (record: SnapshotRecord) => void;
 
 /** Verifies a snapshot file and counts its keys. Memory use grows with the number of keys. @throws FatalError */
 export async function inspectSnapshot(path: string, visit?: OnRecord): Promise<SnapshotSummary> {
-  const live = new Set<Key>();
+  const live = new LiveKeys();
+  const leases = new Set<LeaseId>();
   const onRecord: OnRecord = (record) => {
     visit?.(record);
-    if (record.kind !== 'version') return;
-    // Key versions arrive in revision order, so the last one decides whether a key is live.
-    if (record.version.deleted) live.delete(record.version.key);
-    else live.add(record.version.key);
+    if (record.kind === 'lease') leases.add(record.id);
+    if (record.kind === 'version') live.add(record.version);
   };
   const { znodeBytes, ...verified } = await verifySnapshot(path, { onRecord });
-  return { ...verified, keys: live.size, memoryBytes: memoryFor(live, verified) + znodeBytes };
+  const missingLeases = verified.surplus > 0 ? live.missingLeases(leases, verified.state.clock) : new Map();
+  return { ...verified, keys: live.size, missingLeases, memoryBytes: memoryFor(live, verified) + znodeBytes };
 }
 
 /**
@@ -95,19 +101,18 @@ class RecordCounter {
     this.onRecord?.(record);
   }
 
-  get result(): Pick<Verified, 'state' | 'versions' | 'leases' | 'znodeBytes'> {
+  get result(): Pick<Verified, 'state' | 'versions' | 'surplus' | 'leases' | 'znodeBytes'> {
     const { state, versions, leases, znodeBytes } = this;
     if (!state) throw new DecodeError('the state machine metadata is missing');
-    if (state.versions !== versions)
-      throw new DecodeError(`found ${versions} key versions, expected ${state.versions}`);
-    return { state, versions, leases, znodeBytes };
+    if (versions < state.versions) throw new DecodeError(`found ${versions} key versions, expected ${state.versions}`);
+    return { state, versions, surplus: versions - state.versions, leases, znodeBytes };
   }
 }
 
-function memoryFor(live: ReadonlySet<Key>, { versions, leases }: Pick<Verified, 'versions' | 'leases'>): number {
+function memoryFor(live: LiveKeys, { versions, leases }: Pick<Verified, 'versions' | 'leases'>): number {
   let characters = 0;
   let instances = 0;
-  for (const key of live) {
+  for (const key of live.keys()) {
     characters += key.length;
     if (key.startsWith(REGISTRY_ROOT)) instances++;
   }

@@ -11,11 +11,12 @@ import { createHash, randomBytes } from 'node:crypto';
 import { mkdir, readdir, rm, rmdir } from 'node:fs/promises';
 import path from 'node:path';
 import { ExitCode, FatalError } from '../../base/errors.js';
-import { term as termOf } from '../../base/ids.js';
+import { type LeaseId, term as termOf } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { renamePath } from '../../base/system/platform.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
 import { uniqueSuffix } from '../../base/system/unique-suffix.js';
+import type { LeaseState } from '../../core/machine/types.js';
 import { AUDIT_HEAD_RECORDS } from '../../core/model/audit-head.js';
 import { ERA_RECORD, type Era, noEra, restoredEra } from '../../core/model/era.js';
 import type { HardState, Membership, SnapshotMeta } from '../../core/raft/types.js';
@@ -25,11 +26,12 @@ import type { Store } from '../../storage/store.js';
 import { memberIdOf, restoreIdOf } from '../settings/identity.js';
 import type { MemberSettings, Settings } from '../settings/settings.js';
 import { inspectSnapshot, type SnapshotSummary } from './inspect.js';
+import { leaseRecords } from './live-keys.js';
 import { type Outbound, OutboundSurvey } from './outbound.js';
 import { type Revived, RevivedSurvey } from './revived.js';
 import { fileFailure } from './snapshot-error.js';
 import { SnapshotFile } from './snapshot-file.js';
-import { frameRecord, type RawRecord, snapshotRecords, withRecord } from './snapshot-records.js';
+import { frameRecord, type RawRecord, snapshotRecords, withRecords } from './snapshot-records.js';
 import { withStore } from './with-store.js';
 
 export interface RestoreOptions {
@@ -61,6 +63,8 @@ export interface Restored {
 interface Start {
   readonly state: StoredMeta;
   readonly era: Era;
+  /** Leases to add, so that deleted keys that came back without theirs expire again. */
+  readonly leases?: ReadonlyMap<LeaseId, LeaseState>;
 }
 
 /**
@@ -101,8 +105,9 @@ export async function restoreSnapshot({
   const seed =
     selected.length < settings.members.length ? `${summary.sha256}/${attempt}` : randomBytes(16).toString('hex');
   const start = {
-    state: { ...summary.state, level, membership: initialMembership(settings) },
+    state: { ...summary.state, level, versions: summary.versions, membership: initialMembership(settings) },
     era: restoredEra(era, restoreIdOf(seed), isDrill),
+    leases: summary.missingLeases,
   };
   const created: string[] = [];
   try {
@@ -198,10 +203,14 @@ async function writeDataDirectory(
 }
 
 /** Writes a backup's records into an empty store. */
-export async function restoreInto(store: Store, chunks: AsyncIterable<Buffer>, { state, era }: Start): Promise<void> {
+export async function restoreInto(
+  store: Store,
+  chunks: AsyncIterable<Buffer>,
+  { state, era, leases = new Map() }: Start,
+): Promise<void> {
   const staged = await store.stageSnapshot();
   const hash = createHash('sha256');
-  for await (const records of withRecord(snapshotRecords(chunks), eraRecord(era))) {
+  for await (const records of withRecords(snapshotRecords(chunks), [...leaseRecords(leases), eraRecord(era)])) {
     const bytes = Buffer.concat(records.flatMap((record) => rewriteRecord(record, state)));
     hash.update(bytes);
     await staged.write(bytes);

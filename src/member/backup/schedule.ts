@@ -10,6 +10,7 @@ import { errorMessage } from '../../base/thrown.js';
 import { wallNow } from '../../base/wall-clock.js';
 import type { Alarms } from '../../replica/monitor/alarms.js';
 import type { Replica } from '../../replica/types.js';
+import { describeSurplus } from '../../storage/corruption.js';
 import type { Snapshot } from '../../storage/store.js';
 import type { SnapshotSettings } from '../settings/settings.js';
 import { BackupDirectory } from './backup-directory.js';
@@ -89,7 +90,11 @@ export class SnapshotSchedule {
       const file = this.directory.fileAt(at);
       const { clusterId } = this.replica;
       const metadata = { clusterId, savedAt: new Date(at).toISOString(), version: packageVersion() };
-      const verify = (written: string) => verifySnapshot(written, { signal });
+      const verify = async (written: string) => {
+        const verified = await verifySnapshot(written, { signal });
+        if (verified.surplus > 0) throw new Error(describeSurplus(verified.surplus));
+        return verified;
+      };
       const { bytes, state } = await writeVerified(file, chunksOf(snapshot, signal), metadata, verify);
       this.report.saved++;
       this.recordLatest(at, bytes);

@@ -40,16 +40,23 @@ export function frameRecord({ key, value }: RawRecord): Buffer {
   return Buffer.concat([frame, key, value]);
 }
 
-/** Inserts a record in key order, in place of any with the same key. */
-export async function* withRecord(
+/** Inserts records, which must be in key order, in place of any with the same keys. */
+export async function* withRecords(
   batches: AsyncIterable<readonly RawRecord[]>,
-  added: RawRecord,
+  added: readonly RawRecord[],
 ): AsyncGenerator<readonly RawRecord[]> {
-  let isAdded = false;
+  let next = 0;
   for await (const records of batches) {
-    const at: number = isAdded ? -1 : records.findIndex(({ key }) => Buffer.compare(key, added.key) >= 0);
-    isAdded ||= at >= 0;
-    yield at < 0 ? records : records.toSpliced(at, records[at]?.key.equals(added.key) ? 1 : 0, added);
+    if (next === added.length) {
+      yield records;
+      continue;
+    }
+    const merged: RawRecord[] = [];
+    for (const record of records) {
+      for (let due = added[next]; due && due.key.compare(record.key) <= 0; due = added[++next]) merged.push(due);
+      if (!merged.at(-1)?.key.equals(record.key)) merged.push(record);
+    }
+    yield merged;
   }
-  if (!isAdded) yield [added];
+  yield added.slice(next);
 }

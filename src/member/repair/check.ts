@@ -1,4 +1,5 @@
 /** Checks a data directory for corruption without modifying it. */
+import { describeSurplus } from '../../storage/corruption.js';
 import { planRepair } from '../../storage/leveldb-files/repair.js';
 import { UnreadableFile } from '../../storage/leveldb-files/unreadable.js';
 import type { Contents } from './contents.js';
@@ -24,6 +25,7 @@ export function checkDirectory(directory: string): Promise<CheckResult> {
       contents,
     } = await readDirectory(directory);
     const problems = losses(files, contents);
+    if (contents.machine.surplus > 0) problems.push(describeSurplus(contents.machine.surplus));
     const startupError = await startupErrorOf(directory);
     if (problems.length === 0 && startupError !== undefined) problems.push(startupError);
     const records = (contents.machine.state ?? contents.start)?.membership.records ?? [];

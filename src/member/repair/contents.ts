@@ -1,6 +1,6 @@
 /** Summarizes a data directory by visiting each readable record once. */
 import { asBuffer } from '../../base/bytes.js';
-import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
+import type { LeaseId } from '../../base/ids.js';
 import type { LeaseState } from '../../core/machine/types.js';
 import { SKIPPED_REVISIONS_RECORD } from '../../core/model/skipped-revisions.js';
 import type { Entry, HardState, SnapshotMeta } from '../../core/raft/types.js';
@@ -18,6 +18,7 @@ import { describe, GENERATION_BYTES, generationKey, indexOf, Kind, keys, Prefix 
 import type { Identity, SnapshotRecord } from '../../storage/store.js';
 import { DecodeError } from '../../wire/proto/decode-error.js';
 import * as wire from '../../wire/proto/gen/internal.js';
+import { LiveKeys } from '../backup/live-keys.js';
 import { InconsistentDocuments } from './documents.js';
 import type { ReadableFiles } from './readable-files.js';
 
@@ -133,8 +134,7 @@ export class MachineContents {
   /** Revisions that have no records although they were not compacted. */
   readonly missing: Span[] = [];
   readonly leases = new Map<LeaseId, LeaseState>();
-  /** The lease attached to each live key. */
-  readonly live = new Map<Key, LeaseId>();
+  readonly live = new LiveKeys();
   readonly documents = new InconsistentDocuments();
   /** Lower bounds for the applied index and the cluster clock, inferred from other records. */
   appliedIndex = 0;
@@ -147,6 +147,11 @@ export class MachineContents {
 
   get isIntact(): boolean {
     return this.isCurrent && this.missing.length === 0 && this.versions >= (this.state?.versions ?? 0);
+  }
+
+  /** The number of key versions that are stored although they had been deleted. */
+  get surplus(): number {
+    return this.isCurrent ? Math.max(0, this.versions - (this.state?.versions ?? 0)) : 0;
   }
 
   /**
@@ -175,14 +180,13 @@ export class MachineContents {
         if (record.state) this.advanceTo(record.state.index, record.state.appliedAt);
         return;
       case 'version': {
-        const { key, value, modRevision, deleted, lease } = record.version;
+        const { key, value, modRevision } = record.version;
         this.versions++;
         this.documents.add(record.version);
         // Revisions that an import skipped are not missing.
         this.recordGapBefore(key === SKIPPED_REVISIONS_RECORD ? Number(asBuffer(value).toString()) + 1 : modRevision);
         this.revision = modRevision;
-        if (deleted) this.live.delete(key);
-        else this.live.set(key, lease);
+        this.live.add(record.version);
         return;
       }
       default:
@@ -206,17 +210,5 @@ export class MachineContents {
   private recordGapBefore(next: number): void {
     const last = Math.max(this.revision, this.state?.compactedRevision ?? 0, FIRST_REVISION);
     if (next > last + 1) this.missing.push({ first: last + 1, last: next - 1 });
-  }
-
-  /** Leases that have keys attached but whose own record is missing. */
-  get lostLeases(): ReadonlyMap<LeaseId, readonly Key[]> {
-    const lost = new Map<LeaseId, Key[]>();
-    for (const [key, lease] of this.live) {
-      if (lease === NO_LEASE || this.leases.has(lease)) continue;
-      const keysOfLease = lost.get(lease);
-      if (keysOfLease) keysOfLease.push(key);
-      else lost.set(lease, [key]);
-    }
-    return lost;
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Reads whatever is readable of a possibly corrupt database. It bypasses LevelDB, which would write and delete files.
- * All tables and write-ahead logs are read, even those missing from the manifest: the newest record of a key shadows
- * older ones, and a deleted record that reappears is harmless (contents.ts).
+ * The newest record of a key shadows older ones, so files can be merged without a manifest. Obsolete files may have
+ * records whose tombstones are gone, so they are read only if a live table is damaged or the manifest is lost.
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -83,6 +83,8 @@ class Reader {
   private readonly tables: Table[] = [];
   private readonly records: LogRecord[] = [];
   private isTorn = false;
+  /** True if the manifest's tables are all intact, so that obsolete files have nothing to add. */
+  private hasAllTables = false;
 
   constructor(private readonly directory: string) {}
 
@@ -117,16 +119,27 @@ class Reader {
 
   private async readTables(names: readonly string[], manifest: Manifest | undefined): Promise<void> {
     const found = numbered(names, /^(\d+)\.ldb$/);
-    for (const number of manifest?.tables.keys() ?? [])
-      if (!found.has(number)) this.add(`${String(number).padStart(6, '0')}.ldb`, 'missing');
+    const missing = [...(manifest?.tables.keys() ?? [])].filter((number) => !found.has(number));
+    for (const number of missing) this.add(`${String(number).padStart(6, '0')}.ldb`, 'missing');
+    this.hasAllTables = manifest !== undefined && missing.length === 0;
+    const isListed = (number: number): boolean => manifest?.tables.has(number) ?? true;
     for (const [number, name] of found) {
-      const file = path.join(this.directory, name);
-      const { blocks, range, lostBytes } = await salvageTable(file);
-      if (range) this.tables.push({ file, blocks, ...range });
-      // Tables that are not in the manifest are left over from a crash.
-      if (manifest && !manifest.tables.has(number)) continue;
+      if (!isListed(number)) continue;
+      const lostBytes = await this.readTable(name);
+      if (lostBytes > 0) this.hasAllTables = false;
       await this.addFile(name, lostBytes > 0 ? `${lostBytes} bytes of records cannot be read` : undefined);
     }
+    // The others are left over from a crash or from a backup that was running, unless the manifest has lost its end.
+    const first = this.hasAllTables ? (manifest?.nextFile ?? 0) : 0;
+    for (const [number, name] of found) if (!isListed(number) && number >= first) await this.readTable(name);
+  }
+
+  /** Returns the number of bytes that are unreadable. */
+  private async readTable(name: string): Promise<number> {
+    const file = path.join(this.directory, name);
+    const { blocks, range, lostBytes } = await salvageTable(file);
+    if (range) this.tables.push({ file, blocks, ...range });
+    return lostBytes;
   }
 
   private async readLogs(names: readonly string[], manifest: Manifest | undefined): Promise<void> {
@@ -138,9 +151,10 @@ class Reader {
     if (manifest && !found.some(([number]) => manifest.isLive(number))) this.add('the newest .log', 'missing');
     for (const number of [...new Set(found.map(([each]) => each))].sort((a, b) => a - b)) {
       const { name, log } = await this.longest(found.filter(([each]) => each === number).map(([, each]) => each));
-      for (const record of log.records) this.records.push(record);
+      const isObsolete = manifest !== undefined && !manifest.isLive(number);
+      if (!(isObsolete && this.hasAllTables)) for (const record of log.records) this.records.push(record);
       this.isTorn = log.torn;
-      if (manifest && !manifest.isLive(number)) continue;
+      if (isObsolete) continue;
       const before = next === undefined ? 0 : Math.max(0, log.from - next);
       if (log.records.length > 0) next = log.to;
       await this.addFile(name, problemOf(log, before));

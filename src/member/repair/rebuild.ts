@@ -22,6 +22,8 @@ const PLACEHOLDER_MEMBER = 1 as MemberId;
 export interface Rebuilt {
   /** True if no data was lost. */
   readonly isComplete: boolean;
+  /** Number of key versions that had been deleted, but could not be told from the others and were kept. */
+  readonly surplus: number;
   /** Number of Raft log entries that are missing and had not been applied yet. */
   readonly missingEntries: number;
   /** Documents that were reconstructed from one of their two records. */
@@ -39,7 +41,8 @@ export async function rebuild(files: ReadableFiles, contents: Contents, store: S
   const appliedIndex = found.isCurrent ? (found.state?.appliedIndex ?? 0) : 0;
   const isContiguous = log.missing === 0 && (log.first === 0 || log.first <= appliedIndex + 1);
   const isIntact = files.isIntact && damaged.length === 0 && isContiguous && found.isIntact;
-  const replaysAll = !isIntact && log.first === 1 && log.missing === 0 && appliedIndex <= log.last;
+  const isExact = isIntact && found.surplus === 0;
+  const replaysAll = !isExact && log.first === 1 && log.missing === 0 && appliedIndex <= log.last;
   const isComplete = isIntact || (replaysAll && files.isEndKnown);
 
   const stored = replaysAll ? undefined : await stage(files, contents, isIntact, store);
@@ -54,11 +57,11 @@ export async function rebuild(files: ReadableFiles, contents: Contents, store: S
   const rest = [logKey(generation, machine.appliedIndex + 1), generationKey(Prefix.log, generation + 1)] as const;
   await forEachRecord(files, ...rest, [], (key, value) => replay.apply(decodeEntry(key, value)));
 
-  const inconsistent = replaysAll || isComplete ? [] : found.documents.names;
+  const inconsistent = replaysAll || isExact ? [] : found.documents.names;
   const changes = inconsistent.flatMap((name) => repairChange(machine, name) ?? []);
   await publish(machine, replay, changes, nowMs);
   await replay.end();
-  return { isComplete, missingEntries: replay.missing, repaired: changes };
+  return { isComplete, surplus: replaysAll ? 0 : found.surplus, missingEntries: replay.missing, repaired: changes };
 }
 
 /** Publishes each document with a separate command, as a client would. */

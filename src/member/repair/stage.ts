@@ -1,32 +1,19 @@
 /** Copies the readable state machine records into an empty store and makes them consistent. */
 import { createHash } from 'node:crypto';
-import { clusterTime, index, type LeaseId, revision, term } from '../../base/ids.js';
-import { INSTANCE_OVERRIDE_RETENTION_MS } from '../../core/machine/bounds.js';
+import { type ClusterTime, clusterTime, index, type LeaseId, revision, term } from '../../base/ids.js';
 import type { LeaseState } from '../../core/machine/types.js';
-import { instanceOverrideRoots, REGISTRY_ROOT } from '../../core/model/registry-keys.js';
 import type { SnapshotMeta } from '../../core/raft/types.js';
 import { EMPTY_CHAIN } from '../../storage/chain.js';
-import { RecordBuffer } from '../../storage/record-buffer.js';
-import {
-  decodeSnapshotRecord,
-  decodeStoredMeta,
-  encodeStoredMeta,
-  type StoredMeta,
-  writeLease,
-} from '../../storage/records.js';
+import { decodeSnapshotRecord, decodeStoredMeta, encodeStoredMeta, type StoredMeta } from '../../storage/records.js';
 import { GENERATION_BYTES, generationKey, Kind, Prefix } from '../../storage/schema.js';
 import type { StagedSnapshot, Store, StoredState } from '../../storage/store.js';
 import * as wire from '../../wire/proto/gen/internal.js';
 import { membershipRecord, noMembers } from '../../wire/proto/membership.js';
+import { leaseRecords } from '../backup/live-keys.js';
 import { frameRecord, type RawRecord } from '../backup/snapshot-records.js';
 import { type Contents, forEachRecord } from './contents.js';
 import type { ReadableFiles } from './readable-files.js';
 
-/**
- * TTLs of the leases that replace lost ones. Instances re-register within seconds, but other clients may renew rarely.
- */
-const INSTANCE_TTL_MS = 60_000;
-const OTHER_TTL_MS = 3_600_000;
 const WRITE_BYTES = 256 * 1024;
 
 /** @param isIntact true if nothing is missing, so the records are copied unchanged */
@@ -41,11 +28,7 @@ export async function stage(
   await snapshot.add({ key: Buffer.of(Kind.state), value: encodeStoredMeta(state) });
   // Records must be written in key order.
   await copy(files, contents, Kind.bulk, snapshot);
-  for (const [id, lease] of leasesOf(contents, state.clock, isIntact))
-    await snapshot.add({
-      key: Buffer.concat([Buffer.of(Kind.lease), Buffer.from(id, 'latin1')]),
-      value: leaseValue(lease),
-    });
+  for (const record of leaseRecords(leasesOf(contents, state.clock, isIntact))) await snapshot.add(record);
   for (const kind of [Kind.znode, Kind.origin, Kind.request, Kind.named, Kind.version])
     await copy(files, contents, kind, snapshot);
   const { appliedIndex, appliedTerm, membership } = state;
@@ -70,33 +53,16 @@ async function copy(
 }
 
 /**
- * Returns the leases sorted by ID. After data loss the last renewals may be missing, so expired leases get a full TTL.
+ * After data loss the last renewals may be missing, so expired leases get a full TTL. Otherwise a key whose lease is
+ * missing had been deleted with it, and expires again at once.
  */
-function leasesOf(
-  { machine }: Contents,
-  clock: number,
-  isIntact: boolean,
-): readonly (readonly [LeaseId, LeaseState])[] {
-  const leases = new Map(machine.leases);
-  if (!isIntact) {
-    const renewed = (ttlMs: number) => ({ ttlMs, deadline: clusterTime(clock + ttlMs) });
+function leasesOf({ machine }: Contents, clock: ClusterTime, isIntact: boolean): ReadonlyMap<LeaseId, LeaseState> {
+  if (isIntact && machine.surplus === 0) return machine.leases;
+  const leases = new Map([...machine.leases, ...machine.live.missingLeases(machine.leases, clock)]);
+  if (!isIntact)
     for (const [id, lease] of leases)
-      if (lease.deadline <= clock) leases.set(id, { ...lease, ...renewed(lease.ttlMs) });
-    for (const [id, keys] of machine.lostLeases) {
-      const ofRegistration = keys.every((key) => key.startsWith(REGISTRY_ROOT));
-      const ofMachine = keys.every((key) => instanceOverrideRoots.some((root) => key.startsWith(root)));
-      const ttlMs = ofRegistration ? INSTANCE_TTL_MS : ofMachine ? INSTANCE_OVERRIDE_RETENTION_MS : OTHER_TTL_MS;
-      leases.set(id, { ...renewed(ttlMs), ofRegistration, ofMachine });
-    }
-  }
-  return [...leases].sort(([a], [b]) => (a < b ? -1 : 1));
-}
-
-function leaseValue(lease: LeaseState): Buffer {
-  const out = new RecordBuffer();
-  out.start(0);
-  writeLease(out, lease);
-  return Buffer.from(out.value);
+      if (lease.deadline <= clock) leases.set(id, { ...lease, deadline: clusterTime(clock + lease.ttlMs) });
+  return leases;
 }
 
 /** Writes records into a store as a Raft snapshot. */

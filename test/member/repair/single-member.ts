@@ -46,16 +46,16 @@ export class SingleMember {
 
   private constructor(
     readonly directory: string,
-    private readonly store: Store,
+    readonly store: Store,
     readonly machine: StateMachine,
     private readonly incarnation: number,
   ) {
     this.clock = Math.max(1_000, machine.clock);
   }
 
-  static async open(directory: string): Promise<SingleMember> {
+  static async open(directory: string, owner = identity): Promise<SingleMember> {
     const store = levelStore(directory);
-    const stored = await store.open(identity);
+    const stored = await store.open(owner);
     const machine = await loadMachine(store, stored, limits.valueCacheBytes);
     return new SingleMember(directory, store, machine, stored.boots);
   }

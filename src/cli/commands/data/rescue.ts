@@ -9,7 +9,7 @@ import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { counted, size } from '../../../terminal/output/table.js';
 import { filePath } from '../../../terminal/parse.js';
 import type { Terminal } from '../../../terminal/terminal.js';
-import { summaryJson } from '../snapshot/summary.js';
+import { summaryJson, warnOfSurplus } from '../snapshot/summary.js';
 
 export function rescueCommand(terminal: Terminal): Command {
   return localCommand('rescue', 'salvage the readable data of a corrupt data directory into a snapshot file')
@@ -39,6 +39,7 @@ Examples:
         );
       const { rescue } = await import('../../../member/repair/rescue.js');
       const rescued = await rescue(directory, file, packageVersion());
+      warnOfSurplus(terminal, rescued.surplus);
       printResult(terminal, formatOf(command), rescuedJson(file, rescued), () => rescuedText(file, rescued));
     });
 }
@@ -49,6 +50,7 @@ function rescuedJson(file: string, rescued: Rescued): object {
   return {
     ...summaryJson(file, summary),
     complete: isComplete,
+    surplusVersions: rescued.surplus,
     unreadable: {
       files: files.flatMap(({ name, problem }) => (problem === undefined ? [] : [{ name, problem }])),
       records: contents.damaged,

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { formatOf, offlineCommand, printResult } from '../../../terminal/call.js';
 import { filePath } from '../../../terminal/parse.js';
 import type { Terminal } from '../../../terminal/terminal.js';
-import { summaryJson, summaryText } from './summary.js';
+import { summaryJson, summaryText, warnOfSurplus } from './summary.js';
 
 export function inspectCommand(terminal: Terminal): Command {
   return offlineCommand('inspect', 'verify a snapshot file and summarize its contents')
@@ -22,6 +22,7 @@ Example:
     .action(async (file: string, _options: object, command: Command) => {
       const { inspectSnapshot } = await import('../../../member/backup/inspect.js');
       const summary = await inspectSnapshot(file);
+      warnOfSurplus(terminal, summary.surplus);
       printResult(terminal, formatOf(command), summaryJson(file, summary), () => summaryText(file, summary));
     });
 }

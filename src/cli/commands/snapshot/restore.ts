@@ -11,6 +11,7 @@ import type { Terminal } from '../../../terminal/terminal.js';
 import { outboundLines } from './outbound-text.js';
 import { redoLines } from './redo-text.js';
 import { revivedLines } from './revived-text.js';
+import { warnOfSurplus } from './summary.js';
 
 interface RestoreCommandOptions {
   readonly joinFile?: string;
@@ -74,6 +75,7 @@ Examples:
             maxBytes: maxStartupDataOf(heapLimitFor(heapPerMember(name === undefined ? loaded.members.length : 1))),
           }),
         });
+        warnOfSurplus(terminal, summary.surplus);
         const { revision } = summary.state;
         const document = {
           cluster: loaded.clusterName,

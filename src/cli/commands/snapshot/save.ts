@@ -5,7 +5,7 @@ import { counted, size } from '../../../terminal/output/table.js';
 import { filePath } from '../../../terminal/parse.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
-import { summaryJson } from './summary.js';
+import { summaryJson, warnOfSurplus } from './summary.js';
 
 export function saveCommand(terminal: Terminal): Command {
   return callCommand('save', 'back up the cluster: save a consistent snapshot of all data to a file')
@@ -29,6 +29,7 @@ Examples:
         const chunks = client.cluster.snapshot({ signal });
         const metadata = { clusterId, savedAt: new Date().toISOString(), version: packageVersion() };
         const summary = await writeSnapshot(file, chunks, metadata);
+        warnOfSurplus(terminal, summary.surplus);
         printResult(summaryJson(file, summary), () => {
           const { state, keys, leases, bytes } = summary;
           return `${file}: revision ${state.revision}, ${counted(keys, 'key')}, ${counted(leases, 'lease')}, ${size(bytes)}, verified`;

@@ -1,6 +1,9 @@
 /** Formats the summary of a snapshot file as text or JSON. */
+
 import type { SnapshotSummary } from '../../../member/backup/inspect.js';
+import { describeSurplus } from '../../../storage/corruption.js';
 import { counted, size, table } from '../../../terminal/output/table.js';
+import type { Terminal } from '../../../terminal/terminal.js';
 
 export function summaryJson(file: string, { metadata, state, keys, versions, leases, bytes, sha256 }: SnapshotSummary) {
   return {
@@ -40,4 +43,12 @@ export function summaryText(file: string, summary: SnapshotSummary): string {
   ];
   const [header = ['', ''], ...rest] = rows;
   return table(header, rest);
+}
+
+/** Warns if a snapshot has key versions that had been deleted. */
+export function warnOfSurplus(terminal: Terminal, surplus: number): void {
+  if (surplus === 0) return;
+  terminal.writeError(
+    `warning: ${describeSurplus(surplus)}. The snapshot can be restored. Old values of existing keys are harmless, but a deleted key or document may exist again, and so may a user, role or token: check them as docs/reference/upgrade-notes.md describes`,
+  );
 }
