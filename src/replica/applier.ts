@@ -63,7 +63,7 @@ export class Applier {
     const { store, stored, bounds = replicaBounds, boundsAt, log } = options;
     this.machine = machine;
     this.meta = stored.machine;
-    this.installer = new Installer(store, bounds.valueCacheBytes, log, boundsAt, options.maxBytes);
+    this.installer = new Installer(store, bounds, log, boundsAt, options.maxBytes);
     this.watches = parts.faults.boundary('watches');
     this.hub = createHub(
       options,
@@ -181,6 +181,11 @@ export class Applier {
   receive(snapshot: IncomingSnapshot, offer: () => boolean): Promise<boolean> {
     if (this.replacing) return Promise.resolve(false);
     return this.installer.receive(snapshot, offer);
+  }
+
+  /** See Installer.expire. */
+  expireTransfer(now: number): void {
+    this.installer.expire(now);
   }
 
   /**

@@ -11,6 +11,8 @@ export interface ReplicaBounds extends PendingWriteBounds {
   readonly inflightBytes: number;
   readonly logTailBytes: number;
   readonly untruncatedLogBytes: number;
+  readonly snapshotStallMs: number;
+  readonly snapshotLogBytes: number;
   readonly recentChangesBytes: number;
   readonly valueCacheBytes: number;
   readonly compareBytes: number;

@@ -44,8 +44,8 @@ export class Compactor {
     this.compactRevisions(now);
     this.diskCleanup.releaseSnapshots()?.catch(this.options.onFatal);
     if (applier.installing) return;
-    const isDiskLow = (monitors.diskSpace.own?.state ?? 'ok') !== 'ok';
-    trimmer.run(consensus.raft, applier.machine.appliedIndex, isDiskLow)?.catch(this.options.onFatal);
+    const disk = monitors.diskSpace.own?.state ?? 'ok';
+    trimmer.run(consensus.raft, applier.machine.appliedIndex, disk)?.catch(this.options.onFatal);
     this.diskCleanup.run(applier.machine, now)?.catch(this.options.onFatal);
   }
 

@@ -86,7 +86,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
     (differences) => alarms.set('corrupt', corruptAlarms(differences, nameOf)),
     (id) => monitors.hasSteppedAside(id),
   );
-  const sender = new SnapshotSender(store, transport, log);
+  const sender = new SnapshotSender(store, transport, log, bounds.snapshotStallMs);
   const trimmer = new Trimmer(store, sender, options.keepLogBytes, bounds);
 
   // Requests.

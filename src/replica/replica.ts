@@ -108,13 +108,14 @@ export class MemberReplica implements Replica {
   }
 
   private expireRequests(now: number): void {
-    const { writes, reads, leaderChanges, peers, drains, peerQueries } = this.components;
+    const { writes, reads, leaderChanges, peers, drains, peerQueries, snapshots } = this.components;
     writes.expire(now);
     reads.tick(now);
     leaderChanges.expire(now);
     peers.expire(now);
     drains.tick();
     peerQueries.expire(now);
+    snapshots.tick(now);
   }
 
   private checkCluster(now: number): void {

@@ -127,8 +127,8 @@ export class SimNetwork {
       statusOf: (peer) => transport.statusOf(peer),
       isConnected: (peer) => transport.isConnected(peer),
       stop: () => transport.stop(),
-      sendSnapshot: (to, term, meta, chunks, sha256) =>
-        transport.sendSnapshot(to, term, meta, this.slowly(transport.self, to, chunks), sha256),
+      sendSnapshot: (to, term, meta, chunks, sha256, signal) =>
+        transport.sendSnapshot(to, term, meta, this.slowly(transport.self, to, chunks), sha256, signal),
     };
   }
 

@@ -184,6 +184,7 @@ export class MemoryTransport implements Transport {
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,
     sha256: () => Promise<string>,
+    signal?: AbortSignal,
   ): Promise<boolean> {
     const receiver = this.streams.get(to)?.to;
     // The peer may have stopped without this side noticing yet.
@@ -191,7 +192,7 @@ export class MemoryTransport implements Transport {
     const ended = new AbortController();
     const gone = ended.signal;
     const end = () => ended.abort();
-    const ends = [this.leaving.signal, receiver.leaving.signal];
+    const ends = [this.leaving.signal, receiver.leaving.signal, ...(signal ? [signal] : [])];
     if (ends.some(({ aborted }) => aborted)) end();
     // AbortSignal.any would leak: such a signal is never garbage-collected while it has a listener, and it retains the
     // whole network.

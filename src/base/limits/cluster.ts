@@ -30,6 +30,12 @@ export const clusterLimits = {
   logKeepBytes: 64 * MiB,
   /** The Raft log is not truncated below this size, even if no member needs its oldest entries. */
   untruncatedLogBytes: 8 * MiB,
+  /** Either end cancels a Raft snapshot transfer that makes no progress for this long. */
+  snapshotStallMs: 60_000,
+  /** A Raft snapshot transfer is canceled once it pins this much more log than it has sent bytes. */
+  snapshotLogBytes: 64 * MiB,
+  /** The pause between attempts to send a Raft snapshot to a member whose transfer was canceled. */
+  snapshotRetryMs: 5_000,
   /** Number of recent log entries whose chain hash is kept for consistency checks between members. */
   comparableEntries: 4_096,
   /** Interval between consistency checks while new entries are being applied. */

@@ -16,8 +16,8 @@ import type { SnapshotSender } from './snapshots.js';
 interface Dependencies {
   readonly loop: Pick<Loop, 'attempt' | 'schedule' | 'stopped'>;
   readonly consensus: Pick<Consensus, 'raft' | 'status' | 'isStranger'>;
-  readonly sender: Pick<SnapshotSender, 'send'>;
-  readonly applier: Pick<Applier, 'receive' | 'stored' | 'hasPersisted'>;
+  readonly sender: Pick<SnapshotSender, 'send' | 'tick'>;
+  readonly applier: Pick<Applier, 'receive' | 'expireTransfer' | 'stored' | 'hasPersisted'>;
   readonly monitors: Pick<Monitors, 'isPaused'>;
   readonly reads: Pick<ReadPath, 'isCatchingUp'>;
   readonly consistencyCheck: Pick<ConsistencyCheck, 'differsFromMajority'>;
@@ -28,6 +28,12 @@ export class SnapshotExchange {
     private readonly store: Pick<Store, 'openSnapshot'>,
     private readonly deps: Dependencies,
   ) {}
+
+  /** Ends the transfers that have stalled, in both directions. */
+  tick(now: number): void {
+    this.deps.sender.tick(now);
+    this.deps.applier.expireTransfer(now);
+  }
 
   send(to: MemberId): void {
     const { loop, consensus, sender, consistencyCheck } = this.deps;

@@ -9,7 +9,9 @@ import { memoryOfKey } from '../../core/machine/footprint.js';
 import { StateMachine } from '../../core/machine/state-machine.js';
 import type { HardState, SnapshotMeta } from '../../core/raft/types.js';
 import type { Store, StoredState } from '../../storage/store.js';
+import type { ReplicaBounds } from '../bounds.js';
 import type { IncomingSnapshot } from '../transport/transport.js';
+import { TransferProgress } from './progress.js';
 import { type ReceivedSnapshot, receiveSnapshot } from './snapshots.js';
 
 /** A Raft snapshot transfer in progress. */
@@ -17,35 +19,44 @@ class Receiving {
   readonly term: Term;
   /** The incoming snapshot. Its chunk iterator throws if the transfer is aborted. */
   readonly snapshot: IncomingSnapshot;
+  readonly progress = new TransferProgress();
   readonly finished: Promise<void>;
   end: () => void = () => {};
-  abort: () => void = () => {};
+  private failure: Error | undefined;
+  private interrupt: (error: Error) => void = () => {};
 
   constructor(snapshot: IncomingSnapshot) {
     this.term = snapshot.term;
     this.finished = new Promise((resolve) => {
       this.end = resolve;
     });
-    const aborted = new Promise<never>((_resolve, reject) => {
-      this.abort = () => reject(new Error('superseded by a snapshot from a newer leader'));
-    });
-    aborted.catch(() => undefined);
-    this.snapshot = { ...snapshot, chunks: untilAborted(snapshot.chunks, aborted), sha256: () => snapshot.sha256() };
+    this.snapshot = { ...snapshot, chunks: this.untilAborted(snapshot.chunks), sha256: () => snapshot.sha256() };
   }
-}
 
-/** Yields the chunks until the transfer is aborted, without waiting for a chunk that may never arrive. */
-async function* untilAborted(chunks: AsyncIterable<Uint8Array>, aborted: Promise<never>): AsyncGenerator<Uint8Array> {
-  const iterator = chunks[Symbol.asyncIterator]();
-  try {
-    for (;;) {
-      const next = await Promise.race([iterator.next(), aborted]);
-      if (next.done) return;
-      yield next.value;
+  abort(reason: string): void {
+    this.failure ??= new Error(reason);
+    this.interrupt(this.failure);
+  }
+
+  /** Yields the chunks until the transfer is aborted, without waiting for a chunk that may never arrive. */
+  private async *untilAborted(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    const iterator = chunks[Symbol.asyncIterator]();
+    try {
+      while (!this.failure) {
+        // Promise.race with one promise for the whole transfer would keep every chunk in memory.
+        const next = await new Promise<IteratorResult<Uint8Array>>((resolve, reject) => {
+          this.interrupt = reject;
+          iterator.next().then(resolve, reject);
+        });
+        if (next.done) return;
+        this.progress.bytes += next.value.length;
+        yield next.value;
+      }
+      throw this.failure;
+    } finally {
+      // Not awaited, because return() settles only after the pending chunk arrives.
+      iterator.return?.().catch(() => undefined);
     }
-  } finally {
-    // Not awaited, because return() settles only after the pending chunk arrives.
-    iterator.return?.().catch(() => undefined);
   }
 }
 
@@ -55,7 +66,7 @@ export class Installer {
 
   constructor(
     private readonly store: Store,
-    private readonly cacheBytes: number,
+    private readonly bounds: Pick<ReplicaBounds, 'valueCacheBytes' | 'snapshotStallMs'>,
     private readonly log: Log,
     private readonly boundsAt?: BoundsAt,
     /** The maximum estimated data size that fits in memory. */
@@ -70,7 +81,7 @@ export class Installer {
   async receive(snapshot: IncomingSnapshot, offer: () => boolean): Promise<boolean> {
     const earlier = this.receiving;
     if (earlier && snapshot.term > earlier.term) {
-      earlier.abort();
+      earlier.abort('superseded by a snapshot from a newer leader');
       await earlier.finished;
     }
     if (this.receiving || this.received) return false;
@@ -93,6 +104,14 @@ export class Installer {
     }
   }
 
+  /** Aborts a stalled transfer, which would keep its staged data on disk and block the leader's next attempt. */
+  expire(now: number): void {
+    const { receiving } = this;
+    const { snapshotStallMs } = this.bounds;
+    if (receiving && receiving.progress.idleMs(now) >= snapshotStallMs)
+      receiving.abort(`the transfer made no progress for ${snapshotStallMs / 1_000} s`);
+  }
+
   /**
    * Commits and loads the received snapshot. The caller must call `done` once the old state machine is no longer read.
    * @param idle resolves when no write is in flight
@@ -111,7 +130,7 @@ export class Installer {
     const machine = await loadMachine(
       this.store,
       stored,
-      this.cacheBytes,
+      this.bounds.valueCacheBytes,
       this.boundsAt,
       this.maxBytes - old.memoryBytes,
     );

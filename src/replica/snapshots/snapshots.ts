@@ -1,10 +1,13 @@
 /** Sends Raft snapshots to members that have fallen behind the log, and receives them from the leader. */
 import { createHash } from 'node:crypto';
-import type { Index, MemberId } from '../../base/ids.js';
+import { mebibytes } from '../../base/bytes.js';
+import type { Index, MemberId, Term } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import type { RaftStatus, SnapshotMeta } from '../../core/raft/types.js';
-import type { StagedSnapshot, Store } from '../../storage/store.js';
+import type { Snapshot, StagedSnapshot, Store } from '../../storage/store.js';
 import type { IncomingSnapshot, Transport } from '../transport/transport.js';
+import { TransferProgress } from './progress.js';
 
 /** A completely received snapshot that is waiting for Raft to accept it. */
 export interface ReceivedSnapshot {
@@ -13,19 +16,41 @@ export interface ReceivedSnapshot {
   readonly sha256: string;
 }
 
+/** A transfer in progress. It pins the log after `index`, which the receiver needs next. */
+class Transfer {
+  readonly progress = new TransferProgress();
+  readonly canceled = new AbortController();
+  /** True once the whole snapshot has been read, and only the receiver's reply is outstanding. */
+  isSent = false;
+
+  constructor(
+    readonly to: MemberId,
+    readonly index: Index,
+  ) {}
+}
+
+/** The slowest installation that the sender waits for: 1 MiB per second, in addition to the stall timeout. */
+const installMsPerByte = 1_000 / 2 ** 20;
+
 export class SnapshotSender {
-  private readonly sending = new Map<MemberId, Index>();
+  private readonly transfers = new Set<Transfer>();
+  /** The members whose transfer was canceled, and that have not installed a snapshot since. */
+  private readonly troubled = new Set<MemberId>();
+  /** Failures that are reported late, because Raft retries on the next heartbeat. */
+  private readonly delayed = new Set<{ readonly at: number; readonly report: () => void }>();
+  private now = 0;
 
   constructor(
     private readonly store: Store,
     private readonly transport: Transport,
     private readonly log: Log,
+    private readonly stallMs: number,
   ) {}
 
   /** The lowest index of any snapshot being sent. The log must be retained from there on. */
   get oldestIndex(): Index | undefined {
     let oldest: Index | undefined;
-    for (const at of this.sending.values()) if (oldest === undefined || at < oldest) oldest = at;
+    for (const { index } of this.transfers) if (oldest === undefined || index < oldest) oldest = index;
     return oldest;
   }
 
@@ -40,18 +65,76 @@ export class SnapshotSender {
     try {
       const snapshot = await this.store.openSnapshot();
       meta = snapshot.start;
-      this.sending.set(to, meta.index);
       this.log.info({ to, index: meta.index }, 'sending a Raft snapshot to a lagging member');
-      try {
-        ok = await this.transport.sendSnapshot(to, term, meta, snapshot.chunks(), () => snapshot.hash());
-      } finally {
-        await snapshot.close();
-      }
+      ok = await this.stream(to, term, snapshot);
     } catch (error) {
       this.log.warn({ to, error: String(error) }, 'failed to send a Raft snapshot; will retry');
     }
-    this.sending.delete(to);
-    done(ok, meta);
+    if (ok) this.troubled.delete(to);
+    if (!this.troubled.has(to)) done(ok, meta);
+    else this.delayed.add({ at: this.now + limits.snapshotRetryMs, report: () => done(ok, meta) });
+  }
+
+  /** Cancels stalled transfers. The connection's keepalive misses them: a member with a hung disk still responds. */
+  tick(now: number): void {
+    this.now = now;
+    for (const transfer of this.transfers) {
+      const { progress, isSent } = transfer;
+      const timeoutMs = this.stallMs + (isSent ? progress.bytes * installMsPerByte : 0);
+      if (progress.idleMs(now) >= timeoutMs)
+        this.cancel(transfer, `it made no progress for ${Math.round(timeoutMs / 1_000)} s`);
+    }
+    for (const failure of this.delayed) if (failure.at <= now && this.delayed.delete(failure)) failure.report();
+  }
+
+  /**
+   * Cancels the transfers that pin too much log.
+   * @param bytesAfter returns the size of the log after an index
+   * @param maxBytes returns how much log a transfer may pin, given the bytes that it has sent
+   */
+  limitLog(bytesAfter: (index: Index) => number, maxBytes: (sentBytes: number) => number): void {
+    for (const transfer of this.transfers) {
+      const bytes = bytesAfter(transfer.index);
+      if (bytes > maxBytes(transfer.progress.bytes))
+        this.cancel(transfer, `the Raft log grew by ${mebibytes(bytes)} during the transfer`);
+    }
+  }
+
+  /** Streams the snapshot and closes it. Returns whether the receiver installed it. */
+  private async stream(to: MemberId, term: Term, snapshot: Snapshot): Promise<boolean> {
+    const transfer = new Transfer(to, snapshot.start.index);
+    let closed: Promise<void> | undefined;
+    const close = (): Promise<void> => {
+      closed ??= snapshot.close();
+      return closed;
+    };
+    async function* chunks(): AsyncGenerator<Uint8Array> {
+      for await (const chunk of snapshot.chunks()) {
+        transfer.progress.bytes += chunk.length;
+        yield chunk;
+      }
+    }
+    const sha256 = async (): Promise<string> => {
+      const hash = await snapshot.hash();
+      transfer.isSent = true;
+      // Do not pin the store's files while the receiver installs the snapshot.
+      await close();
+      return hash;
+    };
+    this.transfers.add(transfer);
+    try {
+      return await this.transport.sendSnapshot(to, term, snapshot.start, chunks(), sha256, transfer.canceled.signal);
+    } finally {
+      await close().finally(() => this.transfers.delete(transfer));
+    }
+  }
+
+  private cancel(transfer: Transfer, reason: string): void {
+    const { to, progress } = transfer;
+    this.transfers.delete(transfer);
+    this.troubled.add(to);
+    this.log.warn({ to, sentBytes: progress.bytes, reason }, 'canceled sending a Raft snapshot; will retry');
+    transfer.canceled.abort();
   }
 }
 

@@ -13,6 +13,7 @@ import type { Raft } from '../../core/raft/raft.js';
 import type { Entry, Membership, SnapshotMeta } from '../../core/raft/types.js';
 import type { Store } from '../../storage/store.js';
 import type { ReplicaBounds } from '../bounds.js';
+import type { DiskState } from '../monitor/disk-thresholds.js';
 import type { SnapshotSender } from './snapshots.js';
 
 interface Point {
@@ -56,12 +57,16 @@ export class Trimmer {
   }
 
   /** Trims the log if enough can be removed and no trim is in progress. */
-  run(raft: Raft, applied: Index, isDiskLow = false): Promise<void> | undefined {
+  run(raft: Raft, applied: Index, disk: DiskState): Promise<void> | undefined {
+    this.sender.limitLog(
+      (index) => this.bytesAfter(index),
+      (sentBytes) => this.maxPinnedBytes(disk, sentBytes),
+    );
     if (this.trimming) return undefined;
     const { syncedApplied } = this.store;
     const sending = this.sender.oldestIndex ?? syncedApplied;
     const unneeded = raft.firstIndex === 1 && this.bytes < this.bounds.untruncatedLogBytes ? 0 : raft.replicated;
-    const keepBytes = isDiskLow ? Math.min(this.keepBytes, lowDiskKeepBytes) : this.keepBytes;
+    const keepBytes = disk !== 'ok' ? Math.min(this.keepBytes, lowDiskKeepBytes) : this.keepBytes;
     const start = this.next(applied, sending < syncedApplied ? sending : syncedApplied, unneeded, keepBytes);
     if (!start) return undefined;
     this.trimming = true;
@@ -70,6 +75,20 @@ export class Trimmer {
     return this.store.trimLog(start).then(() => {
       this.trimming = false;
     });
+  }
+
+  /**
+   * The most log that a Raft snapshot transfer may pin. The allowance grows with the bytes sent, so a transfer that
+   * outpaces the writes always finishes, and one that does not could never catch up.
+   */
+  private maxPinnedBytes(disk: DiskState, sentBytes: number): number {
+    if (disk === 'full') return lowDiskKeepBytes;
+    return sentBytes + (disk === 'low' ? lowDiskKeepBytes : Math.max(this.keepBytes, this.bounds.snapshotLogBytes));
+  }
+
+  /** The size of the applied log after an index, to the nearest trim point. */
+  private bytesAfter(index: Index): number {
+    return this.bytes - (this.points.find((point) => point.index >= index)?.bytes ?? this.bytes);
   }
 
   /** Picks the new start of the log. Entries after `upTo` must be kept, and no member needs those up to `unneeded`. */

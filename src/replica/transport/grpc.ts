@@ -176,6 +176,7 @@ export class GrpcTransport implements Transport {
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,
     sha256: () => Promise<string>,
+    signal?: AbortSignal,
   ): Promise<boolean> {
     const peer = this.links.get(to);
     if (!peer || this.stopping.signal.aborted) return false;
@@ -183,14 +184,15 @@ export class GrpcTransport implements Transport {
     const sent = counted(chunks, (bytes) => {
       peer.traffic.sentBytes += bytes;
     });
+    const signals = signal ? [this.stopping.signal, signal] : [this.stopping.signal];
     try {
       const snapshot = { term, meta, chunks: sent, sha256 };
       const channel = snapshotChannel(peer, this.outboundTls, this.options.log);
-      return await streamSnapshot(channel, metadata, snapshot, this.stopping.signal);
+      return await streamSnapshot(channel, metadata, snapshot, signals);
     } catch (error) {
       if (!(error instanceof SnapshotStreamError)) throw error;
       peer.traffic.sendFailures++;
-      if (!this.stopping.signal.aborted) {
+      if (!signals.some(({ aborted }) => aborted)) {
         const fields = { peer: peer.name, error: error.message };
         this.options.log.warn(fields, `snapshot to ${peer.name} failed: ${error.message}`);
       }

@@ -28,13 +28,13 @@ export class SnapshotStreamError extends Error {
 /**
  * Streams a snapshot as fast as the receiver takes it, then closes the channel. A separate connection keeps heartbeats
  * from queueing behind the snapshot. Returns whether the receiver installed it.
- * @throws SnapshotStreamError, also if `signal` is aborted; or the error of the source
+ * @throws SnapshotStreamError, also if one of `signals` is aborted; or the error of the source
  */
 export async function streamSnapshot(
   channel: Channel,
   metadata: SentMetadata,
   snapshot: OutgoingSnapshot,
-  signal: AbortSignal,
+  signals: readonly AbortSignal[],
 ): Promise<boolean> {
   const { path, request, response } = service.installSnapshot;
   let reply: Buffer | undefined;
@@ -59,9 +59,9 @@ export async function streamSnapshot(
     },
   );
   const abort = () => call.cancel();
-  signal.addEventListener('abort', abort, { once: true });
+  for (const signal of signals) signal.addEventListener('abort', abort, { once: true });
   try {
-    if (signal.aborted) abort();
+    if (signals.some(({ aborted }) => aborted)) abort();
     call.write(request.encode({ start: startRecord(snapshot.term, snapshot.meta) }));
     for await (const data of snapshot.chunks) {
       if (!isOpen) break;
@@ -80,7 +80,7 @@ export async function streamSnapshot(
       throw error instanceof DecodeError ? new SnapshotStreamError(error.message) : error;
     }
   } finally {
-    signal.removeEventListener('abort', abort);
+    for (const signal of signals) signal.removeEventListener('abort', abort);
     channel.close();
   }
 }

@@ -142,6 +142,7 @@ export interface Transport {
    * Streams a Raft snapshot with backpressure. Resolves to true once the peer has installed it, or to false if the peer
    * rejected it or the stream broke. Rejects only with an error from `chunks` or `sha256`, which is called after the
    * last chunk.
+   * @param signal cancels the transfer, which then resolves to false
    */
   sendSnapshot(
     to: MemberId,
@@ -149,6 +150,7 @@ export interface Transport {
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,
     sha256: () => Promise<string>,
+    signal?: AbortSignal,
   ): Promise<boolean>;
   /**
    * Sets the list of peers and closes the streams of any other member. Members in `removed` are told of their removal

@@ -260,6 +260,23 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
       expect(await sent).toBe(true);
     });
 
+    it('cancels a snapshot that the receiver has stopped reading', async () => {
+      const { a, b } = await pair();
+      let received: AsyncIterator<Uint8Array> | undefined;
+      b.recorder.take = async ({ chunks }) => {
+        const reader = chunks[Symbol.asyncIterator]();
+        await reader.next();
+        received = reader;
+        return new Promise(() => {});
+      };
+      const canceled = new AbortController();
+      const sent = a.transport.sendSnapshot(B, term(1), meta, chunksOf(40_000_000, 250_000), noHash, canceled.signal);
+      const reader = await until('the snapshot has started', () => received);
+      canceled.abort();
+      expect(await sent).toBe(false);
+      await expect(collect({ [Symbol.asyncIterator]: () => reader })).rejects.toThrow();
+    });
+
     it('returns false and closes the source if the receiver declines a snapshot', async () => {
       const { a, b } = await pair();
       b.recorder.take = async ({ chunks }) => {
