@@ -1,4 +1,5 @@
 /** One `etcdserverpb.Watch` stream, which multiplexes many watches by ID. */
+import type { Reservation } from '../../base/collections/buffer-budget.js';
 import { Code, QuorateError } from '../../base/errors.js';
 import { type Revision, revision as revisionOf } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -47,6 +48,12 @@ export class EtcdWatchStream implements BidiHandler<WatchRequest>, WatchStream {
   private ended = false;
   /** Messages waiting for the stream to drain, such as the remaining fragments of a revision. */
   private readonly queue: Buffer[] = [];
+  private queuedBytes = 0;
+  private queueCharge: Reservation | undefined;
+  /** The size of the events that the watches have batched while catching up. */
+  bufferedBytes = 0;
+  /** True while a watch encodes a large revision. The others wait, or each would hold its own copy of the events. */
+  private isEncoding = false;
   private progressTimer: NodeJS.Timeout | undefined;
   private holdTimer: NodeJS.Timeout | undefined;
   /** Set while a progress request waits for watches that are catching up. */
@@ -111,6 +118,7 @@ export class EtcdWatchStream implements BidiHandler<WatchRequest>, WatchStream {
     for (const watch of this.watches.values()) watch.end();
     this.watches.clear();
     this.queue.length = 0;
+    this.queueCharge?.release();
   }
 
   private onCreateRequest(request: WatchCreateRequest): void {
@@ -265,13 +273,36 @@ export class EtcdWatchStream implements BidiHandler<WatchRequest>, WatchStream {
     this.onCaughtUp();
   }
 
+  get isPaused(): boolean {
+    return this.full || this.isEncoding;
+  }
+
   onBuffered(): void {
+    if (this.bufferedBytes >= limits.watchQueueBytes) this.flushWatches();
     this.holdTimer ??= setTimeout(() => {
       this.holdTimer = undefined;
-      this.runOrFail(() => {
-        for (const watch of this.watches.values()) watch.flush();
-      });
+      this.runOrFail(() => this.flushWatches());
     }, limits.watchHoldMs);
+  }
+
+  private flushWatches(): void {
+    for (const watch of this.watches.values()) watch.flush();
+  }
+
+  inTurns(step: () => boolean): void {
+    this.isEncoding = true;
+    this.pauseWatches();
+    const turn = (): void =>
+      this.runOrFail(() => {
+        if (!step()) {
+          setImmediate(turn);
+          return;
+        }
+        this.isEncoding = false;
+        this.resumeWatches();
+        this.onCaughtUp();
+      });
+    setImmediate(turn);
   }
 
   /** Called when a watch has caught up. Many watches can do so at once, so the progress check is coalesced. */
@@ -300,16 +331,33 @@ export class EtcdWatchStream implements BidiHandler<WatchRequest>, WatchStream {
     while (!this.full) {
       const message = this.queue.shift();
       if (!message) break;
+      this.chargeQueue(-message.length).noteProgress();
       this.write(message);
     }
-    // Resume the watches in order, and stop as soon as the stream is full again.
-    for (const watch of this.watches.values()) {
-      if (this.full) return;
-      watch.resume();
-    }
+    this.resumeWatches();
     if (this.full) return;
     this.call.resume();
     this.sendProgress();
+  }
+
+  private pauseWatches(): void {
+    for (const watch of this.watches.values()) watch.pause();
+  }
+
+  /** Resumes the watches in order, and stops as soon as the stream is full again. */
+  private resumeWatches(): void {
+    for (const watch of this.watches.values()) {
+      if (this.isPaused) return;
+      watch.resume();
+    }
+  }
+
+  private chargeQueue(bytes: number): Reservation {
+    this.queueCharge ??= this.call.reserveOutput();
+    this.queuedBytes += bytes;
+    // Like a single response, one revision may exceed the limit. Otherwise no client could ever receive it.
+    this.queueCharge.resize(Math.min(this.queuedBytes, this.call.limits.responseBufferBytes));
+    return this.queueCharge;
   }
 
   private send(response: WatchResponseIn, revision: Revision): void {
@@ -327,11 +375,12 @@ export class EtcdWatchStream implements BidiHandler<WatchRequest>, WatchStream {
     if (this.ended) return;
     if (this.full) {
       this.queue.push(message);
+      this.chargeQueue(message.length);
       return;
     }
     if (this.call.write(message)) return;
     this.full = true;
     this.call.pause();
-    for (const watch of this.watches.values()) watch.pause();
+    this.pauseWatches();
   }
 }

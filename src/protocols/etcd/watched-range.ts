@@ -13,10 +13,16 @@ export interface WatchStream {
   readonly call: Access;
   /** True while backpressure prevents sending. */
   readonly full: boolean;
+  /** True while no watch may receive changes: the stream is full, or inTurns() is running. */
+  readonly isPaused: boolean;
+  /** The size of the buffered events of all watches, which they keep up to date. */
+  bufferedBytes: number;
   sendEvents(watch: WatchedRange, revision: Revision, events: readonly EncodedEvents[]): void;
   sendCompacted(watch: WatchedRange, compactedRevision: Revision): void;
   /** Called when the watch has buffered events. The stream must call flush() soon. */
   onBuffered(): void;
+  /** Pauses all watches, and calls `step` once per event loop turn until it returns true. */
+  inTurns(step: () => boolean): void;
   /** Called when the watch has caught up to the current revision. */
   onCaughtUp(): void;
   /** Runs a step and fails the stream if it throws. */
@@ -62,7 +68,7 @@ export class WatchedRange implements WatchSink {
     this.startedAfter = after;
     this.hidesReserved = call.permissions.hidesReserved(range);
     this.watcher = call.watch(this.hidesReserved ? outsideReserved(range.key, range.end) : [range], after, this);
-    if (this.stream.full) this.watcher.pause();
+    if (this.stream.isPaused) this.watcher.pause();
   }
 
   /**
@@ -76,8 +82,7 @@ export class WatchedRange implements WatchSink {
     if (this.encoding) sent = this.encodingAt - 1;
     if (this.buffered.length > 0) sent = this.bufferedFrom - 1;
     watcher.cancel();
-    this.buffered = [];
-    this.bufferedBytes = 0;
+    this.takeBuffered();
     this.encoding = false;
     this.start(revisionOf(sent));
   }
@@ -108,7 +113,7 @@ export class WatchedRange implements WatchSink {
       if (changes.length > maxSyncChanges) this.encodeInTurns(revision, new EventEncoder(revision, changes, form));
       else this.take(revision, encodeEvents(this.stream.call.machine, revision, changes, form));
     });
-    return !this.stream.full && !this.encoding;
+    return !this.stream.isPaused;
   }
 
   onLive(): void {
@@ -142,9 +147,7 @@ export class WatchedRange implements WatchSink {
   /** Sends the buffered events unless the stream is full. */
   flush(): void {
     if (this.buffered.length === 0 || this.stream.full) return;
-    const { buffered } = this;
-    this.buffered = [];
-    this.bufferedBytes = 0;
+    const buffered = this.takeBuffered();
     this.hasSent = true;
     const watcher = present(this.watcher, 'a watch with buffered events has been started');
     // As in etcd, a synced watch reports the revision that it has reached. A watch that is catching up reports the last
@@ -155,7 +158,7 @@ export class WatchedRange implements WatchSink {
 
   end(): void {
     this.ended = true;
-    this.buffered = [];
+    this.takeBuffered();
     this.watcher?.cancel();
   }
 
@@ -167,11 +170,20 @@ export class WatchedRange implements WatchSink {
     if (this.buffered.length === 0) this.bufferedFrom = revision;
     this.buffered.push(events);
     this.bufferedBytes += events.bytes.length;
+    this.stream.bufferedBytes += events.bytes.length;
     this.bufferedUpTo = revision;
     if (this.watcher?.live) this.sendNow(revision);
     else if (this.buffered.length >= limits.watchHeldRevisions || this.bufferedBytes >= limits.watchHeldBytes)
       this.flush();
     else this.stream.onBuffered();
+  }
+
+  private takeBuffered(): EncodedEvents[] {
+    const { buffered } = this;
+    this.stream.bufferedBytes -= this.bufferedBytes;
+    this.buffered = [];
+    this.bufferedBytes = 0;
+    return buffered;
   }
 
   /**
@@ -180,9 +192,7 @@ export class WatchedRange implements WatchSink {
    */
   private sendNow(revision: Revision): void {
     assert(!this.stream.full, 'a full stream has no live watches');
-    const { buffered } = this;
-    this.buffered = [];
-    this.bufferedBytes = 0;
+    const buffered = this.takeBuffered();
     this.hasSent = true;
     this.stream.sendEvents(this, revision, buffered);
   }
@@ -191,21 +201,14 @@ export class WatchedRange implements WatchSink {
     this.encoding = true;
     this.encodingAt = revision;
     const { watcher } = this;
-    const turn = (): void => {
-      if (this.ended || this.watcher !== watcher) return;
-      this.stream.runOrFail(() => {
-        const events = encoder.encode(this.stream.call.machine, performance.now() + turnMs);
-        if (!events) {
-          setImmediate(turn);
-          return;
-        }
-        this.encoding = false;
-        this.take(revision, events);
-        if (this.stream.full) return;
-        this.resume();
-        if (this.watcher?.live) this.stream.onCaughtUp();
-      });
+    const step = (): boolean => {
+      if (this.ended || this.watcher !== watcher) return true;
+      const events = encoder.encode(this.stream.call.machine, performance.now() + turnMs);
+      if (!events) return false;
+      this.encoding = false;
+      this.take(revision, events);
+      return true;
     };
-    turn();
+    if (!step()) this.stream.inTurns(step);
   }
 }

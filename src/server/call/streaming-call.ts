@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Reservation } from '../../base/collections/buffer-budget.js';
 import type { QuorateError } from '../../base/errors.js';
 import { ANONYMOUS } from '../../base/ids.js';
+import { responseBuffersFull } from '../../base/quotas/limit-errors.js';
 import { invalidToken } from '../../core/machine/auth/errors.js';
 import { asError } from '../../core/machine/failure.js';
 import type { CloseListener, ServerCall } from '../../net/grpc/call.js';
@@ -177,6 +179,12 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
 
   onDrain(callback: () => void): void {
     this.output.onDrain(() => this.attempt(callback));
+  }
+
+  /** Accounts for messages that the handler holds until the stream drains. Their eviction ends the stream. */
+  reserveOutput(): Reservation {
+    const { streams } = this.calls.budgets;
+    return streams.reserve(() => this.fail(responseBuffersFull(streams.maxBytes)));
   }
 
   end(error?: QuorateError): void {
