@@ -148,6 +148,11 @@ export class Output {
       this.beforeBytes = 0;
     }
     if (!socket.writable) return;
+    if (socket.writableLength > 0) {
+      // These frames may wait for long, and as views they would keep whole slabs and messages alive.
+      socket.write(copyOf(last ? [...before, last] : before, bytes));
+      return;
+    }
     if (before.length === 0) {
       if (last) socket.write(last);
       return;
@@ -231,4 +236,12 @@ export class Output {
     this.before.push(payload);
     this.beforeBytes += payload.length;
   }
+}
+
+/** Unlike Buffer.concat, never returns a view of Node's shared pool. */
+function copyOf(parts: readonly Buffer[], bytes: number): Buffer {
+  const copy = Buffer.allocUnsafeSlow(bytes);
+  let at = 0;
+  for (const part of parts) at += part.copy(copy, at);
+  return copy;
 }

@@ -252,6 +252,8 @@ export class Connection implements Link, OpenCall, ActiveConnection {
       this.evict();
       return;
     }
+    // Events wait in one buffer until the socket drains. Node's overhead for a write is many times an event's size.
+    if (socket.writableNeedDrain && !this.owesReply && !this.isFinishing) return;
     if (out.length > 0 && (!session || (this.owesReply ? session.maySendReply(now) : session.maySendEvents(now)))) {
       socket.write(out.take());
       session?.onSent(now);
