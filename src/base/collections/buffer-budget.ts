@@ -6,6 +6,11 @@
 /** A small buffer is not rejected while a large one can be evicted for it. */
 export const smallBufferBytes = 64 * 1024;
 
+/** Memory that several reservations may hold at once. It is identified by the object. */
+export interface SharedBuffer {
+  readonly length: number;
+}
+
 /** One buffer's share of a budget. A reservation of size 0 costs nothing and does not need to be released. */
 export class Reservation {
   bytes = 0;
@@ -35,11 +40,11 @@ export class Reservation {
    * Counts a buffer against the budget, only once even if several reservations share it. The holder must drop() the
    * buffer, even after eviction.
    */
-  retain(buffer: Uint8Array): void {
+  retain(buffer: SharedBuffer): void {
     this.budget.retain(this, buffer);
   }
 
-  drop(buffer: Uint8Array): void {
+  drop(buffer: SharedBuffer): void {
     this.budget.drop(buffer);
   }
 
@@ -58,7 +63,7 @@ export interface EvictionPolicy {
 }
 
 export class BufferBudget {
-  private readonly holders = new WeakMap<Uint8Array, number>();
+  private readonly holders = new WeakMap<SharedBuffer, number>();
   bytes = 0;
   private oldest: Reservation | undefined;
   private newest: Reservation | undefined;
@@ -95,7 +100,7 @@ export class BufferBudget {
   }
 
   /** See Reservation.retain. */
-  retain(reservation: Reservation, buffer: Uint8Array): void {
+  retain(reservation: Reservation, buffer: SharedBuffer): void {
     const holders = this.holders.get(buffer) ?? 0;
     this.holders.set(buffer, holders + 1);
     if (holders > 0) return;
@@ -103,10 +108,14 @@ export class BufferBudget {
     this.evict(reservation);
   }
 
-  drop(buffer: Uint8Array): void {
+  drop(buffer: SharedBuffer): void {
     const holders = (this.holders.get(buffer) ?? 0) - 1;
     if (holders > 0) this.holders.set(buffer, holders);
     else if (this.holders.delete(buffer)) this.bytes -= buffer.length;
+  }
+
+  isRetained(buffer: SharedBuffer): boolean {
+    return this.holders.has(buffer);
   }
 
   moveToEnd(reservation: Reservation): void {

@@ -74,11 +74,12 @@ export class HttpCall extends Call<HttpResponse> {
   protected send({ status, headers, body = '' }: HttpResponse): void {
     const length = lengthOf(body);
     const shared = typeof body === 'string' ? undefined : body;
-    if (!shared || !isCharged(shared)) this.reserveResponse(length);
+    const { responses } = this.calls.budgets;
+    if (!shared || !isCharged(responses, shared)) this.reserveResponse(length);
     this.finish();
     const { response } = this;
     if (response.headersSent || response.destroyed) return;
-    chargeResponse(this.calls.budgets.responses, response, length, shared);
+    chargeResponse(responses, response, length, shared);
     response.writeHead(status, headersOf(status, headers, length));
     // A single end() call sends the headers and the body together.
     if (typeof body === 'string') response.end(offHeap(body));

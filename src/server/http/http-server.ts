@@ -94,6 +94,11 @@ export class HttpServer {
     // TCP keep-alive is the only way to detect that the client of an idle stream has vanished.
     socket.setKeepAlive(true, tcpKeepAliveMs);
     this.server.emit('connection', socket);
+    // Node restarts reading on 'resume', which is emitted a tick late, even if the socket was paused again meanwhile.
+    // Later pause() calls then do nothing, and an unread request body would be buffered without limit.
+    socket.on('resume', () => {
+      if (socket.isPaused()) socket.emit('pause');
+    });
   }
 
   /** Closes idle connections. The others close after their current response. */

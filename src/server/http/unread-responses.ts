@@ -4,28 +4,39 @@
  */
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { type BufferBudget, smallBufferBytes } from '../../base/collections/buffer-budget.js';
+import { type BufferBudget, type SharedBuffer, smallBufferBytes } from '../../base/collections/buffer-budget.js';
 
-/** Bodies that are being sent. A body shared by many responses is charged only once. */
-const charged = new WeakSet<object>();
+/** The size of each body that responses may share. A body can consist of several buffers. */
+const sharedBodies = new WeakMap<object, SharedBuffer>();
 
-export function isCharged(body: object): boolean {
-  return charged.has(body);
+/** Whether another response is sending this body, so that sending it again takes no more memory. */
+export function isCharged(budget: BufferBudget, body: object): boolean {
+  const buffer = sharedBodies.get(body);
+  return buffer !== undefined && budget.isRetained(buffer);
 }
 
 /**
  * Charges a response to the memory budget until the client has read it.
- * @param shared the body, if other responses may share it
+ * @param shared the body, if other responses may share it. It counts once, until the last of them has ended.
  */
 export function chargeResponse(budget: BufferBudget, response: ServerResponse, bytes: number, shared?: object): void {
-  if (bytes <= smallBufferBytes || response.destroyed || (shared && charged.has(shared))) return;
-  const reservation = budget.reserve(() => response.destroy());
-  if (shared) charged.add(shared);
-  response.once('close', () => {
+  if (bytes <= smallBufferBytes || response.destroyed) return;
+  let buffer = shared && (sharedBodies.get(shared) ?? { length: bytes });
+  if (shared && buffer) sharedBodies.set(shared, buffer);
+  const release = (): void => {
     reservation.release();
-    if (shared) charged.delete(shared);
+    if (buffer) reservation.drop(buffer);
+    buffer = undefined;
+  };
+  // Release it at once, or the budget would evict other responses while this one is closing.
+  const reservation = budget.reserve(() => {
+    release();
+    response.destroy();
   });
-  reservation.resize(bytes);
+  response.once('close', release);
+  // A reservation must hold at least one byte of its own, or it could not be evicted.
+  reservation.resize(buffer ? 1 : bytes);
+  if (buffer) reservation.retain(buffer);
 }
 
 /** Node's heap overhead per pending write, which exceeds the size of a small message. */
