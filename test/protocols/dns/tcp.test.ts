@@ -57,3 +57,19 @@ test('slow queries are answered in order across several event loop turns', async
     ticking = false;
   }
 });
+
+test('a client that keeps sending queries without reading is paused until it reads', async () => {
+  const response = Buffer.alloc(60_000);
+  const many = 500;
+  let responses = 0;
+  new DnsTcpConnection(socket, () => {
+    responses++;
+    return response;
+  });
+  caller.write(Buffer.concat(Array.from({ length: many }, () => Buffer.from([0, 1, 0]))));
+  await until('the socket is backed up', () => socket.writableNeedDrain && socket.isPaused());
+  expect(responses).toBeLessThan(many);
+  expect(socket.writableLength).toBeLessThan(socket.writableHighWaterMark + 2 * response.length);
+  caller.resume();
+  await until('all queries have a response', () => responses === many);
+});
