@@ -15,6 +15,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -31,6 +32,17 @@ final class Members {
 
     int port() {
       return uri.getPort() >= 0 ? uri.getPort() : isSecure() ? 443 : 80;
+    }
+
+    // Java 17 keeps the class loader of the last record whose generated equals() it has linked.
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Target target && uri.equals(target.uri) && Objects.equals(address, target.address);
+    }
+
+    @Override
+    public int hashCode() {
+      return Objects.hash(uri, address);
     }
   }
 
