@@ -1,13 +1,15 @@
 /** Measures what the change log adds to a write, and how long a member takes to page through a full one. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { since } from '../src/base/levels.js';
+import { KNOWN_LEVEL, since } from '../src/base/levels.js';
 import { limits } from '../src/base/limits.js';
 import type { ChangeQuery } from '../src/client/index.js';
 import type { Command } from '../src/core/machine/commands/all.js';
 import { StateMachine } from '../src/core/machine/state-machine.js';
+import { Permissions } from '../src/core/model/permissions.js';
+import { worstServices } from '../src/server/changes/worst-services.js';
 import { table } from '../src/terminal/output/table.js';
-import { document, publish, put, register } from '../test/core/machine/builders.js';
+import { compact, deregister, document, publish, put, register } from '../test/core/machine/builders.js';
 import { batchFor } from '../test/core/machine/driver.js';
 import { MemoryReader } from '../test/core/machine/memory-reader.js';
 import { TestCluster } from '../test/support/cluster.js';
@@ -35,7 +37,9 @@ function applyCost(commandOf: (n: number) => Command, count: number, level: numb
   const reader = new MemoryReader();
   const heapBytes = () => {
     collectGarbage();
-    return process.memoryUsage().heapUsed;
+    collectGarbage();
+    const { heapUsed, arrayBuffers } = process.memoryUsage();
+    return heapUsed + arrayBuffers;
   };
   const before = heapBytes();
   const machine = new StateMachine({ reader, cacheBytes: 64_000_000 });
@@ -65,7 +69,7 @@ function measureWrites(): void {
     const mebibytes = (logged.retained - without.retained) / 2 ** 20;
     return [name, count, ...[without.microseconds, logged.microseconds, mebibytes].map((each) => each.toFixed(1))];
   });
-  console.log(table(['WRITE', 'COUNT', 'APPLY µs WITHOUT THE LOG', 'WITH IT', 'MORE HEAP, MiB'], rows));
+  console.log(table(['WRITE', 'COUNT', 'APPLY µs WITHOUT THE LOG', 'WITH IT', 'MORE MEMORY, MiB'], rows));
 }
 
 const queries: Record<string, ChangeQuery> = {
@@ -108,5 +112,44 @@ async function measurePages(): Promise<void> {
   }
 }
 
+/** Preview environments: each has its own namespace, registers with a version, and deregisters. */
+async function measurePreviews(): Promise<void> {
+  const usedBytes = () => {
+    collectGarbage();
+    collectGarbage();
+    const { heapUsed, arrayBuffers } = process.memoryUsage();
+    return heapUsed + arrayBuffers;
+  };
+  const before = usedBytes();
+  const reader = new MemoryReader();
+  const machine = new StateMachine({ reader, cacheBytes: 0 });
+  machine.finishLoad(undefined);
+  const apply = (commands: readonly Command[]) => {
+    const requests = commands.map((command) => ({ command, requestId: '' }));
+    const batch = { ...batchFor(machine, requests), wallMs: Date.now(), level: KNOWN_LEVEL };
+    machine.apply(batch, () => false);
+    machine.persisted(batch.index);
+  };
+  for (let n = 0; n < 60_000; n++) {
+    const namespace = `pr-${n}`;
+    const both = [register('a', { version: '1.0', address: '127.0.0.1' }, ''), deregister('a')];
+    apply(both.map((command) => ({ ...command, namespace }) as Command));
+    if (n % 1_000 === 999) apply([compact(machine.revision)]);
+  }
+  const mebibytes = (usedBytes() - before) / 2 ** 20;
+  const samples: number[] = [];
+  while (samples.length < 21) {
+    const start = process.cpuUsage();
+    const worst = await worstServices(machine.changeLog, Permissions.all, { namespace: '', service: '' });
+    const scopes = worst.flatMap(({ namespace, service }) => [namespace, `${namespace}/${service}`]);
+    Array.from(machine.changeLog.recent(0, scopes));
+    const { user, system } = process.cpuUsage(start);
+    samples.push((user + system) / 1_000);
+  }
+  const row = [machine.changeLog.size, mebibytes.toFixed(1), median(samples).toFixed(1)];
+  console.log(`\n${table(['ENTRIES OF PREVIEWS', 'MEMORY, MiB', 'SCANS FOR /degradations, CPU ms'], [row])}`);
+}
+
 measureWrites();
+await measurePreviews();
 await measurePages();

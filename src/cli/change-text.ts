@@ -58,8 +58,10 @@ function rowsOf(entries: readonly [Change, ...Change[]]): Cell[][] {
 }
 
 export function degradationText(degradation: Degradation): string {
-  const { namespace, service, sinceMs, usableBefore, usable, instances, candidates } = degradation;
-  const state = `${namespace}/${service} has been degraded since ${time(sinceMs)}: ${usable} of ${instances} instances are usable (${usableBefore} before).`;
+  const { namespace, service, sinceMs, usableBefore, usable, instances, removed, candidates } = degradation;
+  const state = removed
+    ? `${namespace}/${service} was removed at ${time(sinceMs)}: its instances were drained or deregistered (${usableBefore} usable before).`
+    : `${namespace}/${service} has been degraded since ${time(sinceMs)}: ${usable} of ${instances} instances are usable (${usableBefore} before).`;
   if (candidates.length === 0)
     return `${state}\nNo possible cause found: no recent change to the service or its configuration is recorded.`;
   const rows = candidates.map(({ relation, change }) => {

@@ -80,16 +80,23 @@ describeInBrowser('incidents in the console', (visit) => {
     expect(await linesWith(page, 'quota')).toBe(1);
   });
 
-  it('reports a service that has no instances left', async () => {
-    await register('lost', 'mail', 1);
-    await client.registry.deregister({ namespace: 'lost', service: 'mail', id: 'i1' });
+  it('reports a service that has no instances left, unless they were removed in order', async () => {
+    for (const status of ['UP', 'DOWN'] as const) await register('lost', 'mail', 1, status);
+    await register('preview', 'mail', 1);
+    for (const namespace of ['lost', 'preview'])
+      await client.registry.deregister({ namespace, service: 'mail', id: 'i1' });
     const page = await (await visit(cluster.endpoints)).open('/');
     await sees(
       page.getByRole('article', { name: 'lost/mail' }),
       'It had 1 usable instance, and none is still registered.',
     );
+    expect(await page.getByRole('article', { name: 'preview/mail' }).count()).toBe(0);
     await follow(page, 'lost/mail');
     await sees(page.locator('h1'), 'lost/mail is down');
+    const list = await (await visit(cluster.endpoints)).open('/services?namespace=preview');
+    await sees(list.getByRole('row', { name: /mail/ }), 'removed');
+    await follow(list, /mail/);
+    await sees(list.locator('h1'), 'preview/mail was removed');
   });
 
   it('counts the same incidents in the navigation, the service list and the overview', async () => {

@@ -10,7 +10,7 @@ import {
   quorumText,
 } from '../../src/console/members/status-text.js';
 import { successorOf } from '../../src/console/members/successor.js';
-import { incidentOf } from '../../src/console/services/incident.js';
+import { incidentOf, isRemoved } from '../../src/console/services/incident.js';
 import { attentionOf, callersText, serviceText, ticksOf, troubleText } from '../../src/console/services/states.js';
 import { ago } from '../../src/console/text/times.js';
 import type { Cluster, Member } from '../../src/wire/http/cluster.js';
@@ -157,4 +157,13 @@ it('calls attention to a failover, even if all listed instances are usable', () 
   expect(attentionOf(service)).toBe('warn');
   expect(troubleText(service)).toBe('no local instance is healthy, so it has failed over to region eu');
   expect(serviceText(service, [])).toMatch(/^No local instance is healthy\. 2 instances are from region eu\./);
+});
+
+it('calls a service that was shut down in order removed, unless consumers remain', () => {
+  const gone = { ...web, instances: 0, called: 0, states: {}, failOpen: false, subscribers: 0 };
+  const reported = { ...web, sinceMs: 1, usableBefore: 3, usable: 0, instances: 0, removed: true, candidates: [] };
+  expect([incidentOf(gone, reported), isRemoved(gone, reported)]).toEqual([undefined, true]);
+  const missed = { ...gone, subscribers: 1 };
+  expect([incidentOf(missed, reported)?.verdict, isRemoved(missed, reported)]).toEqual(['is down', false]);
+  expect(incidentOf(gone, { ...reported, removed: false })?.verdict).toBe('is down');
 });

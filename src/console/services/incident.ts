@@ -20,12 +20,17 @@ export function incidentOf(
 ): Incident | undefined {
   const { namespace, service, states, problem } = summary;
   const attention = attentionOf(summary);
-  if (!attention && (states.usable ?? 0) >= (reported?.usableBefore ?? 0)) return undefined;
+  if (!attention && (reported?.removed || (states.usable ?? 0) >= (reported?.usableBefore ?? 0))) return undefined;
   const known = { namespace, service, summary, degradation: reported, sinceMs: reported?.sinceMs ?? problem?.sinceMs };
   // As in the timeline, a service without a usable instance is down, even if consumers try the others.
   if (!states.usable) return { ...known, tone: 'bad', verdict: states.suspect ? 'may be down' : 'is down' };
   const verdict = summary.failover ? `is in failover to ${regionsText(summary)}` : 'is degraded';
   return { ...known, tone: attention ?? 'warn', verdict };
+}
+
+/** Whether the service was shut down in order, and no consumer misses it. */
+export function isRemoved(summary: Counted, reported: Degradation | undefined): boolean {
+  return Boolean(reported?.removed) && summary.instances === 0 && !attentionOf(summary);
 }
 
 /** Reports the instances that are gone, which the states of the remaining ones cannot show. */

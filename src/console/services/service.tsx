@@ -12,7 +12,7 @@ import { Name } from '../ui/name.js';
 import { ReadFailure } from '../ui/notice.js';
 import { Time } from '../ui/time.js';
 import { ServiceHistory } from './history.js';
-import { incidentOf, lossText } from './incident.js';
+import { incidentOf, isRemoved, lossText } from './incident.js';
 import { InstancesTab } from './instances.js';
 import { serviceText } from './states.js';
 import { SubscribersTab, useSubscribers } from './subscribers.js';
@@ -36,6 +36,7 @@ export function ServiceView({ name }: { name: ServiceName }) {
 
   const trend = useTrend(name, parseDuration(useParameter('period')) || defaultPeriodMs);
   const incident = service && incidentOf(service, trend.data?.degradation);
+  const removed = service && isRemoved(service, trend.data?.degradation);
 
   const head = (
     <Head
@@ -44,6 +45,7 @@ export function ServiceView({ name }: { name: ServiceName }) {
         <>
           <Name namespace={name.namespace} name={name.service} />
           {incident && <span class={`is-${incident.tone}`}> {incident.verdict}</span>}
+          {removed && ' was removed'}
         </>
       }
       crumbs={[['Services', '/services']]}
@@ -54,7 +56,7 @@ export function ServiceView({ name }: { name: ServiceName }) {
         </>
       ) : null}
       {incident && `${lossText(incident)} `}
-      {text ?? '\u00a0'}
+      {removed ? 'Its instances were drained or deregistered.' : (text ?? '\u00a0')}
     </Head>
   );
   if (live.error && !data)

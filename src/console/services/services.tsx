@@ -14,7 +14,7 @@ import { State } from '../ui/state.js';
 import { manyRows, Table } from '../ui/table.js';
 import { type Column, useOrder } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
-import { incidentOf } from './incident.js';
+import { incidentOf, isRemoved } from './incident.js';
 import { fallbackText, rankOf, regionsText, stateStyles, ticksOf, usableCount, worstState } from './states.js';
 
 const needsAttention = (service: Service) => incidentOf(service) !== undefined;
@@ -143,6 +143,7 @@ export function Services() {
 function ServiceState({ service }: { service: Service }) {
   const incident = incidentOf(service);
   if (usableCount(service) === 0 && incident) return <State tone="bad">no usable instance</State>;
+  if (isRemoved(service, service.degradation)) return <State tone="rest">removed</State>;
   if (service.instances === 0) return <State tone="rest">no instances</State>;
   if (service.failover) return <State tone={incident?.tone ?? 'warn'}>failover to {regionsText(service)}</State>;
   const state = worstState(service);

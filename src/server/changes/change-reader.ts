@@ -5,20 +5,19 @@ import { since } from '../../base/levels.js';
 import { notCovered } from '../../core/machine/changes/declarations.js';
 import { groupIdOf } from '../../core/machine/changes/related-entries.js';
 import { current } from '../../core/machine/kv/range-query.js';
-import { type ChangeEntry, keysOfEntry, type UsablePoint } from '../../core/model/change-entry.js';
-import { need } from '../../core/model/grant.js';
+import { type ChangeEntry, keysOfEntry } from '../../core/model/change-entry.js';
 import { NACOS_SERVICE_ROOT, SERVICE_ROOT } from '../../core/model/registry-keys.js';
 import type { Replica } from '../../replica/types.js';
 import type { CandidateChange, Change, Degradation } from '../../wire/proto/plain-change.js';
 import type { ServiceName } from '../registry/indexed-service.js';
 import { candidatesOf, type DeclinedService, windowStartOf } from './candidates.js';
-import { declineOf, mayHaveDeclined } from './decline.js';
 import { concernsNamespace } from './reach.js';
 import { scan } from './scan.js';
 import { searchFor } from './search.js';
 import { ServiceDocuments } from './service-documents.js';
 import { TimelineView } from './timeline-view.js';
 import { type Viewer, visiblePart } from './visibility.js';
+import { worstServices } from './worst-services.js';
 
 /** Empty fields and 0 match everything. */
 export interface ChangeFilter extends ServiceName {
@@ -42,7 +41,6 @@ export interface ChangePage {
 }
 
 const notCoveredYet = 'deregistrations and administrative changes, below feature level 20 (see "quorate audit")';
-const maxDegradations = 20;
 /** A page ends early once its entries have this many characters, so that it fits in a message. */
 const pageCharacters = 512 * 1_024;
 /** A search must describe every entry that it examines, so it yields more often and its pages can end early. */
@@ -110,22 +108,7 @@ export class ChangeReader {
 
   /** Returns the degraded services, the worst first. */
   async degradations(viewer: Viewer, filter: ServiceName): Promise<{ degradations: Degradation[]; silent: string[] }> {
-    const { changeLog } = this.replica.machine;
-    const nowMs = Date.now();
-    const declined: (DeclinedService & Omit<Degradation, 'candidates'>)[] = [];
-    const seen = new Set<string>();
-    const examine = (point: UsablePoint): undefined => {
-      const { namespace, service, usable, instances } = point;
-      const name = `${namespace}/${service}`;
-      if ((filter.namespace && namespace !== filter.namespace) || seen.has(name)) return;
-      seen.add(name);
-      if (!mayHaveDeclined(point, nowMs) || !viewer.allows(need.service('read', namespace, service))) return;
-      const decline = declineOf(changeLog.pointsOf(namespace, service), nowMs);
-      if (decline) declined.push({ namespace, service, usable, instances, ...decline });
-    };
-    await scan(filter.service ? changeLog.pointsOf(filter.namespace, filter.service) : changeLog.allPoints(), examine);
-    const shareOf = (each: (typeof declined)[number]) => each.usable / Math.max(1, each.usableBefore, each.instances);
-    const worst = declined.sort((a, b) => shareOf(a) - shareOf(b) || b.sinceMs - a.sinceMs).slice(0, maxDegradations);
+    const worst = await worstServices(this.replica.machine.changeLog, viewer, filter);
     const { lists, silent } = await this.candidates(viewer, worst);
     const degradations = worst.map(({ revision: _revision, ...each }, at) => ({
       ...each,
@@ -143,11 +126,8 @@ export class ChangeReader {
       services: declined.map(({ namespace, service }) => ({ namespace, service })),
       sinceMs,
     });
-    // Members' clocks can put times out of order, so the whole log is scanned, but only once for all services.
     const recent: ChangeEntry[] = [];
-    await scan(this.replica.machine.changeLog.before(), (entry): undefined => {
-      if (entry.atMs >= sinceMs) recent.push(entry);
-    });
+    await scan(this.replica.machine.changeLog.recent(sinceMs, relations.scopes), (entry) => recent.push(entry));
     for (const [at, each] of declined.entries())
       lists.push(await candidatesOf(this.replica, viewer, each, recent, relations, at));
     return { lists, silent: relations.silent };

@@ -25,6 +25,8 @@ export type Relation = 'service' | 'reads' | 'name' | 'quota' | 'access';
 export interface Relations {
   /** @param at the service's position in the query */
   of(at: number, entry: ChangeEntry): Relation | undefined;
+  /** The scopes in which the change log has all related entries. */
+  readonly scopes: readonly string[];
   readonly silent: string[];
 }
 
@@ -37,8 +39,8 @@ export async function localServiceDocuments(
   const aliases = services.map(({ namespace, service }) => [`${namespace}/${service}`, `/${service.toLowerCase()}`]);
   const readers = await readersAmong(replica, pollers, new Set(aliases.flat()));
   const changed = new Map(readers.map(({ namespace }) => [namespace, new Set<string>()]));
-  await scan(readers.length > 0 ? replica.machine.changeLog.before() : [], (entry) => {
-    const keys = entry.atMs >= sinceMs ? changed.get(entry.namespace) : undefined;
+  await scan(readers.length > 0 ? replica.machine.changeLog.recent(sinceMs, changed.keys()) : [], (entry) => {
+    const keys = changed.get(entry.namespace);
     if (keys) for (const key of keysOfEntry(entry)) keys.add(key);
   });
   const found: string[][] = [];
@@ -96,6 +98,10 @@ export class ServiceDocuments {
     const read = query.services.map((_, at) => new Set(lists.flatMap((each) => each[at] ?? [])));
     return {
       of: (at, entry) => query.services[at] && relationOf(query.services[at], read[at], entry),
+      scopes: [
+        ...query.services.flatMap(({ namespace, service }) => [namespace, `${namespace}/${service}`]),
+        ...lists.flat(2).map((document) => document.slice(0, document.indexOf('/'))),
+      ],
       silent: mayHaveClients(this.replica, [...skippedUntil.keys()]),
     };
   }
@@ -117,8 +123,9 @@ function relationOf(
       : entry.scope === 'default-namespace';
     return covers ? 'quota' : undefined;
   }
+  if (!isNear && !read?.size) return undefined;
   const keys = keysOfEntry(entry);
-  if (keys.some((key) => read?.has(`${entry.namespace}/${key}`))) return 'reads';
+  if (read?.size && keys.some((key) => read.has(`${entry.namespace}/${key}`))) return 'reads';
   return isNear && keys.some((key) => isNamedAfter(key, name.service)) ? 'name' : undefined;
 }
 

@@ -69,6 +69,10 @@ export const Degradation = ServiceName.extend({
   usableBefore: count,
   usable: count,
   instances: count,
+  removed: z
+    .boolean()
+    .optional()
+    .describe('True if all instances were drained or deregistered, and none failed. Such services are listed last.'),
   candidates: z
     .array(CandidateChange)
     .describe('Up to 5 changes from shortly before, the closest first. They are not necessarily the cause.'),

@@ -83,6 +83,8 @@ export interface Degradation {
   readonly usableBefore: number;
   readonly usable: number;
   readonly instances: number;
+  /** True if all instances were drained or deregistered, and none failed. */
+  readonly removed?: boolean | undefined;
   /** The closest first. */
   readonly candidates: CandidateChange[];
 }
@@ -108,9 +110,9 @@ export function plainChange(message: wire.ChangeEntry): Change {
 }
 
 export function plainDegradation(message: wire.Degradation): Degradation {
-  const { namespace, service, sinceMs, usableBefore, usable, instances } = message;
+  const { namespace, service, sinceMs, usableBefore, usable, instances, removed } = message;
   const candidates = message.candidates.flatMap(({ relation, change }) =>
     change ? { relation, change: plainChange(change) } : [],
   );
-  return { namespace, service, sinceMs, usableBefore, usable, instances, candidates };
+  return { namespace, service, sinceMs, usableBefore, usable, instances, removed, candidates };
 }

@@ -3,6 +3,8 @@
  * are derived from each revision's records, or from the resources that a command declares, so no protocol has to emit them.
  */
 
+import { localHash } from '../../../base/collections/hash-chains.js';
+import { MEMBER } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { type ChangeGroup, groupIn } from '../../model/change-context.js';
 import type { ChangeEntry, InstanceCounts, MembershipNote, NewEntry, UsablePoint } from '../../model/change-entry.js';
@@ -14,22 +16,25 @@ import type { Change } from '../types.js';
 import { configEntries } from './config-entries.js';
 import { evacuationEntries } from './evacuation-entries.js';
 import { FairLog } from './fair-log.js';
+import type { Cause } from './falls.js';
 import { deregistrationOf, operatorEntry, statusAction } from './operator-entries.js';
 import { entriesOfGroup, entriesOfRelease, tagsOf, undoOf } from './related-entries.js';
 import { type ResourceState, resourceEntry } from './resource-entries.js';
 import { authorshipOfCaller, authorshipOfCommand } from './revision.js';
-import { UsableSeries } from './usable-series.js';
+import { type PointFilter, type Trigger, UsableSeries } from './usable-series.js';
 
 /** The part of the log that code outside the state machine may use. */
 export type ChangeLogView = Pick<
   ChangeLog,
-  'size' | 'get' | 'before' | 'groupOf' | 'undoneBy' | 'allPoints' | 'pointsOf' | 'countsOf'
+  'size' | 'get' | 'before' | 'recent' | 'groupOf' | 'undoneBy' | 'currentPoints' | 'pointsOf' | 'causeOf' | 'countsOf'
 >;
 
 /** An entry counts once for every so many characters of its record. */
 const ENTRY_CHARACTERS = 400;
 /** The drains that a service's instances start by themselves share an entry for this long. */
 const SELF_DRAIN_MS = 600_000;
+/** The scope of the entries that can concern a service in any namespace. */
+const EVERY_SERVICE = '*';
 
 export class ChangeLog {
   private readonly entries: FairLog<ChangeEntry>;
@@ -42,13 +47,20 @@ export class ChangeLog {
     const { bounds } = parts;
     this.entries = new FairLog(journal, 'change/entry/', {
       capacity: () => bounds.changeLogEntries,
+      bytesPerWeight: 300,
       // The weight of a self-drain must not grow with its count.
       weightOf: ({ action }, json) => (action === 'self_drained' ? 1 : Math.ceil(json.length / ENTRY_CHARACTERS)),
       sourceOf,
       isCapped: (entry) => 'service' in entry,
       tagsOf,
+      markOf: (entry) => markOfScope(scopeOf(entry)),
     });
-    this.series = new UsableSeries(journal, bounds);
+    this.series = new UsableSeries(journal, bounds, ({ namespace, service, revision, lastRevision }) => {
+      const last = this.entries.newestOf(namespace, `instance ${service}`);
+      return (
+        last?.action === 'deregistered' && !last.automatic && last.revision >= revision && last.revision <= lastRevision
+      );
+    });
   }
 
   get size(): number {
@@ -64,6 +76,18 @@ export class ChangeLog {
     return this.entries.before(id);
   }
 
+  /**
+   * Like `before`, for the entries since a time that may concern some services. It may yield others too, but skips nearly
+   * all of them at little cost.
+   * @param scopes `namespace/service` selects a service's entries, and `namespace` those that are about no service
+   */
+  recent(sinceMs: number, scopes: Iterable<string>): Iterable<ChangeEntry> {
+    const isWanted = new Uint8Array(2 ** 16);
+    for (const scope of [EVERY_SERVICE, ...scopes]) isWanted[markOfScope(scope)] = 1;
+    // Members' clocks can put times out of order, so the scan cannot stop at the first older entry.
+    return this.entries.before(undefined, (atMs, mark) => atMs >= sinceMs && isWanted[mark] === 1);
+  }
+
   /** Returns the retained entries of the same change, oldest first. */
   groupOf(entry: ChangeEntry): ChangeEntry[] {
     return entriesOfGroup(this.entries, entry);
@@ -73,9 +97,14 @@ export class ChangeLog {
     return undoOf(this.entries, entry);
   }
 
-  /** Like `before`, for the points of all services. */
-  allPoints(): Iterable<UsablePoint> {
-    return this.series.points.before();
+  /** Like `before`, for the newest point of each service. */
+  currentPoints(filter: PointFilter, isWanted: (namespace: string) => boolean): Iterable<UsablePoint> {
+    return this.series.current(filter, isWanted);
+  }
+
+  /** Returns the cause of the last decline in a service's points. Members can differ in which ones are `unknown`. */
+  causeOf(points: readonly UsablePoint[]): Cause | undefined {
+    return this.series.causeOf(points);
   }
 
   /** Returns a service's points, newest first. */
@@ -102,7 +131,7 @@ export class ChangeLog {
       this.append(deregistrationOf(parts, service));
       if (!isEvacuation(service)) this.append(this.outageOf(service));
       this.append(failoverOf(service));
-      this.series.record(service, this.stamp(), parts.command === undefined);
+      this.series.record(service, this.stamp(), triggerOf(parts));
     }
   }
 
@@ -137,7 +166,7 @@ export class ChangeLog {
 
   finishLoad(): void {
     this.entries.finishLoad();
-    this.series.points.finishLoad();
+    this.series.finishLoad();
   }
 
   private append(entry: NewEntry | undefined): void {
@@ -228,6 +257,25 @@ export class ChangeLog {
     const { user, reason } = authorshipOfCommand(this.parts);
     return { user, reason, automatic: true } as const;
   }
+}
+
+/** Members remove the instances of broken connections, and a ZooKeeper session ends alike if it closes or expires. */
+function triggerOf({ command, principal }: Parts): Trigger {
+  if (!command) return 'expiry';
+  return principal === MEMBER || command.kind === 'znodeSession' ? 'failure' : 'request';
+}
+
+function scopeOf(entry: ChangeEntry): string {
+  if ('service' in entry) return `${entry.namespace}/${entry.service}`;
+  const isGeneral =
+    entry.kind === 'restore' ||
+    (entry.kind === 'access' && entry.revoked !== undefined) ||
+    (entry.kind === 'quota' && entry.scope === 'default-namespace');
+  return isGeneral ? EVERY_SERVICE : entry.namespace;
+}
+
+function markOfScope(scope: string): number {
+  return localHash(scope) & 0xffff;
 }
 
 function failoverOf({ namespace, service, failover, after }: ServiceTransition): NewEntry | undefined {
