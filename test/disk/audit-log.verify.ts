@@ -15,7 +15,7 @@ const run = promisify(execFile);
 
 /** Control characters are escaped in the audit log, so that each entry takes over 1,000 bytes and the tests are short. */
 const success = Array.from({ length: 100 }, (_, i) => ({
-  request_put: { key: Buffer.from(`k${i}`.padEnd(150, '\x01')), value: Buffer.from('1') },
+  request_put: { key: Buffer.from(`k${i}`.padEnd(300, '\x01')), value: Buffer.from('1') },
 }));
 
 /** Starts a cluster in which n1 has a small file system at `mount`. */
@@ -68,12 +68,13 @@ test.concurrent.for([1, 3])(
     const before = 'audit: { mode: always, size: 64MiB, files: 10 }';
     const site = await start(context, members, 'data/n1', '256m', before);
     const { cluster, overwrite } = site;
+    const admin = cluster.client();
     await until(
       'the audit log has filled the disk',
       async () => {
+        // Compacting leaves only the audit log to fill the disk. Both steps fail once it is full.
         await overwrite(4).catch(() => {});
-        // Leave only the audit log to fill the disk.
-        await cluster.client().cluster.compact();
+        await admin.cluster.compact().catch(() => {});
         return (await site.alarms()).some((each) => /^diskfull.*largest share.*audit log/.test(each));
       },
       120_000,

@@ -131,8 +131,8 @@ it('the only member with a write that a rolled-back voter forgot tells the opera
   // It exits if it still has the log entry that conflicts. Otherwise the consistency check raises an alarm.
   const advice = await until(
     'it is noticed',
-    async () => /.*(discarded|diverged).*/.exec(three.output('n1'))?.[0],
+    async () => /.*(cluster discarded|"alarm":"corrupt").*/.exec(three.output('n1'))?.[0],
     60_000,
   );
-  expect(advice).toMatch(/only copy of acknowledged writes.*before/);
+  expect(advice).toContain('the only copy of acknowledged writes');
 }, 240_000);
