@@ -6,6 +6,7 @@ import path from 'node:path';
 import { startInOrder, stopInReverse } from '../base/components.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
+import { killUnlessExiting } from '../base/system/exit.js';
 import { heapLimit } from '../base/system/memory.js';
 import { notifyReady } from '../base/system/service-manager.js';
 import { memberLoadedChannel } from '../base/system/startup-channel.js';
@@ -97,7 +98,10 @@ export class Member {
     const signal = await Promise.race([this.stop, this.removal, this.failure]);
     if (signal === 'removed') this.logRemoval();
     else log.info({ signal }, 'stopping');
-    const stopTimer = setTimeout(() => fail(diskStuckError(self)), stopLimitMs);
+    const stopTimer = setTimeout(() => {
+      killUnlessExiting();
+      fail(diskStuckError(self));
+    }, stopLimitMs);
     await Promise.race([stopInReverse(components, stopGraceMs), this.failure]);
     clearTimeout(stopTimer);
     log.info({}, 'stopped');

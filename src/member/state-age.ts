@@ -2,8 +2,10 @@
  * The age of a member's stored state across restarts. It is normally the time since the last write. A member that is
  * cut off also writes, for example when it starts, so it records in a file since when it has been stale.
  */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { Serial } from '../base/async/serial.js';
 import type { Log } from '../base/log.js';
 import { errorMessage } from '../base/thrown.js';
 import type { FreshnessOptions } from '../server/call/freshness.js';
@@ -11,17 +13,21 @@ import type { FreshnessOptions } from '../server/call/freshness.js';
 /** @param downMs the time since the data directory was last written */
 export function stateAge(directory: string, downMs: number, log: Log): Omit<FreshnessOptions, 'electionMs'> {
   const file = path.join(directory, 'stale-since');
-  let isCutOff = false;
-  const onChange = (staleMs: number): void => {
-    if (staleMs > 0) log.warn({ staleMs }, 'no quorum is reachable; serving service discovery from local state');
-    else if (isCutOff) log.info({}, 'a quorum is reachable again, and this member has caught up');
-    isCutOff = staleMs > 0;
+  let staleSince: number | undefined;
+  // Asynchronous, because a stalled disk may be the reason that there is no quorum.
+  const writes = new Serial();
+  const record = async (): Promise<void> => {
     try {
-      if (isCutOff) writeFileSync(file, `${Date.now() - staleMs}\n`);
-      else rmSync(file, { force: true });
+      await (staleSince === undefined ? rm(file, { force: true }) : writeFile(file, `${staleSince}\n`));
     } catch (error) {
       log.warn({ file, cause: errorMessage(error) }, "cannot record the age of this member's state");
     }
+  };
+  const onChange = (staleMs: number): void => {
+    if (staleMs > 0) log.warn({ staleMs }, 'no quorum is reachable; serving service discovery from local state');
+    else if (staleSince !== undefined) log.info({}, 'a quorum is reachable again, and this member has caught up');
+    staleSince = staleMs > 0 ? Date.now() - staleMs : undefined;
+    void writes.runShared(record);
   };
   return { ageAtStartMs: Math.max(downMs, recordedAgeMs(file)), onChange };
 }

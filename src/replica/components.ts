@@ -49,7 +49,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
   const nameOf = (id: MemberId): string => peers.nameOf(id) || `member ${id.toString(16)}`;
   const reaches = (id: MemberId): boolean => id === memberId || transport.isConnected(id);
 
-  // Raft and the membership.
+  // Raft, its disk writes and the membership.
   const loop = new Loop(
     scheduler,
     (): void => driver.turn(),
@@ -58,26 +58,29 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
   );
   const consensus = new Consensus(options, nameOf);
   const peers = new Peers({ ...options, scheduler: { ...scheduler, wall } }, consensus.status.membership);
-
-  // Monitoring.
-  const alarms = new Alarms(log, nameOf);
-  const faults = createFaults(options, alarms);
-  // Request callbacks run inside the loop, where an exception would stop the member.
-  const callbacks = faults.boundary('requests');
-  const monitors = new Monitors(options, { consensus, peers, alarms, callbacks, nameOf, reaches, machine });
-  const { quota, diskSpace } = monitors;
-  const overload = new Overload(memberId, options, peers, alarms);
-  const stages = new Stages(now);
-
-  // Storage.
   const persister = new Persister(store, {
     onPersisted: (token, messages): void => driver.onPersisted(token, messages),
     onAppliedPersisted: (meta): void => {
       applier.onPersisted(meta);
       consistencyCheck.onPersisted(meta.appliedIndex);
     },
-    onSynced: (startedAt) => stages.onSynced(startedAt),
+    onWritten: (startedAt, isSynced): void => {
+      stages.onSynced(startedAt);
+      monitors.diskStall.onWritten(isSynced);
+    },
   });
+
+  // Monitoring.
+  const alarms = new Alarms(log, nameOf);
+  const faults = createFaults(options, alarms);
+  // Request callbacks run inside the loop, where an exception would stop the member.
+  const callbacks = faults.boundary('requests');
+  const monitors = new Monitors(options, { consensus, persister, peers, alarms, callbacks, nameOf, reaches, machine });
+  const { quota, diskSpace } = monitors;
+  const overload = new Overload(memberId, options, peers, alarms);
+  const stages = new Stages(now);
+
+  // Storage.
   const consistencyCheck = new ConsistencyCheck(
     options,
     peers,
@@ -122,7 +125,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
     persister,
     machine,
   });
-  const leaderChanges = new LeaderChanges(options, { loop, consensus, peers, leaderDuties, writes });
+  const leaderChanges = new LeaderChanges(options, { loop, consensus, peers, monitors, leaderDuties, writes });
   const snapshots = new SnapshotExchange(store, {
     loop,
     consensus,

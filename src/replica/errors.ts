@@ -4,7 +4,7 @@ import { QuorateError } from '../base/errors.js';
 export function steppedAsideError(): QuorateError {
   return new QuorateError(
     'MEMBER_STOPPING',
-    'this member has stepped aside for lack of disk space or memory, or because its clock is wrong; use another member',
+    'this member has stepped aside because of its disk, its memory or its clock; use another member',
   );
 }
 

@@ -1,10 +1,12 @@
 /** Reacts to a new role or leader, and requests leadership transfers. */
+import { QuorateError } from '../base/errors.js';
 import type { MemberId } from '../base/ids.js';
 import type { Consensus } from './consensus.js';
 import type { LeaderDuties } from './leader-duties.js';
 import type { Loop } from './loop.js';
 import type { Peers } from './membership/peers.js';
 import { Transfers } from './membership/transfers.js';
+import type { Monitors } from './monitor/monitors.js';
 import { electionMsOf, type ReplicaOptions } from './options.js';
 import type { WritePath } from './writes/write-path.js';
 
@@ -12,6 +14,7 @@ interface Dependencies {
   readonly loop: Pick<Loop, 'schedule'>;
   readonly consensus: Pick<Consensus, 'raft' | 'status' | 'refreshStatus'>;
   readonly peers: Pick<Peers, 'setEffective' | 'onLeader' | 'nameOf' | 'hasConnectedPeer'>;
+  readonly monitors: Pick<Monitors, 'hasStalledDisk'>;
   readonly leaderDuties: Pick<LeaderDuties, 'begin' | 'end'>;
   readonly writes: Pick<WritePath, 'resendAll'>;
 }
@@ -51,7 +54,12 @@ export class LeaderChanges {
 
   /** See Replica.transferLeadership. */
   transfer(to: MemberId | undefined): Promise<MemberId> {
-    const { raft } = this.deps.consensus;
+    const { consensus, peers, monitors } = this.deps;
+    const { raft } = consensus;
+    if (to !== undefined && to !== raft.status().leader && monitors.hasStalledDisk(to)) {
+      const message = `the disk of ${peers.nameOf(to)} is stalled, so it cannot lead; choose another member`;
+      return Promise.reject(new QuorateError('TRANSFER_FAILED', message));
+    }
     const disksMs = raft.pace().patience * this.options.tickMs;
     const transferred = this.transfers.request(raft, to, this.options.scheduler.now(), disksMs);
     this.deps.loop.schedule();

@@ -36,8 +36,8 @@ export interface PersisterEvents {
   onPersisted(token: number | undefined, messages: readonly RaftMessage[]): void;
   /** Called when the state machine's writes up to this index are readable from the store. */
   onAppliedPersisted(meta: StateMachineMeta): void;
-  /** Called when a disk write completes, with its start time. */
-  onSynced?(startedAt: number): void;
+  /** Called when a disk write completes, with its start time and whether it included an fsync. */
+  onWritten?(startedAt: number, isSynced: boolean): void;
 }
 
 export class Persister {
@@ -159,7 +159,7 @@ export class Persister {
 
   private onWritten(batch: PendingBatch): void {
     this.writing = undefined;
-    this.events.onSynced?.(this.startedAt);
+    this.events.onWritten?.(this.startedAt, batch.entries.length > 0 || batch.syncHardState);
     const applied = batch.applied.at(-1);
     if (applied) this.events.onAppliedPersisted(applied.meta);
     this.events.onPersisted(batch.token, batch.messages);

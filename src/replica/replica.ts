@@ -5,6 +5,7 @@
  * - a peer's message enters at peer-router.ts;
  * - both schedule a turn of raft-driver.ts, which passes Raft's output to persister.ts and applier.ts.
  */
+import { LastKnown } from '../base/async/last-known.js';
 import type { Faults } from '../base/faults.js';
 import type { ClusterId, MemberId, Principal, Revision, Term } from '../base/ids.js';
 import type { Command } from '../core/machine/commands/all.js';
@@ -49,6 +50,7 @@ export class MemberReplica implements Replica {
   readonly permissionListeners: Set<() => void>;
   readonly znodeListeners: Set<ZnodeListener>;
   readonly stepAsideListeners: Set<() => void>;
+  private readonly storeBytes = new LastKnown(() => this.options.store.diskBytes(), 0);
 
   /** Loads the state machine from the store. Call start() afterwards. */
   static async open(options: ReplicaOptions): Promise<MemberReplica> {
@@ -318,7 +320,7 @@ export class MemberReplica implements Replica {
   }
 
   diskBytes(): Promise<number> {
-    return this.options.store.diskBytes();
+    return this.storeBytes.get();
   }
 
   wallMs(): number {
@@ -327,6 +329,10 @@ export class MemberReplica implements Replica {
 
   hasSteppedAside(member?: MemberId): boolean {
     return this.components.monitors.hasSteppedAside(member);
+  }
+
+  hasStalledDisk(member?: MemberId): boolean {
+    return this.components.monitors.hasStalledDisk(member);
   }
 
   isActivePeer(peer: MemberId): boolean {

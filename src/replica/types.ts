@@ -243,6 +243,8 @@ export interface Replica {
   readonly differsFromMajority: boolean;
   /** Returns true while a member, by default this one, is out of service (monitor/step-aside.ts). */
   hasSteppedAside(member?: MemberId): boolean;
+  /** Returns true while the disk of a member, by default this one, completes no writes (monitor/disk-stall.ts). */
+  hasStalledDisk(member?: MemberId): boolean;
   /** Called when this member steps aside. */
   readonly stepAsideListeners: Set<() => void>;
   load(): ReplicaLoad;
@@ -265,5 +267,6 @@ export interface Replica {
    * yet.
    */
   openSnapshot(): Promise<Snapshot>;
+  /** The size of the data directory, or its last known size if the disk does not respond. */
   diskBytes(): Promise<number>;
 }

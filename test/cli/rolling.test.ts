@@ -93,6 +93,39 @@ describe('a rolling restart', () => {
   });
 });
 
+describe('a member with a stalled disk', () => {
+  const stall = (name: string) => ({ kind: 'diskstall', member: name, memberId: 0, sinceMs: 0, message: '' });
+  const only = (...names: string[]) => members.filter(({ name }) => names.includes(name));
+  const fresh = { startedAtMs: 9e9, wallClockMs: 9e9 };
+
+  it.each<[string, Record<string, StatusResponses>]>([
+    ['itself', { n3: [{ alarms: [stall('n3')] }] }],
+    ['another member', { n2: [{ alarms: [stall('n3')] }], n3: ['away'] }],
+  ])('blocks the restart of others if %s reports it', async (_reporter, responses) => {
+    const cluster = new SimulatedCluster();
+    for (const [name, each] of Object.entries(responses)) cluster.responses.set(name, each);
+    await expect(cluster.roll([fresh], 0, only('n2'))).rejects.toThrow('n3 has a stalled disk');
+    expect(cluster.steps).toEqual([]);
+  });
+
+  it('is restarted even if it leads and another disk is stalled too', async () => {
+    const cluster = new SimulatedCluster();
+    for (const name of ['n1', 'n3']) cluster.responses.set(name, [{ alarms: [stall(name)] }]);
+    await cluster.roll([fresh], 0, only('n1'));
+    expect(cluster.steps).toEqual(['n1']);
+  });
+
+  it('is not taken for restarted if its old process returns to service', async () => {
+    const cluster = new SimulatedCluster();
+    cluster.responses.set('n2', [{ alarms: [stall('n3')] }]).set('n3', ['away']);
+    await expect(cluster.roll([{ ...fresh, startedAtMs: 1 }], 0, only('n3'))).rejects.toThrow('still the same process');
+  });
+
+  it('goes first', () => {
+    expect(inRestartOrder(members, 1, ['n1']).map(({ name }) => name)).toEqual(['n1', 'n4', 'n2', 'n3']);
+  });
+});
+
 describe('the restart command', () => {
   it("gets the member's name and host", () => {
     const member = { ...memberOf(1), clientAddress: '[::1]:7101' };

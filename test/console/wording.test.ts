@@ -167,3 +167,15 @@ it('calls a service that was shut down in order removed, unless consumers remain
   expect([incidentOf(missed, reported)?.verdict, isRemoved(missed, reported)]).toEqual(['is down', false]);
   expect(incidentOf(gone, { ...reported, removed: false })?.verdict).toBe('is down');
 });
+
+it('names a stalled disk, and does not count on its member', () => {
+  const stalled = (id: number) => ({ ...member(id, 'behind'), report: { diskStalled: true } as Member['report'] });
+  const one = { ...clusterOf(['upToDate', 'upToDate', 'silent']), members: [member(1), member(2), stalled(3)] };
+  expect([clusterHeading(one), quorumText(one), faultToleranceText(one)]).toEqual([
+    'n3 has a stalled disk',
+    'The cluster is available: n1 and n2 form a quorum.',
+    'If one more member fails, writes will fail.',
+  ]);
+  const two = { ...one, hasQuorum: false, members: [member(1), stalled(2), stalled(3)] };
+  expect(quorumText(two)).toBe('n2 and n3 cannot write to disk, which leaves 1 of 3 voters, and a quorum is 2.');
+});

@@ -131,6 +131,7 @@ export class FakeReplica implements Replica {
   alarms: readonly Alarm[] = [];
   differsFromMajority = false;
   readonly stepAsideListeners = new Set<() => void>();
+  hasStalledDisk = (_member?: MemberId): boolean => false;
   hasSteppedAside = (_member?: MemberId): boolean => false;
   leaderContactAgeMs = 0;
   /** The chunks of this member's Raft snapshot. */

@@ -1,6 +1,7 @@
 /** The limit on this process's open file descriptors, which include sockets. */
 import { readFileSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
+import { LastKnown } from '../async/last-known.js';
 
 /** Advice appended to errors about the open file limit. */
 export const raiseFileLimitHint =
@@ -17,12 +18,12 @@ export function openFilesLimit(): number {
   return cachedLimit;
 }
 
+/** A stalled disk can block the whole thread pool, which must not block the metrics that report it. */
+const openFiles = new LastKnown(async () => (await readdir('/dev/fd').catch(() => undefined))?.length, undefined);
+
 /** Returns the number of open file descriptors, or undefined if the OS does not expose it. */
 export function countOpenFiles(): Promise<number | undefined> {
-  return readdir('/dev/fd').then(
-    (names) => names.length,
-    () => undefined,
-  );
+  return openFiles.get();
 }
 
 function fromLinux(): number | undefined {

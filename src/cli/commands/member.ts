@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { formatAddress } from '../../base/settings/address.js';
+import { drainFileRequests, killUnlessExiting } from '../../base/system/exit.js';
 import { isSupervised } from '../../base/system/parent-channel.js';
 import { requestTermination } from '../../base/system/termination-signals.js';
 import type { Credentials, TlsOptions } from '../../client/index.js';
@@ -102,6 +103,8 @@ Examples:
         quotaBytes,
         listenHost: options.listen,
       });
+      // An orderly stop does not wait for the disks of the audit log and the backups.
+      if (exitCode === ExitCode.OK && !(await drainFileRequests())) killUnlessExiting();
       // A failed member may leave open ports and timers, which would keep the process alive.
       process.exit(exitCode);
     });

@@ -128,8 +128,8 @@ function statusLines(
   ];
 }
 
-function colorOf({ status }: MemberView): Color | undefined {
-  if (!status) return 'red';
+function colorOf({ status, diskStalled }: MemberView): Color | undefined {
+  if (!status || diskStalled) return 'red';
   if (status.role === 'LEADER') return 'green';
   return status.recovering || status.leaderId === 0 ? 'yellow' : undefined;
 }
@@ -157,11 +157,13 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
     'CLIENT',
   ];
   if (hash) header.push('HASH', 'AT INDEX');
-  const rows = members.map(({ address, name, status, denial, readReplica, steppedAside }): Cell[] => {
+  const rows = members.map(({ address, name, status, denial, readReplica, steppedAside, diskStalled }): Cell[] => {
+    const stall = diskStalled ? ', disk stalled' : '';
     if (!status) {
+      const state = denial ? 'access denied' : steppedAside ? 'stepped aside' : 'unreachable';
       const row: Cell[] = [
         name,
-        address === '' ? 'not started' : denial ? 'access denied' : steppedAside ? 'stepped aside' : 'unreachable',
+        address === '' ? 'not started' : state + stall,
         ...Array<Cell>(9).fill(undefined),
         address,
       ];
@@ -170,7 +172,7 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
     const role = readReplica ? 'read replica' : status.role.toLowerCase();
     const row: Cell[] = [
       status.name,
-      status.recovering ? `${role}, recovering` : role,
+      (status.recovering ? `${role}, recovering` : role) + stall,
       status.term,
       status.appliedIndex,
       status.revision,
@@ -187,14 +189,17 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
   return table(header, rows, ['WATCHERS', 'LEASES', 'KEYS', 'TERM', 'APPLIED']);
 }
 
-/** Returns the leader's alarms, which are the most current, plus local alarms. Without a leader, returns all alarms. */
+/**
+ * Returns the leader's alarms, which are the most current, plus local alarms and stalls, which an older leader does not
+ * know. Without a leader, returns all alarms.
+ */
 export function alarmsOf(members: readonly MemberView[]): AlarmView[] {
   const statuses = members.flatMap(({ status }) => status ?? []);
   const leader = statuses.find(({ role }) => role === 'LEADER');
   const alarms = new Map<string, AlarmView>();
   for (const status of statuses)
     for (const { kind, member, sinceMs, message } of status.alarms)
-      if (!leader || status === leader || localAlarmKinds.has(kind))
+      if (!leader || status === leader || localAlarmKinds.has(kind) || kind === 'diskstall')
         alarms.set(`${kind} ${member}`, { kind, member, since: new Date(sinceMs).toISOString(), message });
   return [...alarms.values()];
 }
@@ -247,9 +252,9 @@ function drillNote(members: readonly MemberView[]): readonly string[] {
 }
 
 /** Converts a member's status for JSON or YAML output. */
-export function memberJson({ address, name, status, readReplica, steppedAside }: MemberView): object {
-  if (!status)
-    return { name: name ?? null, clientAddress: address, reachable: false, ...(steppedAside && { steppedAside }) };
+export function memberJson({ address, name, status, readReplica, steppedAside, diskStalled }: MemberView): object {
+  const conditions = { ...(steppedAside && { steppedAside }), ...(diskStalled && { diskStalled }) };
+  if (!status) return { name: name ?? null, clientAddress: address, reachable: false, ...conditions };
   return {
     name: status.name,
     clientAddress: address,
@@ -276,6 +281,7 @@ export function memberJson({ address, name, status, readReplica, steppedAside }:
     dataBytes: status.dataBytes,
     quotaBytes: status.quotaBytes === 0 ? null : status.quotaBytes,
     recovering: status.recovering,
+    ...conditions,
     version: status.serverVersion,
     level: status.level,
     knownLevel: status.knownLevel,

@@ -119,7 +119,11 @@ function checkFreeSpace({ name, diskFreeBytes, alarms }: MemberStatus): Finding 
   );
 }
 
-function examineMember({ address, clockOffsetMs }: MemberView, status: MemberStatus, requiresTls: boolean): Finding[] {
+function examineMember(
+  { address, clockOffsetMs, diskStalled }: MemberView,
+  status: MemberStatus,
+  requiresTls: boolean,
+): Finding[] {
   const { name, syncMeanMs, openFilesLimit, memoryLimitBytes, quotaBytes, certificateEndMs, caEndMs } = status;
   const isPartitioned = status.leaderId === 0 || status.leaderContactAgeMs > idleTimeoutMs;
   const ports = `responds at ${address} ${isPartitioned ? 'but has no contact with a leader' : 'and is in contact with the leader'}`;
@@ -140,7 +144,8 @@ function examineMember({ address, clockOffsetMs }: MemberView, status: MemberSta
         'has no data, and serves no reads',
         'unless the cluster is new, a member has lost its disk; it catches up once it reaches a majority that has the data',
       ),
-    syncMeanMs > 0 && checkFsync(name, syncMeanMs),
+    // The mean covers only the syncs that have completed.
+    syncMeanMs > 0 && !diskStalled && checkFsync(name, syncMeanMs),
     status.diskFreeBytes > 0 && checkFreeSpace(status),
     clockOffsetMs !== undefined && checkClock(name, clockOffsetMs),
     openFilesLimit > 0 && checkOpenFiles(name, openFilesLimit),

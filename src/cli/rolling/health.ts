@@ -1,10 +1,12 @@
 /** Decides whether the cluster is healthy enough to take a member down. */
 import type { MemberStatus } from '../../client/index.js';
-import type { MemberView } from '../../terminal/connect/member-views.js';
+import { hasStalledDisk, type MemberView } from '../../terminal/connect/member-views.js';
 
 export interface Health {
   readonly views: readonly MemberView[];
   readonly leader: MemberStatus | undefined;
+  /** The names of the members whose disks are not completing writes. */
+  readonly stalled: readonly string[];
   /** One description per problem. Empty if the cluster is healthy. */
   readonly problems: readonly string[];
 }
@@ -18,17 +20,19 @@ export function healthOf(views: readonly MemberView[], earlier?: Health): Health
     .flatMap(({ status }) => (status?.role === 'LEADER' ? status : []))
     .sort((a, b) => b.term - a.term);
   const committed = (earlier?.leader ?? leader)?.commitIndex ?? 0;
+  const stalled = views.flatMap(({ name }) => (name !== undefined && hasStalledDisk(name, views) ? name : []));
   const problems = views.flatMap(({ name, address, status, steppedAside }) => {
+    if (name !== undefined && stalled.includes(name)) return `${name} has a stalled disk`;
     if (steppedAside) return `${name} has stepped aside`;
     const problem = status ? problemOf(status, leader, committed) : 'does not respond';
     return problem === undefined ? [] : `${name ?? address} ${problem}`;
   });
-  return { views, leader, problems: leader ? problems : [...problems, 'there is no leader'] };
+  return { views, leader, stalled, problems: leader ? problems : [...problems, 'there is no leader'] };
 }
 
 function problemOf(status: MemberStatus, leader: MemberStatus | undefined, committed: number): string | undefined {
   if (status.recovering) return 'is recovering from data loss';
-  // Only a corruption alarm counts. With other alarms a member still serves, and a restart may even clear them.
+  // Of the other alarms, only corruption counts. With the rest a member still serves, and a restart may even clear them.
   if (status.alarms.some(({ kind, memberId }) => kind === 'corrupt' && memberId === status.memberId))
     return 'has a corruption alarm';
   if (!leader) return undefined;

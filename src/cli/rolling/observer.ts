@@ -30,17 +30,39 @@ export class Observer {
     }
   }
 
+  /** Returns an observer that ignores these members. */
+  without(names: readonly string[]): Observer {
+    return new Observer(
+      this.cluster,
+      this.members.filter(({ name }) => !names.includes(name)),
+    );
+  }
+
   /**
    * Waits until the cluster has been continuously healthy for `settleMs`.
    * @throws CommandError if it is not healthy at the deadline, which is a performance.now() time
    */
-  async healthy(deadline: number, settleMs = 0): Promise<Health> {
+  healthy(deadline: number, settleMs = 0): Promise<Health> {
+    return this.until(({ problems }) => problems.length === 0, deadline, settleMs);
+  }
+
+  /**
+   * Waits until the cluster is healthy, or until one of these members has a stalled disk. No write depends on such a
+   * member, so it can be restarted in any state of the cluster.
+   */
+  readyToRestart(members: readonly ClusterMember[], deadline: number): Promise<Health> {
+    const isReady = ({ problems, stalled }: Health) =>
+      problems.length === 0 || members.some(({ name }) => stalled.includes(name));
+    return this.until(isReady, deadline, 0);
+  }
+
+  private async until(holds: (health: Health) => boolean, deadline: number, settleMs: number): Promise<Health> {
     let health: Health | undefined;
     let since: number | undefined;
     for (; ; await pause(pollMs)) {
       health = await this.poll(health);
       const now = performance.now();
-      since = health.problems.length === 0 ? (since ?? now) : undefined;
+      since = holds(health) ? (since ?? now) : undefined;
       if (since !== undefined && now - since >= settleMs) return health;
       if (since === undefined && now >= deadline)
         throw new CommandError(`the cluster is not healthy: ${health.problems.join(', ')}`, CommandExit.UNAVAILABLE);

@@ -1,6 +1,5 @@
 /** Restarts members one at a time, and only while all the others are healthy. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { present } from '../../base/assert.js';
 import { errorMessage } from '../../base/thrown.js';
 import { reasonOf } from '../../client/errors.js';
 import type { ClusterMember, MemberStatus } from '../../client/index.js';
@@ -21,13 +20,22 @@ export interface RollingOptions {
 
 export interface Restarted {
   readonly name: string;
+  /** Empty if the member had stepped aside, and so did not report it. */
   readonly versionBefore: string;
   readonly version: string;
 }
 
-/** Learners go first because they do not affect quorum. The leader goes last, so that leadership moves only once. */
-export function inRestartOrder(members: readonly ClusterMember[], leaderId: number | undefined): ClusterMember[] {
-  const rank = ({ id, learner }: ClusterMember): number => Number(!learner) + Number(id === leaderId);
+/**
+ * Members with a stalled disk go first, because they block all other restarts. Learners follow, because they do not
+ * affect quorum. The leader goes last, so that leadership moves only once.
+ */
+export function inRestartOrder(
+  members: readonly ClusterMember[],
+  leaderId: number | undefined,
+  stalled: readonly string[] = [],
+): ClusterMember[] {
+  const rank = ({ id, name, learner }: ClusterMember): number =>
+    stalled.includes(name) ? -1 : Number(!learner) + Number(id === leaderId);
   return [...members].sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));
 }
 
@@ -56,28 +64,32 @@ export class RollingRestart {
   private async step(member: ClusterMember): Promise<Restarted> {
     const { report, settleMs } = this.options;
     const { name } = member;
-    const before = await this.moveLeadershipAway(member);
+    const { before, stalled } = await this.moveLeadershipAway(member);
     report(`${name}: restarting`);
     const { serverVersion: version } = await this.restart(member, before);
-    await this.observer.healthy(this.deadline(), settleMs);
-    const versionBefore = before.serverVersion;
-    report(`${name}: healthy, version ${version}${version === versionBefore ? '' : ` (was ${versionBefore})`}`);
+    await this.observer.without(stalled.filter((other) => other !== name)).healthy(this.deadline(), settleMs);
+    const versionBefore = before?.serverVersion ?? '';
+    const change = before && version !== versionBefore ? ` (was ${versionBefore})` : '';
+    report(`${name}: healthy, version ${version}${change}`);
     return { name, versionBefore, version };
   }
 
-  /** Waits until the cluster is healthy, and transfers leadership away from the member if it is the leader. */
-  private async moveLeadershipAway(member: ClusterMember): Promise<MemberStatus> {
+  /**
+   * Waits until the member can be restarted, and transfers leadership away from it if it is the leader.
+   * @returns its status, unless it has stepped aside, and the members with a stalled disk
+   */
+  private async moveLeadershipAway(
+    member: ClusterMember,
+  ): Promise<{ before: MemberStatus | undefined; stalled: readonly string[] }> {
     const { observer } = this;
     const deadline = this.deadline();
     const voters = observer.members.filter((other) => other !== member && !other.learner);
     const successor = voters.find(({ name }) => this.done.some((each) => each.name === name)) ?? voters[0];
     for (;;) {
-      const { views } = await observer.healthy(deadline);
-      const status = present(
-        views.find((view) => view.status?.memberId === member.id)?.status,
-        'a healthy member has a status',
-      );
-      if (status.role !== 'LEADER' || !successor) return status;
+      const { views, stalled } = await observer.readyToRestart([member], deadline);
+      const before = views.find(({ status }) => status?.memberId === member.id)?.status;
+      // A stalled leader has already tried to hand over.
+      if (before?.role !== 'LEADER' || !successor || stalled.includes(member.name)) return { before, stalled };
       this.options.report(`${member.name}: transferring leadership to ${successor.name}`);
       await observer.cluster.transferLeadership(successor.name).catch((error: unknown) => {
         if (reasonOf(error) !== 'TRANSFER_FAILED' || performance.now() >= deadline) throw error;
@@ -89,7 +101,13 @@ export class RollingRestart {
    * Returns the status of the new process. The old process may keep responding for a while, and continuing then would
    * take two members down at once.
    */
-  private async restart(member: ClusterMember, before: MemberStatus): Promise<MemberStatus> {
+  private async restart(member: ClusterMember, before: MemberStatus | undefined): Promise<MemberStatus> {
+    const askedAt = performance.now();
+    const isNew = ({ startedAtMs, wallClockMs }: MemberStatus, wasDown: boolean): boolean => {
+      if (!before) return wallClockMs - startedAtMs <= performance.now() - askedAt;
+      // Version 0.1.0 does not report its start time.
+      return startedAtMs !== before.startedAtMs || (wasDown && startedAtMs === 0);
+    };
     let deadline: number | undefined;
     const ran = this.options.restart(member).finally(() => {
       deadline = this.deadline();
@@ -100,8 +118,7 @@ export class RollingRestart {
       wasDown ||= !status;
       if (deadline === undefined) continue;
       await ran;
-      // Version 0.1.0 does not report its start time.
-      if (status && (status.startedAtMs !== before.startedAtMs || (wasDown && status.startedAtMs === 0))) return status;
+      if (status && isNew(status, wasDown)) return status;
       if (performance.now() < deadline) continue;
       throw status
         ? new CommandError('the restart command succeeded, but the member is still the same process')

@@ -69,6 +69,19 @@ function Unreachable({ member, cluster }: Props) {
 
 function Behind({ member, cluster }: Props) {
   const gain = useStore(traffic).at(-1)?.gains.get(member.id);
+  if (member.report?.diskStalled)
+    return (
+      <>
+        <Step title="Check its disk">
+          <p>
+            {member.name} recovers automatically once its disk completes writes again. Look for a frozen file system, a
+            detached volume or I/O errors. On {hostOf(member.peerAddress)}:
+          </p>
+          <Command words={['dmesg', '--level=err,warn']} />
+        </Step>
+        <Replace member={member} cluster={cluster} when="the disk has failed" />
+      </>
+    );
   if (member.report?.steppedAside)
     return (
       <Step title="Give it more disk space or memory">

@@ -95,6 +95,7 @@ function MemberState({
         </span>
       </State>
     );
+  if (report?.diskStalled) return <State tone="bad">disk stalled</State>;
   if (report?.steppedAside) return <State tone="warn">stepped aside</State>;
   if (report?.recovering) return <State tone="warn">recovering</State>;
   // Without a leader, lag cannot be measured.

@@ -15,6 +15,7 @@ import {
   alarmsOf,
   clusterHeading,
   faultToleranceText,
+  hasStalledDisk,
   isUnhealthy,
   memberHeading,
   memberName,
@@ -41,6 +42,7 @@ export function Members({ name }: { name: string | undefined }) {
 
   const chosen = cluster.members.find((member) => memberName(member) === name);
   const voting = cluster.members.filter(votes).length;
+  const stalled = cluster.members.filter((member) => !member.learner && hasStalledDisk(member)).length;
   const aboutOne = chosen ? memberHeading(chosen) : `${name} is not a member`;
   const handOver = may.members && cluster.hasQuorum && voting > 1 && (
     <Button writes onClick={() => setHanding(true)}>
@@ -67,7 +69,7 @@ export function Members({ name }: { name: string | undefined }) {
       {(chosen ? [chosen] : cluster.members).filter(isUnhealthy).map((member) => (
         <Advice key={member.id} member={member} cluster={cluster} />
       ))}
-      {!cluster.hasQuorum && voting < cluster.majority && <LastResort cluster={cluster} />}
+      {!cluster.hasQuorum && voting + stalled < cluster.majority && <LastResort cluster={cluster} />}
       {chosen && <Details member={chosen} cluster={cluster} />}
       {handing && <TransferLeadership cluster={cluster} onClose={() => setHanding(false)} />}
     </>

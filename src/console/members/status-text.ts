@@ -20,12 +20,17 @@ export function isUnhealthy({ state, report }: Member): boolean {
 }
 
 export function votes({ learner, state, report }: Member): boolean {
-  return !learner && state !== 'silent' && !report?.recovering && !report?.steppedAside;
+  return !learner && state !== 'silent' && !report?.recovering && !report?.steppedAside && !report?.diskStalled;
+}
+
+export function hasStalledDisk({ state, report }: Member): boolean {
+  return state !== 'silent' && report?.diskStalled === true;
 }
 
 export function memberHeading(member: Member): string {
   const name = memberName(member);
   if (member.state === 'silent') return `${name} is unreachable`;
+  if (member.report?.diskStalled) return `${name} has a stalled disk`;
   if (member.report?.steppedAside) return `${name} has stepped aside`;
   if (member.report?.recovering) return `${name} lost its data and is recovering`;
   if (member.state === 'behind') return `${name} is ${count(member.behind, 'entry', 'entries')} behind`;
@@ -54,6 +59,9 @@ export function quorumText({ hasQuorum, members, voters, majority, servedBy }: C
     if (voting.length >= majority) return `The cluster is available: ${names(voting)} form a quorum.`;
     return `${servedBy} still has a leader, but cannot reach ${names(away)}.`;
   }
+  const stalled = away.filter(hasStalledDisk);
+  if (stalled.length > 0 && voting.length < majority)
+    return `${names(stalled)} cannot write to disk, which leaves ${voting.length} of ${count(voters, 'voter')}, and a quorum is ${majority}.`;
   const lacking = majority - voting.length;
   if (lacking <= 0) return `${servedBy} has no leader. ${names(voting)} can elect one.`;
   const needed = lacking === away.length ? names(away) : `${lacking === 1 ? 'one' : lacking} of ${names(away)}`;

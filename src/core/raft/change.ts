@@ -19,6 +19,8 @@ import type { ChangeRejection, ChangeResult, MemberRecord, Membership, Membershi
 export function changeMembership(raft: RaftState, change: MembershipChange): ChangeResult {
   if (raft.role !== 'leader' || raft.transferTarget !== undefined)
     return rejection('notLeader', 'this member is not the leader, or is transferring leadership');
+  const stall = stalledQuorum(raft);
+  if (stall !== undefined) return rejection('losesQuorum', stall);
   if (isChanging(raft)) return rejection('inProgress', 'another membership change is in progress');
   switch (change.kind) {
     case 'bootstrap':
@@ -47,6 +49,18 @@ function isChanging(raft: RaftState): boolean {
   return memberships.index > commit || membership.outgoing.length > 0 || raft.log.termAt(commit) !== raft.term;
 }
 
+/**
+ * Returns a message if no change can commit without a stalled disk. The leader does not step down then, because stalled
+ * members respond, so the change would stay in its log and take effect long after the request has failed.
+ */
+function stalledQuorum(raft: RaftState): string | undefined {
+  const { voters, outgoing } = raft.membership;
+  const stalled = raft.stalled.find((id) => isVoter(raft.membership, id));
+  const canWrite = (id: MemberId) => !raft.stalled.includes(id) && (id === raft.id || isResponsive(raft, id));
+  if (stalled === undefined || isQuorum(voters, outgoing, canWrite)) return undefined;
+  return `the disk of ${nameOf(raft, stalled)} is stalled, and too few voters can write to commit this change; bring a quorum back first`;
+}
+
 function addLearner(raft: RaftState, record: MemberRecord): ChangeResult {
   const { membership } = raft;
   if (allMembers(membership).includes(record.id)) return done(raft);
@@ -60,6 +74,7 @@ function promote(raft: RaftState, id: MemberId): ChangeResult {
   const { membership } = raft;
   if (membership.voters.includes(id)) return done(raft);
   if (!membership.learners.includes(id)) return unknownMember();
+  if (raft.stalled.includes(id)) return rejection('notCaughtUp', `the disk of ${nameOf(raft, id)} is stalled`);
   const progress = raft.progress.get(id);
   if (!isCaughtUp(raft, id)) {
     const reason = `${nameOf(raft, id)} has not caught up: it has ${progress?.match ?? 0} of ${raft.log.last} log entries`;
@@ -130,8 +145,9 @@ function lossOfQuorum(raft: RaftState, voters: readonly MemberId[]): string | un
   );
 }
 
-/** Returns true if the member is responsive, caught up and not recovering, so it can be counted on for a quorum. */
+/** Returns true if the member is responsive, caught up and neither recovering nor stalled, so a quorum can count on it. */
 function isCaughtUp(raft: RaftState, id: MemberId): boolean {
+  if (raft.stalled.includes(id)) return false;
   if (id === raft.id) return true;
   const progress = raft.progress.get(id);
   return isResponsive(raft, id) && progress?.caughtUp === true && progress.recovering === false;

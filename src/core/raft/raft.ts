@@ -146,6 +146,14 @@ export class Raft {
   }
 
   /**
+   * Reports the members whose disks are stalled. They respond to heartbeats, and an idle one has the whole log, but
+   * leadership transfers and membership changes must not count on them. Safety does not depend on this.
+   */
+  setStalled(members: readonly MemberId[]): void {
+    this.state.stalled = members;
+  }
+
+  /**
    * Reports that a large message from a member is still arriving and delaying its heartbeats or heartbeat replies. This
    * only prevents election and CheckQuorum timeouts. It confirms no read and acknowledges no entry.
    */

@@ -80,6 +80,9 @@ export class RaftState {
   /** The index that all members have persisted, according to the last heartbeat sent or received. */
   replicated = 0 as Index;
 
+  /** The members that cannot persist anything at the moment, possibly including this one. See Raft.setStalled. */
+  stalled: readonly MemberId[] = [];
+
   /** Leader only: the replication progress of every other member. */
   readonly progress = new Map<MemberId, Progress>();
   /** Leader only: true if there may be appends to send. */

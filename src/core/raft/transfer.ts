@@ -30,7 +30,7 @@ export function onTransferRequest(raft: RaftState, message: TransferRequest): vo
 
 function beginTransfer(raft: RaftState, target: MemberId | undefined): void {
   if (target === undefined || target === raft.transferTarget) return;
-  if (target === raft.id || !isVoter(raft.membership, target)) return;
+  if (target === raft.id || !isVoter(raft.membership, target) || raft.stalled.includes(target)) return;
   raft.transferTarget = target;
   raft.transferBegan = raft.now;
   raft.replicationDue = true;
@@ -38,13 +38,13 @@ function beginTransfer(raft: RaftState, target: MemberId | undefined): void {
   sendTimeoutNow(raft);
 }
 
-/** Returns the most up-to-date other voter that has responded recently and is not recovering. */
+/** Returns the most up-to-date other voter that has responded recently and is neither recovering nor stalled. */
 export function bestSuccessor(raft: RaftState): MemberId | undefined {
   let best: MemberId | undefined;
   let bestMatch = -1;
   for (const id of raft.membership.voters) {
     const progress = raft.progress.get(id);
-    if (progress === undefined || progress.recovering) continue;
+    if (progress === undefined || progress.recovering || raft.stalled.includes(id)) continue;
     if (raft.now - progress.heardAt >= raft.options.electionTicks) continue;
     if (progress.match > bestMatch) {
       best = id;

@@ -8,6 +8,7 @@ export const alarmKinds = [
   'nospace',
   'disk',
   'diskfull',
+  'diskstall',
   'aside',
   'clock',
   'overload',

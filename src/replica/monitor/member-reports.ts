@@ -13,7 +13,7 @@ import { type DiskStatus, diskStates } from './disk-thresholds.js';
 import { diskUses } from './disk-use.js';
 
 /** The index of each value is its number in a DiskReport. */
-const shortages = [undefined, 'disk', 'memory', 'clock'] as const;
+const shortages = [undefined, 'disk', 'memory', 'clock', 'stall'] as const;
 export type Shortage = (typeof shortages)[number];
 const phases = ['serving', 'leaving', 'paused', 'catchingUp'] as const;
 /** See step-aside.ts. */
@@ -33,8 +33,10 @@ export interface Condition {
   readonly phase: Phase;
   /** The resource that the member lacks, such as a correct clock, or, if it has stepped aside, last lacked. */
   readonly shortage: Shortage;
-  /** True if the member is serving, has all its data and could reach a leader recently. */
+  /** True if the member is serving, has all its data, can write, and could reach a leader recently. */
   readonly isActive: boolean;
+  /** True if the member's disk is not completing writes (disk-stall.ts). */
+  readonly isStalled: boolean;
 }
 
 export interface Report extends Condition {
@@ -166,10 +168,10 @@ export class MemberReports {
   }
 }
 
-function encode({ disk, data, phase, shortage, isActive }: Report): Uint8Array {
+function encode({ disk, data, phase, shortage, isActive, isStalled }: Report): Uint8Array {
   const condition = { phase: phases.indexOf(phase), shortage: shortages.indexOf(shortage), active: isActive };
   const space = { ...disk, state: diskStates.indexOf(disk.state), largestUse: diskUses.indexOf(disk.use) };
-  return DiskReport.encode({ ...space, ...condition, ...data });
+  return DiskReport.encode({ ...space, ...condition, stalled: isStalled, ...data });
 }
 
 function decode(bytes: Uint8Array): Report {
@@ -181,5 +183,6 @@ function decode(bytes: Uint8Array): Report {
     phase: phases[report.phase] ?? 'paused',
     shortage: shortages[report.shortage],
     isActive: report.active,
+    isStalled: report.stalled,
   };
 }

@@ -7,16 +7,19 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Consensus } from '../consensus.js';
 import type { Peers } from '../membership/peers.js';
 import type { ReplicaOptions } from '../options.js';
+import type { Persister } from '../persister.js';
 import type { ClockMessage, DiskMessage, PeerStatus } from '../transport/transport.js';
 import type { Alarms } from './alarms.js';
 import { DiskSpace } from './disk-space.js';
+import { DiskStall } from './disk-stall.js';
 import { MemberReports, type Phase } from './member-reports.js';
 import { Quota } from './quota.js';
 import { StepAside } from './step-aside.js';
 import { WallClocks } from './wall-clocks.js';
 
 interface Dependencies {
-  readonly consensus: Pick<Consensus, 'status'>;
+  readonly consensus: Pick<Consensus, 'raft' | 'status'>;
+  readonly persister: Pick<Persister, 'busy'>;
   readonly peers: Pick<Peers, 'list'>;
   readonly alarms: Alarms;
   readonly callbacks: Boundary;
@@ -28,6 +31,7 @@ interface Dependencies {
 export class Monitors {
   readonly quota: Quota;
   readonly diskSpace: DiskSpace;
+  readonly diskStall: DiskStall;
   readonly stepAsideListeners = new Set<() => void>();
   private readonly reports: MemberReports;
   private readonly stepAside: StepAside;
@@ -38,7 +42,7 @@ export class Monitors {
     private readonly deps: Dependencies,
   ) {
     const { log, maxBytes, quotaBytes } = options;
-    const { consensus, peers, alarms, nameOf, reaches, machine } = deps;
+    const { consensus, persister, peers, alarms, nameOf, reaches, machine } = deps;
     const self = options.identity.memberId;
     if (options.comparesClocks) this.clocks = new WallClocks(self, options, peers, alarms);
     this.quota = new Quota(self, { log, wall: () => this.wallMs(), maxBytes }, quotaBytes, alarms, nameOf);
@@ -51,9 +55,11 @@ export class Monitors {
     });
     const consumerText = (): string => largestConsumerText(machine(), 'disk');
     this.diskSpace = new DiskSpace(self, options, peers, this.reports, alarms, consumerText);
+    this.diskStall = new DiskStall(options, { persister, reports: this.reports, alarms, members: peers });
     this.stepAside = new StepAside(options, {
       reports: this.reports,
       quota: this.quota,
+      stall: this.diskStall,
       alarms,
       members: peers,
       disk: () => this.diskSpace.own,
@@ -83,6 +89,10 @@ export class Monitors {
 
   hasSteppedAside(member = this.options.identity.memberId): boolean {
     return (this.reports.conditionOf(member)?.phase ?? 'serving') !== 'serving';
+  }
+
+  hasStalledDisk(member = this.options.identity.memberId): boolean {
+    return this.reports.conditionOf(member)?.isStalled === true;
   }
 
   /**
@@ -124,6 +134,9 @@ export class Monitors {
     this.clocks?.tick(now);
     this.updateQuota();
     this.diskSpace.tick(now);
+    const { consensus, peers } = this.deps;
+    this.diskStall.tick(consensus.status.leader !== undefined && !this.isPaused);
+    consensus.raft.setStalled(peers.list.flatMap(({ id }) => (this.hasStalledDisk(id) ? id : [])));
   }
 
   onConnected(peer: MemberId, status: PeerStatus): void {

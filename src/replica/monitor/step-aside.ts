@@ -1,11 +1,12 @@
 /**
- * Takes this member out of service while it lacks disk space, memory or a correct clock and the quorum can do without
- * it, and raises the `aside` alarm for every member in that state. The phases are:
+ * Takes this member out of service while it lacks disk space, memory, a correct clock or a working disk and the quorum
+ * can do without it, and raises the `aside` alarm for every member in that state. The phases are:
  * - serving;
  * - leaving: clients are sent away, while leadership is transferred and requests in flight complete;
  * - paused: Raft gets no ticks or messages. To Raft this is a member that is down, so safety does not depend on any
  *   decision made here;
- * - catchingUp: Raft runs, but clients are not served yet.
+ * - catchingUp: Raft runs, but clients are not served yet. A member with a stalled disk waits here instead of pausing,
+ *   so that it still helps the leader confirm reads if another voter fails.
  * A voter goes back to serving from any phase as soon as the quorum needs it. Its limits then apply to all writes.
  */
 
@@ -15,6 +16,7 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { RaftStatus } from '../../core/raft/types.js';
 import { electionMsOf, type ReplicaOptions } from '../options.js';
 import type { Alarm, Alarms } from './alarms.js';
+import type { DiskStall } from './disk-stall.js';
 import type { DiskStatus } from './disk-thresholds.js';
 import type { Condition, DataSize, MemberReports, Phase, Report, Shortage } from './member-reports.js';
 import type { Quota } from './quota.js';
@@ -32,6 +34,7 @@ const unmeasured: DiskStatus = { state: 'ok', freeBytes: 0, reserveBytes: 0 };
 interface Parts {
   readonly reports: MemberReports;
   readonly quota: Pick<Quota, 'isOutgrownBy'>;
+  readonly stall: Pick<DiskStall, 'isStalled' | 'havePeersReported'>;
   readonly alarms: Pick<Alarms, 'list' | 'set'>;
   readonly members: { readonly list: readonly { readonly id: MemberId; readonly name: string }[] };
   disk(): DiskStatus | undefined;
@@ -45,6 +48,7 @@ export class StepAside implements Condition {
   phase: Phase = 'serving';
   shortage: Shortage;
   isActive = true;
+  isStalled = false;
   private readonly electionMs: number;
   private leaderSeenAt: number | undefined;
   private enteredAt = 0;
@@ -59,14 +63,15 @@ export class StepAside implements Condition {
   }
 
   get report(): Report {
-    const { phase, shortage, isActive } = this;
-    return { phase, shortage, isActive, disk: this.parts.disk() ?? unmeasured, data: sizeOf(this.parts.machine()) };
+    const { phase, shortage, isActive, isStalled } = this;
+    const disk = this.parts.disk() ?? unmeasured;
+    return { phase, shortage, isActive, isStalled, disk, data: sizeOf(this.parts.machine()) };
   }
 
   /** @param isIdle true if no write of this member is waiting for its outcome */
   tick(status: RaftStatus, isIdle: boolean, now: number): void {
-    const { reports } = this.parts;
-    const { phase, shortage, isActive } = this;
+    const { reports, stall } = this.parts;
+    const { phase, shortage, isActive, isStalled } = this;
     const reachesLeader = status.leader !== undefined && this.parts.reaches(status.leader);
     if (reachesLeader || this.leaderSeenAt === undefined) this.leaderSeenAt = now;
     if (reports.allowsSteppingAside) {
@@ -75,8 +80,11 @@ export class StepAside implements Condition {
       if (lacking || this.phase === 'serving') this.shortage = lacking;
     }
     const hasLeader = now - this.leaderSeenAt < leaderlessElections * this.electionMs;
-    this.isActive = this.phase === 'serving' && !status.recovering && hasLeader;
-    if (phase !== this.phase || shortage !== this.shortage || isActive !== this.isActive) reports.send();
+    this.isStalled = stall.isStalled;
+    this.isActive = this.phase === 'serving' && !status.recovering && !this.isStalled && hasLeader;
+    const hasChanged =
+      phase !== this.phase || shortage !== this.shortage || isActive !== this.isActive || isStalled !== this.isStalled;
+    if (hasChanged) reports.send();
     this.updateAlarms();
   }
 
@@ -85,6 +93,7 @@ export class StepAside implements Condition {
     if (this.phase === 'serving')
       return shortage && reports.canDoWithoutSelf((peer) => !peer.shortage) ? 'leaving' : 'serving';
     if (!reports.canDoWithoutSelf() && this.canHoldData) return 'serving';
+    if (shortage === 'stall') return 'catchingUp';
     const elapsedMs = now - this.enteredAt;
     if (this.phase === 'leaving')
       return (isIdle && role !== 'leader') || elapsedMs >= this.electionMs ? 'paused' : 'leaving';
@@ -116,7 +125,8 @@ export class StepAside implements Condition {
   private currentShortage(): Shortage {
     if (this.parts.disk()?.state === 'full') return 'disk';
     if (this.parts.quota.isOutgrownBy(this.clusterMemory, this.shortage === 'memory')) return 'memory';
-    return this.parts.hasWrongClock() ? 'clock' : undefined;
+    if (this.parts.hasWrongClock()) return 'clock';
+    return this.parts.stall.havePeersReported ? 'stall' : undefined;
   }
 
   /** The memory that this member needs once it has caught up. */
@@ -180,6 +190,7 @@ function asideMessage(name: string, shortage: Shortage): string {
       `give ${name} more memory or a higher quota, or delete unneeded data`,
     ],
     clock: ['its clock is wrong', 'synchronize the clock (timedatectl set-ntp true)'],
+    stall: ['its disk is stalled', 'get the disk working again'],
   }[shortage ?? 'disk'];
   return `${name} has stepped aside because ${cause}, so it serves no clients and does not count toward the quorum: ${fix}, and it returns by itself`;
 }

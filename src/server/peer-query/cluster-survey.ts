@@ -113,7 +113,7 @@ function committedBy(members: readonly { readonly report?: Pick<MemberReport, 'c
 }
 
 function isVoting(report: MemberReport | undefined): boolean {
-  return !report?.recovering && !report?.steppedAside;
+  return !report?.recovering && !report?.steppedAside && !report?.diskStalled;
 }
 
 function quorumOf(members: readonly Member[], replica: Replica) {
@@ -123,7 +123,9 @@ function quorumOf(members: readonly Member[], replica: Replica) {
   const spare = voters.filter(({ state, report }) => state !== 'silent' && isVoting(report)).length - majority;
   const leader = members.find(({ id, state }) => id === status.leader && state !== 'silent');
   // On the leader, also count the responding voters, because a leader takes an election timeout to notice that it has
-  // lost quorum. A follower trusts its leader, which may reach more members than the follower does.
-  const hasQuorum = leader !== undefined && (status.role !== 'leader' || spare >= 0);
+  // lost quorum. A follower trusts its leader, which may reach more members than the follower does. But a
+  // leader also stays in place without a quorum if the missing voters have stalled disks.
+  const hasStall = voters.some(({ state, report }) => state !== 'silent' && report?.diskStalled);
+  const hasQuorum = leader !== undefined && (spare >= 0 || (status.role !== 'leader' && !hasStall));
   return { leader: leader?.name, hasQuorum, voters: voters.length, majority, canLose: Math.max(0, spare) };
 }

@@ -45,6 +45,7 @@ export class LocalStatus {
       revision: machine.revision,
       recovering,
       ...(replica.hasSteppedAside() && { steppedAside: true }),
+      ...(replica.hasStalledDisk() && { diskStalled: true }),
       version,
       knownLevel: KNOWN_LEVEL,
       startedAtMs: Math.round(performance.timeOrigin),

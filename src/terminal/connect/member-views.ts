@@ -17,6 +17,8 @@ export interface MemberView {
   readonly readReplica?: boolean | undefined;
   /** True if the other members report that it has stepped aside. It then accepts no gRPC connections. */
   readonly steppedAside?: boolean;
+  /** True if any member reports that this member's disk is not completing writes. */
+  readonly diskStalled?: boolean;
   /** Why the status request failed, if it did. */
   readonly failure?: string;
   /** A lower bound on the member's clock skew relative to this host. Negative if its clock is behind. */
@@ -51,6 +53,7 @@ export async function memberViews(servers: Servers, timeoutMs: number, hash: boo
     learner,
     readReplica,
     ...(isAside(name) && !views.get(address)?.status && { steppedAside: true }),
+    ...(hasStalledDisk(name, [...views.values()]) && { diskStalled: true }),
   }));
   // An endpoint may be an alias of a member's address, or may not belong to any member.
   const seen = new Set(named.flatMap(({ status }) => status?.memberId ?? []));
@@ -61,6 +64,11 @@ export async function memberViews(servers: Servers, timeoutMs: number, hash: boo
     .filter(({ name }) => name === '')
     .map(() => ({ address: '', name: undefined, status: undefined }));
   return [...named, ...rest, ...unstarted];
+}
+
+/** Consults every member, because a stalled one may not respond, and older versions do not know the alarm. */
+export function hasStalledDisk(name: string, views: readonly MemberView[]): boolean {
+  return views.some(({ status }) => status?.alarms.some(({ kind, member }) => kind === 'diskstall' && member === name));
 }
 
 /** Queries each of the given endpoints, without discovering other members. */

@@ -20,7 +20,13 @@ export const MemberReport = z
     steppedAside: z
       .boolean()
       .optional()
-      .describe('The member lacks disk space or memory, and neither votes nor serves clients.'),
+      .describe(
+        'The member is out of service because of its disk, memory or clock. It does not count toward the quorum.',
+      ),
+    diskStalled: z
+      .boolean()
+      .optional()
+      .describe("The member's disk is not completing writes, so it does not count toward the quorum."),
     version: z.string(),
     knownLevel: count,
     startedAtMs: time,

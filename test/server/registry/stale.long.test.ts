@@ -230,12 +230,12 @@ it('a drain does not count a poller that has read a stale list', async () => {
   expect(replica.subscribers.report(query).unnamed).toBe(1);
 });
 
-it('the age of a member that is cut off survives its restarts', () => {
+it('the age of a member that is cut off survives its restarts', async () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const restart = () => stateAge(directory, 5, silentLog);
   restart().onChange?.(ageMs);
-  expect(restart().ageAtStartMs).toSatisfy(isTrueAge);
+  await expect.poll(() => restart().ageAtStartMs).toSatisfy(isTrueAge);
   restart().onChange?.(0);
-  expect(restart().ageAtStartMs).toBe(5);
+  await expect.poll(() => restart().ageAtStartMs).toBe(5);
 });

@@ -38,8 +38,8 @@ export function restartCommand(terminal: Terminal): Command {
       'after',
       `
 Learners restart first. The leader restarts last, after transferring leadership. A member is restarted only
-while all members are healthy, and the first failure stops the rolling restart. The command runs on this host,
-without a shell.
+while all members are healthy, and the first failure stops the rolling restart. A member whose disk is stalled is
+the exception: it restarts before all others. The command runs on this host, without a shell.
 
 Examples:
   quorate cluster restart --dry-run -- systemctl restart quorate@{name}
@@ -55,14 +55,14 @@ Examples:
         await session.announceCluster();
         const needed = members.filter((member) => !member.learner || chosen.includes(member));
         await withObserver(settings, needed, async (observer) => {
-          const { leader } = await observer.healthy(performance.now() + settings.timeoutMs);
+          const { leader, stalled } = await observer.readyToRestart(chosen, performance.now() + settings.timeoutMs);
           if (members.filter(({ learner }) => !learner).length < 3)
             terminal.writeError('warning: with fewer than three voters, requests block while a voter restarts');
-          const order = inRestartOrder(chosen, leader?.memberId);
+          const order = inRestartOrder(chosen, leader?.memberId, stalled);
           if (options.dryRun) return showPlan(session, program, order);
           // Transfer leadership to the current leader. This no-op makes a missing permission fail now, not at the last
           // member.
-          await observer.cluster.transferLeadership(leader?.name);
+          if (leader) await observer.cluster.transferLeadership(leader.name);
           const restarted = await rollingRestart(observer, program, options, terminal).run(order);
           session.printResult({ restarted }, () => `restarted ${restarted.map(({ name }) => name).join(', ')}`);
         });

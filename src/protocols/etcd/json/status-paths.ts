@@ -27,8 +27,10 @@ export function serveProbes(side: HttpServer, calls: Calls, isServing: () => boo
   const isLearner = () => replica.members.some(({ id, learner }) => id === replica.memberId && learner);
   const ready: Checks = {
     data_corruption: () => corruptionOf(calls),
-    serializable_read: () =>
-      calls.stopping || replica.isBehind ? 'the member is empty, recovering or stopping' : undefined,
+    serializable_read: () => {
+      if (replica.hasSteppedAside()) return 'the member has stepped aside; see its alarms';
+      return calls.stopping || replica.isBehind ? 'the member is empty, recovering or stopping' : undefined;
+    },
     linearizable_read: (response) => {
       if (replica.differsFromMajority) return "the member's data has diverged from the majority";
       return isServing() ? confirm(calls, response) : 'the member has no leader, or is starting or stopping';
@@ -73,7 +75,7 @@ async function healthProblem(calls: Calls, query: URLSearchParams, response: Ser
   // With `?serializable=true`, skip the quorum checks. Liveness probes use this option, because restarting a member
   // does not restore quorum.
   if (query.get('serializable') === 'true') return undefined;
-  if (calls.replica.hasSteppedAside()) return 'ALARM NOSPACE';
+  if (calls.replica.hasSteppedAside()) return calls.replica.hasStalledDisk() ? 'ALARM DISKSTALL' : 'ALARM NOSPACE';
   if (calls.replica.status().leader === undefined) return 'RAFT NO LEADER';
   const problem = await confirm(calls, response);
   return problem && `RANGE ERROR:${problem}`;
