@@ -1,7 +1,9 @@
 /** Generates the initial settings from the package's cluster.yml, and keeps its comments. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseDocument } from 'yaml';
 import { packageFile } from '../base/package.js';
+import { describeFileError } from '../base/system/file-errors.js';
 import { CommandError, CommandExit } from '../terminal/exit-codes.js';
 
 export interface InitialSettings {
@@ -37,7 +39,7 @@ export function writeSettings(file: string, text: string): void {
     const { code } = error as NodeJS.ErrnoException;
     const exists = code === 'EEXIST';
     throw new CommandError(
-      `${file} ${exists ? 'already exists' : `cannot be written (${code})`}; use "quorate init --settings FILE" to write another file`,
+      `${file} ${exists ? 'already exists' : `cannot be written (${describeFileError(error)})`}; use "quorate init --settings FILE" to write another file`,
       exists ? CommandExit.PRECONDITION : CommandExit.FAILED,
     );
   }

@@ -1,5 +1,8 @@
 /** Errors for problems with a data directory. Each message says what is wrong, where, and what to do. */
+
 import { ExitCode, FatalError } from '../base/errors.js';
+import { volumeProblems } from '../base/system/file-errors.js';
+import { unmaskMkdirError } from '../base/system/make-directory.js';
 import { raiseFileLimitHint } from '../base/system/open-files.js';
 
 const recover =
@@ -43,6 +46,13 @@ export function foreign(directory: string, message: string): FatalError {
   return new FatalError(`data directory ${directory} ${message}`, ExitCode.DATA);
 }
 
+/** LevelDB reports only the text of an error. */
+const volumeErrors = [
+  { code: 'ENOSPC', pattern: /no space left/i },
+  { code: 'EDQUOT', pattern: /quota exceeded/i },
+  { code: 'EROFS', pattern: /read-only file system/i },
+] as const;
+
 interface Details {
   readonly codes: readonly string[];
   readonly text: string;
@@ -53,7 +63,7 @@ interface Details {
  */
 export function diskFailure(directory: string, doing: string, error: unknown): FatalError {
   if (error instanceof FatalError) return error;
-  const { codes, text } = details(error);
+  const { codes, text } = details(unmaskMkdirError(error));
   const has = (code: string): boolean => codes.includes(code);
   if (has('LEVEL_LOCKED'))
     return new FatalError(
@@ -61,9 +71,10 @@ export function diskFailure(directory: string, doing: string, error: unknown): F
       ExitCode.DATA,
       { cause: error },
     );
-  if (has('ENOSPC') || has('EDQUOT') || /no space left|quota exceeded/i.test(text))
+  const volume = volumeErrors.find(({ code, pattern }) => has(code) || pattern.test(text))?.code;
+  if (volume)
     return new FatalError(
-      `cannot ${doing} data directory ${directory}: the disk is full; free some space and restart this member`,
+      `cannot ${doing} data directory ${directory}: ${volumeProblems[volume].cause}; ${volumeProblems[volume].remedy} and restart this member`,
       ExitCode.DISK,
       { cause: error },
     );
@@ -73,7 +84,7 @@ export function diskFailure(directory: string, doing: string, error: unknown): F
       ExitCode.DISK,
       { cause: error },
     );
-  if (has('EACCES') || has('EPERM') || has('EROFS') || /permission denied|read-only file system/i.test(text))
+  if (has('EACCES') || has('EPERM') || /permission denied/i.test(text))
     return new FatalError(
       `cannot ${doing} data directory ${directory}: permission denied; make it readable and writable for the user that runs this member`,
       ExitCode.DISK,

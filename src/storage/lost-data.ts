@@ -4,6 +4,7 @@ import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { ExitCode, FatalError } from '../base/errors.js';
 import { AUDIT_DIRECTORY } from '../base/settings/audit-directory.js';
+import { volumeProblemOf } from '../base/system/file-errors.js';
 import { renamePath } from '../base/system/platform.js';
 import { syncDirectory } from '../base/system/sync-directory.js';
 import { saveFirstHint } from '../base/text/rebuild-hint.js';
@@ -50,9 +51,14 @@ export async function quarantine(damaged: CorruptDirectory): Promise<string> {
     throw damaged.withAdvice(
       `${aside} was already moved aside because it was corrupt, and repeated corruption suggests a failing disk: check or replace the disk, then remove ${aside} and restart this member`,
     );
-  await renamePath(damaged.directory, aside).catch(({ code }: NodeJS.ErrnoException) => {
+  await renamePath(damaged.directory, aside).catch((error: NodeJS.ErrnoException) => {
+    const volume = volumeProblemOf(error);
+    if (volume)
+      throw damaged.withAdvice(
+        `the directory could not be moved aside (${volume.cause}): ${volume.remedy} and restart this member`,
+      );
     throw damaged.withAdvice(
-      `the directory could not be moved aside (${code}), for example because it is a mount point: if a majority of the members is healthy, move its contents elsewhere and restart this member, which will then catch up from the others`,
+      `the directory could not be moved aside (${error.code}), for example because it is a mount point: if a majority of the members is healthy, move its contents elsewhere and restart this member, which will then catch up from the others`,
     );
   });
   await syncDirectory(path.dirname(aside));

@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
+import { makeDirectorySync } from '../../base/system/make-directory.js';
 import { checkNamespace, isName } from '../../core/model/validate.js';
 import { Cluster } from '../../programs/apply/cluster.js';
 import { Description } from '../../programs/apply/describe.js';
@@ -57,7 +58,7 @@ Examples:
         );
         // The manifest is last, so an incomplete directory cannot be applied.
         for (const [file, content] of files) {
-          mkdirSync(path.dirname(path.join(directory, file)), { recursive: true });
+          makeDirectorySync(path.dirname(path.join(directory, file)));
           writeFileSync(path.join(directory, file), content, { flag: 'wx', mode: 0o600 });
         }
         session.printResult({ name, documents, resources, variables: [...variables] }, () =>

@@ -8,6 +8,7 @@ import { silentLog } from '../../base/log.js';
 import { minNodeVersion } from '../../base/package.js';
 import { formatAddress, parseAddress } from '../../base/settings/address.js';
 import { nacosGrpcAddress } from '../../base/settings/nacos-ports.js';
+import { describeFileError, volumeProblemOf } from '../../base/system/file-errors.js';
 import { availableMemory } from '../../base/system/memory.js';
 import { openFilesLimit } from '../../base/system/open-files.js';
 import { errorMessage } from '../../base/thrown.js';
@@ -48,13 +49,13 @@ export async function examineHost(settings: Settings, stopped: readonly MemberSe
     space,
     await meanSyncMs(directory).then(
       (ms) => checkFsync(thisHost, ms),
-      ({ code }: NodeJS.ErrnoException) =>
+      (error: unknown) =>
         finding(
           'disk',
           thisHost,
           'failure',
-          `cannot write to ${directory} (${code})`,
-          'run this command as the members\' user, make that user the owner of the directory, or change "data"',
+          `cannot write to ${directory} (${describeFileError(error)})`,
+          `${volumeProblemOf(error)?.remedy ?? "run this command as the members' user, make that user the owner of the directory"}, or change "data"`,
         ),
     ),
     checkOpenFiles(thisHost, openFilesLimit()),

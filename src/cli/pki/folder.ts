@@ -2,8 +2,10 @@
  * The directory of a cluster's CA: its key, the trust bundle and the list of invited members. Running members do not
  * need it.
  */
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+
+import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { makeDirectorySync } from '../../base/system/make-directory.js';
 import { replaceFile } from '../../base/system/replace-file.js';
 import { certificateBlocks } from '../../net/tls/credentials.js';
 import { certifyClient, certifyMember, clusterOf, crossSign, type KeyPair, makeAuthority } from './authority.js';
@@ -71,7 +73,7 @@ export class CertificateFolder {
   }
 
   async createAuthority(cluster: string): Promise<void> {
-    mkdirSync(this.directory, { recursive: true, mode: 0o700 });
+    makeDirectorySync(this.directory, 0o700);
     const { cert, key } = await makeAuthority(cluster);
     await this.write(trustedFile, cert);
     await this.write(authorityFile, cert + key);

@@ -4,9 +4,10 @@
  */
 
 import { isUtf8 } from 'node:buffer';
-import { mkdir, readFile, stat } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type Provenance, provenanceOf } from '../../base/documents/provenance.js';
+import { makeDirectory } from '../../base/system/make-directory.js';
 import { replaceFile } from '../../base/system/replace-file.js';
 import { decodeTextFile } from '../../base/system/text-file.js';
 import { resolveUserPath } from '../../base/system/user-path.js';
@@ -117,7 +118,7 @@ export class LocalFile {
       const text = this.text(stored);
       this.pending.delete(file);
       try {
-        await mkdir(path.dirname(file), { recursive: true });
+        await makeDirectory(path.dirname(file));
         await replaceFile(file, text);
       } catch (error) {
         this.onFailure(`the local file ${file} cannot be written: ${errorMessage(error)}`);

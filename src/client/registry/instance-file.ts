@@ -1,10 +1,11 @@
 /** Stores the instances and settings of one service in the client's cache directory. */
+
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { Serial } from '../../base/async/serial.js';
 import type { Log } from '../../base/log.js';
+import { makeDirectory } from '../../base/system/make-directory.js';
 import { replaceFile } from '../../base/system/replace-file.js';
 import { errorMessage } from '../../base/thrown.js';
 import type { CacheLabel } from '../cache-label.js';
@@ -51,7 +52,7 @@ export class InstanceFile {
   save(content: CachedService): Promise<void> {
     return writes.run(async () => {
       try {
-        await mkdir(path.dirname(this.file), { recursive: true, mode: 0o700 });
+        await makeDirectory(path.dirname(this.file), 0o700);
         await replaceFile(this.file, `${JSON.stringify({ checksum: this.checksumOf(content), content })}\n`);
         this.hasFailed = false;
       } catch (error) {

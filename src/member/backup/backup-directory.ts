@@ -1,6 +1,8 @@
 /** The directory of one member's scheduled backups. Files from other clusters and manually named files are ignored. */
-import { mkdir, readdir, rm } from 'node:fs/promises';
+
+import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
+import { makeDirectory } from '../../base/system/make-directory.js';
 import { fileFailure } from './snapshot-error.js';
 
 export interface SavedBackup {
@@ -28,7 +30,7 @@ export class BackupDirectory {
 
   /** Creates the directory and removes partial files left by a crash. */
   async prepare(): Promise<void> {
-    await mkdir(this.directory, { recursive: true, mode: 0o700 }).catch((error: unknown) => {
+    await makeDirectory(this.directory, 0o700).catch((error: unknown) => {
       throw fileFailure(this.directory, 'write', error);
     });
     for (const name of await readdir(this.directory))

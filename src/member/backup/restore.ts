@@ -8,11 +8,12 @@
  */
 
 import { createHash, randomBytes } from 'node:crypto';
-import { mkdir, readdir, rm, rmdir } from 'node:fs/promises';
+import { readdir, rm, rmdir } from 'node:fs/promises';
 import path from 'node:path';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { type LeaseId, term as termOf } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
+import { makeDirectory } from '../../base/system/make-directory.js';
 import { renamePath } from '../../base/system/platform.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
 import { uniqueSuffix } from '../../base/system/unique-suffix.js';
@@ -194,7 +195,7 @@ async function writeDataDirectory(
   { clusterId }: Settings,
   { id: memberId, name: memberName }: MemberSettings,
 ): Promise<void> {
-  await mkdir(directory, { recursive: true }).catch((error: unknown) => {
+  await makeDirectory(directory).catch((error: unknown) => {
     throw fileFailure(directory, 'write', error);
   });
   await withStore(directory, { clusterId, memberId, memberName }, (store) =>

@@ -1,9 +1,11 @@
 /** The agent's last responses to discovery queries, which it serves while no member has a fresher one. */
-import { mkdir, readFile, stat } from 'node:fs/promises';
+
+import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { Serial } from '../../base/async/serial.js';
 import { MiB } from '../../base/limits/units.js';
 import type { Log } from '../../base/log.js';
+import { makeDirectory } from '../../base/system/make-directory.js';
 import { replaceFile } from '../../base/system/replace-file.js';
 import { ThrottledLog } from '../../base/throttled-log.js';
 import { errorCode, errorMessage } from '../../base/thrown.js';
@@ -130,7 +132,7 @@ export class ResponseCache {
         body: body.toString('base64'),
       }));
       try {
-        await mkdir(path.dirname(file), { recursive: true, mode: 0o700 });
+        await makeDirectory(path.dirname(file), 0o700);
         await replaceFile(file, JSON.stringify({ format, cluster: this.cluster, entries }));
       } catch (error) {
         const message = 'cannot save the cache, so it will not survive a restart; set --cache-dir';

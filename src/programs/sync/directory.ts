@@ -2,10 +2,12 @@
  * A directory whose files all change in one rename (see layout.ts). The directory itself is never replaced, so it can
  * be a mount point and contain other files.
  */
+
 import { randomBytes } from 'node:crypto';
-import { chmod, lstat, mkdir, readdir, readlink, rename, rm, symlink } from 'node:fs/promises';
+import { chmod, lstat, readdir, readlink, rename, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { makeDirectory } from '../../base/system/make-directory.js';
 import { platform } from '../../base/system/platform.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
 import { errorMessage } from '../../base/thrown.js';
@@ -215,7 +217,7 @@ export class SyncDirectory {
 
   private async lock(): Promise<void> {
     try {
-      const created = await mkdir(this.at(stateName), { recursive: true, mode: 0o755 });
+      const created = await makeDirectory(this.at(stateName), 0o755);
       // The umask must not lock out the users that the options let in.
       if (created !== undefined && isCustom(this.permissions))
         for (let at = this.path; at.length >= created.length; at = path.dirname(at)) await chmod(at, 0o755);

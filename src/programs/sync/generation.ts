@@ -1,7 +1,9 @@
 /** Writes, verifies and removes one complete set of files. Symlinks are never followed. */
+
 import { constants } from 'node:fs';
 import { chmod, chown, link, lstat, mkdir, open, readdir, readFile, rm, rmdir } from 'node:fs/promises';
 import path from 'node:path';
+import { makeDirectory } from '../../base/system/make-directory.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
 import type { ConfigDocument } from '../../client/config/document.js';
 import type { Files } from './file-paths.js';
@@ -24,7 +26,7 @@ export async function writeGeneration(root: string, files: Files, options: Write
   const directories = new Set([root]);
   for (const [name, document] of files) {
     const file = path.join(root, name);
-    if (!directories.has(path.dirname(file))) await mkdir(path.dirname(file), { recursive: true, mode: 0o755 });
+    if (!directories.has(path.dirname(file))) await makeDirectory(path.dirname(file), 0o755);
     for (let at = path.dirname(file); !directories.has(at); at = path.dirname(at)) directories.add(at);
     const isKept = await linkIfEqual(options.existing?.(name, document), file, document);
     const handle = await (isKept ? openFile(file) : open(file, 'wx', isPrivate(document, permissions) ? 0o600 : 0o644));

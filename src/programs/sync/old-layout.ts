@@ -3,8 +3,10 @@
  * to read through that link, but a loader that walks the directory finds every file again below it. So the link exists
  * only where a program may rely on it: in a directory that has `.quorate`, or for a command that names it.
  */
+
 import { link, lstat, mkdir, readdir, readlink, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
+import { makeDirectory } from '../../base/system/make-directory.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
 import { currentLink, linkTarget, oldStateName, previousLink, setLink, stateName } from './layout.js';
 
@@ -45,7 +47,7 @@ export async function convertOldLayout(root: string): Promise<void> {
 /** Creates the link if it is wanted and missing. Returns true if the directory has it. */
 export async function keepOldLink(root: string, commands: readonly (string | undefined)[]): Promise<boolean> {
   const directory = path.join(root, oldStateName);
-  if (commands.some((each) => each?.includes(oldCurrentLink))) await mkdir(directory, { recursive: true, mode: 0o755 });
+  if (commands.some((each) => each?.includes(oldCurrentLink))) await makeDirectory(directory, 0o755);
   if (!(await lstat(directory).catch(() => undefined))?.isDirectory()) return false;
   if (!(await readdir(directory)).includes('current')) await pointOldLink(root);
   return true;

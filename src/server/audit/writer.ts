@@ -1,5 +1,6 @@
-import { type FileHandle, mkdir, open, stat } from 'node:fs/promises';
+import { type FileHandle, open, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { makeDirectory } from '../../base/system/make-directory.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
 import { type AuditHead, emptyHead } from '../../core/model/audit-head.js';
 import { blockHash, sealLine } from './chain.js';
@@ -79,7 +80,7 @@ export class AuditWriter {
 
   private async createFile(): Promise<OpenFile> {
     const { directory } = this;
-    await mkdir(directory.settings.directory, { recursive: true, mode: 0o700 });
+    await makeDirectory(directory.settings.directory, 0o700);
     const head = emptyHead(await directory.nextName());
     const handle = await open(directory.pathOf(head.file), 'wx', 0o600);
     this.synced.set(head.file, head);

@@ -1,7 +1,9 @@
 /** The session that `quorate login` saves for a context. */
+
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { makeDirectorySync } from '../../base/system/make-directory.js';
 import { replaceFile } from '../../base/system/replace-file.js';
 import { CommandError, CommandExit, usage } from '../exit-codes.js';
 import type { Terminal } from '../terminal.js';
@@ -37,7 +39,7 @@ export async function saveLogin(
 ): Promise<void> {
   const id = context.login?.id ?? randomBytes(8).toString('hex');
   const file = sessionPath({ id }, terminal);
-  mkdirSync(path.dirname(file), { recursive: true, mode: 0o700 });
+  makeDirectorySync(path.dirname(file), 0o700);
   await replaceFile(file, `${session}\n`);
   await setLogin(context, { id, ...login }, terminal);
 }

@@ -1,7 +1,9 @@
 /** Changes the contexts file. */
-import { existsSync, mkdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+
+import { existsSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { makeDirectorySync } from '../../base/system/make-directory.js';
 import { replaceFile } from '../../base/system/replace-file.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import type { Terminal } from '../terminal.js';
@@ -18,7 +20,7 @@ export async function updateContexts(terminal: Terminal, change: (all: Contexts)
   const named = requireContextsPath(terminal);
   // Keep a symbolic link, as dotfile managers create them.
   const file = existsSync(named) ? realpathSync(named) : named;
-  mkdirSync(path.dirname(file), { recursive: true, mode: 0o700 });
+  makeDirectorySync(path.dirname(file), 0o700);
   const lock = `${file}.lock`;
   await acquire(lock);
   try {

@@ -1,7 +1,9 @@
 /** The state at the last pull or push. Like a merge base, it shows which side has changed a document since then. */
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+
+import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
+import { makeDirectorySync } from '../../base/system/make-directory.js';
 import { replaceFile } from '../../base/system/replace-file.js';
 import { decodeTextFile } from '../../base/system/text-file.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
@@ -47,7 +49,7 @@ export function readBase(directory: string): Base | undefined {
 /** Writes sorted entries, one per line, to keep diffs small if the directory is in Git. */
 export async function writeBase(directory: string, base: Base): Promise<void> {
   const documents = Object.fromEntries([...base.documents].sort(([a], [b]) => (a < b ? -1 : 1)));
-  mkdirSync(directory, { recursive: true });
+  makeDirectorySync(directory);
   await replaceFile(path.join(directory, fileName), `${JSON.stringify({ ...base, documents }, undefined, 2)}\n`);
 }
 

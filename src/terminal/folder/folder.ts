@@ -1,7 +1,9 @@
 /** Presents the files in a directory as documents. Symlinks are never followed, for reading or writing. */
-import { type Dirent, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+
+import { type Dirent, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { limits } from '../../base/limits.js';
+import { makeDirectorySync } from '../../base/system/make-directory.js';
 import { replaceFile } from '../../base/system/replace-file.js';
 import { errorMessage } from '../../base/thrown.js';
 import { checkConfigKey, checkNamespace } from '../../core/model/validate.js';
@@ -47,7 +49,7 @@ export class Folder {
 
   async write(name: string, value: Uint8Array): Promise<void> {
     const file = this.at(this.files.get(name) ?? this.names.choose(name.slice(this.prefix.length)));
-    mkdirSync(path.dirname(file), { recursive: true });
+    makeDirectorySync(path.dirname(file));
     await replaceFile(file, value);
   }
 

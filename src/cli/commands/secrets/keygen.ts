@@ -1,6 +1,7 @@
 import { chmodSync, chownSync, existsSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
+import { describeFileError } from '../../../base/system/file-errors.js';
 import { replaceFile } from '../../../base/system/replace-file.js';
 import { syncDirectory } from '../../../base/system/sync-directory.js';
 import { defaultKeyFile } from '../../../member/settings/schema.js';
@@ -68,6 +69,6 @@ async function write(file: string, text: string): Promise<void> {
     await replaceFile(file, text);
     await syncDirectory(path.dirname(file));
   } catch (error) {
-    throw new CommandError(`cannot write ${file} (${(error as NodeJS.ErrnoException).code})`, CommandExit.USAGE);
+    throw new CommandError(`cannot write ${file} (${describeFileError(error)})`, CommandExit.USAGE);
   }
 }
