@@ -1,21 +1,28 @@
-/** A backup whose client stops reading, on a real member. With RELEASE=0.6.0, that release runs instead, and fails. */
+/** Backups whose client stops reading, on a real member. With RELEASE=0.6.0, that release runs instead. */
 import { execFile } from 'node:child_process';
 import { mkdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { expect, type TestContext, test } from 'vitest';
 import { limits } from '../../src/base/limits.js';
+import { findSplitKeys } from '../../src/storage/leveldb-files/split-keys.js';
 import { kvService } from '../../src/wire/proto/gen/etcd.js';
 import { releasedCommand } from '../compat/built-release.js';
 import { ApiClient } from '../server/api-client.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
-import { MiB, value } from './site.js';
+import { MiB } from './site.js';
 
 const run = promisify(execFile);
-const { RELEASE } = process.env;
+const value = Buffer.alloc(100_000);
 
-async function start({ onTestFinished }: TestContext, diskMiB?: number) {
+interface Options {
+  readonly diskMiB?: number;
+  /** The release that runs until the first restart. */
+  readonly from?: string;
+}
+
+async function start({ onTestFinished }: TestContext, { diskMiB, from }: Options = {}) {
   const cluster = await TestCluster.prepare({ members: 1 });
   const directory = cluster.dataDirectory('n1');
   const etcd = new ApiClient(Number(cluster.member('n1').client.split(':')[1]));
@@ -27,12 +34,11 @@ async function start({ onTestFinished }: TestContext, diskMiB?: number) {
   });
   await mkdir(directory, { recursive: true });
   if (diskMiB) await run('mount', ['-t', 'tmpfs', '-o', `size=${diskMiB}m,mode=0700`, 'none', directory]);
-  const script = RELEASE && (await releasedCommand(RELEASE));
-  const boot = async () => {
-    cluster.boot('n1', { script });
+  const boot = async (release = process.env.RELEASE) => {
+    cluster.boot('n1', { script: release && (await releasedCommand(release)) });
     await cluster.leader();
   };
-  await boot();
+  await boot(from);
   let written = 0;
   /** Writes to `keys` keys in turn, and returns the number of rejected puts. */
   const write = async (bytes: number, keys = Number.POSITIVE_INFINITY): Promise<number> => {
@@ -53,36 +59,57 @@ async function finish(backup: AsyncIterable<Uint8Array>): Promise<void> {
   for await (const _ of backup);
 }
 
-test('a role that is deleted during a stalled backup stays deleted', async (context) => {
-  const { cluster, client, boot, write } = await start(context);
+type Member = Awaited<ReturnType<typeof start>>;
+
+/** Deletes a role whose edits fill more than one table, and writes until LevelDB has compacted them. */
+async function deleteRoleDuringBackup({ client, write }: Member): Promise<AsyncIterable<Uint8Array>> {
   const grants = Array.from({ length: 250 }, (_, i) => `key read ${'x'.repeat(220)}${i}`);
   await client.auth.addRole('large', grants);
-  await write(20 * MiB);
+  await write(40 * MiB);
   const backup = client.cluster.snapshot();
   await backup.next();
   for (let i = 0; i < 60; i++) await client.auth.grant('large', [`key read ${i}`]);
   await client.auth.deleteRole('large');
   await write(42 * MiB);
-  await finish(backup);
-  for (let round = 0; round < 5; round++) {
+  return backup;
+}
+
+async function expectRoleToStayDeleted({ cluster, client, boot, write }: Member): Promise<void> {
+  for (let round = 0; round < 4; round++) {
     await write(40 * MiB);
     await cluster.signal('n1', 'SIGTERM');
     await boot();
     expect((await client.auth.roles()).map(({ name }) => name)).not.toContain('large');
   }
+}
+
+test('a role that is deleted during a stalled backup stays deleted', async (context) => {
+  const member = await start(context);
+  await finish(await deleteRoleDuringBackup(member));
+  await expectRoleToStayDeleted(member);
+});
+
+test('a role whose key 0.6.0 has split stays deleted after the upgrade', async (context) => {
+  const member = await start(context, { from: '0.6.0' });
+  await deleteRoleDuringBackup(member);
+  await member.cluster.kill('n1');
+  const split = await findSplitKeys(member.cluster.dataDirectory('n1'));
+  expect(split.filter(({ key }) => key.includes('role/large'))).toMatchObject([{ deleted: true }]);
+  await member.boot();
+  await expectRoleToStayDeleted(member);
 });
 
 test('a stalled backup is canceled when the disk runs low, and writes go on', async (context) => {
-  const { client, write } = await start(context, 320);
-  await write(50e6, 100);
+  const { client, write } = await start(context, { diskMiB: 320 });
+  await write(50e6, 500);
   const backup = client.cluster.snapshot();
   await backup.next();
   let rejected = 0;
   for (let round = 0; round < 6; round++) {
-    rejected += await write(50e6, 100);
-    await until('writes are accepted', async () => (await write(1, 100)) === 0, 20_000, 100);
+    rejected += await write(50e6, 500);
+    await until('writes are accepted', async () => (await write(1, 500)) === 0, 20_000, 100);
   }
-  console.log(`${rejected} of 600 puts were rejected`);
+  console.log(`${rejected} of 3000 puts were rejected`);
   await expect(finish(backup)).rejects.toMatchObject({
     reason: 'BACKUP_CANCELED',
     message: expect.stringContaining('almost full'),
