@@ -68,7 +68,8 @@ async function heldTransfer(held: 'sender' | 'receiver', snapshotLogBytes = boun
     // The consistency check also opens snapshots, but does not stream them.
     vi.spyOn(snapshot, 'chunks').mockImplementation(() => {
       seen.opened++;
-      vi.spyOn(snapshot, 'close').mockImplementation(() => close().then(() => void seen.closed++));
+      // Only the first call counts: a snapshot that was read to its end also closes itself.
+      vi.spyOn(snapshot, 'close').mockImplementationOnce(() => close().then(() => void seen.closed++));
       return (async function* () {
         for await (const chunk of chunks()) {
           yield chunk;
