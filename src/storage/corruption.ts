@@ -5,8 +5,10 @@ import { volumeProblems } from '../base/system/file-errors.js';
 import { unmaskMkdirError } from '../base/system/make-directory.js';
 import { raiseFileLimitHint } from '../base/system/open-files.js';
 
-const recover =
-  'stop this member, move its data directory aside and restart it: it will rejoin empty and catch up from the other members before it votes again';
+/** Storage does not know whether other members have the data. Without them, an empty directory starts a new cluster. */
+function recover(directory: string): string {
+  return `if other members have the data, stop this member, move its data directory aside and restart it: it will rejoin empty and catch up from them before it votes again; otherwise keep the directory, and save its data with "quorate data rescue ${directory} FILE"`;
+}
 
 /**
  * The data on disk is corrupt and cannot be repaired to any earlier consistent state. The directory was not modified.
@@ -14,13 +16,13 @@ const recover =
 export class CorruptDirectory extends FatalError {
   /**
    * @param what the affected file or record and what is wrong with it, phrased as the first clause of the message
-   * @param advice how to recover. That depends on whether other members have the data, which storage does not know.
+   * @param advice how to recover
    */
   constructor(
     readonly directory: string,
     readonly what: string,
     cause?: unknown,
-    advice: string = recover,
+    advice: string = recover(directory),
   ) {
     super(`data directory ${directory}: ${what}; ${advice}`, ExitCode.DATA, { cause });
   }
@@ -105,7 +107,7 @@ export function diskFailure(directory: string, doing: string, error: unknown): F
   if (has('LEVEL_CORRUPTION') || /corruption|corrupted/i.test(text))
     return corruption(directory, `the database is corrupt (${text})`, error);
   return new FatalError(
-    `cannot ${doing} data directory ${directory}: ${text}; check the disk, then restart this member; if that does not help, ${recover}`,
+    `cannot ${doing} data directory ${directory}: ${text}; check the disk, then restart this member; if that does not help, ${recover(directory)}`,
     ExitCode.DISK,
     { cause: error },
   );

@@ -72,7 +72,7 @@ test('startup and data check name the cause, and a rescue recovers the directory
   const directory = await hit(true);
   await expect(SingleMember.open(await directories.copy(directory))).rejects.toMatchObject({
     exitCode: ExitCode.DATA,
-    message: expect.stringContaining(cause),
+    message: expect.stringMatching(`${cause}.*; otherwise keep the directory.*quorate data rescue`),
   });
   expect(await quorate('data', 'check', directory)).toMatchObject({
     code: ExitCode.DATA,
