@@ -42,7 +42,7 @@ export class Compactor {
   tick(now: number): void {
     const { consensus, applier, monitors, trimmer } = this.deps;
     this.compactRevisions(now);
-    this.diskCleanup.releaseSnapshots()?.catch(this.options.onFatal);
+    this.diskCleanup.releaseSnapshot()?.catch(this.options.onFatal);
     if (applier.installing) return;
     const disk = monitors.diskSpace.own?.state ?? 'ok';
     trimmer.run(consensus.raft, applier.machine.appliedIndex, disk)?.catch(this.options.onFatal);

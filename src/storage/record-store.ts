@@ -249,9 +249,9 @@ export class RecordStore implements Store {
     return oldest?.pinnedBytes();
   }
 
-  async cancelSnapshots(error: Error): Promise<void> {
-    const pinning = [...this.snapshots].filter((snapshot) => snapshot.pinnedBytes() > 0);
-    await Promise.all(pinning.map((snapshot) => snapshot.cancel(error)));
+  async cancelOldestSnapshot(error: Error): Promise<void> {
+    const [oldest] = this.snapshots;
+    await oldest?.cancel(error);
     await this.disk.flush();
   }
 

@@ -151,8 +151,8 @@ export interface Store extends VersionReader {
    * as the data is rewritten, up to the size of the store when the snapshot was opened.
    */
   pinnedBytes(): number | undefined;
-  /** Frees the space of the snapshots that pin any. Their readers get `error`. */
-  cancelSnapshots(error: Error): Promise<void>;
+  /** Closes the oldest open snapshot and frees its space. Its reader gets `error`. */
+  cancelOldestSnapshot(error: Error): Promise<void>;
   /**
    * Hashes the state machine's records with keys in [from, to), stopping after `maxBytes`. An empty `to` means the last
    * record. Returns undefined if the records on disk are not those of index `at`.

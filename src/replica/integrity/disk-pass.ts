@@ -1,7 +1,7 @@
 /**
  * Paces the background comparison of the members' on-disk data. Each consistency check compares one key range (a
- * slice), and a pause follows each full pass over the data. Slices are short, because reading one holds a database
- * snapshot, which prevents LevelDB from reclaiming deleted data.
+ * slice), and a pause follows each full pass over the data. Slices are short, because LevelDB cannot delete
+ * obsolete files while one is being read.
  */
 import type { Difference, Slice } from './differences.js';
 

@@ -46,7 +46,7 @@ export class DiskCleanup {
     private readonly cluster: Pick<MemberReports, 'needsOwnDisk'>,
     private readonly store: Pick<
       Store,
-      'chainIndex' | 'diskBytes' | 'usage' | 'reclaim' | 'pinnedBytes' | 'cancelSnapshots'
+      'chainIndex' | 'diskBytes' | 'usage' | 'reclaim' | 'pinnedBytes' | 'cancelOldestSnapshot'
     >,
     private readonly log: Log,
     private readonly now: () => number,
@@ -64,8 +64,8 @@ export class DiskCleanup {
     return true;
   }
 
-  /** Cancels the open snapshots if they hold space that writes need. */
-  releaseSnapshots(): Promise<void> | undefined {
+  /** Cancels the oldest open snapshot if it holds space that writes need. */
+  releaseSnapshot(): Promise<void> | undefined {
     const { own } = this.space;
     if (!own || own === this.considered) return undefined;
     this.considered = own;
@@ -75,9 +75,9 @@ export class DiskCleanup {
     // A disk that would be just as full without the snapshot is no reason to go without a backup.
     const pinnedBytes = this.store.pinnedBytes() ?? 0;
     if (pinnedBytes <= (isInDanger ? 0 : Math.abs(headroom))) return undefined;
-    this.log.warn({ pinnedBytes }, 'the disk is almost full; canceling the backups and Raft snapshots being read');
+    this.log.warn({ pinnedBytes }, 'the disk is almost full; canceling the oldest running backup or Raft snapshot');
     const message = `the backup was canceled because it was holding ${mebibytes(pinnedBytes)} of a disk that is almost full; free up space and start it again, or take it from another member`;
-    return this.store.cancelSnapshots(new QuorateError('BACKUP_CANCELED', message));
+    return this.store.cancelOldestSnapshot(new QuorateError('BACKUP_CANCELED', message));
   }
 
   /** Starts a rewrite if one is due. */

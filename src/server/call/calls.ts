@@ -73,6 +73,7 @@ export class Calls {
   /** Catches and reports exceptions in code that handles a request outside a Call. */
   readonly requests: Boundary;
   private readonly authorization: Boundary;
+  readonly log: Log;
   readonly logouts: Logouts;
   readonly tokenExpiry: TokenExpiry;
   readonly budgets: Budgets;
@@ -86,6 +87,7 @@ export class Calls {
   constructor(options: CallsOptions) {
     const { replica, log } = options;
     this.replica = replica;
+    this.log = log;
     this.version = options.version;
     this.onFatal = options.onFatal;
     this.authenticator = options.authenticator ?? new Authenticator(replica);

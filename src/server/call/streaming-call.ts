@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Reservation } from '../../base/collections/buffer-budget.js';
 import type { QuorateError } from '../../base/errors.js';
 import { ANONYMOUS } from '../../base/ids.js';
+import type { Log } from '../../base/log.js';
 import { responseBuffersFull } from '../../base/quotas/limit-errors.js';
 import { invalidToken } from '../../core/machine/auth/errors.js';
 import { asError } from '../../core/machine/failure.js';
@@ -45,6 +46,10 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     token?: string,
   ) {
     super(calls, transport, path, dialect.waitMs, token);
+  }
+
+  get log(): Log {
+    return this.calls.log;
   }
 
   get over(): boolean {

@@ -66,7 +66,10 @@ export abstract class SnapshotStreamer implements Running {
   /** Rejects if the client has stopped reading. */
   private untilWritable(): Promise<void> {
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => reject(stalledError()), limits.backupStallMs);
+      const timer = setTimeout(() => {
+        this.call.log.warn({}, 'canceling a backup whose client has stopped reading');
+        reject(stalledError());
+      }, limits.backupStallMs);
       this.resume = () => {
         clearTimeout(timer);
         resolve();
