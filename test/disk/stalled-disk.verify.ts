@@ -142,6 +142,18 @@ describe('a frozen file system', () => {
     await context.expect.poll(() => survey(cluster, 'n2'), { timeout: waitMs }).toMatchObject({ canLose: 1 });
   });
 
+  test.concurrent('does not block the event loop of a member that is busy writing', async (context) => {
+    const { cluster, disks } = await withFreezable(context, 3, ['n3']);
+    const client = cluster.pinned('n1');
+    let isFrozen = false;
+    const writing = (async () => {
+      for (let i = 0; !isFrozen; i++) await client.config.put('prod/b', `${i}`);
+    })();
+    await disks.hang('n3').finally(() => (isFrozen = true));
+    await writing;
+    await untilAlarms(cluster, 'n3', 'aside n3,diskstall n3');
+  });
+
   test.concurrent.for([1, 3])('under all of %i members leaves them ready for reads', async (members, context) => {
     const names = ['n1', 'n2', 'n3'].slice(0, members);
     const { cluster, disks } = await withFreezable(context, members, names);

@@ -3,9 +3,10 @@
  * marker is written after a short delay and covers all batches since, because writing it each time would add 5% to the
  * CPU time of a single put.
  */
-import { fstatSync, writeSync } from 'node:fs';
+import { fstatSync } from 'node:fs';
 import { type FileHandle, open, readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { Serial } from '../../base/async/serial.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
 import type { HardLinks } from './hard-links.js';
 import { nameOf, numbered } from './names.js';
@@ -18,6 +19,8 @@ const writeDelayMs = 50;
 
 export class SyncMarker {
   private readonly bytes = Buffer.alloc(MARKER_BYTES);
+  /** The marker is written in the thread pool, so that a stalled disk does not block the event loop. */
+  private readonly writes = new Serial();
   private previous = NONE;
   /** The size of the current log after the last batch. */
   private size = 0;
@@ -94,12 +97,13 @@ export class SyncMarker {
     if (there?.ino === (await file.stat()).ino) return;
     this.file = await openMarker(this.directory);
     // Write the last sync marker contents, which are still valid, to the new file.
-    writeSync(this.file.fd, this.bytes, 0, MARKER_BYTES, 0);
+    await this.writes.run(() => this.file.write(this.bytes, 0, MARKER_BYTES, 0));
     await file.close();
   }
 
   async close(): Promise<void> {
-    if (this.due) this.writeNow();
+    // Also waits for a write in flight.
+    await (this.due ? this.writeNow() : this.writes.run(async () => {}));
     await this.log.close();
     await this.file.close();
   }
@@ -122,19 +126,19 @@ export class SyncMarker {
     if (this.failure !== undefined) throw this.failure;
     this.synced = this.size;
     this.due ??= setTimeout(() => {
-      try {
-        this.writeNow();
-      } catch (error) {
+      this.writeNow().catch((error: unknown) => {
         this.failure = error;
-      }
+      });
     }, writeDelayMs);
   }
 
-  private writeNow(): void {
+  private writeNow(): Promise<void> {
     clearTimeout(this.due);
     this.due = undefined;
-    writeMarker(this.bytes, { number: this.number, length: this.synced }, this.previous);
-    writeSync(this.file.fd, this.bytes, 0, MARKER_BYTES, 0);
+    return this.writes.runShared(async () => {
+      writeMarker(this.bytes, { number: this.number, length: this.synced }, this.previous);
+      await this.file.write(this.bytes, 0, MARKER_BYTES, 0);
+    });
   }
 }
 

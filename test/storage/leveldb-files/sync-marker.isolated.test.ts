@@ -19,6 +19,13 @@ let marker: SyncMarker;
 const fileOf = (log: number) => path.join(directory, nameOf('log', log));
 const write = (log: number, bytes: number) => appendFile(fileOf(log), Buffer.alloc(bytes));
 
+async function firstMarker() {
+  for (;;) {
+    const noted = await readMarker(directory);
+    if ([...(noted?.values() ?? [])].some((length) => length > 0)) return noted;
+  }
+}
+
 beforeEach(async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   directory = await directories.make();
@@ -41,7 +48,7 @@ test.each([true, false])('never records the length of the old log for a new log 
   while (marker.current.number !== 7) await turn();
   const { length } = marker.current;
   vi.runAllTimers();
-  const noted = await readMarker(directory);
+  const noted = await firstMarker();
   await following;
   expect(length).toBe(100);
   expect(noted?.get(3)).toBe(500);
@@ -56,6 +63,6 @@ test('syncs a log that was rotated unnoticed before recording it', async () => {
   await handle.close();
   await marker.follow(false);
   vi.runAllTimers();
-  expect(await readMarker(directory)).toEqual(new Map([[7, 100]]));
+  expect(await firstMarker()).toEqual(new Map([[7, 100]]));
   expect(datasync).toHaveBeenCalledOnce();
 });
