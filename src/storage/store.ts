@@ -200,7 +200,7 @@ export interface SliceHash {
 export interface Snapshot {
   readonly start: SnapshotMeta;
   /**
-   * Streams the snapshot in chunks. It can be called only once.
+   * Streams the snapshot in chunks. It can be called only once, and releases the disk after the last chunk.
    * @param use 'file' omits the session signing key, which hash() then also excludes
    */
   chunks(use?: 'member' | 'file'): AsyncIterable<Uint8Array>;

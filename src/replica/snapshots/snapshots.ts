@@ -103,11 +103,6 @@ export class SnapshotSender {
   /** Streams the snapshot and closes it. Returns whether the receiver installed it. */
   private async stream(to: MemberId, term: Term, snapshot: Snapshot): Promise<boolean> {
     const transfer = new Transfer(to, snapshot.start.index);
-    let closed: Promise<void> | undefined;
-    const close = (): Promise<void> => {
-      closed ??= snapshot.close();
-      return closed;
-    };
     async function* chunks(): AsyncGenerator<Uint8Array> {
       for await (const chunk of snapshot.chunks()) {
         transfer.progress.bytes += chunk.length;
@@ -117,15 +112,13 @@ export class SnapshotSender {
     const sha256 = async (): Promise<string> => {
       const hash = await snapshot.hash();
       transfer.isSent = true;
-      // Do not pin the store's files while the receiver installs the snapshot.
-      await close();
       return hash;
     };
     this.transfers.add(transfer);
     try {
       return await this.transport.sendSnapshot(to, term, snapshot.start, chunks(), sha256, transfer.canceled.signal);
     } finally {
-      await close().finally(() => this.transfers.delete(transfer));
+      await snapshot.close().finally(() => this.transfers.delete(transfer));
     }
   }
 
