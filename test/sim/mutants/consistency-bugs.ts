@@ -19,7 +19,7 @@ export const consistencyBugs: readonly Mutant[] = [
   {
     name: 'disks-compared-as-of-different-entries',
     plants: 'Members compare their disks as of different log entries.',
-    why: 'Disks at different indexes legitimately differ. Both the store and the snapshot check the index, so both checks are removed.',
+    why: 'Disks at different indexes legitimately differ. Both the caller and the store check the index, so both checks are removed.',
     edits: [
       {
         file: 'src/replica/integrity/consistency-check.ts',
@@ -27,9 +27,9 @@ export const consistencyBugs: readonly Mutant[] = [
         replace: 'if (!slice) this.sendState',
       },
       {
-        file: 'src/replica/integrity/consistency-check.ts',
-        find: 'if (snapshot.start.index !== index) return undefined;',
-        replace: '',
+        file: 'src/storage/record-store.ts',
+        find: 'if (this.chainIndex !== at || this.storedMeta().appliedIndex !== at) {',
+        replace: 'if (at < 0) {',
       },
       {
         file: 'src/replica/integrity/consistency-check.ts',
