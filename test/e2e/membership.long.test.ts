@@ -141,6 +141,7 @@ describe('members', () => {
     });
     cluster.rejoin('n4', newcomer);
     cluster.boot('n4');
+    await cluster.leader();
     const learner = cluster.client('n4');
     const { version } = await client.config.put('a/b', 'x');
     expect(await learner.config.get('a/b')).toMatchObject({ version });
