@@ -14,6 +14,7 @@ import { Pairs, type Request } from '../loads/requests.js';
 import { WatchedChanges } from '../loads/watched-changes.js';
 import { writeUntil } from '../rows/bulk.js';
 import { operations, type Target } from '../rows/calls.js';
+import { rested, saveSnapshot, storedKeys, storeKeys } from '../rows/costs.js';
 import { fanOuts } from '../rows/watches.js';
 
 /** The result of one completed slice. */
@@ -203,6 +204,24 @@ const watches = fanOuts.map((fanOut): Load => {
   };
 });
 
+const backup: Load = {
+  name: 'backup',
+  about: 'backups of 200,000 keys, per key',
+  count: storedKeys,
+  async open(cluster) {
+    await storeKeys(cluster);
+    await rested(cluster);
+    return {
+      async run() {
+        const began = performance.now();
+        await saveSnapshot(cluster.addresses[0] ?? '');
+        return { seconds: (performance.now() - began) / 1_000, failures: [] };
+      },
+      close: async () => {},
+    };
+  },
+};
+
 export const loads: readonly Load[] = [
   calls('put', 1, 'leader', 400),
   calls('put', 512, 'leader', 10_000),
@@ -216,4 +235,6 @@ export const loads: readonly Load[] = [
   ...watches,
   keepAlives,
   registrations,
+  // Last, because its keys stay in the store.
+  backup,
 ];

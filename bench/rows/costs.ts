@@ -46,18 +46,20 @@ export const callCosts: Stage = {
   ],
 };
 
-const storedKeys = 200_000;
+export const storedKeys = 200_000;
 const valueBytes = 256;
 const snapshots = 5;
 const pageKeys = 500;
 const stored = () => new Pairs(storedKeys, valueBytes, 'stored/');
 
+export async function storeKeys({ addresses }: Cluster): Promise<void> {
+  const filled = await runOnce({ addresses, callers: 4 }, stored().batches(keysOfTxn));
+  if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.failureMessages().join('; ')}`);
+}
+
 export const scanCosts: Stage = {
   name: 'costs of scans',
-  async prepare({ cluster: { addresses } }) {
-    const filled = await runOnce({ addresses, callers: 4 }, stored().batches(keysOfTxn));
-    if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.failureMessages().join('; ')}`);
-  },
+  prepare: ({ cluster }) => storeKeys(cluster),
   rows: [
     {
       ...asCost,
@@ -97,7 +99,7 @@ export async function rested(cluster: Cluster): Promise<number> {
   return seconds;
 }
 
-async function saveSnapshot(address: string): Promise<void> {
+export async function saveSnapshot(address: string): Promise<void> {
   const connection = await Connection.open(address);
   let bytes = 0;
   await new Promise<void>((resolve, reject) => {
