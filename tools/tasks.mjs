@@ -115,7 +115,7 @@ const tasks = {
       ts('test/console/pictures/main.ts'),
     ],
     disk: [
-      'A member on a small file system that writes or another program fill up (5 min; needs root)',
+      'Members on small, full, frozen and read-only file systems, and stalled backups (12 min; needs root)',
       { needs: ['root'], reads: adapters('consul', 'etcd', 'eureka', 'zookeeper') },
       ['unshare', '--mount', ...vitest('test/disk/vitest.config.ts')],
     ],
