@@ -23,7 +23,7 @@ export interface DiskStatus {
   readonly freeBytes: number;
   /** The free space below which the member steps aside, or writes that add data are rejected. */
   readonly reserveBytes: number;
-  /** What takes the most space. Undefined if that is unknown, or if the disk has enough space. */
+  /** The largest use of the space. Undefined if that is unknown, or if the disk has enough space. */
   readonly use?: DiskUse | undefined;
 }
 

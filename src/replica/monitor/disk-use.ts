@@ -1,4 +1,4 @@
-/** What takes the largest share of a disk's used space. */
+/** The kinds of files that can take the largest share of a disk's used space. */
 
 /** The index of each value is its number in a DiskReport. */
 export const diskUses = [undefined, 'database', 'audit', 'backups', 'setAside', 'other'] as const;

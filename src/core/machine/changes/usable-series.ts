@@ -21,7 +21,7 @@ const causes = [undefined, 'failure', 'unknown', 'planned'] as const;
 /** Selects services by their newest point. `goneBy` is set if no instance is left. */
 export type PointFilter = (atMs: number, isImpaired: boolean, goneBy: Cause | undefined) => boolean;
 
-/** What made a transition: no command, a command that reports a failure, or any other. */
+/** The cause of a transition: no command, a command that reports a failure, or any other. */
 export type Trigger = 'expiry' | 'failure' | 'request';
 
 export class UsableSeries {
