@@ -1,5 +1,5 @@
 import { InvalidArgumentError, Option } from 'commander';
-import { type Degradation, degradations } from '../base/documents/degradation.js';
+import { type SideEffect, sideEffects } from '../base/documents/side-effects.js';
 
 export function tolerateOption(): Option {
   return new Option(
@@ -8,10 +8,10 @@ export function tolerateOption(): Option {
   ).argParser(parseEffects);
 }
 
-function parseEffects(text: string, previous: readonly Degradation[] = []): Degradation[] {
-  if (text === 'both') return [...degradations];
+function parseEffects(text: string, previous: readonly SideEffect[] = []): SideEffect[] {
+  if (text === 'both') return [...sideEffects];
   const words = new Set([...previous, ...text.split(',').map((word) => word.trim())]);
-  const effects = degradations.filter((each) => words.has(each));
+  const effects = sideEffects.filter((each) => words.has(each));
   if (effects.length === words.size) return effects;
   throw new InvalidArgumentError(
     'Expected refusals, slowdown or refusals,slowdown. Failed and hung requests cannot be tolerated.',

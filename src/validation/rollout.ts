@@ -1,6 +1,6 @@
 /** Converts a release's rollout to and from its protobuf message. */
 
-import { type Degradation, degradations } from '../base/documents/degradation.js';
+import { type SideEffect, sideEffects } from '../base/documents/side-effects.js';
 import type { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import { formatDuration } from '../base/text/duration.js';
@@ -53,7 +53,7 @@ export function rolloutOf(message: RolloutMessage | null, policy = defaultRules)
   const forMs = Math.max(bakeMs, policy.bakeMs);
   if (forMs > 0) steps.push({ who: audienceOf(null, ''), count: 0, percent: 0, by: '', forMs, bake: true });
   const conditions = [...new Set([...own, ...policy.conditions])];
-  const tolerate = degradationsOf([...intended, ...(policy.tolerate ?? [])]);
+  const tolerate = sideEffectsOf([...intended, ...(policy.tolerate ?? [])]);
   return {
     steps,
     guard: { acceptRefusals, ...(conditions.length > 0 && { conditions }), ...(tolerate && { tolerate }) },
@@ -61,11 +61,11 @@ export function rolloutOf(message: RolloutMessage | null, policy = defaultRules)
 }
 
 /** Validates the field `tolerate`. Returns undefined if it is empty. */
-export function degradationsOf(names: readonly string[]): Degradation[] | undefined {
-  const unknown = names.find((name) => !degradations.some((each) => each === name));
+export function sideEffectsOf(names: readonly string[]): SideEffect[] | undefined {
+  const unknown = names.find((name) => !sideEffects.some((each) => each === name));
   if (unknown !== undefined)
-    throw invalidField('tolerate', `must list ${degradations.join(' or ')}, not ${shown(unknown)}`);
-  return names.length > 0 ? degradations.filter((each) => names.includes(each)) : undefined;
+    throw invalidField('tolerate', `must list ${sideEffects.join(' or ')}, not ${shown(unknown)}`);
+  return names.length > 0 ? sideEffects.filter((each) => names.includes(each)) : undefined;
 }
 
 /** Fills in the steps and durations that the request leaves to the policy. */

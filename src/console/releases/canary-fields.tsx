@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { type Degradation, degradations } from '../../base/documents/degradation.js';
+import { type SideEffect, sideEffects } from '../../base/documents/side-effects.js';
 import { type Plan, planProblems } from '../documents/plan.js';
 import { Checkbox } from '../ui/checkbox.js';
 import { TextField } from '../ui/text-field.js';
@@ -13,7 +13,7 @@ interface Props {
   readonly onChange: (plan: Plan) => void;
 }
 
-const intentions: Record<Degradation, string> = {
+const intentions: Record<SideEffect, string> = {
   refusals: 'Tolerate refusals: more 4xx responses are intended',
   slowdown: 'Tolerate a slowdown: slower responses are intended',
 };
@@ -47,7 +47,7 @@ export function CanaryFields(props: Props) {
             problem={planProblems(plan).bakeTime}
             hint="Keeps analyzing all consumers before the promotion. A release policy may set a minimum."
           />
-          {degradations.map((effect) => (
+          {sideEffects.map((effect) => (
             <Checkbox
               key={effect}
               checked={plan.tolerate.includes(effect)}

@@ -1,13 +1,14 @@
 /** Decides whether one set of requests is worse than another. */
-import type { Degradation } from '../../base/documents/degradation.js';
+
 import { type CallCounts, durationAt, durationBoundsMs, durationBucket } from '../../base/documents/outcomes.js';
+import type { SideEffect } from '../../base/documents/side-effects.js';
 
 /** `errors` of `calls` requests had some unwanted outcome. */
 type Share = Pick<CallCounts, 'calls' | 'errors'>;
 
 export interface Worsening {
   /** `silence` means that requests have all but stopped, which is how an older library shows that they hang. */
-  readonly outcome: Degradation | 'errors' | 'silence';
+  readonly outcome: SideEffect | 'errors' | 'silence';
   readonly why: string;
   /** The share of requests that got worse. */
   readonly extent: number;
@@ -38,7 +39,7 @@ const firstSlowBucket = durationBucket(64);
 export function degradationOf(
   counts: CallCounts,
   reference: Reference,
-  tolerated: readonly Degradation[],
+  tolerated: readonly SideEffect[],
 ): Worsening | undefined {
   if (!counts.outcomes || !reference.counts.outcomes) return undefined;
   for (const outcome of ['refusals', 'slowdown'] as const) {
@@ -62,7 +63,7 @@ export function isSilent({ calls }: CallCounts, before: CallCounts): boolean {
   return before.calls >= 2 * minCalls && 10 * calls < before.calls;
 }
 
-function sharesOf(outcome: Degradation, counts: CallCounts, reference: Reference) {
+function sharesOf(outcome: SideEffect, counts: CallCounts, reference: Reference) {
   if (outcome === 'slowdown') return slowShares(counts, reference);
   const refused = ({ errors, outcomes }: CallCounts): Share => ({
     // An outage hides the usual refusals, so failed requests are left out.

@@ -21,7 +21,7 @@ import { type Cohort, cohortOf, needsCanary, wasFailing } from './cohort.js';
 import { minCalls, noCalls } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 import { type Explanation, firstOf, joined, storedForm } from './explanation.js';
-import type { Attribution } from './incident.js';
+import type { Attribution } from './investigation.js';
 import type { Measured } from './measure.js';
 import type { Observations } from './observations.js';
 import { rankOfName } from './rank.js';

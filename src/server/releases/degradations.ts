@@ -2,8 +2,9 @@
  * Finds the canaries that refuse more requests, are slower or have fallen silent. A scanner, a hot key or a cold cache
  * looks the same, so a degradation only holds the step until it has lasted for a while.
  */
-import type { Degradation } from '../../base/documents/degradation.js';
+
 import { type CallCounts, sumOfCounts } from '../../base/documents/outcomes.js';
+import type { SideEffect } from '../../base/documents/side-effects.js';
 import { limits } from '../../base/limits.js';
 import type { Failure } from './assessment.js';
 import { type Cohort, thatWorked } from './cohort.js';
@@ -15,7 +16,7 @@ import type { RequestMemory } from './requests.js';
 export interface Comparison {
   readonly cohort: Cohort;
   readonly memory: RequestMemory;
-  readonly tolerated: readonly Degradation[];
+  readonly tolerated: readonly SideEffect[];
   readonly observations: Observations;
 }
 
@@ -107,7 +108,7 @@ function silenceOf(
   return { outcome: 'silence', why, extent: 1 - calls / before.calls, reference: { counts: before, isOwnPast: true } };
 }
 
-function compared(counts: CallCounts, reference: Reference, tolerated: readonly Degradation[]): Found | undefined {
+function compared(counts: CallCounts, reference: Reference, tolerated: readonly SideEffect[]): Found | undefined {
   const found = degradationOf(counts, reference, tolerated);
   return found && { reference, ...found };
 }

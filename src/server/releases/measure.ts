@@ -10,7 +10,7 @@ import type { ExaminedConsumer } from './consumer-health.js';
 import type { ConsumerList, ExitedCanary } from './consumer-list.js';
 import { degradedCanaries } from './degradations.js';
 import type { MachineHost } from './in-turns.js';
-import { carriedOver, type Incident } from './incident.js';
+import { carriedOver, type Investigation } from './investigation.js';
 import { checkMetrics, noMetrics } from './metrics/check.js';
 import type { MetricSource } from './metrics/prometheus.js';
 import type { Observations } from './observations.js';
@@ -29,7 +29,7 @@ export interface Memory {
   readonly services: readonly ServiceMemory[];
   /** Exited canaries whose service has no consumer left. Members forget exits before the analysis gives up. */
   readonly exitedCanaries?: readonly ExitedCanary[] | undefined;
-  readonly incident?: Incident | undefined;
+  readonly incident?: Investigation | undefined;
 }
 
 interface ServiceMemory extends RequestMemory {

@@ -18,7 +18,7 @@ import { type ExaminedConsumer, examineAll } from './consumer-health.js';
 import type { ConsumerList, ConsumerSource } from './consumer-list.js';
 import { decide, isOverdue, legacyEvidence, obstaclesOf } from './decision.js';
 import type { MachineHost } from './in-turns.js';
-import { attribute } from './incident.js';
+import { attribute } from './investigation.js';
 import { type Measured, type Memory, measure, memoryOf } from './measure.js';
 import type { MetricSource } from './metrics/prometheus.js';
 import { Observations } from './observations.js';

@@ -3,7 +3,7 @@ import { limits } from '../../base/limits.js';
 import type { Assessment } from './assessment.js';
 import { isAFifth, thatWorked } from './cohort.js';
 import type { Experiment } from './decision-table.js';
-import type { Incident } from './incident.js';
+import type { Investigation } from './investigation.js';
 import {
   type Circumstances,
   hasFailedAtStart,
@@ -104,7 +104,7 @@ function outageText(
 
 /** @param states the state of each of the incident's suspects */
 export function experimentOf(
-  incident: Incident,
+  incident: Investigation,
   suspension: Suspension,
   states: readonly SuspectState[],
   clock: number,
@@ -122,7 +122,7 @@ export function experimentOf(
 }
 
 function alternativeOf(
-  { suspects }: Incident,
+  { suspects }: Investigation,
   { rival, others }: Suspension,
   recovery: Experiment['recovery'],
 ): Experiment['alternative'] {
@@ -131,7 +131,10 @@ function alternativeOf(
   return others === undefined ? 'none' : 'outage';
 }
 
-function recoveryOf({ suspects, setAside = [] }: Incident, states: readonly SuspectState[]): Experiment['recovery'] {
+function recoveryOf(
+  { suspects, setAside = [] }: Investigation,
+  states: readonly SuspectState[],
+): Experiment['recovery'] {
   if (states.every((state) => state === 'recovering' || state === 'recovered')) return 'recovered';
   // Peers that stay down on the stable version are evidence of an outage, not against the release.
   if (suspects.some(({ seenIn }) => seenIn === 'peers')) return 'unknown';

@@ -42,7 +42,7 @@ export const canaryRuleBugs: readonly Mutant[] = [
     why: 'docs/reference/canary-analysis.md: undo first.',
     edits: [
       {
-        file: `${canary}/incident.ts`,
+        file: `${canary}/investigation.ts`,
         find: '({ failures }) => failures.length > 0);',
         replace:
           "({ failures, cohort }) => failures.length > 0 && cohort.control.every(({ health }) => health.kind !== 'failing'));",
@@ -69,7 +69,7 @@ export const canaryRuleBugs: readonly Mutant[] = [
     name: 'retry-too-short',
     plants: 'A retry ends before a late failure can come back.',
     why: 'docs/reference/canary-analysis.md: attribute afterward.',
-    edits: [{ file: `${canary}/incident.ts`, find: 'now.exposedMs(consumer) + quietMs', replace: '0' }],
+    edits: [{ file: `${canary}/investigation.ts`, find: 'now.exposedMs(consumer) + quietMs', replace: '0' }],
     seeds: 1500,
     fleet: true,
     expect: ['containment'],

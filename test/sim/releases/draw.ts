@@ -1,5 +1,5 @@
 /** Draws the services, releases and noise of one run of the fleet simulator. */
-import { degradations } from '../../../src/base/documents/degradation.js';
+import { sideEffects } from '../../../src/base/documents/side-effects.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { Step } from '../../../src/core/model/releases/release.js';
 import {
@@ -123,7 +123,7 @@ function drawChange(dice: Dice, name: string, all: readonly Service[]): Change |
     conditions: readers.some(({ isScraped }) => isScraped) && dice.chance(0.4) ? [drawCondition(dice, name)] : [],
     harm,
     ...(dice.chance(0.08) && { policy: dice.pick(['requireSignal', 'requireTraffic'] as const) }),
-    ...(dice.chance(0.15) && { tolerate: [dice.pick(degradations)] }),
+    ...(dice.chance(0.15) && { tolerate: [dice.pick(sideEffects)] }),
     heals: isFix ? { service: dice.pick(readers).name, symptom: dice.pick(symptoms.slice(1)) } : undefined,
     restart: restarts ? { afterMs: dice.time(5_000, forMs - 10_000), downMs: dice.time(5_000, 60_000) } : undefined,
   };

@@ -1,6 +1,6 @@
 /** Describes one run of the fleet simulator completely, so that it can be stored. */
 import { present } from '../../../src/base/assert.js';
-import type { Degradation } from '../../../src/base/documents/degradation.js';
+import type { SideEffect } from '../../../src/base/documents/side-effects.js';
 import type { Random } from '../../../src/base/random.js';
 import type { ReleaseState, Step } from '../../../src/core/model/releases/release.js';
 
@@ -73,7 +73,7 @@ export interface Change {
   readonly atMs: number;
   readonly steps: readonly (Partial<Step> & Pick<Step, 'forMs'>)[];
   readonly policy?: 'requireSignal' | 'requireTraffic';
-  readonly tolerate?: readonly Degradation[];
+  readonly tolerate?: readonly SideEffect[];
   /** A stored scenario may demand more than the properties do: the end, its reason, and the number of suspensions. */
   readonly expected?: { readonly state: ReleaseState; readonly why?: string; readonly suspensions?: number };
   readonly conditions: readonly string[];

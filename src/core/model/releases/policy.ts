@@ -1,5 +1,5 @@
 /** A release policy sets the defaults and rules for changing documents. It is stored in its namespace's settings. */
-import type { Degradation } from '../../../base/documents/degradation.js';
+import type { SideEffect } from '../../../base/documents/side-effects.js';
 import type { Step } from './release.js';
 
 export interface ReleaseRules {
@@ -13,7 +13,7 @@ export interface ReleaseRules {
   /** A health check is not enough: every service needs requests or metrics. Implies `requireSignal`. */
   readonly requireTraffic?: true | undefined;
   readonly protectInUse: boolean;
-  readonly tolerate?: readonly Degradation[] | undefined;
+  readonly tolerate?: readonly SideEffect[] | undefined;
 }
 
 export interface ReleasePolicy extends ReleaseRules {

@@ -5,7 +5,7 @@
  */
 
 import { decodeJson } from '../../../base/bytes.js';
-import type { Degradation } from '../../../base/documents/degradation.js';
+import type { SideEffect } from '../../../base/documents/side-effects.js';
 import type { Key } from '../../../base/ids.js';
 import { bakeOnlyLabel, consumerName } from '../consumer.js';
 import { keyOfExpression, type Metadata, metadataFilter } from '../expression.js';
@@ -110,7 +110,7 @@ export interface AnalysisSettings {
   /** PromQL conditions that must hold. The leader evaluates them. */
   readonly conditions?: readonly string[] | undefined;
   /** Intended degradations, which do not count against the release. */
-  readonly tolerate?: readonly Degradation[] | undefined;
+  readonly tolerate?: readonly SideEffect[] | undefined;
 }
 
 export interface Release {

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { concurrently } from '../../../base/async/concurrently.js';
-import { degradations } from '../../../base/documents/degradation.js';
+import { sideEffects } from '../../../base/documents/side-effects.js';
 import { limits } from '../../../base/limits.js';
 import type { ReleasePolicy, ReleaseStep } from '../../../client/index.js';
 import { policyWarnings } from '../../../terminal/policy-warnings.js';
@@ -25,7 +25,7 @@ const spec = z.strictObject({
   steps: z.array(step).optional(),
   conditions: texts.optional().describe('PromQL queries that end with a threshold.'),
   bake: duration.optional(),
-  tolerate: z.array(z.enum(degradations)).optional().describe('Intended effects that cause no rollback.'),
+  tolerate: z.array(z.enum(sideEffects)).optional().describe('Intended effects that cause no rollback.'),
   requireRelease: z.boolean().optional(),
   requireSignal: z.boolean().optional(),
   requireTraffic: z.boolean().optional(),
@@ -134,7 +134,7 @@ function canonical({
     steps: steps.map(stepOf),
     conditions: conditions?.slice(),
     bake: durationText(bakeMs),
-    tolerate: degradations.filter((each) => tolerate.includes(each)),
+    tolerate: sideEffects.filter((each) => tolerate.includes(each)),
     requireRelease,
     requireSignal: requireSignal || requireTraffic,
     requireTraffic,

@@ -13,7 +13,7 @@ import { checkQueries } from '../../../server/releases/metrics/check.js';
 import {
   checkConditions,
   checkStepDuration,
-  degradationsOf,
+  sideEffectsOf,
   stepMessage,
   stepsOf,
 } from '../../../validation/rollout.js';
@@ -35,7 +35,7 @@ export function onPutPolicy({ namespace, policy, requestId }: wire.PutPolicyRequ
   authorize({ namespace, pattern, requestId }, call);
   checkConditions(conditions);
   checkStepDuration(bakeMs, 'bake_ms');
-  const tolerate = degradationsOf(policy.tolerate);
+  const tolerate = sideEffectsOf(policy.tolerate);
   const rules = {
     requireRelease,
     requireSignal: requireSignal || requireTraffic,

@@ -35,7 +35,7 @@ import {
 import { experimentOf, type Suspension, suspensionFor, withExplanations } from './suspension.js';
 
 /** The failures of one step. It is stored with the analysis result, and its times are on the cluster clock. */
-export interface Incident {
+export interface Investigation {
   readonly suspects: readonly Suspect[];
   /** Describes the latest failure. */
   readonly why: string;
@@ -55,7 +55,7 @@ export interface Incident {
 }
 
 export interface Attribution {
-  readonly incident: Incident | undefined;
+  readonly incident: Investigation | undefined;
   /** Set if the incident decides the result of this round. */
   readonly finding?: { readonly verdict: 'BAD' | 'UNSURE'; readonly why: string; readonly detail?: string | undefined };
   readonly action?: Action['kind'];
@@ -69,7 +69,7 @@ export interface Attribution {
 type State = 'trying' | 'withdrawn' | 'suspended' | 'given up';
 
 interface StateRules {
-  next(incident: Incident | undefined, now: Circumstances): Attribution;
+  next(incident: Investigation | undefined, now: Circumstances): Attribution;
   readonly actions: readonly Action['kind'][];
 }
 
@@ -82,22 +82,22 @@ const states: Readonly<Record<State, StateRules>> = {
 
 const { quietMs } = limits.incidents;
 const maxSuspects = 100;
-const noIncident: Incident = { suspects: [], why: '', retried: [], repeats: 0, leastMs: 0, needsStart: [] };
+const noIncident: Investigation = { suspects: [], why: '', retried: [], repeats: 0, leastMs: 0, needsStart: [] };
 
 /** Returns what the next step must know about an incident. */
-export function carriedOver(incident: Incident | undefined): Incident | undefined {
+export function carriedOver(incident: Investigation | undefined): Investigation | undefined {
   return incident?.needsStart.length ? { ...noIncident, needsStart: incident.needsStart } : undefined;
 }
 
 /** Runs one round of the experiment. */
-export function attribute(incident: Incident | undefined, now: Circumstances): Attribution {
+export function attribute(incident: Investigation | undefined, now: Circumstances): Attribution {
   const state = currentState(incident, now);
   const next = states[state].next(incident, now);
   checkInvariants(state, next, now);
   return next;
 }
 
-function currentState(incident: Incident | undefined, { hasGivenUp, isSuspended }: Circumstances): State {
+function currentState(incident: Investigation | undefined, { hasGivenUp, isSuspended }: Circumstances): State {
   if (incident?.suspension) return 'suspended';
   if (hasGivenUp || isSuspended) return 'given up';
   return incident?.suspects.some(({ isRetried }) => !isRetried) ? 'withdrawn' : 'trying';
@@ -115,7 +115,7 @@ function checkInvariants(state: State, { incident, action, names, finding }: Att
   assert(now.mayRetry || (action !== 'resume' && action !== 'retry'), 'a paused release is not retried');
 }
 
-function afterGivingUp(incident: Incident | undefined, { isSuspended }: Circumstances): Attribution {
+function afterGivingUp(incident: Investigation | undefined, { isSuspended }: Circumstances): Attribution {
   const finding = {
     verdict: 'UNSURE',
     why: 'the canaries have the stable version until the release is resumed',
@@ -123,7 +123,7 @@ function afterGivingUp(incident: Incident | undefined, { isSuspended }: Circumst
   return isSuspended ? { incident, finding } : { incident, finding, action: 'suspend' };
 }
 
-function whileDelivered(incident: Incident | undefined, now: Circumstances): Attribution {
+function whileDelivered(incident: Investigation | undefined, now: Circumstances): Attribution {
   const failing = now.services.filter(({ failures }) => failures.length > 0);
   if (failing.length > 0) return undoForCanaries(incident ?? noIncident, failing, now);
   const harmed = now.services.filter(({ peers }) => peers.failures.length > 0);
@@ -136,7 +136,7 @@ function whileDelivered(incident: Incident | undefined, now: Circumstances): Att
   return retryWithdrawn(current, now) ?? { incident: current, awaited: awaitedInRetry(current, now) };
 }
 
-function undoForCanaries(earlier: Incident, failing: readonly Assessment[], now: Circumstances): Attribution {
+function undoForCanaries(earlier: Investigation, failing: readonly Assessment[], now: Circumstances): Attribution {
   const fresh = failing.flatMap((service) => suspectsOf(service, service.failures, now));
   const names = new Set(fresh.map(({ name }) => name));
   const suspects = [...fresh, ...earlier.suspects.filter(({ name }) => !names.has(name))];
@@ -174,7 +174,7 @@ function undoForCanaries(earlier: Incident, failing: readonly Assessment[], now:
 }
 
 /** Any canary may be the cause, so all of them are undone. */
-function undoForPeers(earlier: Incident, harmed: readonly Assessment[], now: Circumstances): Attribution {
+function undoForPeers(earlier: Investigation, harmed: readonly Assessment[], now: Circumstances): Attribution {
   const suspects = [
     ...earlier.suspects,
     ...harmed.flatMap((service) => suspectsOf(service, service.peers.failures, now)),
@@ -189,7 +189,12 @@ function undoForPeers(earlier: Incident, harmed: readonly Assessment[], now: Cir
   return suspend(incident, harmed, wasRetried(earlier, harmed), now);
 }
 
-function suspend(earlier: Incident, harmed: readonly Assessment[], isRepeat: boolean, now: Circumstances): Attribution {
+function suspend(
+  earlier: Investigation,
+  harmed: readonly Assessment[],
+  isRepeat: boolean,
+  now: Circumstances,
+): Attribution {
   // A suspension interrupts the other canaries too. Their failure may have been about to show, so the retry must cover it.
   const canaries = now.services.flatMap(({ cohort }) => cohort.canaries);
   const starting = now.services.filter((service) => isStarting(service, now));
@@ -197,7 +202,7 @@ function suspend(earlier: Incident, harmed: readonly Assessment[], isRepeat: boo
   const disconnected = now.services
     .flatMap((each) => disconnectedSuspects(each, now))
     .filter(({ name }) => !known.has(name));
-  const incident: Incident = {
+  const incident: Investigation = {
     ...earlier,
     suspects: union(earlier.suspects, disconnected),
     repeats: earlier.repeats + Number(isRepeat),
@@ -211,7 +216,7 @@ function suspend(earlier: Incident, harmed: readonly Assessment[], isRepeat: boo
   return { incident, finding: findingOf('BAD', '', incident), action: 'suspend' };
 }
 
-function whileSuspended(earlier: Incident | undefined, now: Circumstances): Attribution {
+function whileSuspended(earlier: Investigation | undefined, now: Circumstances): Attribution {
   assert(earlier?.suspension !== undefined, 'a suspended experiment has a suspension');
   const suspension = withExplanations(earlier.suspects, now, earlier.suspension);
   const incident = { ...earlier, suspension };
@@ -231,7 +236,7 @@ function whileSuspended(earlier: Incident | undefined, now: Circumstances): Attr
 }
 
 function resumeWhenQuiet(
-  incident: Incident,
+  incident: Investigation,
   { rival, others }: Suspension,
   suspectStates: readonly SuspectState[],
   now: Circumstances,
@@ -270,7 +275,7 @@ function resumeWhenQuiet(
 }
 
 /** Returns undefined if no canary is withdrawn. */
-function retryWithdrawn(incident: Incident, now: Circumstances): Attribution | undefined {
+function retryWithdrawn(incident: Investigation, now: Circumstances): Attribution | undefined {
   const withdrawn = incident.suspects.filter(({ isRetried }) => !isRetried);
   const [first] = withdrawn;
   if (!first) return undefined;
@@ -287,7 +292,7 @@ function retryWithdrawn(incident: Incident, now: Circumstances): Attribution | u
 
 /** A retry must give the harm the same chance to show that it had before. */
 function awaitedInRetry(
-  { suspects: [suspect], needsStart, retried, leastMs }: Incident,
+  { suspects: [suspect], needsStart, retried, leastMs }: Investigation,
   now: Circumstances,
 ): string | undefined {
   if (suspect) return `retrying the release on ${suspect.name}, which failed earlier`;
@@ -301,7 +306,7 @@ function retryMs(canaries: readonly Failure['consumer'][], now: Circumstances): 
   return canaries.reduce((most, consumer) => Math.max(most, now.exposedMs(consumer) + quietMs), 0);
 }
 
-function wasRetried({ retried }: Incident, services: readonly Assessment[]): boolean {
+function wasRetried({ retried }: Investigation, services: readonly Assessment[]): boolean {
   return services.some(({ cohort }) => retried.includes(cohort.name));
 }
 
@@ -310,7 +315,7 @@ function union<Item>(some: readonly Item[], more: readonly Item[]): Item[] {
   return [...new Set([...some, ...more])].slice(0, maxSuspects);
 }
 
-function findingOf(verdict: 'BAD' | 'UNSURE', prefix: string, incident: Incident): Attribution['finding'] {
+function findingOf(verdict: 'BAD' | 'UNSURE', prefix: string, incident: Investigation): Attribution['finding'] {
   const { why, detail } = separated(incident);
   return { verdict, why: prefix + why, detail };
 }
@@ -326,7 +331,7 @@ function describe({
   cohort: { name, canaries, control },
   failures,
   peers,
-}: Assessment): Pick<Incident, 'why' | 'detail'> {
+}: Assessment): Pick<Investigation, 'why' | 'detail'> {
   const { outcome = 'errors', why: detail } = present(
     failures[0] ?? peers.failures[0],
     'a harmed service has a failure',
