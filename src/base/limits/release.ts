@@ -74,7 +74,7 @@ export const releaseLimits = {
   jobWaitMs: 600_000,
   /** The consumers whose recent exits one member reports for a release. */
   exitHistoriesPerRelease: 500,
-  /** How canary analysis attributes a failure, after it has undone the release. */
+  /** How canary analysis attributes a failure, after it has suspended the release. */
   incidents: {
     /** The time that other consumers get to show the same failure. */
     attributionMs: 10_000,

@@ -119,7 +119,7 @@ export interface ReleaseConsumer extends Pick<Consumer, 'name' | 'service' | 'in
   readonly brokenAgeMs?: number;
   /** Time since it started again, after it had shut down in order with the release. */
   readonly restartedMs?: number;
-  /** True if it is selected, but has the stable version because canary analysis has undone the release for it. */
+  /** True if it is selected, but has the stable version because canary analysis has suspended the release or withdrawn it. */
   readonly isWithheld?: boolean;
   /** The application that it names, or else the first of the release's documents that it reads. */
   readonly kind?: string;
@@ -160,7 +160,7 @@ export interface WatchRow
   readonly ageMs?: number;
   /** True if only the bake time will select it (see bakeOnlyLabel). */
   readonly awaitsBake?: boolean;
-  /** True if it ended before the release was undone for its consumer. */
+  /** True if it ended before the release was suspended for its consumer. Older members send this name. */
   readonly isBeforeUndo?: boolean;
   readonly leaving: boolean;
   readonly exit?: Exit;

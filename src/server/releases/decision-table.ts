@@ -7,7 +7,7 @@ import { limits } from '../../base/limits.js';
 
 /** The results of the experiment so far. The suspects are the consumers that got worse. */
 export interface Experiment {
-  readonly sinceUndoMs: number;
+  readonly suspendedMs: number;
   /** How often the harm has come back in a retry of this step. It is 0 if the latest harm is new. */
   readonly repeats: number;
   /** `prompt`: right after the delivery or a start. `wide`: later, in several canaries that are a fifth of a service. */
@@ -35,7 +35,7 @@ export const decisionTable: readonly Row[] = [
   {
     condition: 'The suspension began less than 10 s ago, so an outage may not have shown elsewhere yet.',
     verdict: 'wait',
-    applies: ({ sinceUndoMs }) => sinceUndoMs < attributionMs,
+    applies: ({ suspendedMs }) => suspendedMs < attributionMs,
   },
   {
     condition: 'The harm has come back in two retries.',
@@ -62,8 +62,8 @@ export const decisionTable: readonly Row[] = [
   {
     condition: 'The harm was prompt, wide or in a retry, and it ended within a minute of the suspension.',
     verdict: 'roll back',
-    applies: ({ onset, repeats, recovery, sinceUndoMs }) =>
-      (onset !== 'isolated' || repeats > 0) && recovery === 'recovered' && sinceUndoMs <= concurrentFailureMs,
+    applies: ({ onset, repeats, recovery, suspendedMs }) =>
+      (onset !== 'isolated' || repeats > 0) && recovery === 'recovered' && suspendedMs <= concurrentFailureMs,
   },
   {
     condition: 'One canary stayed degraded on the stable version, and now its substitute does too.',
@@ -74,8 +74,8 @@ export const decisionTable: readonly Row[] = [
     // The retry would have to use a healthy consumer, and might break that for good too.
     condition: 'After 5 minutes, a canary is still dead, or is still failing and is in no other release.',
     verdict: 'roll back',
-    applies: ({ sinceUndoMs, recovery, contrast }) =>
-      sinceUndoMs >= recoveryMs && (recovery === 'dead' || (recovery === 'failing' && contrast !== 'shared')),
+    applies: ({ suspendedMs, recovery, contrast }) =>
+      suspendedMs >= recoveryMs && (recovery === 'dead' || (recovery === 'failing' && contrast !== 'shared')),
   },
   { condition: 'Otherwise, the harm may have been a coincidence.', verdict: 'retry', applies: () => true },
 ];

@@ -128,7 +128,9 @@ export function decide(
     ),
     services: worst(
       [
-        ...services.map((each) => (isSuspended(release) ? beforeUndo(each.result, last) : resultOf(each, isRejected))),
+        ...services.map((each) =>
+          isSuspended(release) ? beforeSuspension(each.result, last) : resultOf(each, isRejected),
+        ),
         ...(obstacles.unnamedJobs ?? []).map(untriedJobs),
       ],
       listedServices,
@@ -151,8 +153,8 @@ function resultOf({ result, peers, canaries }: Assessment, isRejected: boolean):
   return hasFailed ? { ...result, health: 'failing' } : result;
 }
 
-/** After an undo, a service's result keeps showing the canaries and requests that led to it. */
-function beforeUndo(result: ServiceResult, last: AnalysisResult | undefined): ServiceResult {
+/** After a suspension, a service's result keeps showing the canaries and requests that led to it. */
+function beforeSuspension(result: ServiceResult, last: AnalysisResult | undefined): ServiceResult {
   const earlier = last?.services?.find(({ service }) => service === result.service) ?? result;
   const { health, canaryRequests, controlRequests } = earlier;
   return health === 'failing' ? earlier : { ...result, canaryRequests, controlRequests };

@@ -1,5 +1,5 @@
 /**
- * The experiment that follows any harm: undo the release, see whether that helps, and try it again.
+ * The experiment that follows any harm: suspend the release, see whether that helps, and try it again.
  *
  *     trying ── a few canaries get worse ──▶ withdrawn ── they recover ──▶ trying
  *     trying, withdrawn ── many, the same again, or their peers ──▶ suspended
@@ -50,7 +50,7 @@ export interface Investigation {
   readonly leastMs: number;
   /** The services in which a canary's start failed or was cut short. Only another start can repeat that. */
   readonly needsStart: readonly string[];
-  /** Canaries whose degradation has outlasted an undo. They can show nothing more, and make way for others. */
+  /** Canaries whose degradation has outlasted a suspension. They can show nothing more, and make way for others. */
   readonly setAside?: readonly Pick<Suspect, 'name' | 'service'>[] | undefined;
 }
 
@@ -104,14 +104,14 @@ function currentState(incident: Investigation | undefined, { hasGivenUp, isSuspe
 }
 
 function checkInvariants(state: State, { incident, action, names, finding }: Attribution, now: Circumstances): void {
-  const isUndone = action === 'suspend' || (now.isSuspended && action !== 'resume');
+  const isSuspended = action === 'suspend' || (now.isSuspended && action !== 'resume');
   const withdrawn = new Set(action === 'withdraw' ? names : []);
-  const keepsRelease = ({ consumer }: Failure) => !now.isSuspended && !isUndone && !withdrawn.has(consumer.name);
+  const keepsRelease = ({ consumer }: Failure) => !now.isSuspended && !isSuspended && !withdrawn.has(consumer.name);
   assert(!action || states[state].actions.includes(action), 'the state of the experiment allows the action');
   assert(!now.services.some(({ failures }) => failures.some(keepsRelease)), 'no failing canary keeps the release');
-  assert(isUndone || !now.hasGivenUp, 'no canary keeps a release that the analysis has given up');
-  assert(isUndone || !incident?.suspension, 'a failure is attributed only after the undo');
-  assert(finding !== undefined || !(isUndone || action), 'the step does not advance during an undo');
+  assert(isSuspended || !now.hasGivenUp, 'no canary keeps a release that the analysis has given up');
+  assert(isSuspended || !incident?.suspension, 'a failure is attributed only after the suspension');
+  assert(finding !== undefined || !(isSuspended || action), 'the step does not advance during a suspension');
   assert(now.mayRetry || (action !== 'resume' && action !== 'retry'), 'a paused release is not retried');
 }
 
@@ -125,10 +125,10 @@ function afterGivingUp(incident: Investigation | undefined, { isSuspended }: Cir
 
 function whileDelivered(incident: Investigation | undefined, now: Circumstances): Attribution {
   const failing = now.services.filter(({ failures }) => failures.length > 0);
-  if (failing.length > 0) return undoForCanaries(incident ?? noIncident, failing, now);
+  if (failing.length > 0) return onCanaryHarm(incident ?? noIncident, failing, now);
   const harmed = now.services.filter(({ peers }) => peers.failures.length > 0);
   if (harmed.length > 0 && now.services.some(({ canaries }) => canaries.length > 0))
-    return undoForPeers(incident ?? noIncident, harmed, now);
+    return onPeerHarm(incident ?? noIncident, harmed, now);
   if (!incident) return { incident };
   const suspects = incident.suspects.filter((suspect) => !isCleared(suspect, now));
   const needsStart = incident.needsStart.filter((name) => !hasStarted(serviceOf(name, now), now));
@@ -136,7 +136,7 @@ function whileDelivered(incident: Investigation | undefined, now: Circumstances)
   return retryWithdrawn(current, now) ?? { incident: current, awaited: awaitedInRetry(current, now) };
 }
 
-function undoForCanaries(earlier: Investigation, failing: readonly Assessment[], now: Circumstances): Attribution {
+function onCanaryHarm(earlier: Investigation, failing: readonly Assessment[], now: Circumstances): Attribution {
   const fresh = failing.flatMap((service) => suspectsOf(service, service.failures, now));
   const names = new Set(fresh.map(({ name }) => name));
   const suspects = [...fresh, ...earlier.suspects.filter(({ name }) => !names.has(name))];
@@ -173,8 +173,8 @@ function undoForCanaries(earlier: Investigation, failing: readonly Assessment[],
   };
 }
 
-/** Any canary may be the cause, so all of them are undone. */
-function undoForPeers(earlier: Investigation, harmed: readonly Assessment[], now: Circumstances): Attribution {
+/** Any canary may be the cause, so all of them are suspended. */
+function onPeerHarm(earlier: Investigation, harmed: readonly Assessment[], now: Circumstances): Attribution {
   const suspects = [
     ...earlier.suspects,
     ...harmed.flatMap((service) => suspectsOf(service, service.peers.failures, now)),

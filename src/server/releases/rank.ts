@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import { type Consumer, consumerName } from '../../core/model/consumer.js';
 import {
-  afterUndo,
+  afterSuspensions,
   attributesOf,
   type Membership,
   membershipOf,
@@ -52,10 +52,10 @@ export function membership(release: Release, consumer: Consumer): Membership {
   const isSettled = release.pinned && (found.enteredAt ?? found.removedAt) !== undefined;
   const selected = !isSettled && consumer.holds.includes(release.id) ? { enteredAt: release.id } : found;
   if (!release.undo || selected.enteredAt === undefined) return selected;
-  return afterUndo(release.undo, selected.enteredAt, ownRank(release.salt, consumer));
+  return afterSuspensions(release.undo, selected.enteredAt, ownRank(release.salt, consumer));
 }
 
-/** Returns the revision at which the consumer was selected, whether or not the release has been undone since. */
+/** Returns the revision at which the consumer was selected, whether or not the release has been suspended since. */
 export function selectedAt(release: Release, consumer: Consumer): number {
   const found = membershipOf(release, consumer, (by) => rankOf(release.salt, consumer, by, release.pinned));
   return found.enteredAt ?? Number.POSITIVE_INFINITY;

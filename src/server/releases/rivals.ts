@@ -8,7 +8,7 @@ interface Holders {
   /** All services that consume the release. Its canaries can harm any of them. */
   readonly services: ReadonlySet<string>;
   /** True if a later round found that the release had no canaries any more. */
-  readonly isUndone?: true;
+  readonly isPast?: true;
 }
 
 export class Rivals {
@@ -26,7 +26,7 @@ export class Rivals {
   record(id: number, holders: Holders): void {
     const last = this.holders.get(id);
     if (holders.canaries.size > 0) this.holders.set(id, holders);
-    else if (last) this.holders.set(id, { ...last, isUndone: true });
+    else if (last) this.holders.set(id, { ...last, isPast: true });
   }
 
   rivalOf(own: number, names: readonly string[], onlyUnproven: boolean): number | undefined {
@@ -47,7 +47,7 @@ export class Rivals {
   /** Returns when the consumer last had another release. Undefined if it had none, or still has one. */
   sharedUntil(own: number, name: string): number | undefined {
     const others = [...this.holders].flatMap(([id, each]) => (id !== own && each.canaries.has(name) ? each : []));
-    if (others.length === 0 || others.some(({ isUndone }) => !isUndone)) return undefined;
+    if (others.length === 0 || others.some(({ isPast }) => !isPast)) return undefined;
     return Math.max(...others.map(({ clock }) => clock));
   }
 

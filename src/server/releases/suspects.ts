@@ -49,7 +49,7 @@ export interface Circumstances {
 
 const { quietMs, recoveryMs, promptFailureMs, concurrentFailureMs } = limits.incidents;
 /** From a round's decision until the canaries have the stable version. */
-const undoMs = 2_000;
+const restoreMs = 2_000;
 
 export function suspectsOf(
   { cohort, wasBroken, metrics }: Assessment,
@@ -71,7 +71,7 @@ export function suspectsOf(
   }));
 }
 
-/** A silent crash counts only after the time to reconnect. An undo within that time must not make it go unnoticed. */
+/** A silent crash counts only after the time to reconnect. A suspension within that time must not make it go unnoticed. */
 export function disconnectedSuspects(service: Assessment, now: Circumstances): Suspect[] {
   const lost = service.cohort.canaries.filter(({ live, health }) => !live && health.kind === 'unknown');
   return suspectsOf(
@@ -95,7 +95,7 @@ export function isCleared(suspect: Suspect, now: Circumstances): boolean {
 
 /**
  * A disconnected suspect is `gone` after a graceful exit or a replacement, and `dead` otherwise. It is `unchanged` if the
- * undo has not helped, and the release need not wait for it.
+ * suspension has not helped, and the release need not wait for it.
  */
 export type SuspectState = 'recovered' | 'recovering' | 'unwell' | 'unchanged' | 'dead' | 'gone';
 
@@ -140,7 +140,7 @@ function observedState(
   }[seenIn];
   const runningMs = now.observations.runningMs(name);
   if (mayStillFail || runningMs < 0) return 'unwell';
-  // A peer keeps its version, so its run may have begun before the undo.
+  // A peer keeps its version, so its run may have begun before the suspension.
   return Math.min(runningMs, elapsedMs) < quietMs ? 'recovering' : 'recovered';
 }
 
@@ -212,10 +212,10 @@ export function mayBeFromStart(canary: ExaminedConsumer, now: Circumstances): bo
   );
 }
 
-/** Another release explains a crash, but not that of a process that started after that release was undone. */
+/** Another release explains a crash, but not that of a process that started after that release was suspended. */
 function hasCrashedAlone({ name, brokenAgeMs }: ExaminedConsumer, now: Circumstances): boolean {
   const sharedUntil = now.sharedUntil(name);
-  return sharedUntil !== undefined && brokenAgeMs !== undefined && now.clock - brokenAgeMs > sharedUntil + undoMs;
+  return sharedUntil !== undefined && brokenAgeMs !== undefined && now.clock - brokenAgeMs > sharedUntil + restoreMs;
 }
 
 export function hasStarted(service: Assessment | undefined, now: Circumstances): boolean {

@@ -13,7 +13,7 @@ import {
   type SuspectState,
 } from './suspects.js';
 
-/** Observations from around the undo. Leaders of older versions read and write the same fields. */
+/** Observations from around the suspension. Leaders of older versions read and write the same fields. */
 export interface Suspension {
   readonly clock: number;
   /** See Experiment.onset. */
@@ -67,7 +67,7 @@ export function withExplanations(suspects: readonly Suspect[], now: Circumstance
   const isUncontrolled = affected.every(({ cohort }) =>
     cohort.control.every(({ name }) => now.rivalOf([name], false) !== undefined),
   );
-  // Two releases that are undone together probably saw the same harm.
+  // Two releases that are suspended together probably saw the same harm.
   const isConcurrent = affected.some(({ cohort }) =>
     cohort.control.some(
       ({ name }) => Math.abs((now.sharedUntil(name) ?? Number.POSITIVE_INFINITY) - suspension.clock) < attributionMs,
@@ -88,14 +88,14 @@ function outageText(
   suspects: readonly Suspect[],
   affected: readonly Assessment[],
   now: Circumstances,
-  undoneAt: number,
+  suspendedAt: number,
 ): string | undefined {
   if (suspects.some(({ seenIn }) => seenIn === 'peers')) return 'its canaries did not fail';
   // A service without a control group has only the other services to compare with.
   const compared = affected.some(({ cohort }) => cohort.control.length > 0) ? affected : now.services;
   const selected = affected.reduce((sum, { cohort }) => sum + cohort.consumers.length - cohort.control.length, 0);
   const other = compared.find(({ cohort: { control }, requests, metrics, peers }) => {
-    const failed = control.filter((each) => now.observations.hasFailedAfter(each, undoneAt - concurrentFailureMs));
+    const failed = control.filter((each) => now.observations.hasFailedAfter(each, suspendedAt - concurrentFailureMs));
     const isComparable = isAFifth(failed.length / control.length, Math.min(1, suspects.length / selected));
     return isComparable || requests.isControlWorse || peers.isWorse || metrics.isControlViolated;
   });
@@ -112,7 +112,7 @@ export function experimentOf(
   const { isPrompt, isWide, isAlone, isShared, isRepeat } = suspension;
   const recovery = recoveryOf(incident, states);
   return {
-    sinceUndoMs: clock - suspension.clock,
+    suspendedMs: clock - suspension.clock,
     repeats: isRepeat ? incident.repeats : 0,
     onset: isPrompt ? 'prompt' : isWide ? 'wide' : 'isolated',
     alternative: alternativeOf(incident, suspension, recovery),

@@ -37,9 +37,9 @@ export const canaryRuleBugs: readonly Mutant[] = [
     expect: ['containment'],
   },
   {
-    name: 'outage-prevents-undo',
+    name: 'outage-prevents-suspension',
     plants: 'A failing canary keeps the release while another consumer is failing.',
-    why: 'docs/reference/canary-analysis.md: undo first.',
+    why: 'docs/reference/canary-analysis.md: suspend first.',
     edits: [
       {
         file: `${canary}/investigation.ts`,

@@ -7,8 +7,8 @@ import {
   type Pins,
   type Release,
   type Selection,
+  type Suspensions,
   slotsOf,
-  type Undo,
 } from '../../model/releases/release.js';
 import type { NextStep } from '../../model/releases/rollout.js';
 import { configVersion } from '../config/config-view.js';
@@ -67,31 +67,37 @@ export function awaitApproval(parts: Parts, release: Release, cause: TransitionC
 /** Returns all canaries to the stable version. A step that was waiting for approval has to pass again. */
 export function suspend(parts: Parts, release: Release, cause: TransitionCause): void {
   const running = release.awaitsApproval ? { ...release, state: 'RUNNING' as const } : release;
-  changeUndo(parts, running, { suspendedAt: parts.keys.revision + 1 }, cause);
+  changeSuspensions(parts, running, { suspendedAt: parts.keys.revision + 1 }, cause);
 }
 
 /** Starts the current step over with the same canaries. */
 export function resume(parts: Parts, release: Release, cause: TransitionCause): void {
   const running = { ...release, state: 'RUNNING' as const };
   if (!isSuspended(release)) transition(parts, running, cause);
-  else changeUndo(parts, running, { suspendedAt: undefined, resumedAt: parts.keys.revision + 1, withdrawn: [] }, cause);
+  else
+    changeSuspensions(
+      parts,
+      running,
+      { suspendedAt: undefined, resumedAt: parts.keys.revision + 1, withdrawn: [] },
+      cause,
+    );
 }
 
 /** Returns single canaries to the stable version. */
 export function withdraw(parts: Parts, release: Release, ranks: readonly number[], cause: TransitionCause): void {
   const others = release.undo?.withdrawn.filter(({ rank }) => !ranks.includes(rank)) ?? [];
   const withdrawn = [...others, ...ranks.map((rank) => ({ rank, at: parts.keys.revision + 1 }))];
-  changeUndo(parts, release, { withdrawn }, cause);
+  changeSuspensions(parts, release, { withdrawn }, cause);
 }
 
 export function retry(parts: Parts, release: Release, ranks: readonly number[], cause: TransitionCause): void {
   const retriedAt = parts.keys.revision + 1;
   const withdrawn = release.undo?.withdrawn.map((each) => (ranks.includes(each.rank) ? { ...each, retriedAt } : each));
-  changeUndo(parts, release, { withdrawn: withdrawn ?? [] }, cause);
+  changeSuspensions(parts, release, { withdrawn: withdrawn ?? [] }, cause);
 }
 
 /** A paused release keeps the reason for its pause. */
-function changeUndo(parts: Parts, release: Release, change: Partial<Undo>, cause: TransitionCause): void {
+function changeSuspensions(parts: Parts, release: Release, change: Partial<Suspensions>, cause: TransitionCause): void {
   const undo = { withdrawn: [], ...release.undo, ...change, changedAt: parts.keys.revision + 1 };
   const { state, movedBy, movedByUser, byGuard, why } = release;
   transition(parts, { ...release, undo }, state === 'WAITING' ? { movedBy, movedByUser, byGuard, why } : cause);

@@ -84,7 +84,7 @@ export interface Admission extends Selection {
 }
 
 /** Takes a release away from canaries without ending it. All values but `rank` are revisions. */
-export interface Undo {
+export interface Suspensions {
   readonly changedAt: number;
   /** Set while no consumer has the release. */
   readonly suspendedAt?: number | undefined;
@@ -126,7 +126,8 @@ export interface Release {
    * releases select only by limits and labels, and have no baseline.
    */
   readonly pinned?: true;
-  readonly undo?: Undo | undefined;
+  /** The name is part of the stored format. */
+  readonly undo?: Suspensions | undefined;
   /** Set while the release is WAITING because its step needs approval. */
   readonly awaitsApproval?: true | undefined;
   /** Mixed into every consumer's selection hash, so that different releases pick different canaries. */
@@ -264,7 +265,7 @@ export interface Membership {
   readonly enteredAt?: number;
   /** The revision at which the consumer was replaced as a canary, unless it has been selected again. */
   readonly removedAt?: number;
-  /** True if it is selected, but the release was taken from it at `removedAt` (see Undo). */
+  /** True if it is selected, but the release was taken from it at `removedAt` (see Suspensions). */
   readonly isWithheld?: true;
 }
 
@@ -296,8 +297,8 @@ export function membershipOf(
 }
 
 /** Applies a release's suspensions and withdrawals to a consumer that it has selected. */
-export function afterUndo(
-  { suspendedAt, resumedAt = 0, withdrawn }: Undo,
+export function afterSuspensions(
+  { suspendedAt, resumedAt = 0, withdrawn }: Suspensions,
   enteredAt: number,
   rank: number,
 ): Membership {

@@ -240,7 +240,7 @@ function byAge(consumers: Consumers, evaluation: Evaluation): Consumers[] {
   });
 }
 
-/** Returns how far back to look: to the delivery or a later start. After an undo, only the present matters. */
+/** Returns how far back to look: to the delivery or a later start. After a suspension, only the present matters. */
 function cleanMs(consumer: ExaminedConsumer, { timing }: Evaluation): number {
   const { ms } = timing.versionAge(consumer.name);
   return Math.min(ms, consumer.isWithheld ? vanishedMs : (timing.startedMs(consumer) ?? ms));
