@@ -31,8 +31,8 @@ it('adds a command, flag, setting or route only by decision', () => {
     topLevelCommands: 46,
     commands: 167,
     globalFlags: 12,
-    flags: 717,
+    flags: 720,
     settings: 94,
-    routes: 121,
+    routes: 122,
   });
 });

@@ -14,6 +14,7 @@ export const changeKinds = [
   'nacos',
   'maintenance',
   'history',
+  'namespace',
   'access',
   'issuer',
   'quota',

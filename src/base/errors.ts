@@ -297,6 +297,12 @@ export const reasons = {
    */
   NAMESPACE_FROZEN: Code.FAILED_PRECONDITION,
   /**
+   * The namespace to remove has instances, consumers, an open release, or layers that other namespaces use.
+   * @action End what the message names, and try again.
+   * @metadata `namespace`
+   */
+  NAMESPACE_IN_USE: Code.FAILED_PRECONDITION,
+  /**
    * A release policy requires canary analysis with a health signal.
    * @action Add a health check or a metric condition, and let the analysis advance the release.
    * @metadata `namespace`

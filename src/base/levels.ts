@@ -226,6 +226,8 @@ export const since = {
   partialFailover: 20,
   /** A stored evacuation withdraws the local instances of services that have remote ones. */
   evacuations: 20,
+  /** A namespace can be removed, and with it data keys and settings. New namespaces start above its versions. */
+  namespaceRemoval: 21,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -233,6 +233,7 @@ const commandNumbers: Readonly<Record<Command['kind'], number>> = {
   secretKeys: 34,
   configForget: 35,
   configPurge: 36,
+  removeNamespace: 37,
   znodeSession: 40,
   znodeWrite: 41,
   putQuota: 47,

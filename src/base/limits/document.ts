@@ -43,7 +43,7 @@ export const documentLimits = {
   contentWaitingBytes: 64 * MiB,
   /** Stable versions retained per document. The same number of aborted versions is retained. */
   keptVersions: 100,
-  /** Maximum history records purged per log entry, and documents purged per request. */
+  /** Maximum records per command, and documents per request, of a purge or the removal of a namespace. */
   purgedVersionsPerCommand: 500,
   purgedDocumentsPerCall: 2_000,
   /** Maximum directories of `quorate apply`, unless an administrator adds them. */

@@ -64,6 +64,7 @@ import { ProposalClient } from './proposals.js';
 import { type Purged, type PurgeOptions, purge } from './purge.js';
 import { PolicyClient } from './release-policies.js';
 import { type BegunRelease, type CanaryOptions, ReleaseClient } from './releases.js';
+import { type NamespaceContents, type RemoveNamespaceOptions, removeNamespace } from './remove-namespace.js';
 import { type RequestCounter, requestCounter } from './request-counter.js';
 import { SchemaClient } from './schemas.js';
 import { type SearchOptions, search } from './search.js';
@@ -312,6 +313,15 @@ export class ConfigClient {
     // An older member ignores the `merge` setting, so check that it was stored.
     if (settings?.merge === 'spring' && stored.merge !== 'spring') throw mergeRulesNotKnown();
     return stored;
+  }
+
+  /**
+   * Permanently removes a namespace and everything in it, including documents that are not deleted. Requires the
+   * `admin` permission.
+   * @throws QuorateError NAMESPACE_IN_USE, NAMESPACE_FROZEN
+   */
+  removeNamespace(namespace: string, options?: RemoveNamespaceOptions): Promise<NamespaceContents> {
+    return removeNamespace(this.connection, namespace, options);
   }
 
   /** Lists the namespaces that contain documents or services that the caller may read, sorted by name. */

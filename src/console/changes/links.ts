@@ -24,7 +24,7 @@ export function subjectLink(entry: ChangeEntry): { noun: string; href: string } 
   const [first] = entry.documents;
   const page = pagesByKind[kind];
   if (page) return { noun: `${kind}s`, href: page };
-  if (!namespace) return undefined;
+  if (!namespace || kind === 'namespace') return undefined;
   if (release) return { noun: 'release', href: releaseHref({ namespace, id: release }) };
   if (service) return { noun: 'service', href: href(['services', namespace, service]) };
   if (first)

@@ -14,6 +14,7 @@ import type { Compaction } from './kv/compaction.js';
 import type { KeySpace } from './kv/key-space.js';
 import type { LeaseTable } from './leases/leases.js';
 import type { ResumptionTable } from './leases/resumption.js';
+import type { RemovedVersions } from './namespaces/removed-versions.js';
 import type { QuotaTable } from './quotas/table.js';
 import type { InstanceStates } from './registry/instance-states.js';
 import type { ServiceTable } from './registry/services.js';
@@ -28,6 +29,7 @@ export interface Parts {
   readonly znodes: ZnodeTree;
   readonly discovery: DiscoveryView;
   readonly documents: DocumentVersions;
+  readonly removedVersions: RemovedVersions;
   readonly releases: ReleaseTable;
   readonly proposals: ProposalTable;
   readonly services: ServiceTable;

@@ -64,6 +64,7 @@ import { checkRevision, keysChangedIn, keysOf, lastChangeIn, rangeOf } from './k
 import { expire } from './leases/expiry.js';
 import { LeaseTable } from './leases/leases.js';
 import { type Resumption, ResumptionTable } from './leases/resumption.js';
+import { RemovedVersions } from './namespaces/removed-versions.js';
 import { OriginTable } from './origins.js';
 import type { Parts } from './parts.js';
 import { limitHistory, nextFloor } from './quotas/ceilings.js';
@@ -144,7 +145,8 @@ export class StateMachine {
     this.compaction = new Compaction(this.keys, this.journal, bounds, () => this.parts.level);
     this.bulk = new BulkStreams(this.keys, this.journal, bounds, isFair);
     const era = new EraTable(this.journal);
-    const documents = new DocumentVersions(this.keys, era, () => this.parts.level);
+    const removedVersions = new RemovedVersions(this.keys);
+    const documents = new DocumentVersions(this.keys, era, removedVersions, () => this.parts.level);
     const proposals = new ProposalTable(this.keys, documents, () => this.parts.level);
     this.parts = {
       keys: this.keys,
@@ -156,6 +158,7 @@ export class StateMachine {
       secrets: new SecretView(this.keys, documents),
       compaction: this.compaction,
       documents,
+      removedVersions,
       releases: new ReleaseTable(this.keys, documents),
       proposals,
       auth: this.auth,
@@ -224,10 +227,13 @@ export class StateMachine {
   get releases(): ReleaseTable {
     return this.parts.releases;
   }
-  get proposals(): Omit<ProposalTable, 'write' | 'writeContent' | 'load'> {
+  get proposals(): Omit<ProposalTable, 'write' | 'writeContent' | 'removeAll' | 'load'> {
     return this.parts.proposals;
   }
-  get documents(): Omit<DocumentVersions, 'added' | 'released' | 'pruned' | 'purged' | 'load' | 'finishLoad'> {
+  get documents(): Omit<
+    DocumentVersions,
+    'inheritFloor' | 'added' | 'released' | 'pruned' | 'purged' | 'forgetNamespace' | 'load' | 'finishLoad'
+  > {
     return this.parts.documents;
   }
   get rules(): Omit<ConfigRules, 'write' | 'load'> {
@@ -281,6 +287,7 @@ export class StateMachine {
         this.keys.load(record.version);
         this.parts.rules.load(record.version);
         this.parts.documents.load(record.version);
+        this.parts.removedVersions.load(record.version);
         this.parts.releases.load(record.version);
         this.parts.proposals.load(record.version);
         this.discovery.load(record.version);

@@ -173,7 +173,7 @@ export interface Deregistration {
 /** Something that the log records field by field. `namespace` is empty if it belongs to the whole cluster. */
 export type Resource = { readonly namespace: string; readonly name: string } & (
   | { readonly kind: 'access'; readonly type: 'user' | 'role' | 'token' | 'authentication' }
-  | { readonly kind: 'issuer' | 'webhook' | 'encryption' }
+  | { readonly kind: 'issuer' | 'webhook' | 'encryption' | 'namespace' }
   | { readonly kind: 'quota'; readonly scope: QuotaTarget['scope'] }
   | { readonly kind: 'instance'; readonly service: string; readonly instance: string }
   /** In a maintenance, `name` is the Consul node. */

@@ -40,6 +40,8 @@ export interface AppliedCommit {
 /** Stored as JSON. The hash is empty if the directory has never been applied from a checkout. */
 export interface DirectoryRecord extends AppliedCommit {
   readonly settledRevision?: number;
+  /** The namespace in which it last pruned or disowned something. A directory that owns nothing is removed with it. */
+  readonly prunedIn?: string;
 }
 
 /** Stored as JSON, with a lease. */
@@ -58,6 +60,12 @@ export function parseDirectoryLock(record: Uint8Array): DirectoryLock {
 
 export function isTenantKind(kind: string): boolean {
   return kind === 'document' || kind === 'schema' || kind === 'service';
+}
+
+/** Returns undefined if the resource belongs to no namespace. */
+export function namespaceOfResource({ kind, name }: Resource): string | undefined {
+  if (kind === 'quota') return /^namespace ([^/]+)/.exec(name)?.[1];
+  return isTenantKind(kind) || kind === 'policy' || kind === 'namespace' ? name.split('/', 1)[0] : undefined;
 }
 
 /** Returns the permission to read or to change a resource. Any kind that is not listed needs `admin`. */

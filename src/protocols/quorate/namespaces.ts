@@ -1,4 +1,4 @@
-/** Namespaces are implicit: one exists as long as it contains a document or an instance. */
+/** Namespaces are implicit: one is listed as long as it contains a document or an instance. */
 
 import type { Key } from '../../base/ids.js';
 import { CONFIG_ROOT } from '../../core/model/config-keys.js';

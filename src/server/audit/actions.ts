@@ -117,6 +117,11 @@ export function actionsOf(command: SingleCommand, result?: Result, releases?: Re
       return command.documents.map(({ key, version }) =>
         on('config purge', `${command.namespace}/${key}`, `up to version ${version}`),
       );
+    case 'removeNamespace':
+      return [
+        ...(command.finish ? [on('config namespace', command.namespace, 'removed')] : []),
+        ...command.documents.map((key) => on('config purge', `${command.namespace}/${key}`, 'with its namespace')),
+      ];
     case 'secretKeys':
       return secretKeyActions(command);
     case 'putQuota':

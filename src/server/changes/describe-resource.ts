@@ -38,6 +38,8 @@ export function resourceSummary(entry: ResourceChange): string {
       return plain(`${entry.kind} ${name}`);
     case 'encryption':
       return `${verbs[action]} the master key`;
+    case 'namespace':
+      return plain(`the namespace ${namespace}`);
     case 'quota':
       return plain(`the quota of ${quotaOwnerText(entry)}`);
     case 'nacos':

@@ -27,6 +27,10 @@ function isVisible(entry: Exclude<ChangeEntry, { kind: 'release' }>, viewer: Vie
     case 'freeze':
       if (!viewer.allows(need.some(need.documents('read', namespace, '')))) return false;
       return entry.kind === 'freeze' || policyFields(entry, viewer).length > 0;
+    case 'namespace':
+      return [need.documents('read', namespace, ''), need.services('read', namespace)].some((each) =>
+        viewer.allows(need.some(each)),
+      );
     case 'member':
     case 'restore':
       return viewer.allows(need.status);

@@ -3,6 +3,7 @@ import type { Calls } from '../call/calls.js';
 import { localServiceDocuments } from '../changes/service-documents.js';
 import { listedScopes, pollerCandidates, pollerWatches } from '../config/polling/poller-rows.js';
 import { localReaders } from '../config/readers/local-readers.js';
+import { localNamespaceConsumers } from '../namespaces/local-consumers.js';
 import type { HealthChecks } from '../registry/checks/health-checks.js';
 import { localIdentities } from '../releases/candidate-list.js';
 import { localCandidates, localRanks, localWatches } from '../releases/consumer-list.js';
@@ -43,6 +44,7 @@ export function servePeerQueries(
     identities: (query) => localIdentities(replica.subscribers.all, pollers, query),
     readers: (query) => localReaders(replica, pollers, query),
     serviceDocuments: (query) => localServiceDocuments(replica, pollers, query),
+    namespaceConsumers: (namespace) => localNamespaceConsumers(replica, pollers, namespace),
     releaseWatches: async ({ namespace, id, step }) => {
       const release = replica.machine.releases.get(namespace, id);
       if (!release) return null;

@@ -47,6 +47,8 @@ export interface PeerQueries {
   readers: ReadersQuery;
   /** Requires feature level `changeLog`. */
   serviceDocuments: ServiceDocumentsQuery;
+  /** Requires feature level `namespaceRemoval`. */
+  namespaceConsumers: string;
   releaseWatches: { namespace: string; id: number; step?: number | undefined };
   probes: Key;
   masterKeys: null;
@@ -81,6 +83,7 @@ export interface PeerQueryResults {
   readers: LocalReaders;
   /** The full names of the documents, for each service of the query. */
   serviceDocuments: string[][];
+  namespaceConsumers: string[];
   /** Null if the member lags and does not know the release yet. That counts as no response. */
   releaseWatches: WatchRow[] | null;
   probes: (LastProbe | null)[];

@@ -1,9 +1,9 @@
 /**
  * Feeds all instances and service settings from this member's applied state to subscribers, which share one watch and
- * one reader. The mirror tracks only which instances exist; each subscriber keeps the instance data that it needs.
+ * one reader. The mirror tracks only which records exist; each subscriber keeps the instance data that it needs.
  */
 import type { Boundary, Faults, TaskName } from '../../base/faults.js';
-import type { Key, Revision } from '../../base/ids.js';
+import { type Key, NO_LEASE, type Revision } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Change } from '../../core/machine/types.js';
@@ -31,6 +31,7 @@ export interface InstanceSubscriber {
   onInstance(version: KeyVersion, newest: Newest): void;
   /** Called when an instance is removed. */
   onGone(key: Key): void;
+  /** Called when a service's settings are set or deleted. */
   onSettings?(version: KeyVersion): void;
   /** Called when the initial load or a reload is complete. */
   onComplete?(): void;
@@ -43,7 +44,7 @@ const currentRevision = 0 as Revision;
 
 interface Known {
   revision: number;
-  /** The number of the last full reload that saw this instance. */
+  /** The number of the last full reload that saw this record. */
   round: number;
 }
 
@@ -117,7 +118,7 @@ export class InstanceMirror implements WatchSink {
   }
 
   /**
-   * Changes were missed, for example after a Raft snapshot was installed. Reloads everything and removes the instances
+   * Changes were missed, for example after a Raft snapshot was installed. Reloads everything and removes the records
    * that no longer exist.
    */
   onCompacted(): void {
@@ -138,11 +139,6 @@ export class InstanceMirror implements WatchSink {
 
   private onVersion(version: KeyVersion, subscribers: Iterable<InstanceSubscriber>): void {
     const { key, modRevision: revision, deleted } = version;
-    if (key.startsWith(SERVICE_ROOT)) {
-      for (const subscriber of subscribers)
-        this.subscribers.get(subscriber)?.retry(key, () => subscriber.onSettings?.(version));
-      return;
-    }
     const before = this.known.get(key);
     // A watch that is catching up can deliver versions older than those already read.
     if (revision < (before?.revision ?? 0)) return;
@@ -160,6 +156,10 @@ export class InstanceMirror implements WatchSink {
   private deliver(subscriber: InstanceSubscriber, version: KeyVersion, known: Known): void {
     const { key } = version;
     this.subscribers.get(subscriber)?.retry(key, () => {
+      if (key.startsWith(SERVICE_ROOT)) {
+        subscriber.onSettings?.(version);
+        return;
+      }
       try {
         subscriber.onInstance(version, known);
       } catch (error) {
@@ -172,7 +172,9 @@ export class InstanceMirror implements WatchSink {
 
   private forget(key: Key): void {
     if (!this.known.delete(key)) return;
-    for (const [subscriber, boundary] of this.subscribers) boundary.retry(key, () => subscriber.onGone(key));
+    const deletion = key.startsWith(SERVICE_ROOT) && deletionOf(key, this.replica.machine.revision);
+    for (const [subscriber, boundary] of this.subscribers)
+      boundary.retry(key, () => (deletion ? subscriber.onSettings?.(deletion) : subscriber.onGone(key)));
   }
 
   private complete(subscriber: InstanceSubscriber): void {
@@ -208,4 +210,10 @@ export class InstanceMirror implements WatchSink {
     }
     this.defer(this.continueScan);
   }
+}
+
+/** A reload finds no version of a key that was deleted in the meantime. */
+function deletionOf(key: Key, modRevision: Revision): KeyVersion {
+  const value = new Uint8Array();
+  return { key, value, createRevision: 0 as Revision, modRevision, sub: 0, version: 0, lease: NO_LEASE, deleted: true };
 }

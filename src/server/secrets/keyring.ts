@@ -1,19 +1,24 @@
+import { RecentMap } from '../../base/collections/recent-map.js';
 import { QuorateError } from '../../base/errors.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ConfigVersion } from '../../core/model/config-keys.js';
-import { dataKeyRecord, isSameMaster, isSecret, type MasterKeyId, type WrappedKey } from '../../core/model/secret.js';
+import { isSameMaster, isSecret, type MasterKeyId, type WrappedKey } from '../../core/model/secret.js';
 import { DataKey, keyNumberOf, type MasterKey } from './cipher.js';
 import { type KeyFile, readKeyFile } from './key-file.js';
 
-export type StoredContent = Pick<ConfigVersion, 'namespace' | 'key' | 'value' | 'sha256'>;
+export type StoredContent = Pick<ConfigVersion, 'namespace' | 'key' | 'value' | 'sha256'> & {
+  readonly revision?: number;
+};
+
+const maxCachedKeys = 1_024;
 
 /**
  * A member's encryption keys. The key file is read whenever a master key is needed, which is rare, so adding a key
  * needs no restart. Callers must check permissions.
  */
 export class Keyring {
-  /** Cache of unwrapped data keys, by record key. */
-  private readonly unwrapped = new Map<string, DataKey>();
+  /** Cache of unwrapped data keys, by their wrapped form: a removed namespace can come back with the same numbers. */
+  private readonly unwrapped = new RecentMap<string, DataKey>(maxCachedKeys);
 
   constructor(
     private readonly replica: { readonly machine: StateMachine },
@@ -37,13 +42,13 @@ export class Keyring {
 
   /** @throws QuorateError MASTER_KEY_MISSING, SECRET_DAMAGED */
   dataKey(record: WrappedKey): DataKey {
-    const known = this.unwrapped.get(dataKeyRecord(record));
+    const known = this.unwrapped.get(record.wrapped);
     if (known) return known;
     const bytes = this.master(record.master).unwrap(record);
     if (!bytes)
       throw new QuorateError('SECRET_DAMAGED', `data key ${record.number} of namespace ${record.namespace} is corrupt`);
     const key = new DataKey(record.number, bytes);
-    this.unwrapped.set(dataKeyRecord(record), key);
+    this.unwrapped.set(record.wrapped, key);
     return key;
   }
 
@@ -54,7 +59,7 @@ export class Keyring {
   open(content: StoredContent): Uint8Array {
     const { namespace, key, value } = content;
     if (!isSecret(content)) return value;
-    const record = this.replica.machine.secrets.dataKey({ namespace, number: keyNumberOf(value) });
+    const record = this.replica.machine.secrets.dataKeyAt({ namespace, number: keyNumberOf(value) }, content.revision);
     const opened = record && this.dataKey(record).open(`${namespace}/${key}`, value);
     if (opened) return opened;
     const message = `secret ${namespace}/${key} is corrupt or its data key is lost; publish it again`;

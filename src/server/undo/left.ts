@@ -1,7 +1,10 @@
 /** Lists the entries that an undo leaves in effect, so that "nothing to undo" never hides the change at fault. */
 import { whyNotUndoable } from '../../core/machine/changes/declarations.js';
+import { current } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type ChangeEntry, keysOfEntry } from '../../core/model/change-entry.js';
+import { namespaceKey } from '../../core/model/namespace-settings.js';
+import { settingsKey } from '../../core/model/registry-keys.js';
 import { isOpen } from '../../core/model/releases/release.js';
 import type { LeftEntry } from '../../wire/proto/plain-undo.js';
 import type { Access } from '../call/access.js';
@@ -18,9 +21,20 @@ export interface Left {
 const maxListed = 100;
 
 /** Returns the reason why nobody can undo the entry, with what to do instead. */
-export function obstacleTo({ releases }: StateMachine, entry: ChangeEntry): string | undefined {
+export function obstacleTo(machine: StateMachine, entry: ChangeEntry): string | undefined {
+  if (isOfRemovedNamespace(machine, entry)) return `the namespace ${entry.namespace} has been removed`;
+  const { releases } = machine;
   const isGone = entry.kind === 'release' && !releases.get(entry.namespace, entry.release);
   return whyNotUndoable(entry) ?? (isGone ? 'the release is no longer retained' : undefined);
+}
+
+/** The removal may have been interrupted, or its entry evicted. Nothing else deletes settings. */
+function isOfRemovedNamespace(machine: StateMachine, entry: ChangeEntry): boolean {
+  const { namespace } = entry;
+  if (entry.kind === 'namespace') return false;
+  if (machine.changeLog.wasRemovedAfter(entry)) return true;
+  if (entry.kind === 'settings') return !current(machine, settingsKey(namespace, entry.service));
+  return entry.kind === 'policy' && entry.action === 'changed' && !current(machine, namespaceKey(namespace));
 }
 
 /** Returns true if the entry records a consequence, not something that anybody changed. */

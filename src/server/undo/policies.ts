@@ -27,10 +27,7 @@ interface Restoration {
 
 export function planPolicies<Res>(call: Call<Res>, entries: Entries<PolicyChange>): Plan {
   const [{ namespace }] = entries;
-  const record = present(
-    current(call.machine, namespaceKey(namespace)),
-    'the settings of a namespace are never deleted',
-  );
+  const record = present(current(call.machine, namespaceKey(namespace)), 'obstacleTo has found the settings');
   const now = rulesOf(asBuffer(record.value).toString());
   const changes = entries.map(({ before, after }) => ({ before: rulesOf(before), after: rulesOf(after) }));
   const { value, conflicts } = revertFields(now, changes);

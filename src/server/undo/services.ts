@@ -27,7 +27,7 @@ export function planSettings<Res>(
   { force, checks }: ServiceOptions,
 ): Plan {
   const [{ namespace, service, before: earliest }] = entries;
-  const stored = present(current(call.machine, settingsKey(namespace, service)), 'settings are never deleted');
+  const stored = present(current(call.machine, settingsKey(namespace, service)), 'obstacleTo has found the settings');
   const settingsOf = (json = '{}') => {
     const record = { ...stored, value: Buffer.from(json) };
     return { ...settingsFromVersion(namespace, service, record), checks: checksWithSecrets(record) };

@@ -43,6 +43,7 @@ export function writeCostOf(command: Command): number {
     case 'leaseKeepAlive':
     case 'configForget':
     case 'configPurge':
+    case 'removeNamespace':
     case 'compact':
     // A release or proposal was charged when it was made.
     case 'releaseMove':

@@ -30,6 +30,7 @@ import { Document, DocumentChange, DocumentSummary, FoundDocument } from './docu
 import { Host, HostedInstance } from './hosts.js';
 import { Issuer, issuerSettings, issuerUrl, JwtTest } from './issuers.js';
 import { ifRevision, KeyDetails, KeyValue } from './keys.js';
+import { NamespaceContents } from './namespaces.js';
 import { Change, Hit, Namespace } from './overview.js';
 import { polling, Updates } from './processes.js';
 import { Proposal, proposing } from './proposals.js';
@@ -315,6 +316,14 @@ export const routes = {
     'Update the settings of a namespace; omitted fields are unchanged',
     { ...NamespaceSettings.partial().shape, ...writeParams },
     NamespaceSettings,
+  ),
+  'DELETE /namespaces/{namespace}': route(
+    'Permanently remove a namespace and everything in it',
+    { dryRun: flag },
+    Written.extend({
+      ...NamespaceContents.shape,
+      more: z.boolean().describe('The removal is not complete; repeat the request.'),
+    }),
   ),
   'GET /policies/{namespace}': route('List the release policies of a namespace', readParams, ReleasePolicies),
   'PUT /policies/{namespace}/{pattern...}': route(

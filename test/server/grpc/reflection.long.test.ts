@@ -111,6 +111,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
       'ListNamespaces',
       'GetNamespace',
       'PutNamespace',
+      'RemoveNamespace',
       'GetSource',
       'Put',
       'Delete',

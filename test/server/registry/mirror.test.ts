@@ -1,8 +1,12 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { Key } from '../../../src/base/ids.js';
+import { KNOWN_LEVEL } from '../../../src/base/levels.js';
+import type { Command } from '../../../src/core/machine/commands/all.js';
 import { instanceFromVersion } from '../../../src/core/model/instance.js';
+import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import { InstanceMirror, type InstanceSubscriber } from '../../../src/server/registry/mirror.js';
+import { putService } from '../../core/machine/builders.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { deregister, register } from '../../support/registered.js';
 import { until } from '../../support/until.js';
@@ -110,4 +114,25 @@ it('withdraws a record from the subscriber that throws on it, and offers it agai
   badZone = '';
   await until('alarm cleared', () => replica.alarms.length === 0);
   expect(picky.seen).toEqual(['changed:bad', 'later:a']);
+});
+
+it('reports the deletion of settings, also if it has missed the change', async () => {
+  const replica = new FakeReplica();
+  replica.level = KNOWN_LEVEL;
+  const mirror = new InstanceMirror(replica);
+  for (const namespace of ['a', 'b', 'c']) replica.apply({ ...putService({}), namespace } as Command);
+  const configured = new Set<string>();
+  const onSettings = ({ key, deleted }: KeyVersion) => void configured[deleted ? 'delete' : 'add'](key);
+  mirror.subscribe(Object.assign(new Follower(), { onSettings }));
+  await turns();
+  const remove = (namespace: string) =>
+    replica.apply({ kind: 'removeNamespace', namespace, documents: [], finish: { directories: [], readAt: 0 } });
+  remove('a');
+  await turns();
+  expect(configured.size).toBe(2);
+  vi.spyOn(replica.hub, 'publish').mockImplementationOnce(() => {});
+  remove('b');
+  mirror.onCompacted();
+  await turns();
+  expect([...configured]).toEqual(['/quorate/service/c/web']);
 });

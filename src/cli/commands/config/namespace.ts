@@ -1,15 +1,19 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { NamespaceSettings } from '../../../client/index.js';
 import { callCommand, hasOwnOptions } from '../../../terminal/call.js';
+import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { table } from '../../../terminal/output/table.js';
 import { count, namespaceName } from '../../../terminal/parse.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { RenamedOption } from '../../renamed-option.js';
 import { mergeOption } from './layering.js';
+import { type RemovalOptions, removeNamespace } from './remove-namespace.js';
+
+type Options = Partial<NamespaceSettings> & RemovalOptions & { readonly remove?: boolean };
 
 export function namespaceCommand(terminal: Terminal): Command {
-  return callCommand('namespace', 'show or change the settings of a namespace')
+  return callCommand('namespace', 'show or change the settings of a namespace, or remove it')
     .argument('<namespace>', 'name of the namespace, such as prod', namespaceName)
     .addOption(
       new RenamedOption(
@@ -25,19 +29,34 @@ export function namespaceCommand(terminal: Terminal): Command {
       count,
     )
     .addOption(mergeOption('default merge rules for documents that become layered from now on'))
+    .addOption(
+      new Option('--remove', 'permanently remove the namespace and everything in it').conflicts([
+        'checkForm',
+        'approvals',
+        'merge',
+      ]),
+    )
+    .option('--dry-run', 'with --remove, show what would be removed')
+    .option('-y, --yes', 'with --remove, skip the confirmation prompt; required without a terminal')
     .addHelpText(
       'after',
       `
 Only administrators can change the settings. Existing documents are not affected.
 
+A removal also requires an administrator, and cannot be undone. It is rejected while the namespace has instances,
+consumers, an open release, a freeze, or layers that other namespaces use.
+
 Examples:
   quorate config namespace staging --check-syntax
   quorate config namespace prod --approvals 1
   quorate config namespace prod --merge spring
-  quorate config namespace prod`,
+  quorate config namespace prod
+  quorate config namespace pr-123 --remove`,
     )
-    .action((namespace: string, options: Partial<NamespaceSettings>, self: Command) =>
-      withClient(self, terminal, async ({ client: { config }, printResult }) => {
+    .action((namespace: string, { remove, dryRun, yes, ...options }: Options, self: Command) => {
+      if (remove) return withClient(self, terminal, (session) => removeNamespace(session, namespace, { dryRun, yes }));
+      if (dryRun || yes) throw new CommandError('--dry-run and --yes apply only to --remove', CommandExit.USAGE);
+      return withClient(self, terminal, async ({ client: { config }, printResult }) => {
         const settings = await (hasOwnOptions(options)
           ? config.putNamespace(namespace, options)
           : config.namespace(namespace));
@@ -54,6 +73,6 @@ Examples:
             ],
           ),
         );
-      }),
-    );
+      });
+    });
 }

@@ -9,8 +9,8 @@ export function namespacesCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-Namespaces are not created or deleted explicitly: a namespace exists as long as it contains something. The
-counts include only what you have permission to read.
+A namespace is created by its first document or instance. The counts include only what you have permission to
+read. To remove one with all its history and settings, use "quorate config namespace NAME --remove".
 
 Example:
   quorate config namespaces`,

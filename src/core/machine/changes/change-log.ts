@@ -26,7 +26,17 @@ import { type PointFilter, type Trigger, UsableSeries } from './usable-series.js
 /** The part of the log that code outside the state machine may use. */
 export type ChangeLogView = Pick<
   ChangeLog,
-  'size' | 'get' | 'before' | 'recent' | 'groupOf' | 'undoneBy' | 'currentPoints' | 'pointsOf' | 'causeOf' | 'countsOf'
+  | 'size'
+  | 'get'
+  | 'before'
+  | 'recent'
+  | 'groupOf'
+  | 'undoneBy'
+  | 'wasRemovedAfter'
+  | 'currentPoints'
+  | 'pointsOf'
+  | 'causeOf'
+  | 'countsOf'
 >;
 
 /** An entry counts once for every so many characters of its record. */
@@ -95,6 +105,11 @@ export class ChangeLog {
 
   undoneBy(entry: ChangeEntry): ChangeEntry | undefined {
     return undoOf(this.entries, entry);
+  }
+
+  /** Returns true if the entry's namespace has been removed since. */
+  wasRemovedAfter({ id, namespace }: ChangeEntry): boolean {
+    return (this.entries.newestOf(namespace, 'namespace')?.id ?? 0) > id;
   }
 
   /** Like `before`, for the newest point of each service. */

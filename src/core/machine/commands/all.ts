@@ -40,6 +40,7 @@ import { type RegisterCommand, register } from './register.js';
 import { type ReleaseBeginCommand, releaseBegin } from './release-begin.js';
 import { type ReleaseJudgeCommand, releaseJudge } from './release-judge.js';
 import { type ReleaseMoveCommand, releaseMove } from './release-move.js';
+import { type RemoveNamespaceCommand, removeNamespace } from './remove-namespace.js';
 import { type SecretKeysCommand, secretKeys } from './secret-keys.js';
 import { type SetEvacuationCommand, setEvacuation } from './set-evacuation.js';
 import { type SetHealthCommand, setHealth } from './set-health.js';
@@ -76,6 +77,7 @@ interface Commands {
   readonly putService: PutServiceCommand;
   readonly configForget: ConfigForgetCommand;
   readonly configPurge: ConfigPurgeCommand;
+  readonly removeNamespace: RemoveNamespaceCommand;
   readonly secretKeys: SecretKeysCommand;
   readonly znodeSession: ZnodeSessionCommand;
   readonly znodeWrite: ZnodeWriteCommand;
@@ -118,6 +120,7 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   putService,
   configForget,
   configPurge,
+  removeNamespace,
   secretKeys,
   znodeSession,
   znodeWrite,

@@ -2,6 +2,7 @@
 import { since } from '../../../base/levels.js';
 import type { DocumentName } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
+import type { ResourceState } from '../changes/resource-entries.js';
 import { prune } from '../config/publishing.js';
 import { levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
@@ -25,11 +26,7 @@ export const configPurge: CommandType<'configPurge', ConfigPurgeCommand> = {
   scope: (_parts, command) => scopes.ordinary([command]),
   timeline: {
     entries: ['history'],
-    resources: (parts, { namespace, documents }) =>
-      documents.map(({ key }) => ({
-        resource: { kind: 'history', namespace, name: '', key },
-        fields: parts.documents.keptVersions(namespace, key).length > 0 ? {} : undefined,
-      })),
+    resources: (parts, { namespace, documents }) => documents.map(({ key }) => historyState(parts, namespace, key)),
   },
   undo: () => 'the values are erased, and only a backup has them',
   /** The result has the number of versions removed from each document. */
@@ -52,6 +49,11 @@ export const configPurge: CommandType<'configPurge', ConfigPurgeCommand> = {
   },
   growth: () => 'none',
 };
+
+export function historyState({ documents }: Parts, namespace: string, key: string): ResourceState {
+  const fields = documents.keptVersions(namespace, key).length > 0 ? {} : undefined;
+  return { resource: { kind: 'history', namespace, name: '', key }, fields };
+}
 
 interface State {
   readonly documents: Pick<Parts['documents'], 'currentVersion'>;

@@ -98,7 +98,8 @@ function putSettings(parts: Parts, command: PutServiceCommand): Result {
       ? withKeptSettings(command.json, keys.newest(entry).value, parts.level)
       : command.json;
   const createdAt = entry?.live ? entry.createRevision : undefined;
-  const versionFloor = floorOfNextVersion(parts.era.current, parts.level, createdAt);
+  const removed = entry?.live ? 0 : parts.removedVersions.highest.settings;
+  const versionFloor = Math.max(removed, floorOfNextVersion(parts.era.current, parts.level, createdAt));
   keys.put(key, json, NO_LEASE, versionFloor);
   const state = services.of(name);
   if (state.settings.checked) cancelHealthReset(parts, name);

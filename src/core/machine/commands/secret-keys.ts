@@ -50,12 +50,22 @@ export const secretKeys: CommandType<'secretKeys', SecretKeysCommand> = {
     const { master } = parts.secrets;
     if (!keys.every((key) => isSameMaster(key.master, master)))
       return failure('CHANGE_IN_PROGRESS', message('masterKeyChanged'));
-    // If two members add the same key number, the first one wins and both use that key.
-    const isTaken = command.action === 'add' && parts.secrets.dataKey(command.key);
-    return write(parts, isTaken ? [] : keys.map((key) => [dataKeyRecord(key), key]));
+    const due = keys.filter((key) => isDue(parts, command.action, key));
+    return write(
+      parts,
+      due.map((key) => [dataKeyRecord(key), key]),
+    );
   },
   growth: (_parts, { action }) => (action === 'add' ? 'new' : 'change'),
 };
+
+function isDue({ secrets, level }: Parts, action: 'add' | 'rewrap', key: WrappedKey): boolean {
+  const stored = secrets.dataKey(key);
+  // If two members add the same key number, the first one wins and both use that key.
+  if (action === 'add') return !stored;
+  // The namespace may have been removed since, and may have a new key with the same number.
+  return level < since.namespaceRemoval || (stored !== undefined && !isSameMaster(stored.master, key.master));
+}
 
 function write({ keys }: Parts, records: readonly (readonly [Key, object])[]): Result {
   for (const [key, record] of records) keys.put(key, Buffer.from(JSON.stringify(record)), NO_LEASE);

@@ -4,11 +4,13 @@
 
 import { decodeJson } from '../../../base/bytes.js';
 import { NO_LEASE } from '../../../base/ids.js';
+import { prefixRange } from '../../../base/ranges.js';
 import {
   configKey,
   type DocumentName,
   HISTORY_ROOT,
   historyKey,
+  historyPrefix,
   PURGED_ROOT,
   parseHistoryKey,
   purgedKey,
@@ -17,6 +19,7 @@ import {
 import { type Era, floorOfNextVersion, versionFloorAt } from '../../model/era.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { KeySpace } from '../kv/key-space.js';
+import type { RemovedVersions } from '../namespaces/removed-versions.js';
 
 interface Versions {
   last: number;
@@ -41,6 +44,7 @@ export class DocumentVersions {
   constructor(
     private readonly keys: KeySpace,
     private readonly era: { readonly current: Era },
+    private readonly removed: Pick<RemovedVersions, 'highest'>,
     private readonly level: () => number,
   ) {}
 
@@ -77,7 +81,7 @@ export class DocumentVersions {
 
   /** Returns the highest version that any document has had. */
   highestVersion(): number {
-    let highest = 0;
+    let highest = this.removed.highest.document;
     for (const { last } of this.documents.values()) highest = Math.max(highest, last);
     for (const purged of this.purgedUpTo.values()) highest = Math.max(highest, purged);
     return highest;
@@ -141,6 +145,22 @@ export class DocumentVersions {
     return maySkip && !entryOf(low) ? this.scanForVersion(namespace, key, low, revision) : low;
   }
 
+  /** Returns true if the namespace has a history of any other document. */
+  hasOthers(namespace: string, keys: ReadonlySet<string>): boolean {
+    const { key: from, end } = prefixRange(historyPrefix(namespace, ''));
+    let found = false;
+    this.keys.index.scan(from, end, (key, { live }) => {
+      found = live && !keys.has(parseHistoryKey(key)?.key ?? '');
+      return !found;
+    });
+    return found;
+  }
+
+  /** Call this before writing a history record. A new namespace keeps the floor that it started with. */
+  inheritFloor(namespace: string): void {
+    if (!this.purgedUpTo.has(namespace)) this.raisePurged(namespace, this.highestPurged(namespace));
+  }
+
   /** Adds a version after its history record is written. If the version belongs to a release, call released() next. */
   added(namespace: string, key: string, version: number, isStable: boolean): void {
     const versions = this.findOrAdd(namespace, key);
@@ -175,15 +195,24 @@ export class DocumentVersions {
   purged(namespace: string, keys: readonly string[]): void {
     const highest = Math.max(0, ...keys.map((key) => this.lastVersion(namespace, key)));
     for (const key of keys) this.documents.delete(`${namespace}/${key}`);
-    if (highest <= this.highestPurged(namespace)) return;
-    this.purgedUpTo.set(namespace, highest);
-    this.keys.put(purgedKey(namespace), Buffer.from(String(highest)), NO_LEASE);
+    this.raisePurged(namespace, highest);
+  }
+
+  /** Deletes the namespace's highest purged version number in the open revision, and returns it. */
+  forgetNamespace(namespace: string): number {
+    const highest = this.purgedUpTo.get(namespace) ?? 0;
+    this.purgedUpTo.delete(namespace);
+    this.keys.deleteIfLive(purgedKey(namespace));
+    return highest;
   }
 
   /** Rebuilds the version numbers from a snapshot. Called for every key version, in revision order. */
   load({ key, value, deleted }: KeyVersion): void {
-    if (key.startsWith(PURGED_ROOT) && !deleted)
-      this.purgedUpTo.set(key.slice(PURGED_ROOT.length), decodeJson<number>(value));
+    if (key.startsWith(PURGED_ROOT)) {
+      const namespace = key.slice(PURGED_ROOT.length);
+      if (deleted) this.purgedUpTo.delete(namespace);
+      else this.purgedUpTo.set(namespace, decodeJson<number>(value));
+    }
     const name = key.startsWith(HISTORY_ROOT) ? parseHistoryKey(key) : undefined;
     if (!name) return;
     if (deleted) this.pruned(name.namespace, name.key, name.version);
@@ -208,8 +237,19 @@ export class DocumentVersions {
     return entry?.live ? entry.createRevision : 0;
   }
 
+  /** A namespace without any history might be one that was removed. */
   private highestPurged(namespace: string): number {
-    return this.purgedUpTo.get(namespace) ?? 0;
+    const own = this.purgedUpTo.get(namespace);
+    const floor = this.removed.highest.document;
+    if (own !== undefined || floor === 0) return own ?? 0;
+    const { key, end } = prefixRange(historyPrefix(namespace, ''));
+    return this.keys.index.anyLive(key, end) ? 0 : floor;
+  }
+
+  private raisePurged(namespace: string, highest: number): void {
+    if (highest <= (this.purgedUpTo.get(namespace) ?? 0)) return;
+    this.purgedUpTo.set(namespace, highest);
+    this.keys.put(purgedKey(namespace), Buffer.from(String(highest)), NO_LEASE);
   }
 
   private scanForVersion(namespace: string, key: string, below: number, revision: number): number {

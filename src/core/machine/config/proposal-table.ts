@@ -5,6 +5,7 @@
 import { type Key, NO_LEASE, type Principal } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
+import { prefixRange } from '../../../base/ranges.js';
 import { type ConfigVersion, type DocumentName, fullName, historyKey } from '../../model/config-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { Source } from '../../model/layers.js';
@@ -15,6 +16,7 @@ import {
   contentRecord,
   isUnpublished,
   nextTimeOf,
+  PROPOSAL_ROOT,
   type Proposal,
   type ProposedChange,
   parseContent,
@@ -178,6 +180,15 @@ export class ProposalTable {
     this.prune(proposal.namespace);
   }
 
+  /** Deletes all proposals of a namespace in the open revision, whatever their state. */
+  removeAll(namespace: string): void {
+    const { key: from, end } = prefixRange(`${PROPOSAL_ROOT}${namespace}/` as Key);
+    const records: Key[] = [];
+    this.keys.index.scan(from, end, (key) => records.push(key) > 0);
+    for (const key of records) this.keys.deleteIfLive(key);
+    for (const { id } of this.heads(namespace)) this.forget(id);
+  }
+
   writeContent(proposal: Proposal, position: number, content: ConfigContent): void {
     this.keys.put(contentKey(proposal, position), contentRecord(content), NO_LEASE);
   }
@@ -230,7 +241,8 @@ export class ProposalTable {
     const head = this.byId.get(id);
     if (!head) return;
     this.byId.delete(id);
-    this.byNamespace.get(head.namespace)?.delete(head);
+    const others = this.byNamespace.get(head.namespace);
+    if (others?.delete(head) && others.size === 0) this.byNamespace.delete(head.namespace);
     this.timed.delete(head);
     this.count(head, -1);
   }

@@ -42,6 +42,7 @@ export function checkPublication(
     checkAgainstReleases(parts, publication) ??
     checkNewLayers(parts, publication) ??
     checkStaysEncrypted(parts, publication) ??
+    (stored ? undefined : checkDataKeys(parts, publication)) ??
     checkDeletions(parts, publication)
   );
 }
@@ -110,6 +111,15 @@ function checkDeletions(parts: Parts, { changes }: Publication): ErrorResult | u
     }
   }
   return undefined;
+}
+
+/** Rejects a secret whose data key may have been removed with its namespace since the secret was encrypted. */
+function checkDataKeys({ secrets, removedVersions }: Parts, { changes, preparedAt }: Publication) {
+  if (!preparedAt || removedVersions.revision <= preparedAt) return undefined;
+  const lost = changes.find(
+    ({ namespace, content }) => content !== 'delete' && isSecret(content) && secrets.usedSince(namespace) > preparedAt,
+  );
+  return lost && stale(message('dataKeyRemoved', lost.namespace));
 }
 
 /** Rejects a plain-text value for a document that is a secret. */

@@ -79,6 +79,7 @@ const deletion: ConfigContent = { value: EMPTY_VALUE, contentType: '', sha256: '
 export function addVersion(parts: Parts, change: ConfigChange, label: Attribution, release?: number): number {
   const { keys, documents, bounds } = parts;
   const { namespace, key, content } = change;
+  documents.inheritFloor(namespace);
   const version = documents.nextVersion(namespace, key);
   const { author, comment, publishedAtMs, user, commit } = label;
   const rollbackTo = label.restored?.find((each) => each.namespace === namespace && each.key === key)?.version;

@@ -141,10 +141,13 @@ export class ConfigRules {
     if (key.startsWith(SCHEMA_ROOT)) this.trackSchema(key.slice(SCHEMA_ROOT.length), value && revision);
     else if (key.startsWith(LAYERS_ROOT))
       this.trackLayers(key.slice(LAYERS_ROOT.length), value && decodeJson<Layer[]>(value), revision);
-    else if (key.startsWith(NAMESPACE_ROOT) && value) {
-      const settings = { ...defaultNamespaceSettings, ...decodeJson<NamespaceSettings>(value) };
-      this.namespaces.set(key.slice(NAMESPACE_ROOT.length), { settings, revision });
-    }
+    else if (key.startsWith(NAMESPACE_ROOT)) this.trackSettings(key.slice(NAMESPACE_ROOT.length), value, revision);
+  }
+
+  private trackSettings(namespace: string, value: Uint8Array | undefined, revision: Revision): void {
+    const settings = value && { ...defaultNamespaceSettings, ...decodeJson<NamespaceSettings>(value) };
+    if (settings) this.namespaces.set(namespace, { settings, revision });
+    else this.namespaces.delete(namespace);
   }
 
   private trackSchema(path: string, revision: Revision | undefined): void {

@@ -1,5 +1,5 @@
 import { decodeJson } from '../../../base/bytes.js';
-import type { Key } from '../../../base/ids.js';
+import { type Key, revision as revisionOf } from '../../../base/ids.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import {
   DATA_KEY_ROOT,
@@ -16,7 +16,7 @@ import { eachKey } from '../kv/range.js';
 import { configVersion } from './config-view.js';
 import type { DocumentVersions } from './document-versions.js';
 
-/** Read-only view of secrets and their encryption keys. Key records are never deleted. */
+/** Read-only view of secrets and their encryption keys. Key records are deleted only with their namespace. */
 export class SecretView {
   constructor(
     private readonly keys: KeySpace,
@@ -35,6 +35,20 @@ export class SecretView {
 
   dataKey(name: DataKeyName): WrappedKey | undefined {
     return this.read(dataKeyRecord(name));
+  }
+
+  /** Like dataKey, for a secret that was written at a revision. Until a compaction, its key may be a deleted one. */
+  dataKeyAt(name: DataKeyName, revision: number | undefined): WrappedKey | undefined {
+    const entry = this.keys.index.get(dataKeyRecord(name));
+    if (!entry || revision === undefined || revision >= entry.lastDeletion) return this.dataKey(name);
+    const record = this.keys.at(entry, revisionOf(entry.lastDeletion - 1));
+    return record && decodeJson(record.value);
+  }
+
+  /** Returns the revision at which the namespace got its first data key, or Infinity if it has none. */
+  usedSince(namespace: string): number {
+    const [first] = this.keysBelow(dataKeyPrefix(namespace));
+    return (first && this.keys.index.get(first)?.createRevision) || Number.POSITIVE_INFINITY;
   }
 
   newestDataKey(namespace: string): WrappedKey | undefined {
@@ -61,7 +75,7 @@ export class SecretView {
 
   private keysBelow(prefix: Key): Key[] {
     const found: Key[] = [];
-    eachKey(this.keys, prefix, prefixEnd(prefix), (key) => found.push(key) > 0);
+    eachKey(this.keys, prefix, prefixEnd(prefix), (key, { live }) => !live || found.push(key) > 0);
     return found;
   }
 

@@ -187,6 +187,20 @@ export class ReleaseTable {
     this.keys.deleteIfLive(analysisResultKey(release));
   }
 
+  /** Forgets the namespaces whose releases have all been deleted and compacted. */
+  forgetCompacted(): void {
+    for (const [namespace, revision] of this.written) {
+      if (revision > this.keys.compactedRevision) continue;
+      const { key, end } = prefixRange(releasePrefix(namespace));
+      let hasRecord = false;
+      this.keys.index.scan(key, end, () => {
+        hasRecord = true;
+        return false;
+      });
+      if (!hasRecord) this.written.delete(namespace);
+    }
+  }
+
   /** Rebuilds the release index from a snapshot. Called for every key version, in revision order. */
   load({ key, value, deleted }: KeyVersion): void {
     if (deleted) this.origins.delete(key);

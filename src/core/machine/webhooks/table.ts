@@ -124,6 +124,11 @@ export class WebhookTable {
     this.last = Math.max(this.counter.get('') ?? 0, this.backlogs.finishLoad(ids), ...ids);
   }
 
+  /** The first instance of a service in a namespace that comes back is no recovery. */
+  forgetOutagesIn(namespace: string): void {
+    this.outages.refilter((each) => each !== namespace);
+  }
+
   private onChanged(): void {
     this.all = this.webhooks.all();
     this.outages.refilter(this.watchesServices);

@@ -253,6 +253,16 @@ export const catalog = {
   revertBlocked: (proposal: number, cause: string) => `proposal ${proposal} cannot be undone yet: ${cause}`,
   proposalOutdated: (cause: string, proposal: number) =>
     `${cause}: "quorate config propose --renew ${proposal}" shows what differs`,
+
+  // The removal of namespaces
+  removalNotSupported: () => 'all members must be upgraded before a namespace can be removed',
+  namespaceHasInstances: (namespace: string) => `cannot remove ${namespace}: it has instances`,
+  namespaceHasRelease: (namespace: string, release: number) => `cannot remove ${namespace}: release ${release} is open`,
+  namespaceHasDependent: (namespace: string, dependent: string) =>
+    `cannot remove ${namespace}: its documents are layers of ${dependent}`,
+  namespaceWritten: (namespace: string) =>
+    `a document was published in ${namespace} during its removal; stop the writer and try again`,
+  dataKeyRemoved: (namespace: string) => `the data key of ${namespace} was removed with the namespace; try again`,
 };
 
 export type Catalog = typeof catalog;

@@ -3,6 +3,7 @@
 import type { Handlers } from '../../../server/grpc/handlers.js';
 import { configService, schemaService } from '../../../wire/proto/gen/quorate.js';
 import { onGetNamespace, onPutNamespace } from './namespace-settings.js';
+import { onRemoveNamespace } from './remove-namespace.js';
 import { onCheck, onDeleteSchema, onGetSchema, onListSchemas, onPutSchema } from './schemas.js';
 import { onGetSource } from './source.js';
 
@@ -15,4 +16,5 @@ export function serveConfigRules(table: Handlers): void {
   table.unary(configService.getSource, onGetSource);
   table.unary(configService.getNamespace, onGetNamespace);
   table.unary(configService.putNamespace, onPutNamespace);
+  table.unary(configService.removeNamespace, onRemoveNamespace);
 }

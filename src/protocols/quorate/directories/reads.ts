@@ -9,10 +9,8 @@ import { SCHEMA_ROOT } from '../../../core/model/config-schema.js';
 import { need } from '../../../core/model/grant.js';
 import { NAMESPACE_ROOT } from '../../../core/model/namespace-settings.js';
 import {
-  ADMIN_OWNER_ROOT,
   DIRECTORY_LOCK_ROOT,
   DIRECTORY_ROOT,
-  OWNER_ROOT,
   parseDirectoryRecord,
   parseOwnerKey,
   permissionFor,
@@ -24,10 +22,10 @@ import type { Access } from '../../../server/call/access.js';
 import { headerOf } from '../../../server/call/header.js';
 import { atLevel } from '../../../server/call/level.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
+import { ownershipKeys } from '../../../server/config/owner.js';
 import { keysBelow, walkKeys } from '../../../server/paging/walk.js';
 import type * as wire from '../../../wire/proto/gen/quorate.js';
 
-export const ownershipKeys = keysBelow(OWNER_ROOT).union(keysBelow(ADMIN_OWNER_ROOT));
 const configuredRoots = Object.entries({ namespace: NAMESPACE_ROOT, schema: SCHEMA_ROOT, service: SERVICE_ROOT });
 const configuredKeys = configuredRoots.reduce((all, [, root]) => all.union(keysBelow(root)), new RangeSet([]));
 
@@ -39,7 +37,7 @@ export function onGetDirectory(
   call.require(need.status);
   const read = (machine: StateMachine) => {
     const record = current(machine, (DIRECTORY_ROOT + name) as Key);
-    const { settledRevision, ...applied } = parseDirectoryRecord(record?.value);
+    const { settledRevision, prunedIn: _prunedIn, ...applied } = parseDirectoryRecord(record?.value);
     const commit = applied.hash === '' ? undefined : applied;
     const locked = current(machine, (DIRECTORY_LOCK_ROOT + name) as Key) !== undefined;
     let hidden = 0;

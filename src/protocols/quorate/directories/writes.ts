@@ -13,6 +13,7 @@ import {
   DIRECTORY_ROOT,
   type DirectoryLock,
   isTenantKind,
+  namespaceOfResource,
   ownerKey,
   ownerRange,
   parseDirectoryLock,
@@ -34,9 +35,9 @@ import { headerOf } from '../../../server/call/header.js';
 import { atLevel } from '../../../server/call/level.js';
 import { type RecordTxn, transact } from '../../../server/call/record-txn.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
+import { ownerOf, ownershipKeys } from '../../../server/config/owner.js';
 import { walkKeys } from '../../../server/paging/walk.js';
 import type * as wire from '../../../wire/proto/gen/quorate.js';
-import { ownershipKeys } from './reads.js';
 
 type UpdateCall = UnaryCall<wire.UpdateDirectoryResponseIn>;
 
@@ -98,6 +99,7 @@ export function onUpdate(request: wire.UpdateDirectoryRequest, call: UpdateCall)
     for (const resource of claim) claimFor(txn, directory, resource, takeOver);
     for (const { kind, name } of disown) txn.delete(ownerKey({ kind, name, directory }));
     if (changesRecord) updateRecord(txn, call, request);
+    else recordPruning(txn, request);
   });
 }
 
@@ -131,7 +133,16 @@ function updateRecord(txn: RecordTxn, call: Access, request: wire.UpdateDirector
   const before = parseDirectoryRecord(stored?.value);
   const { hash, timeMs, repository, branch, path } = request.commit ?? before;
   const settledRevision = Math.min(request.settledRevision, txn.machine.revision) || before.settledRevision;
-  txn.put(key, JSON.stringify({ hash, timeMs, repository, branch, path, settledRevision }));
+  txn.put(key, JSON.stringify({ hash, timeMs, repository, branch, path, settledRevision, prunedIn: before.prunedIn }));
+}
+
+/** Links the record to a namespace, because afterward no ownership record may be left to do that. */
+function recordPruning(txn: RecordTxn, { name, disown }: wire.UpdateDirectoryRequest): void {
+  const key = (DIRECTORY_ROOT + name) as Key;
+  const owned = disown.filter((each) => ownerOf(txn.machine, each) === name);
+  const prunedIn = owned.map(namespaceOfResource).findLast((each) => each !== undefined);
+  const stored = prunedIn && txn.get(key);
+  if (stored) txn.put(key, JSON.stringify({ ...parseDirectoryRecord(stored.value), prunedIn }));
 }
 
 function commit(call: UpdateCall, plan: (txn: RecordTxn) => void): void {

@@ -6,6 +6,7 @@ import type { NamespaceSettings, SchemaSummary } from '../../../wire/http/config
 import { configService, type NamespaceResponse, schemaService } from '../../../wire/proto/gen/quorate.js';
 import { parts } from '../../../wire/proto/parts.js';
 import { onGetNamespace, onPutNamespace } from '../config/namespace-settings.js';
+import { onRemoveNamespace } from '../config/remove-namespace.js';
 import { onCheck, onDeleteSchema, onGetSchema, onListSchemas, onPutSchema } from '../config/schemas.js';
 import { onGetSource } from '../config/source.js';
 import { bytesFrom, mergedJson, readOf, written } from './fields.js';
@@ -51,6 +52,12 @@ export const configRuleRoutes = {
     onPutNamespace,
     ({ namespace, requestId, ...settings }) => ({ namespace, requestId, settings }),
     settingsOf,
+  ),
+  'DELETE /namespaces/{namespace}': native(
+    configService.removeNamespace,
+    onRemoveNamespace,
+    (input) => input,
+    ({ header, ...removed }) => ({ ...written({ header }), ...removed }),
   ),
 } satisfies Partial<RouteHandlers>;
 

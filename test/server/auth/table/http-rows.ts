@@ -158,6 +158,7 @@ export const httpRows: readonly Row[] = [
   row('DELETE /tokens/{user}/{name}', ['admin'], { user: 'user1', name: 'ci' }),
   row('GET /secrets', ['admin'], {}),
   row('POST /forget/{namespace}/{key...}', ['admin'], { ...document, version: 1 }, { fails: /is in use/ }),
+  row('DELETE /namespaces/{namespace}', ['admin'], { namespace: 'unused' }),
   row('POST /purge/{namespace}', ['admin'], { namespace: 'prod' }),
   row('GET /quotas', ['admin'], {}),
   row('GET /usage', 'a name', {}),

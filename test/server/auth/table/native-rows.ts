@@ -181,6 +181,7 @@ export const nativeRows: readonly Row[] = [
     grpc(authService.list, ['admin'], { kind, name: 'user1' }, { variant: kind }),
   ),
   grpc(configService.forget, ['admin'], { ...document, version: 1 }, { fails: /is in use/ }),
+  grpc(configService.removeNamespace, ['admin'], { namespace: 'unused' }),
   grpc(configService.purge, ['admin'], { namespace: 'prod' }),
   grpc(secretService.status, ['admin'], {}),
   grpc(secretService.useMasterKey, ['admin'], { name: 'k1' }, { fails: /no key file/ }),

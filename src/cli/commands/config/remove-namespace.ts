@@ -1,0 +1,45 @@
+import type { NamespaceContents } from '../../../client/index.js';
+import { confirmed } from '../../../terminal/auth/prompts.js';
+import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
+import { counted } from '../../../terminal/output/table.js';
+import type { Session } from '../../../terminal/session.js';
+
+export interface RemovalOptions {
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+}
+
+/** Runs `config namespace --remove`. */
+export async function removeNamespace(session: Session, namespace: string, options: RemovalOptions): Promise<void> {
+  const { dryRun = false, yes } = options;
+  const remove = (dryRun: boolean) => session.client.config.removeNamespace(namespace, { dryRun });
+  if (!dryRun && !yes) {
+    const found = await remove(true);
+    const subject = describe(namespace, found);
+    if (found.exists && !(await confirmed(`Permanently remove ${subject}?`, session)))
+      throw new CommandError(`this would permanently remove ${subject}: confirm with --yes`, CommandExit.USAGE);
+  }
+  const contents = await remove(dryRun);
+  session.printResult({ namespace, ...contents, dryRun }, () =>
+    contents.exists
+      ? `${dryRun ? 'would remove' : 'removed'} ${describe(namespace, contents)}`
+      : `nothing is stored for namespace ${namespace}`,
+  );
+}
+
+function describe(namespace: string, contents: NamespaceContents): string {
+  const some = (count: number, noun: string, plural?: string) => count > 0 && counted(count, noun, plural);
+  const parts = [
+    some(contents.documents, 'published document'),
+    some(contents.deletedDocuments, 'deleted document'),
+    some(contents.versions, 'version'),
+    contents.services > 0 && `the settings of ${counted(contents.services, 'service')}`,
+    some(contents.schemas, 'schema'),
+    some(contents.policies, 'release policy', 'release policies'),
+    contents.requiresReview && 'its review requirement',
+    some(contents.openProposals, 'open proposal'),
+    some(contents.quotas, 'quota'),
+    ...contents.directories.map((name) => `the record of directory ${name}`),
+  ].filter((each) => each !== false);
+  return `namespace ${namespace}${parts.length > 0 ? ` with ${parts.join(', ')}` : ''}`;
+}
