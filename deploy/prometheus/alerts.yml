@@ -115,13 +115,20 @@ groups:
   - name: quorate-maintenance
     rules:
       - alert: QuorateCertificateExpiring
-        expr: quorate_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        expr: quorate_certificate_expiry_timestamp_seconds{certificate!="client"} - time() < 30 * 86400
         labels: { severity: warning }
         annotations:
           summary: The {{ $labels.certificate }} certificate of {{ $labels.instance }} has less than 30 days left.
           runbook_url: docs/operations/runbook.md#expiring-certificate
 
-      # Members export only the tokens that are in use and expire soon.
+      # Members export only the client certificates and tokens that are in use, and expire soon or have expired.
+      - alert: QuorateClientCertificateExpiring
+        expr: min by (job, name) (quorate_certificate_expiry_timestamp_seconds{certificate="client"})
+        labels: { severity: warning }
+        annotations:
+          summary: The client certificate of {{ $labels.name }} is in use, and its expiry is {{ $value | humanizeTimestamp }}.
+          runbook_url: docs/operations/runbook.md#expiring-client-certificate
+
       - alert: QuorateTokenExpiring
         expr: max by (job, user, token) (quorate_token_expiry_timestamp_seconds)
         labels: { severity: warning }

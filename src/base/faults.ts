@@ -37,6 +37,7 @@ export const taskNames = [
   'rebalancing',
   'webhooks',
   'issuers',
+  'conditions',
 ] as const;
 export type TaskName = (typeof taskNames)[number];
 

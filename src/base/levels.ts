@@ -228,6 +228,11 @@ export const since = {
   evacuations: 20,
   /** A namespace can be removed, and with it data keys and settings. New namespaces start above its versions. */
   namespaceRemoval: 21,
+  /**
+   * An expired token that was in use is kept, so that its denials can name it. Revoking a name removes every token that
+   * has it. Members query each other for renewed client certificates.
+   */
+  expiredCredentials: 21,
 } as const;
 
 /** The highest feature level that this version supports. */

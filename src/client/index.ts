@@ -2,6 +2,7 @@
 import './bundler-support.js';
 
 export type { ChangeKind } from '../base/change-kinds.js';
+export type { ClusterCondition, Severity } from '../base/conditions/condition.js';
 export type { LayerMode } from '../base/documents/layer-modes.js';
 export type { MergeRules } from '../base/documents/merge-rules.js';
 export { Code, QuorateError, type Reason } from '../base/errors.js';

@@ -42,6 +42,8 @@ import { CallCounts } from '../server/call/call-counts.js';
 import { Calls } from '../server/call/calls.js';
 import { Freshness, type FreshnessOptions } from '../server/call/freshness.js';
 import { RecordScan } from '../server/call/record-scan.js';
+import { Conditions } from '../server/conditions/conditions.js';
+import { CredentialMonitor } from '../server/conditions/credential-monitor.js';
 import { HealthService } from '../server/grpc/health-service.js';
 import { Readiness } from '../server/grpc/readiness.js';
 import { addReflection } from '../server/grpc/reflection.js';
@@ -49,6 +51,7 @@ import type { HttpServer } from '../server/http/http-server.js';
 import { type SnapshotReport, serveMetrics } from '../server/http/metrics.js';
 import { type IssuerAccess, Issuers } from '../server/issuers/issuers.js';
 import { SingleSignOn } from '../server/issuers/single-sign-on.js';
+import { ClusterSurvey } from '../server/peer-query/cluster-survey.js';
 import { servePeerQueries } from '../server/peer-query/handlers.js';
 import { MasterKeyMonitor } from '../server/peer-query/master-key-monitor.js';
 import type { Protocol, ProtocolHost } from '../server/protocol.js';
@@ -168,6 +171,7 @@ export function assembleApi(options: ApiOptions): Api {
     limits: callerLimits(options.limits),
     freshness: new Freshness(replica, options.freshness),
     prometheus: options.releases && new Prometheus(options.releases.prometheus, isDrill),
+    tls,
   });
   const security = new PortSecurity({ port: 'client', tls, log, onSlow: () => options.connections.onSlowAccepts?.() });
   const port = new ClientPort({ ...options, calls, security });
@@ -177,8 +181,11 @@ export function assembleApi(options: ApiOptions): Api {
   const records = new RecordScan(calls, consulRecordRules, log, options.alarms);
   const webhooks = new LazyWebhooks({ ...options, targets: options.webhookTargets });
   const safeguards = safeguardsOf(mount);
+  const survey = new ClusterSurvey(replica, options.clusterName);
+  const conditions = new Conditions(calls, survey);
 
-  serveQuorate(port.grpc, port.http, calls, { ...options, tls, records, webhooks, issuers, singleSignOn, safeguards });
+  const parts = { tls, records, webhooks, issuers, singleSignOn, safeguards, survey, conditions };
+  serveQuorate(port.grpc, port.http, calls, { ...options, ...parts });
   const serviceNamespaces = [options.consul?.namespace ?? 'default', options.eureka?.namespace ?? 'default'];
   const links = new InstanceLinks(replica, options.instances, serviceNamespaces);
   servePeerQueries(calls, links, options.checks, enabled?.consul === false);
@@ -198,6 +205,7 @@ export function assembleApi(options: ApiOptions): Api {
     mounts,
     discovery,
     new QuotaMonitor(calls, log),
+    new CredentialMonitor(calls),
     ...monitors,
   ];
   return { calls, port, issuers, singleSignOn, webhooks, releaseMetrics, components };

@@ -29,6 +29,7 @@ const background = {
   webhooks: 'server/webhooks/webhooks#Webhooks.ownAlarms',
   'grpc-health': 'server/grpc/health-service#HealthService.check',
   issuers: 'server/issuers/issuers#Issuers.tick',
+  conditions: 'server/conditions/credential-monitor#CredentialMonitor.log',
   authorization: 'server/call/calls#Calls.expireTokens',
 };
 const atStart = {

@@ -15,8 +15,15 @@ export const authLimits = {
   /** Default and maximum lifetime of a token. */
   tokenMs: 90 * 86_400_000,
   maxTokenMs: 3_650 * 86_400_000,
-  /** The expiry of a token that is in use is announced this long before. */
+  /** The expiry of a token that is in use is announced this long before. So is that of a client certificate. */
   tokenWarningMs: 14 * 86_400_000,
+  /** Maximum expired tokens that are kept because they were in use, and for how long after their expiry. */
+  expiredTokens: 1_000,
+  expiredTokenMs: 90 * 86_400_000,
+  /** Maximum denied tokens, and maximum client certificates without a connection, that a member remembers. */
+  rememberedCredentials: 1_000,
+  /** Maximum denied tokens, and maximum expiring client certificates, that a member reports. */
+  reportedCredentials: 100,
   /** Maximum OpenID Connect issuers, and maximum keys, group mappings and length of the CA certificates of each. */
   issuers: 32,
   issuerKeys: 64,

@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { loadSettings, parseSettings, type Settings } from '../../member/settings/settings.js';
-import { certificatesIn, expiryOf } from '../../net/tls/credentials.js';
+import { expiryOf } from '../../net/tls/certificate-path.js';
+import { certificatesIn } from '../../net/tls/credentials.js';
 import { type CallSettings, callCommand, callSettings, printResult, statusTimeoutOf } from '../../terminal/call.js';
 import { memberViews } from '../../terminal/connect/member-views.js';
 import { loggedIn } from '../../terminal/connect/one-login.js';
@@ -9,8 +10,10 @@ import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { paintRows } from '../../terminal/output/colors.js';
 import { counted, escapeControls, table } from '../../terminal/output/table.js';
 import type { Terminal } from '../../terminal/terminal.js';
+import { currentConditions } from '../conditions/current.js';
 import { currentFreezes } from '../current-freezes.js';
 import { examineCluster, isOutOfConnections } from '../doctor/cluster.js';
+import { examineConditions } from '../doctor/conditions.js';
 import { noteEndOfLife } from '../doctor/end-of-life.js';
 import { checkCertificate, type Finding, finding } from '../doctor/findings.js';
 import { noteFreezes } from '../doctor/freezes.js';
@@ -18,7 +21,6 @@ import { examineHost, membersHere, thisHost } from '../doctor/host.js';
 import { examineProduction } from '../doctor/production.js';
 import { examineRecords } from '../doctor/records.js';
 import { examineRegions } from '../doctor/regions.js';
-import { examineTokens } from '../doctor/tokens.js';
 import { defaultSettings, settingsText } from '../initial-settings.js';
 
 const colorOf = { ok: undefined, warning: 'yellow', failure: 'red' } as const;
@@ -63,7 +65,7 @@ async function examine(call: CallSettings, statusTimeoutMs: number, isStrict: bo
   const cluster = [
     ...examineCluster(members, isStrict),
     ...(await examineRecords(servers, members, call.timeoutMs)),
-    ...(await examineTokens(servers, members, call.timeoutMs)),
+    ...examineConditions(await currentConditions(servers, members, call.timeoutMs)),
     ...(await examineRegions(servers, members, call.timeoutMs)),
     ...(await examineProduction(servers, members, { timeoutMs: call.timeoutMs, isStrict })),
     ...noteFreezes(await currentFreezes(servers, members, statusTimeoutMs)),

@@ -15,6 +15,7 @@ export interface Finding {
     | 'versions'
     | 'certificates'
     | 'tokens'
+    | 'conditions'
     | 'records'
     | 'regions'
     | 'acls'

@@ -2,7 +2,8 @@
 import { createPrivateKey, type X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { readJoinFile } from '../../member/settings/join-file.js';
-import { certificatesIn, dayOf, expiryOf, warnBeforeMs } from '../../net/tls/credentials.js';
+import { expiryOf } from '../../net/tls/certificate-path.js';
+import { certificatesIn, dayOf, warnBeforeMs } from '../../net/tls/credentials.js';
 
 export interface Inspected {
   readonly file: string;

@@ -1,10 +1,12 @@
 /** Cluster administration: membership, leadership, upgrades, compaction and backups. */
+import { type ClusterCondition, severities } from '../../base/conditions/condition.js';
 import { QuorateError } from '../../base/errors.js';
 import { since } from '../../base/levels.js';
 import {
   type CompactResponse,
   clusterService,
   type DeleteInvalidRecordResponse,
+  type ListConditionsResponse,
   type ListInvalidRecordsResponse,
   type ListMembersResponse,
   type Member,
@@ -86,6 +88,11 @@ export class ClusterClient {
     const only = endpoint === undefined ? undefined : this.connection.endpointAt(endpoint);
     const request = { withStateHash: options?.withStateHash ?? false };
     return this.connection.unary(procedures.status, request, options, only);
+  }
+
+  /** Lists the lasting states that an operator must know about, most severe first. Works without a quorum. */
+  conditions(options?: CallOptions): Promise<ClusterCondition[]> {
+    return this.connection.unary(procedures.conditions, {}, options);
   }
 
   /** Lists the members. `leaderId` is 0 if no leader is known. */
@@ -302,6 +309,20 @@ const procedures = {
       name: clusterName,
       timelineId: header?.timelineId ?? 0,
     }),
+  },
+  conditions: {
+    method: clusterService.listConditions,
+    convert: ({ conditions }: ListConditionsResponse): ClusterCondition[] =>
+      conditions.map(({ severity, namespace, id, author, reason, sinceMs, untilMs, ...texts }) => ({
+        ...texts,
+        severity: severities.find((each) => each === severity) ?? 'warning',
+        namespace: namespace || undefined,
+        id: id || undefined,
+        author: author || undefined,
+        reason: reason || undefined,
+        sinceMs: sinceMs || undefined,
+        untilMs: untilMs || undefined,
+      })),
   },
   transferLeadership: {
     method: clusterService.transferLeadership,

@@ -7,6 +7,7 @@ import { createSecureContext } from 'node:tls';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
 import { errorMessage } from '../../base/thrown.js';
+import { expiryOf, pathToAuthority } from './certificate-path.js';
 
 /** PEM-encoded credentials. */
 export interface CredentialTexts {
@@ -37,6 +38,7 @@ export class Credentials {
   private readonly timer: NodeJS.Timeout;
   private warnedAt = Number.NEGATIVE_INFINITY;
   private problem: string | undefined;
+  private parsedAuthorities: readonly X509Certificate[] | undefined;
 
   private constructor(
     private readonly source: CredentialSource,
@@ -65,6 +67,11 @@ export class Credentials {
 
   get expiresAt(): CertificateExpiry {
     return this.expiry;
+  }
+
+  get authorities(): readonly X509Certificate[] {
+    this.parsedAuthorities ??= certificatesIn(this.texts.ca, 'CA');
+    return this.parsedAuthorities;
   }
 
   onChange(listener: () => void): void {
@@ -96,6 +103,7 @@ export class Credentials {
   private install(texts: CredentialTexts): void {
     this.expiry = validateCredentials(texts);
     this.texts = texts;
+    this.parsedAuthorities = undefined;
     this.warnedAt = Number.NEGATIVE_INFINITY;
     for (const listener of this.listeners) listener();
     this.log.info(
@@ -122,12 +130,15 @@ export class Credentials {
 /** @throws Error if the key does not match the certificate, or if OpenSSL rejects the credentials */
 function validateCredentials(texts: CredentialTexts): CertificateExpiry {
   const { cert, key, ca } = texts;
-  const own = certificatesIn(cert, 'certificate')[0];
+  const chain = certificatesIn(cert, 'certificate');
+  const [own] = chain;
   if (!own?.checkPrivateKey(createPrivateKey(key))) throw new Error('the private key does not match the certificate');
   createSecureContext(texts);
-  const authorities = certificatesIn(ca, 'CA').map(expiryOf);
-  // During a rotation the bundle holds the old and the new CA, so use the latest expiry.
-  return { member: expiryOf(own), ca: Math.max(...authorities) };
+  const authorities = certificatesIn(ca, 'CA');
+  // The bundle may hold other CAs, such as the next one of a rotation. They do not extend this certificate's life.
+  const issuers = pathToAuthority(chain, authorities)?.slice(1);
+  const caEnd = issuers ? Math.min(...issuers.map(expiryOf)) : Math.max(...authorities.map(expiryOf));
+  return { member: expiryOf(own), ca: caEnd };
 }
 
 /** Splits a PEM bundle into one PEM string per certificate. */
@@ -140,10 +151,6 @@ export function certificatesIn(pem: string, what: string): X509Certificate[] {
   const blocks = certificateBlocks(pem);
   if (blocks.length === 0) throw new Error(`the ${what} is not a PEM-encoded certificate`);
   return blocks.map((block) => new X509Certificate(block));
-}
-
-export function expiryOf(certificate: X509Certificate): number {
-  return Date.parse(certificate.validTo);
 }
 
 export function dayOf(time: number): string {

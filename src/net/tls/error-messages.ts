@@ -1,6 +1,7 @@
 /** Human-readable TLS errors. Each message follows the address or name of the remote side: "10.0.0.7:4711 …". */
 import type { X509Certificate } from 'node:crypto';
-import { dayOf, expiryOf } from './credentials.js';
+import { expiryOf } from './certificate-path.js';
+import { dayOf } from './credentials.js';
 
 const problems = new Map([
   ['ERR_TLS_HANDSHAKE_TIMEOUT', 'did not complete the TLS handshake in time'],

@@ -2,6 +2,7 @@
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import type { Log } from '../../base/log.js';
 import { isLoopback } from '../../base/settings/address.js';
+import { ClientCertificates } from './client-certificates.js';
 import { type CredentialSource, Credentials } from './credentials.js';
 import { MemberNames } from './member-names.js';
 import type { PortTls } from './port-security.js';
@@ -45,10 +46,12 @@ export interface MemberTls {
 export function openMemberTls(settings: TlsSettings, cluster: string, member: string, log: Log): MemberTls {
   const credentials = Credentials.open(settings.credentialsOf(member), log);
   const { clients, plain, insecure, xds, members: mode } = settings;
+  const clientCertificates = new ClientCertificates(credentials);
   const portOf = (own: PlainSettings): PortTls => ({
     credentials,
     minVersion: 'TLSv1.2',
     certificates: own.clients,
+    clients: clientCertificates,
     allowsPlaintext: plainRule(own),
   });
   return {

@@ -2,12 +2,14 @@
  * Accepts TLS and plaintext connections according to a port's policy. Rejected clients are told why, if their protocol
  * allows it.
  */
+import type { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import type { Log } from '../../base/log.js';
 import { ThrottledLog } from '../../base/throttled-log.js';
 import { ConnectionPacer } from '../connections/pacer.js';
 import { detectProtocol, type Protocol } from '../connections/protocol.js';
+import type { ClientCertificates } from './client-certificates.js';
 import { ConnectionRejector } from './connection-rejector.js';
 import type { Credentials } from './credentials.js';
 import { describeUntrusted, handshakeProblem } from './error-messages.js';
@@ -17,6 +19,8 @@ export interface PortTls {
   readonly minVersion: 'TLSv1.2' | 'TLSv1.3';
   /** Whether TLS clients must present a certificate. A presented certificate must always be valid. */
   readonly certificates: 'none' | 'optional' | 'required';
+  /** Records the certificates that clients present. The peer port has none, because each member reports its own. */
+  readonly clients?: ClientCertificates;
   /** Returns the reason to reject a certificate that a trusted CA has signed, or undefined to accept it. */
   readonly rejectionOf?: (altNames: string | undefined) => string | undefined;
   /** Whether a host may connect without TLS. */
@@ -116,7 +120,9 @@ export class PortSecurity {
       return;
     }
     socket.on('error', () => {});
-    const problem = problemOf(socket, tls);
+    const certificate = socket.getPeerX509Certificate();
+    const problem = problemOf(socket, certificate, tls);
+    if (certificate && (!problem || problem.cause === 'CERT_HAS_EXPIRED')) tls.clients?.note(certificate, socket);
     detectProtocol(socket, (protocol) => {
       if (protocol === 'tls') socket.destroy();
       else if (problem === undefined) accept(socket, protocol);
@@ -145,9 +151,12 @@ interface Problem {
   readonly message: string;
 }
 
-function problemOf(socket: TLSSocket, { certificates, rejectionOf }: PortTls): Problem | undefined {
+function problemOf(
+  socket: TLSSocket,
+  certificate: X509Certificate | undefined,
+  { certificates, rejectionOf }: PortTls,
+): Problem | undefined {
   if (certificates === 'none') return undefined;
-  const certificate = socket.getPeerX509Certificate();
   if (!certificate) {
     if (certificates === 'optional') return undefined;
     return { cause: 'no certificate', message: 'presented no certificate, but this port requires one' };

@@ -16,6 +16,7 @@ import type { Replica } from '../../replica/types.js';
 import type { Access, Member } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
+import type { Conditions } from '../../server/conditions/conditions.js';
 import { type Handlers, withPermission } from '../../server/grpc/handlers.js';
 import { memberName } from '../../server/peer-query/local-status.js';
 import {
@@ -45,10 +46,11 @@ export interface ClusterOptions {
   readonly tls: PortTls | undefined;
   readonly xds?: XdsAddresses | undefined;
   readonly safeguards: () => MemberSafeguardsIn;
+  readonly conditions: Conditions;
 }
 
 export function serveCluster(table: Handlers, replica: Replica, options: ClusterOptions): void {
-  const { clusterName, tls, xds, safeguards } = options;
+  const { clusterName, tls, xds, safeguards, conditions } = options;
   const hashed = new SharedWork(() => stateHash(replica));
   table.unary(clusterService.status, ({ withStateHash }, call) => {
     call.require(withStateHash ? need.members : need.status);
@@ -60,6 +62,12 @@ export function serveCluster(table: Handlers, replica: Replica, options: Cluster
         xdsAddress: xds?.address,
         xdsAdvertised: xds?.advertised,
       })),
+    );
+  });
+  table.unary(clusterService.listConditions, (_request, call) => {
+    call.require(need.status);
+    call.after(conditions.list(call), (found) =>
+      call.reply({ header: headerOf(replica, call.machine.revision), conditions: found }),
     );
   });
   table.unary(clusterService.listMembers, (_request, call) => onListMembers(clusterName, call));

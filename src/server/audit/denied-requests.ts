@@ -37,8 +37,11 @@ export class DeniedRequests {
     const text = entryText(actor, what, outcome);
     if (this.countRepeat(text)) return;
     const { via, from, protocol } = actor.who;
-    const user = via === 'invalid' ? undefined : actor.who.user;
-    const budget = this.budgetOf(user === undefined ? String(protocol === 'dns') : `user ${user}`);
+    // Anyone can claim a user's name, but only its holder can present an expired token.
+    const token = via === 'invalid' ? actor.who.token : undefined;
+    const user = via === 'invalid' && token === undefined ? undefined : actor.who.user;
+    const owner = `${token === undefined ? 'user' : 'expired tokens of'} ${user}`;
+    const budget = this.budgetOf(user === undefined ? String(protocol === 'dns') : owner);
     if (budget.lines > 0) {
       budget.lines--;
       if (this.aggregates.size < limits.auditTrackedDenials)
@@ -46,11 +49,11 @@ export class DeniedRequests {
       this.write(text);
       return;
     }
-    const keyOf = (address: string | undefined) => `${address} ${outcome} ${via} ${user}`;
+    const keyOf = (address: string | undefined) => `${address} ${outcome} ${via} ${user} ${token}`;
     if (this.countRepeat(keyOf(from))) return;
     const address = budget.addresses++ < limits.auditFloodAddresses ? from : 'others';
     if (this.countRepeat(keyOf(address))) return;
-    const many = new Actor(actor.member, { user, via, from: address });
+    const many = new Actor(actor.member, { user, via, token, from: address });
     this.aggregates.set(keyOf(address), { actor: many, what: { action: 'various' }, outcome, count: 1 });
   }
 

@@ -18,7 +18,7 @@ export interface Who extends Subject {
     | 'invalid'
     | 'local'
     | 'member';
-  /** The name of the token, or of the rule that the JWT matched. */
+  /** The name of the token, or of the rule that the JWT matched. With `invalid`, it has expired. */
   readonly token?: string | undefined;
   readonly from?: string | undefined;
   readonly protocol?: string;

@@ -19,6 +19,7 @@ import type { Origin, VerifiedCredential } from './origin.js';
 import { PasswordHasher } from './password-hasher.js';
 import { type Attempt, type Claimant, Passwords } from './passwords.js';
 import { newNonce, newSigningKey, readSession, type Session, signSession } from './sessions.js';
+import { ExpiredRuleError } from './workload.js';
 
 export class Authenticator {
   readonly jwts: Jwts;
@@ -86,7 +87,7 @@ export class Authenticator {
       return session;
     };
     const attempt = parseBasicAuth(credential, origin.address);
-    const secret = attempt?.password ?? credential.replace(/^Bearer +/i, '');
+    const secret = secretIn(credential);
     const session = attempt ? this.knownTokenIn(attempt) : this.bearerOf(secret);
     if (session) return session.untilMs > wallNow() ? remember(session).principal : UNKNOWN_CALLER;
     if (this.isWorkloadJwt(secret)) return this.jwts.check(secret, origin.address).then(remember);
@@ -102,6 +103,7 @@ export class Authenticator {
   async login(attempt: Attempt): Promise<Session & { readonly token: string }> {
     const session = await this.checkPassword(attempt).catch((thrown: unknown) => {
       // etcd's clients respond to INVALID_TOKEN by logging in again, without end.
+      if (thrown instanceof ExpiredRuleError) throw new ExpiredRuleError(thrown.rule, 'LOGIN_FAILED');
       const isRejected = thrown instanceof QuorateError && thrown.reason === 'INVALID_TOKEN';
       throw isRejected ? new QuorateError('LOGIN_FAILED', thrown.message) : thrown;
     });
@@ -227,6 +229,11 @@ export function resemblesToken(password: string): boolean {
 
 function sessionOf(principal: Principal): Session {
   return { principal, untilMs: wallNow() + limits.sessionMs };
+}
+
+/** Returns the password or the bearer token of a credential. */
+export function secretIn(credential: string): string {
+  return parseBasicAuth(credential, '')?.password ?? credential.replace(/^Bearer +/i, '');
 }
 
 /** Parses Basic credentials (RFC 7617). Returns undefined for any other scheme. */

@@ -10,7 +10,7 @@ import { wallNow } from '../../base/wall-clock.js';
 import type { Trust } from '../../core/machine/auth/table.js';
 import { type Issuer, keysOf, type PublicKey } from '../../core/model/issuer.js';
 import type { Session } from './sessions.js';
-import { expiredJwt, invalidJwt, isSameKey, issuersFor, unknownKey, Workload } from './workload.js';
+import { ExpiredRuleError, expiredJwt, invalidJwt, isSameKey, issuersFor, unknownKey, Workload } from './workload.js';
 
 export interface KnownIssuers {
   /** Returns the issuers and rules in this member's local state. */
@@ -114,6 +114,7 @@ export class Jwts {
   private sessionOf(workload: Workload): Session | QuorateError {
     const rule = workload.ruleIn(this.issuers.trust());
     if (rule instanceof QuorateError) return rule;
+    if (rule.expiresAtMs <= wallNow() && workload.untilMs > wallNow()) return new ExpiredRuleError(rule);
     const untilMs = Math.min(workload.untilMs, rule.expiresAtMs);
     return untilMs > wallNow() ? { principal: rule.id, untilMs, endsStreams: true, workload } : expiredJwt;
   }

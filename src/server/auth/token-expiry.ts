@@ -5,7 +5,6 @@
 import { MEMBER } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
-import type { AuthTable } from '../../core/machine/auth/table.js';
 import type { Token } from '../../core/model/users.js';
 import type { Replica } from '../../replica/types.js';
 
@@ -65,8 +64,4 @@ export function warnAtMs({ createdAtMs = 0, expiresAtMs }: Token): number {
 /** True if the token's expiry was announced, and is still ahead or less than a day ago. */
 export function isExpiring(token: Token, nowMs: number): boolean {
   return token.isExpiring === true && nowMs < token.expiresAtMs + dayMs;
-}
-
-export function expiringTokens(auth: AuthTable, nowMs: number): Token[] {
-  return auth.tokens.all((token) => isExpiring(token, nowMs));
 }

@@ -29,6 +29,21 @@ const otherAudience = invalidJwt('is for another audience');
 const tooLong = invalidJwt('lasts longer than its issuer\'s settings allow ("quorate issuer set --max-lifetime")');
 const noRule = invalidJwt('matches no rule; "quorate issuer test --jwt-file" shows an administrator why');
 
+/** Rejects a verified JWT whose rule has expired. The caller is told no more than that no rule matches. */
+export class ExpiredRuleError extends QuorateError {
+  /** Not a property, so that the rule is never logged or sent with the error. */
+  readonly #rule: Token;
+
+  constructor(rule: Token, reason = noRule.reason) {
+    super(reason, noRule.message, noRule.metadata);
+    this.#rule = rule;
+  }
+
+  get rule(): Token {
+    return this.#rule;
+  }
+}
+
 /** Claims that name the pod or the CI run: those of Kubernetes, GitHub Actions and GitLab CI. */
 const workloadClaims = { '/kubernetes.io/pod/name': 'pod', run_id: 'run', job_id: 'job' };
 
@@ -73,10 +88,11 @@ export class Workload {
     if (issuers.length === 0) return unknownKey;
     const now = wallNow();
     const matching = trust.rules.filter(
-      ({ rule, expiresAtMs }) =>
-        issuers.some(({ name }) => name === rule.issuer) && expiresAtMs > now && !unmetCondition(rule, this.claims),
+      ({ rule }) => issuers.some(({ name }) => name === rule.issuer) && !unmetCondition(rule, this.claims),
     );
-    return decidingRule(matching) ?? noRule;
+    const live = matching.filter(({ expiresAtMs }) => expiresAtMs > now);
+    const [expired] = live.length === 0 ? matching : [];
+    return expired ? new ExpiredRuleError(expired) : (decidingRule(live) ?? noRule);
   }
 }
 

@@ -10,7 +10,7 @@ import { NOT_ALLOWED } from '../../core/machine/commands/lease-keep-alive.js';
 import type { ZnodeWriteCommand } from '../../core/machine/commands/znode-write.js';
 import type { BulkResult, Outcome, ZnodeOutcome } from '../../core/machine/types.js';
 import type { RequiredPermission } from '../../core/model/grant.js';
-import type { Subject } from '../../core/model/users.js';
+import type { Subject, Token } from '../../core/model/users.js';
 import { ZnodeCode } from '../../core/model/znode.js';
 import { decodeCommand } from '../../replica/codec/command-codec.js';
 import type { OutcomeCallback } from '../../replica/types.js';
@@ -45,7 +45,17 @@ export class CallAudit implements WriteListener {
     path: string,
     isSigned = false,
     subject?: Subject,
+    private readonly expired?: Token,
   ) {
+    if (expired) {
+      this.actor = calls.audit.actor({
+        user: expired.user,
+        via: 'invalid',
+        token: expired.name,
+        ...placeOf(origin, path),
+      });
+      return;
+    }
     let known = actors.get(origin);
     if (known?.principal !== principal || known.subject !== subject) {
       known = { principal, subject, byPath: new Map() };
@@ -54,7 +64,7 @@ export class CallAudit implements WriteListener {
     let actor = known.byPath.get(path);
     if (!actor) {
       const who = identityOf(holder, principal, isSigned, subject);
-      actor = calls.audit.actor({ ...who, from: origin.address, protocol: protocolOf(path), call: path });
+      actor = calls.audit.actor({ ...who, ...placeOf(origin, path) });
       known.byPath.set(path, actor);
     }
     this.actor = actor;
@@ -96,7 +106,8 @@ export class CallAudit implements WriteListener {
     const user = this.calls.replica.machine.auth.users.get(name)?.name;
     const { user: _user, token: _token, sub: _sub, workload: _workload, ...where } = this.actor.who;
     this.isDenied = outcome !== 'ok';
-    this.calls.audit.note({ user, ...where, via: this.isDenied ? 'invalid' : via }, { action: 'login' }, outcome);
+    const who: Who = this.expired ? this.actor.who : { user, ...where, via: this.isDenied ? 'invalid' : via };
+    this.calls.audit.note(who, { action: 'login' }, outcome);
   }
 
   /** Audits a login in which a token or a JWT took the password's place. */
@@ -231,6 +242,10 @@ const inDoubt: readonly Reason[] = ['NO_QUORUM', 'OUTCOME_UNKNOWN', 'MEMBER_STOP
 
 function outcomeOf(thrown: unknown): AuditOutcome {
   return thrown instanceof QuorateError && !inDoubt.includes(thrown.reason) ? thrown.reason : 'unknown';
+}
+
+function placeOf({ address }: Origin, path: string): Pick<Who, 'from' | 'protocol' | 'call'> {
+  return { from: address, protocol: protocolOf(path), call: path };
 }
 
 function identityOf(holder: Holder | undefined, principal: Principal, isSigned: boolean, subject?: Subject): Who {

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { tokenHash } from '../../base/auth/token-secret.js';
 import { isDenial, QuorateError } from '../../base/errors.js';
 import { ANONYMOUS, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
@@ -13,15 +14,17 @@ import type { ErrorResult } from '../../core/machine/types.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { grantText } from '../../core/model/grant-text.js';
 import { Permissions } from '../../core/model/permissions.js';
+import type { Token } from '../../core/model/users.js';
 import type { Metadata } from '../../net/grpc/call.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
 import { rejectUnlessRetry } from '../../replica/writes/quota-rejection.js';
 import { changeHeader } from '../../wire/change-header.js';
-import { parseBasicAuth } from '../auth/authenticator.js';
+import { parseBasicAuth, secretIn } from '../auth/authenticator.js';
 import { type Origin, originOf } from '../auth/origin.js';
 import type { Session } from '../auth/sessions.js';
 import type { Workload } from '../auth/workload.js';
+import { ExpiredRuleError } from '../auth/workload.js';
 import { CallerUsage } from '../usage/caller-usage.js';
 import { replicateUnlessOverQuota } from '../usage/early-rejection.js';
 import { CallAudit, enablesAuthentication } from './call-audit.js';
@@ -90,6 +93,8 @@ export class Caller {
    * The caller's user and token, captured at the start because they may be deleted before the audit entry is written.
    */
   private holder: Holder | undefined;
+  /** Set if the caller presented a token, or a JWT for a rule, that has expired. */
+  private expiredToken: Token | undefined;
   private audited: CallAudit | undefined;
   /** The auth revision at which the caller was identified. */
   private identifiedAt = 0;
@@ -119,11 +124,13 @@ export class Caller {
     const { verified } = this.origin;
     this.adopt(verified?.principal === found ? verified : undefined);
     if (typeof found === 'number') {
+      if (found === UNKNOWN_CALLER) this.noteExpiredToken(secretIn(this.credential ?? ''));
       this.start(request, this.isLoggedOut ? UNKNOWN_CALLER : found, handler, hasCaughtUp);
       return;
     }
     const settled = found.catch((thrown: unknown) => {
       this.loginFailure = this.calls.errorOf(thrown, this.path);
+      this.noteExpiredToken(secretIn(this.credential ?? ''), thrown);
       this.audit?.onLogin(
         parseBasicAuth(this.credential ?? '', this.origin.address)?.name ?? '',
         this.loginFailure.reason,
@@ -147,9 +154,24 @@ export class Caller {
     const session = this.calls.authenticator.login({ name, password, address: this.origin.address });
     session.then(
       (valid) => (valid.token === password ? this.audit?.onTokenLogin(valid) : this.audit?.onLogin(name, 'ok')),
-      (thrown: unknown) => this.audit?.onLogin(name, thrown instanceof QuorateError ? thrown.reason : 'BUG'),
+      (thrown: unknown) => {
+        this.noteExpiredToken(password, thrown);
+        this.audit?.onLogin(name, thrown instanceof QuorateError ? thrown.reason : 'BUG');
+      },
     );
     return session;
+  }
+
+  /** Records a rejected secret if it belongs to an expired token, so that `doctor` and the audit log can name it. */
+  private noteExpiredToken(secret: string, rejection?: unknown): void {
+    const { deniedTokens, tokenExpiry } = this.calls;
+    const atMs = wallNow();
+    const token = rejection instanceof ExpiredRuleError ? rejection.rule : deniedTokens.find(tokenHash(secret), atMs);
+    if (!token) return;
+    this.expiredToken = token;
+    this.audited = undefined;
+    deniedTokens.note(token, { from: this.origin.address, atMs });
+    tokenExpiry.noteUse(token, atMs);
   }
 
   /** Ends the caller's login session, if it has one. Resolves to false if only this member knows so far. */
@@ -456,7 +478,16 @@ export class Caller {
 
   private openAudit(): CallAudit {
     const { calls, origin, principal, holder, path, isSigned } = this;
-    this.audited ??= new CallAudit(calls, origin, principal, holder, path, isSigned, this.workload?.subject);
+    this.audited ??= new CallAudit(
+      calls,
+      origin,
+      principal,
+      holder,
+      path,
+      isSigned,
+      this.workload?.subject,
+      this.expiredToken,
+    );
     return this.audited;
   }
 

@@ -3,12 +3,14 @@ import type { Boundary } from '../../base/faults.js';
 import type { Log } from '../../base/log.js';
 import { type CallerLimits, callerLimits } from '../../base/quotas/caller-limits.js';
 import { wallNow } from '../../base/wall-clock.js';
+import type { PortTls } from '../../net/tls/port-security.js';
 import { steppedAsideError } from '../../replica/errors.js';
 import type { Replica } from '../../replica/types.js';
 import { DecodeError } from '../../wire/proto/decode-error.js';
 import { Audit } from '../audit/audit.js';
 import { AnonymousCallers } from '../auth/anonymous-callers.js';
 import { Authenticator } from '../auth/authenticator.js';
+import { DeniedTokens } from '../auth/denied-tokens.js';
 import { Logouts } from '../auth/logouts.js';
 import { TokenExpiry, warnAtMs } from '../auth/token-expiry.js';
 import { ClientBalancer } from '../balance/client-balancer.js';
@@ -45,6 +47,7 @@ export interface CallsOptions {
   readonly limits?: CallerLimits;
   readonly freshness?: Freshness;
   readonly prometheus?: MetricSource;
+  readonly tls?: PortTls | undefined;
 }
 
 /** State shared by all requests on one client port. */
@@ -76,6 +79,8 @@ export class Calls {
   readonly log: Log;
   readonly logouts: Logouts;
   readonly tokenExpiry: TokenExpiry;
+  readonly deniedTokens = new DeniedTokens(() => this.replica.machine.auth);
+  readonly tls: PortTls | undefined;
   readonly budgets: Budgets;
   readonly pollers: Pollers;
   readonly meters: Meters;
@@ -97,6 +102,7 @@ export class Calls {
     this.limits = options.limits ?? callerLimits();
     this.freshness = options.freshness ?? new Freshness(replica);
     this.prometheus = options.prometheus;
+    this.tls = options.tls;
     this.logouts = new Logouts(replica, () => this.checkPermissions());
     this.tokenExpiry = new TokenExpiry(replica);
     this.budgets = new Budgets(this.limits);

@@ -1,6 +1,7 @@
 /** The `/metrics` endpoint for Prometheus. The metrics are described in docs/reference/metrics.md. */
 
 import { performance } from 'node:perf_hooks';
+import type { ClientCertificateFacts, TokenFacts } from '../../base/conditions/credentials.js';
 import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
 import { countOpenFiles, openFilesLimit } from '../../base/system/open-files.js';
@@ -9,8 +10,8 @@ import type { Connections } from '../../net/connections/connections.js';
 import { MetricsPage, metricsContentType, seconds } from '../../net/http/metrics-page.js';
 import type { Credentials } from '../../net/tls/credentials.js';
 import type { ReplicaLoad } from '../../replica/types.js';
-import { expiringTokens } from '../auth/token-expiry.js';
 import type { Calls } from '../call/calls.js';
+import { credentialFacts } from '../conditions/credential-facts.js';
 import { addWebhookMetrics } from '../webhooks/metrics.js';
 import { addGrpcCalls } from './grpc-metrics.js';
 import { type HttpCall, HttpHandlers } from './http-call.js';
@@ -53,9 +54,10 @@ function pageOf(calls: Calls, sources: MetricSources, diskBytes: number, openFil
   page.gauge('quorate_connections', 'Number of open connections to the client port.', connections());
   addConnections(page, all);
   addBudgets(page, calls);
-  if (credentials) addCertificates(page, credentials);
+  const { tokens, clientCertificates } = credentialFacts(calls);
+  if (credentials) addCertificates(page, credentials, clientCertificates);
   if (snapshots) addSnapshots(page, snapshots);
-  addTokens(page, calls);
+  addTokens(page, tokens);
   addRaft(page, calls);
   addAudit(page, calls);
   addLoad(page, calls.replica.load());
@@ -169,22 +171,27 @@ function addConnections(page: MetricsPage, { capacity, size, closed }: Connectio
   );
 }
 
-function addCertificates(page: MetricsPage, { expiresAt }: Credentials): void {
+function addCertificates(
+  page: MetricsPage,
+  { expiresAt }: Credentials,
+  clients: readonly ClientCertificateFacts[],
+): void {
   const times = Object.entries(expiresAt).map(([certificate, end]) => [{ certificate }, seconds(end)] as const);
   page.gauges(
     'quorate_certificate_expiry_timestamp_seconds',
-    'Certificate expiry time as a Unix timestamp in seconds.',
-    times,
+    'Certificate expiry time as a Unix timestamp in seconds. Client certificates are listed only if they expire soon.',
+    [
+      ...times,
+      ...clients.map(({ name, expiresAtMs }) => [{ certificate: 'client', name }, seconds(expiresAtMs)] as const),
+    ],
   );
 }
 
-function addTokens(page: MetricsPage, { replica, tickedAtMs }: Calls): void {
+function addTokens(page: MetricsPage, tokens: readonly TokenFacts[]): void {
   page.gauges(
     'quorate_token_expiry_timestamp_seconds',
-    'Expiry time of each token that is in use and expires soon, as a Unix timestamp in seconds.',
-    expiringTokens(replica.machine.auth, tickedAtMs).map(
-      ({ user, name, expiresAtMs }) => [{ user, token: name }, seconds(expiresAtMs)] as const,
-    ),
+    'Expiry time of each token that is in use and expires soon or has expired, as a Unix timestamp in seconds.',
+    tokens.map(({ user, name, expiresAtMs }) => [{ user, token: name }, seconds(expiresAtMs)] as const),
   );
 }
 

@@ -1,3 +1,4 @@
+import type { SeenCredentials } from '../../base/conditions/credentials.js';
 import type { MemberInfo, Replica } from '../../replica/types.js';
 import type { Cluster, Member, MemberReport } from '../../wire/http/cluster.js';
 import { PeerQuerier } from './peer-querier.js';
@@ -5,6 +6,7 @@ import type { PeerQueryResults } from './queries.js';
 
 export interface Survey {
   readonly cluster: Cluster;
+  readonly credentials: readonly SeenCredentials[];
   /** Tags that change whenever a subscriber on any member connects, disconnects or makes progress. */
   readonly subscribersTags: PeerQueryResults['status']['subscribersTags'];
 }
@@ -73,7 +75,11 @@ export class ClusterSurvey {
       members,
     };
     const tagOf = (kind: keyof Survey['subscribersTags']) => responses.map((each) => each.subscribersTags[kind]).join();
-    return { cluster, subscribersTags: { services: tagOf('services'), documents: tagOf('documents') } };
+    return {
+      cluster,
+      credentials: responses.flatMap((each) => each.credentials ?? []),
+      subscribersTags: { services: tagOf('services'), documents: tagOf('documents') },
+    };
   }
 
   private responsiveMember(member: MemberInfo, report: MemberReport, committed: number): Member {

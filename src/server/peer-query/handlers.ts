@@ -59,6 +59,7 @@ export function servePeerQueries(
     probes: (key) => checks?.lastProbes(key).map((probe) => probe ?? null) ?? [],
     usage: () => localUsage(calls.meters, replica.machine),
     alarms: () => localAlarms(replica),
+    handshakes: (names) => calls.tls?.clients?.handshakesOf(names) ?? [],
     wallClock: () => Date.now(),
     masterKeys() {
       const { keys, problem } = calls.keyring.readFile();

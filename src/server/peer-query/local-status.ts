@@ -3,6 +3,7 @@ import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
 import type { Member } from '../call/access.js';
 import type { Calls } from '../call/calls.js';
+import { seenCredentials } from '../conditions/credential-facts.js';
 import { localPollersTag, localSubscribersTag } from './local-subscribers.js';
 import type { PeerQueryResults } from './queries.js';
 
@@ -23,6 +24,7 @@ export class LocalStatus {
     return {
       report,
       alarms: localAlarms(replica),
+      credentials: seenCredentials(this.calls),
       subscribersTags: {
         services: localSubscribersTag(replica, 'services'),
         documents: `${localSubscribersTag(replica, 'documents')} ${localPollersTag(this.calls.pollers)}`,

@@ -4,9 +4,11 @@
  * a field that older members can ignore.
  */
 
+import type { SeenCredentials } from '../../base/conditions/credentials.js';
 import type { Key } from '../../base/ids.js';
 import type { UsageRow } from '../../base/quotas/usage.js';
 import type { MasterKeyId } from '../../core/model/secret.js';
+import type { Handshake } from '../../net/tls/client-certificates.js';
 import type { LastProbe } from '../../probes/running-check.js';
 import type { Subject } from '../../replica/watch/subscriptions.js';
 import type { Cluster, MemberReport } from '../../wire/http/cluster.js';
@@ -57,6 +59,8 @@ export interface PeerQueries {
   usage: null;
   /** Requires feature level `webhooks`. */
   alarms: null;
+  /** The names of client certificates. Requires feature level `expiredCredentials`. */
+  handshakes: string[];
   audit: { request: ListAuditRequest; scanBytes?: number };
 }
 
@@ -68,6 +72,8 @@ export interface PeerQueryResults {
     subscribersTags: Record<Subject['kind'], string>;
     /** Omitted by members of version 0.2.0. */
     consulDisabled?: boolean;
+    /** Omitted by members up to version 0.6.0. */
+    credentials?: SeenCredentials;
   };
   subscribers: Omit<Subscribers, 'silent'> & { pollers?: PollRow<Subscriber>[] };
   /** Counts keyed by `namespace/service`, or by `namespace/` for subscribers to all services of a namespace. */
@@ -92,6 +98,7 @@ export interface PeerQueryResults {
   wallClock: number;
   usage: UsageRow[];
   alarms: Cluster['alarms'];
+  handshakes: Handshake[];
   audit: Page & { recording: boolean };
 }
 

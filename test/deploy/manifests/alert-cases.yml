@@ -190,6 +190,21 @@ tests:
         exp_samples:
           - { labels: '{alertname="QuorateCertificateExpiring", severity="warning", job="quorate", instance="n1", certificate="ca"}', value: 1 }
 
+  - name: an expiring client certificate that two members report, until it is renewed
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_certificate_expiry_timestamp_seconds{job="quorate", instance="n1", certificate="client", name="web"}', values: 86400x3 stale }
+      - { series: 'quorate_certificate_expiry_timestamp_seconds{job="quorate", instance="n2", certificate="client", name="web"}', values: 86400x3 stale }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="QuorateClientCertificateExpiring", severity="warning", job="quorate", name="web"}', value: 1 }
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: []
+
   - name: an expiring token that two members report, until it is revoked
     interval: 1m
     input_series:

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, it } from 'vitest';
+import { present } from '../../../src/base/assert.js';
 import { tokenHash } from '../../../src/base/auth/token-secret.js';
 import { limits } from '../../../src/base/limits.js';
 import { run } from '../../../src/cli/program.js';
@@ -40,6 +41,16 @@ it('extends a token without raising the auth revision, and creates it again afte
   expect(await reasonFor(short.secret)).toBe('ok');
   // The token that was left to expire is gone.
   expect((await site.admin.auth.tokens()).map(({ name }) => name)).toEqual(['pods', short.name]);
+});
+
+it('names an expired rule whose workloads are still denied', async () => {
+  const user = await trustPods(site);
+  const [{ rule } = {}] = await site.admin.auth.tokens({ user });
+  await site.admin.auth.createRule('pods', present(rule, 'the rule exists'), { user, ttlMs: 1, replace: true });
+  await until('it has expired', async () => (await reasonFor(site.issuer.sign(pod))) === 'INVALID_TOKEN');
+  await expect
+    .poll(() => site.admin.cluster.conditions())
+    .toContainEqual(expect.objectContaining({ title: `Token pods of ${user} has expired, and is still in use` }));
 });
 
 it('lets no token extend itself, and no JWT take over another token', async () => {

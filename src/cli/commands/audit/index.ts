@@ -55,7 +55,8 @@ const header = ['TIME (UTC)', 'MEMBER', 'WHO', 'FROM', 'PROTOCOL', 'OUTCOME', 'R
 
 function rowOf(entry: AuditEntry): Cell[] {
   const { member, user, via, token, from, protocol, call, action, name, detail, outcome, revision, count } = entry;
-  const credential = token === undefined ? via : `${via === 'jwt' ? 'rule' : 'token'} ${token}`;
+  const noun = via === 'invalid' ? 'expired token' : via === 'jwt' ? 'rule' : 'token';
+  const credential = token === undefined ? via : `${noun} ${token}`;
   const how = [credential, entry.sub, entry.workload].filter(Boolean).join(', ');
   const who = user === undefined ? `(${via})` : `${user} (${how})`;
   const note = detail ?? (name === undefined && call);

@@ -57,7 +57,8 @@ export async function openAuthority(options: FolderOptions) {
  */
 export async function openIssuer(options: ValidityOptions, terminal: Terminal) {
   const opened = await openAuthority(options);
-  const { dayOf, expiryOf } = await import('../../../net/tls/credentials.js');
+  const { dayOf } = await import('../../../net/tls/credentials.js');
+  const { expiryOf } = await import('../../../net/tls/certificate-path.js');
   const { maxValidityDays } = await import('../../pki/authority.js');
   const end = expiryOf(new X509Certificate(opened.authority.cert));
   const daysLeft = (end - Date.now()) / 86_400_000;

@@ -23,7 +23,7 @@ export interface NewToken extends Omit<Token, 'id' | 'createdAtMs' | 'isExpiring
 }
 export type TokenName = Pick<Token, 'user' | 'name'>;
 
-/** Adds a token or a rule, and deletes all expired tokens. */
+/** Adds a token or a rule, and deletes the expired tokens that are no longer needed. */
 export function addToken({ auth, wallMs, level }: Parts, token: NewToken): ErrorResult | undefined {
   const { user, name, sha256, expiresAtMs, rule } = token;
   const owner = auth.users.get(user);
@@ -54,12 +54,22 @@ export function addToken({ auth, wallMs, level }: Parts, token: NewToken): Error
   const grants = grantsOfToken(token.grants, token.readsSecrets === true && level >= since.tokenExpiry);
   const error = tooManyGrants(grants, limits.tokenGrantBytes);
   if (error) return error;
-  for (const each of expired) auth.tokens.delete(each.sha256);
+  const kept = new Set(level >= since.expiredCredentials ? stillNamed(expired, token, wallMs) : []);
+  for (const each of expired) if (!kept.has(each)) auth.tokens.delete(each.sha256);
   const created = level >= since.tokenExpiry && { createdAtMs: wallMs };
   const added = { id: replaced?.id ?? auth.newPrincipal(), user, name, sha256, grants, expiresAtMs, ...created, rule };
   auth.tokens.set(sha256, added);
   if (replaced) followRule(auth, replaced, added);
   return undefined;
+}
+
+/** Returns the expired tokens that programs may still present, and that the new one does not replace. */
+function stillNamed(expired: readonly Token[], added: NewToken, wallMs: number): Token[] {
+  return expired
+    .filter(({ isExpiring, expiresAtMs }) => isExpiring && wallMs - expiresAtMs < limits.expiredTokenMs)
+    .filter(({ user, name, sha256 }) => sha256 !== added.sha256 && (user !== added.user || name !== added.name))
+    .sort((a, b) => b.expiresAtMs - a.expiresAtMs || b.id - a.id)
+    .slice(0, limits.expiredTokens);
 }
 
 function checkRule(auth: AuthTable, { issuer: name, conditions }: Rule, level: number): ErrorResult | undefined {
@@ -99,9 +109,11 @@ export function announceExpiry({ auth, webhooks }: Parts, sha256: string): void 
   webhooks.reportExpiringToken({ user: token.user, name: token.name, expiresAtMs: token.expiresAtMs });
 }
 
-export function revokeToken(auth: AuthTable, { user, name }: TokenName): ErrorResult | undefined {
-  const [token] = auth.tokens.all((each) => each.user === user && each.name === name);
-  if (!token) return failure('TOKEN_NOT_FOUND', message('tokenNotFound', shown(user), shown(name)), { user, name });
-  deleteToken(auth, token);
+/** A name has two tokens if a deleted one has come back from a damaged disk. */
+export function revokeToken({ auth, level }: Parts, { user, name }: TokenName): ErrorResult | undefined {
+  const tokens = auth.tokens.all((each) => each.user === user && each.name === name);
+  if (tokens.length === 0)
+    return failure('TOKEN_NOT_FOUND', message('tokenNotFound', shown(user), shown(name)), { user, name });
+  for (const token of level >= since.expiredCredentials ? tokens : tokens.slice(0, 1)) deleteToken(auth, token);
   return undefined;
 }

@@ -219,7 +219,7 @@ function applyChange(parts: Parts, change: AuthChange): ErrorResult | undefined 
     case 'addToken':
       return addToken(parts, change);
     case 'revokeToken':
-      return revokeToken(auth, change);
+      return revokeToken(parts, change);
     case 'announceExpiry':
       announceExpiry(parts, change.sha256);
       return undefined;

@@ -4,7 +4,7 @@ import type { Calls } from '../../../server/call/calls.js';
 import { ChangeReader } from '../../../server/changes/change-reader.js';
 import type { HttpServer } from '../../../server/http/http-server.js';
 import type { Issuers } from '../../../server/issuers/issuers.js';
-import { ClusterSurvey } from '../../../server/peer-query/cluster-survey.js';
+import type { ClusterSurvey } from '../../../server/peer-query/cluster-survey.js';
 import type { CheckRunner } from '../../../server/registry/check-change.js';
 import type { ServiceIndex } from '../../../server/registry/service-index.js';
 import { openApi } from '../../../wire/http/openapi.js';
@@ -43,6 +43,7 @@ import { webhookRoutes } from './webhooks.js';
 
 export interface HttpApiOptions extends SsoOptions {
   readonly clusterName: string;
+  readonly survey: ClusterSurvey;
   readonly instances: ServiceIndex;
   readonly checks?: CheckRunner;
   readonly issuers: Issuers;
@@ -50,8 +51,7 @@ export interface HttpApiOptions extends SsoOptions {
 }
 
 export function serveHttpApi(side: HttpServer, calls: Calls, options: HttpApiOptions): void {
-  const { clusterName, instances: index, checks, issuers, webhooks } = options;
-  const survey = new ClusterSurvey(calls.replica, clusterName);
+  const { clusterName, instances: index, checks, issuers, webhooks, survey } = options;
   let description: ReturnType<typeof openApi> | undefined;
   bindRoutes(side, calls, {
     'GET /config/{namespace}/{key...}': { plain: (call) => onDocument(call, side.originCheck) },

@@ -156,6 +156,7 @@ export const nativeRows: readonly Row[] = [
 
   grpc(clusterService.status, 'a name', {}),
   grpc(clusterService.status, ['members'], { withStateHash: true }),
+  grpc(clusterService.listConditions, 'a name', {}),
   grpc(clusterService.listMembers, 'a name', {}),
   grpc(clusterService.rebalance, 'a name', {}),
   grpc(clusterService.transferLeadership, ['members'], {}),

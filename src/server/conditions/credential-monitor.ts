@@ -1,0 +1,66 @@
+/** Logs the credentials that expire soon, and forgets those that have been renewed or are no longer used. */
+import { findConditions } from '../../base/conditions/table.js';
+import type { Boundary } from '../../base/faults.js';
+import { since } from '../../base/levels.js';
+import { wallNow } from '../../base/wall-clock.js';
+import type { Calls } from '../call/calls.js';
+import { PeerQuerier } from '../peer-query/peer-querier.js';
+import { credentialFacts } from './credential-facts.js';
+
+const checkEveryMs = 2_000;
+const repeatAfterMs = 86_400_000;
+
+export class CredentialMonitor {
+  private readonly querier: PeerQuerier<'handshakes'>;
+  private readonly boundary: Boundary;
+  /** When each current condition was last logged, by its title. */
+  private loggedAt = new Map<string, number>();
+  private timer: NodeJS.Timeout | undefined;
+  private isStopped = false;
+
+  constructor(private readonly calls: Calls) {
+    this.querier = new PeerQuerier(calls.replica, 'handshakes');
+    this.boundary = calls.replica.faults.boundary('conditions', calls.log);
+  }
+
+  start(): void {
+    if (!this.isStopped) this.timer = setTimeout(() => void this.tick(), checkEveryMs).unref();
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    clearTimeout(this.timer);
+  }
+
+  private async tick(): Promise<void> {
+    await this.boundary.round('credentials', () => {
+      this.log(wallNow());
+      return this.forget(wallNow());
+    });
+    this.start();
+  }
+
+  private log(nowMs: number): void {
+    const before = this.loggedAt;
+    this.loggedAt = new Map();
+    for (const { kind, subject, title, message, remedy } of findConditions(credentialFacts(this.calls), nowMs)) {
+      const atMs = before.get(title) ?? Number.NEGATIVE_INFINITY;
+      const isDue = nowMs - atMs >= repeatAfterMs;
+      if (isDue) this.calls.log.warn({ condition: kind, subject }, `${message}; ${remedy}`);
+      this.loggedAt.set(title, isDue ? nowMs : atMs);
+    }
+  }
+
+  /** A program may connect to another member after its certificate is renewed, so all of them are asked. */
+  private async forget(nowMs: number): Promise<void> {
+    const { deniedTokens, tls, replica } = this.calls;
+    deniedTokens.forgetUnused(nowMs);
+    tls?.clients?.forgetUnused(nowMs);
+    const names = tls?.clients?.idleNames(nowMs) ?? [];
+    if (names.length === 0) return;
+    const { responses } = await this.querier.queryEach((member) =>
+      member === replica.memberName || replica.machine.level >= since.expiredCredentials ? names : undefined,
+    );
+    tls?.clients?.forgetRenewed([...responses.values()].flat());
+  }
+}

@@ -1,0 +1,51 @@
+import { expect, it } from 'vitest';
+import { present } from '../../../src/base/assert.js';
+import { since } from '../../../src/base/levels.js';
+import { limits } from '../../../src/base/limits.js';
+import type { AuthChange } from '../../../src/core/machine/commands/change-auth.js';
+import { overrideLimit } from '../../support/override-limit.js';
+import { Driver, WALL } from './driver.js';
+
+function atLevel(level: number) {
+  const driver = new Driver();
+  driver.level = level;
+  const { tokens } = driver.machine.auth;
+  const change = (change: AuthChange) => driver.ok({ kind: 'changeAuth', change }, 'ok');
+  const add = (name: string, lifetimeMs: number, sha256 = name) =>
+    change({
+      action: 'addToken',
+      user: 'api',
+      name,
+      sha256,
+      grants: [],
+      expiresAtMs: WALL + driver.clock + lifetimeMs,
+    });
+  change({ action: 'addUser', user: 'api', roles: [] });
+  return { driver, tokens, change, add, hashes: () => tokens.all().map(({ sha256 }) => sha256) };
+}
+
+it.each([
+  [since.expiredCredentials - 1, ['b']],
+  [since.expiredCredentials, []],
+])('at level %i, revoking a name that two tokens have leaves %j', (level, left) => {
+  const { tokens, change, add, hashes } = atLevel(level);
+  add('a', 1_000);
+  tokens.load('token/b', JSON.stringify({ ...present(tokens.get('a'), 'it was added'), id: 99, sha256: 'b' }));
+  change({ action: 'revokeToken', user: 'api', name: 'a' });
+  expect(hashes()).toEqual(left);
+});
+
+it('keeps the latest expired tokens that were in use, until they are replaced or old', () => {
+  overrideLimit('expiredTokens', 2);
+  const { driver, change, add, hashes } = atLevel(since.expiredCredentials);
+  for (const [at, name] of ['a', 'b', 'c', 'unused'].entries()) add(name, 1_000 + at);
+  for (const sha256 of ['a', 'b', 'c']) change({ action: 'announceExpiry', sha256 });
+  driver.advance(2_000);
+  add('x', limits.maxTokenMs);
+  expect(hashes()).toEqual(['b', 'c', 'x']);
+  add('c', limits.maxTokenMs, 'c2');
+  expect(hashes()).toEqual(['b', 'c2', 'x']);
+  driver.advance(2_000 + limits.expiredTokenMs);
+  add('y', 1_000);
+  expect(hashes()).toEqual(['c2', 'x', 'y']);
+});
