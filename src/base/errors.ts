@@ -668,6 +668,13 @@ export const reasons = {
    */
   UNIMPLEMENTED: Code.UNIMPLEMENTED,
   /**
+   * Raised by the client: the members, or a proxy in front of them, rejected the connection. The client's certificate is
+   * missing, expired or untrusted, or the port requires TLS.
+   * @action See the message. A running client picks up renewed certificate files by itself.
+   * @metadata `code`
+   */
+  CONNECTION_REJECTED: Code.UNAUTHENTICATED,
+  /**
    * Raised by the client: this version does not recognize the error.
    * @action See the message.
    * @metadata `code`, and `reason` if there was one
@@ -687,8 +694,9 @@ export const reasons = {
 } as const satisfies Record<string, Code>;
 export type Reason = keyof typeof reasons;
 
-/** Whether the reason is an authentication or authorization failure. */
+/** Whether a request failed authentication or authorization. A rejected connection does not get that far. */
 export function isDenial(reason: Reason): boolean {
+  if (reason === 'CONNECTION_REJECTED') return false;
   return reasons[reason] === Code.UNAUTHENTICATED || reason === 'PERMISSION_DENIED' || reason === 'LOGIN_DELAYED';
 }
 

@@ -49,6 +49,9 @@ export function failureOf(failed: CallFailure, address: string): Failure {
       return { error: new QuorateError('DEADLINE_EXCEEDED', text), retry: 'never' };
     case Code.UNIMPLEMENTED:
       return { error: new QuorateError('UNIMPLEMENTED', text + peerPortHint(failed.details)), retry: 'never' };
+    // Members may differ in their clocks, and during a rotation in the CAs that they trust.
+    case Code.UNAUTHENTICATED:
+      return { error: new QuorateError('CONNECTION_REJECTED', text, { code: nameOf(failed.code) }), retry: 'once' };
     case Code.INTERNAL:
     case Code.UNKNOWN:
       return { error: unknown(failed.code, text), retry: 'once' };
@@ -137,12 +140,18 @@ export function isDenied({ error, retry }: Failure): boolean {
   return retry === 'never' && isDenial(error.reason);
 }
 
+/** Returns true if the client's credentials or its certificate were not accepted. */
+export function isAccessError({ reason }: QuorateError): boolean {
+  return isDenial(reason) || reason === 'CONNECTION_REJECTED';
+}
+
 /** Returns true if a write that failed with this retryable error may have been applied, or may still be. */
 export function mayHaveBeenApplied({ reason, message }: QuorateError): boolean {
   // Only the transport's message reveals that the request was never sent.
   if (reason === 'UNREACHABLE') return !/No connection established|Name resolution failed/.test(message);
   return (
     reason !== 'OVERLOADED' &&
+    reason !== 'CONNECTION_REJECTED' &&
     reason !== 'MEMBER_STARTING' &&
     reason !== 'MEMBER_DIFFERS' &&
     reason !== 'MASTER_KEY_MISSING'

@@ -96,7 +96,7 @@ export interface Tuning {
   /** The initial and maximum backoff (with full jitter) after every endpoint has been tried. */
   readonly backoffStartMs: number;
   readonly backoffCapMs: number;
-  /** The minimum delay before a view or binding retries after an access error. */
+  /** The minimum delay before a view or binding retries after a rejection. */
   readonly deniedMs: number;
   /** A watch fails over if it receives nothing, not even a progress message, for this long. */
   readonly watchQuietMs: number;

@@ -41,6 +41,8 @@ export interface FakeStream<Res extends object> {
   readonly ready: boolean;
   end(): void;
   reject(reason: Reason | string): void;
+  /** Fails as a proxy does, with a status code but no error details. */
+  fail(code: number, text: string): void;
   /** Aborts the stream as a lost connection would. */
   cut(): void;
   readonly cancelled: boolean;
@@ -136,6 +138,7 @@ export class FakeMember {
             },
             end: () => call.end(),
             reject: (reason) => call.emit('error', errorStatus(reason)),
+            fail: (code, details) => call.emit('error', { code, details }),
             cut: () => call.emit('error', { code: 14, details: 'cut' }),
             get cancelled() {
               return call.cancelled;

@@ -24,12 +24,15 @@ export class Board {
   revision = 0;
   /** When the last event arrived. Undefined before the first snapshot. */
   heardAt: number | undefined;
+  /** The error with which the cluster has rejected the watch since then. */
+  rejection: string | undefined;
   private readonly entries = new Map<string, Entry>();
 
   /** @param now the time in milliseconds; all calls must use the same clock */
   apply(event: RegistryEvent, now: number): void {
     const first = this.heardAt === undefined;
     this.heardAt = now;
+    this.rejection = undefined;
     this.revision = Math.max(this.revision, event.revision);
     if (event.kind === 'snapshot') {
       const present = new Set(event.items.map(instanceName));

@@ -76,15 +76,13 @@ export function frame(board: Board, options: FrameOptions): string[] {
   const all = board.rows(now);
   const head = [paint(truncate(heading(board, all, options), width), 'bold'), ''];
   const silence = board.heardAt === undefined ? undefined : now - board.heardAt;
-  if (silence !== undefined && silence > idleTimeoutMs)
-    head.splice(
-      1,
-      0,
-      paint(
-        fitted(`no response from the cluster for ${age(wall - silence, wall)}: this view may be stale`, width),
-        'red',
-      ),
-    );
+  if (silence !== undefined && silence > idleTimeoutMs) {
+    const since = age(wall - silence, wall);
+    const warning = board.rejection
+      ? `no updates for ${since}: ${board.rejection}`
+      : `no response from the cluster for ${since}: this view may be stale`;
+    head.splice(1, 0, paint(fitted(warning, width), 'red'));
+  }
   if (all.length === 0)
     return [...head, board.heardAt === undefined ? 'waiting for the cluster' : 'no instances'].slice(0, rows);
   const shown = all.slice(0, Math.max(1, all.length > rows - head.length - 1 ? rows - head.length - 2 : all.length));

@@ -147,11 +147,9 @@ export class Identity {
   }
 }
 
-/**
- * Returns true if a login error may be transient. UNAUTHENTICATED without a reason means that the port requires TLS.
- */
-function isTransient({ reason, metadata }: QuorateError): boolean {
-  return reason !== 'REQUEST_TOO_LARGE' && metadata.code !== 'UNAUTHENTICATED';
+/** Returns true if a login error may be transient. */
+function isTransient({ reason }: QuorateError): boolean {
+  return reason !== 'REQUEST_TOO_LARGE' && reason !== 'CONNECTION_REJECTED';
 }
 
 function bearer(secret: string): SentMetadata {

@@ -102,7 +102,7 @@ export class WatchedService {
     return () => this.listeners.delete(listener);
   }
 
-  /** True if the watch has failed permanently or the client was closed. */
+  /** True if the watch was rejected at its start, or the client was closed. */
   get ended(): boolean {
     return this.view.closed;
   }
@@ -148,7 +148,7 @@ export class WatchedService {
         if (this.settings === known) this.apply(confirmed);
       }
     } catch (error) {
-      // Keep the previous settings. A permanent error also ends the view, which reports it.
+      // Keep the previous settings. The view has the same error, and reports it.
       if (!(error instanceof QuorateError)) throw error;
     }
     if (this.ended) return;

@@ -13,6 +13,7 @@ import type { Cancellable } from '../connection/transport.js';
 import { cancelled } from '../errors.js';
 import type { ConfigEvent } from '../watch/events.js';
 import type { WatchSource } from '../watch/resumable-watch.js';
+import { staleMsOf } from '../watch/stalls.js';
 import { type Difference, differences, freeze } from './difference.js';
 import {
   type BindingScope,
@@ -182,9 +183,12 @@ export class ConfigBinding<Value> {
     return this.currentProblem;
   }
 
-  /** The error that closed the binding, such as INVALID_NAME, or the access error that currently blocks its updates. */
+  /**
+   * The error that closed the binding at its start, such as INVALID_NAME, or the error that currently blocks the updates
+   * of its documents or secrets. A binding that has started retries until it is closed.
+   */
   get error(): QuorateError | undefined {
-    return this.failure;
+    return this.failure ?? (this.closed ? undefined : this.secrets?.stall);
   }
 
   /**
@@ -276,7 +280,11 @@ export class ConfigBinding<Value> {
     this.source.start(
       {
         onEvent: (event) => this.onEvent(event),
-        retriesAfter: (denial) => this.outlasts(denial),
+        // A binding that has had only invalid documents is running too: it waits for their fix.
+        retriesAfter: () => this.applied !== undefined || this.latestRevision > 0,
+        onStall: (error) => {
+          this.failure = error;
+        },
         onEnd: (error) => this.end(error),
       },
       undefined,
@@ -325,24 +333,9 @@ export class ConfigBinding<Value> {
     this.apply(this.fallback.value, 'file');
   }
 
-  /**
-   * Keeps retrying after an access error once there is a value. Otherwise the application would silently use stale
-   * configuration forever.
-   */
-  private outlasts(denial: QuorateError): boolean {
-    if (!this.applied) return false;
-    if (!this.failure)
-      this.log.error(
-        { reason: denial.reason, error: denial.message },
-        'access denied for a binding; keeping the current value and retrying',
-      );
-    this.failure = denial;
-    return true;
-  }
-
   private onEvent(event: ConfigEvent): void {
     this.checkFile();
-    this.failure = undefined;
+    if (staleMsOf(event) === 0) this.failure = undefined;
     this.latestRevision = event.revision;
     if (event.kind === 'progress') return;
     if (event.kind === 'snapshot') this.keepLost(event.items);

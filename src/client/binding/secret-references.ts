@@ -2,10 +2,12 @@
  * Resolves references such as `{"$secret": "prod/db/password"}` in a binding's documents. Each secret has its own
  * watch.
  */
+import type { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { errorMessage } from '../../base/thrown.js';
 import type { ConfigSource } from '../config/config-watch.js';
 import { type ConfigDocument, type DocumentRef, parseDocumentName } from '../config/document.js';
+import { staleMsOf } from '../watch/stalls.js';
 import { issuePath, type SchemaIssue } from './standard-schema.js';
 
 type Path = readonly string[];
@@ -32,6 +34,8 @@ export function redactIssue(issue: SchemaIssue, secrets: readonly Path[]): Schem
 export class SecretReferences {
   /** Called when a watched secret changes. */
   onChange: () => void = () => {};
+  /** If set, this reports in place of the client that a secret in use gets no updates. */
+  onStall: ((name: string, error: QuorateError) => void) | undefined;
   private readonly followed = new Map<string, WatchedSecret>();
   /** The secrets that documents have referenced since unused secret watches were last closed. */
   private readonly referenced = new Set<string>();
@@ -44,6 +48,11 @@ export class SecretReferences {
     private readonly watch: (document: DocumentRef) => ConfigSource,
     private readonly optionName = 'the binding\'s "secrets" option',
   ) {}
+
+  /** The error that blocks the updates of a secret in use. */
+  get stall(): QuorateError | undefined {
+    return [...this.followed.values()].find(({ stall }) => stall)?.stall;
+  }
 
   /** Returns a copy of the value in which each reference is replaced by the secret's text. */
   async resolve(value: unknown): Promise<Resolved> {
@@ -104,7 +113,8 @@ export class SecretReferences {
     const allows = (pattern: string) =>
       pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
     if (this.closed || !ref || !this.allowed.some(allows)) return;
-    const secret = this.followed.get(name) ?? new WatchedSecret(this.watch(ref), () => this.onChange());
+    const onStall = this.onStall?.bind(undefined, name);
+    const secret = this.followed.get(name) ?? new WatchedSecret(this.watch(ref), () => this.onChange(), onStall);
     this.followed.set(name, secret);
     this.referenced.add(name);
     await secret.loaded;
@@ -126,6 +136,7 @@ interface State {
 
 class WatchedSecret {
   failure: Error | undefined;
+  stall: QuorateError | undefined;
   /** Resolves once the first snapshot or an error has arrived. */
   readonly loaded: Promise<void>;
   private newest: State = { revision: 0 };
@@ -136,6 +147,7 @@ class WatchedSecret {
   constructor(
     readonly source: ConfigSource,
     private readonly onChange: () => void,
+    onStall: ((error: QuorateError) => void) | undefined,
   ) {
     this.loaded = new Promise((resolve) => {
       this.onFirst = resolve;
@@ -143,13 +155,21 @@ class WatchedSecret {
     source.start(
       {
         onEvent: (event) => {
+          if (staleMsOf(event) === 0) this.stall = undefined;
           if (event.kind === 'progress' || (event.kind === 'changes' && event.items.length === 0)) return;
           this.newest = { document: event.items.find(({ deleted }) => !deleted), revision: event.revision };
           this.notify(undefined);
         },
-        retriesAfter: (denial) => {
-          if (!this.failure) this.notify(denial);
+        retriesAfter: (rejection) => {
+          if (!this.failure) this.notify(rejection);
           return true;
+        },
+        reportsStalls: onStall !== undefined,
+        onStall: (error) => {
+          // Without a value, the failure makes the documents that reference the secret invalid.
+          if (!this.newest.document) return;
+          if (error.reason !== this.stall?.reason) onStall?.(error);
+          this.stall = error;
         },
         onEnd: (error) => this.notify(error),
       },

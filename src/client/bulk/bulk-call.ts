@@ -4,7 +4,7 @@
  */
 
 import { setLongTimeout, type Timer } from '../../base/async/timers.js';
-import { isDenial, QuorateError } from '../../base/errors.js';
+import { QuorateError } from '../../base/errors.js';
 import { bulkActions } from '../../wire/proto/bulk-fields.js';
 import {
   type BulkRefusal,
@@ -19,7 +19,7 @@ import type { Backoff } from '../connection/backoff.js';
 import type { Connection } from '../connection/connection.js';
 import type { Endpoint } from '../connection/endpoint.js';
 import type { DuplexStream } from '../connection/transport.js';
-import { deniedInDoubt, type Failure, failureOf, identityChangedInDoubt, isDenied } from '../errors.js';
+import { deniedInDoubt, type Failure, failureOf, identityChangedInDoubt, isAccessError, isDenied } from '../errors.js';
 import { Packets } from './packets.js';
 
 /** The maximum number of packets in flight. Members retain the results of slightly more than this. */
@@ -208,6 +208,7 @@ export class BulkCall {
     if (isDenied(failure) && this.login.renew(error)) this.failOver(error, !this.login.shouldFailOver);
     else if (error.reason === 'STREAM_EXPIRED') this.onExpired(error);
     else if (error.reason === 'STREAM_GAP') this.failOver(error, true);
+    else if (error.reason === 'CONNECTION_REJECTED') this.end(error);
     else if (retry === 'never' && error.reason !== 'CANCELLED' && error.reason !== 'DEADLINE_EXCEEDED') this.end(error);
     else this.failOver(error, retry === 'later', retryAfterMs);
   }
@@ -270,7 +271,7 @@ export class BulkCall {
 
   private end(error: QuorateError): void {
     if (this.over) return;
-    const reported = isDenial(error.reason) && this.isInDoubt ? deniedInDoubt(error) : error;
+    const reported = isAccessError(error) && this.isInDoubt ? deniedInDoubt(error) : error;
     this.close();
     this.listener.onFailure(reported);
   }

@@ -12,6 +12,7 @@ import {
   type Failure,
   failureOf,
   identityChangedInDoubt,
+  isAccessError,
   mayHaveBeenApplied,
 } from '../errors.js';
 import type { Backoff } from './backoff.js';
@@ -292,7 +293,7 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
 
   private fail(error: QuorateError): void {
     if (this.done) return;
-    const reported = isDenial(error.reason) && this.isInDoubt ? deniedInDoubt(error) : error;
+    const reported = isAccessError(error) && this.isInDoubt ? deniedInDoubt(error) : error;
     this.end();
     this.reject(reported);
   }

@@ -21,6 +21,7 @@ import { flag, invalidArgument, milliseconds, text } from '../checks.js';
 import { ConsumerIdentity } from '../config/consumer.js';
 import { cancelled, reasonOf } from '../errors.js';
 import { type CallOptions, type ConnectOptions, defaultTuning, type Tuning } from '../options.js';
+import { Stalls } from '../watch/stalls.js';
 import { ClientCall, type Procedure } from './client-call.js';
 import type { Endpoint } from './endpoint.js';
 import { parseEndpoint, parseEndpoints, wantTls } from './endpoint-list.js';
@@ -60,6 +61,7 @@ export class Connection {
   readonly startup = opaque(new Startup(this));
   /** Sends the acknowledgments that no drain waits for. */
   readonly pacer: Pacer;
+  readonly stalls: Stalls;
   /** The default timeout of a request. */
   readonly timeoutMs: number;
   /** The absolute path of the directory for cached instances. */
@@ -94,6 +96,7 @@ export class Connection {
     // Fail fast on invalid TLS options.
     secureContext(tls);
     this.pacer = opaque(new Pacer(fullTuning.acknowledgeMs));
+    this.stalls = opaque(new Stalls(log));
     this.ring = new Ring(
       addresses,
       (address) => open(address, tls, fullTuning),

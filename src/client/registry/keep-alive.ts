@@ -1,6 +1,7 @@
 /** Renews all of a client's leases over one stream, failing over between members. */
 
 import { setLongTimeout, type Timer } from '../../base/async/timers.js';
+import { QuorateError, type Reason } from '../../base/errors.js';
 import { type KeepAliveRequestIn, type KeepAliveResponse, registryService } from '../../wire/proto/gen/quorate.js';
 import { StreamLogin } from '../auth/stream-login.js';
 import type { Backoff } from '../connection/backoff.js';
@@ -19,10 +20,12 @@ interface KeptLease {
    */
   dueAt: number;
   sentAt: number;
-  /** When the lease expires without another renewal, by performance.now(). Infinity once that has been reported. */
+  /** When the lease expires without another renewal, by performance.now(). */
   expiresAt: number;
+  /** The errors that have been reported since that time. */
+  readonly reported: Set<Reason>;
   readonly instance: InstanceRef | undefined;
-  readonly onOverdue: (reason: string) => void;
+  readonly onOverdue: (error: QuorateError | undefined) => void;
   readonly onEnded: (how: Ended, sharedEndpoint?: string) => void;
 }
 
@@ -52,14 +55,15 @@ export class KeepAlives implements Closable, Movable {
   /**
    * @param ref The instance that the lease must keep registered. Without it, only the lease is checked.
    * @param onEnded Called once if the lease no longer keeps the instance registered. Renewal then stops.
-   * @param onOverdue Called once per outage if no renewal has succeeded for a whole TTL. Renewal continues.
+   * @param onOverdue Called once for each cause if no renewal has succeeded for a whole TTL. Renewal continues, and the
+   * next success calls it without an error.
    */
   keep(
     lease: string,
     ttlMs: number,
     ref: InstanceRef | undefined,
     onEnded: (how: Ended, sharedEndpoint?: string) => void,
-    onOverdue: (reason: string) => void,
+    onOverdue: (error: QuorateError | undefined) => void,
   ): void {
     if (this.leases.size === 0) {
       if (!this.connection.adopt(this)) return;
@@ -69,7 +73,7 @@ export class KeepAlives implements Closable, Movable {
     const instance = ref && { namespace: ref.namespace, service: ref.service, id: ref.id };
     const now = performance.now();
     const times = { dueAt: now + ttlMs / 3, sentAt: 0, expiresAt: now + ttlMs };
-    this.leases.set(lease, { ttlMs, ...times, instance, onEnded, onOverdue });
+    this.leases.set(lease, { ttlMs, ...times, reported: new Set(), instance, onEnded, onOverdue });
     this.schedule();
   }
 
@@ -114,7 +118,7 @@ export class KeepAlives implements Closable, Movable {
     const now = performance.now();
     for (const lease of this.leases.values()) {
       if (lease.sentAt !== 0 && now - lease.sentAt >= this.responseTimeoutMs(lease)) {
-        this.failOver('the member does not respond to keep-alives');
+        this.failOver(new QuorateError('UNREACHABLE', 'the member does not respond to keep-alives'));
         return;
       }
     }
@@ -143,7 +147,7 @@ export class KeepAlives implements Closable, Movable {
       if (this.stream === stream) this.onFailure(failureOf(error, this.endpoint.address));
     });
     stream.on('end', () => {
-      if (this.stream === stream) this.failOver('the stream ended');
+      if (this.stream === stream) this.failOver(new QuorateError('UNREACHABLE', 'the stream ended'));
     });
     return stream;
   }
@@ -160,6 +164,10 @@ export class KeepAlives implements Closable, Movable {
       lease.dueAt = (lease.sentAt || performance.now()) + lease.ttlMs / 3;
       lease.sentAt = 0;
       lease.expiresAt = performance.now() + lease.ttlMs;
+      if (lease.reported.size > 0) {
+        lease.reported.clear();
+        lease.onOverdue(undefined);
+      }
     } else {
       this.forget(response.lease);
       lease.onEnded(response.replaced ? 'replaced' : 'lost', response.sharedEndpoint);
@@ -169,11 +177,11 @@ export class KeepAlives implements Closable, Movable {
 
   private onFailure(failure: Failure): void {
     const { error, retryAfterMs } = failure;
-    this.reportOverdue(error.message);
+    this.reportOverdue(error);
     if (error.reason === 'LOGIN_DELAYED') this.reopenIn(this.backoff.next(retryAfterMs));
-    else if (!isDenied(failure)) this.failOver(error.message);
+    else if (!isDenied(failure)) this.failOver(error);
     else if (!this.login.renew(error)) this.giveUp(error.message);
-    else if (this.login.shouldFailOver) this.failOver(error.message);
+    else if (this.login.shouldFailOver) this.failOver(error);
     else this.reopenIn(0);
   }
 
@@ -189,22 +197,25 @@ export class KeepAlives implements Closable, Movable {
   }
 
   /** Fails over to the next member and resends pending keep-alives. */
-  private failOver(reason: string): void {
+  private failOver(error: QuorateError): void {
     const { ring } = this.connection;
-    this.reportOverdue(reason);
+    const reason = error.message;
+    this.reportOverdue(error);
     ring.log.debug({ from: this.endpoint.address, why: reason }, 'reconnecting the keep-alive stream');
     ring.leave(this.endpoint, reason);
     this.endpoint = ring.after(this.endpoint);
     this.failures++;
-    this.reopenIn(this.failures < ring.size ? 0 : this.backoff.next());
+    // Each rejected connection costs a member a TLS handshake.
+    const minMs = error.reason === 'CONNECTION_REJECTED' ? ring.tuning.deniedMs : 0;
+    this.reopenIn(this.failures < ring.size ? 0 : this.backoff.next(minMs));
   }
 
-  private reportOverdue(reason: string): void {
+  private reportOverdue(error: QuorateError): void {
     const now = performance.now();
     for (const lease of this.leases.values()) {
-      if (lease.expiresAt > now) continue;
-      lease.expiresAt = Number.POSITIVE_INFINITY;
-      lease.onOverdue(reason);
+      if (lease.expiresAt > now || lease.reported.has(error.reason)) continue;
+      lease.reported.add(error.reason);
+      lease.onOverdue(error);
     }
   }
 

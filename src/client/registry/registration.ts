@@ -16,7 +16,8 @@ import type { Ended, KeepAlives } from './keep-alive.js';
 
 /**
  * The state of a registration. It is `lost` from the expiry of its lease until it has been re-registered, and with
- * `retryInBackground` also until it is first registered.
+ * `retryInBackground` also until it is first registered. A lease counts as expired if the cluster has rejected its
+ * renewals for a whole TTL.
  */
 export type RegistrationState = 'registered' | 'lost' | 'reregistered' | 'closed';
 
@@ -30,10 +31,15 @@ export interface RegistrationOptions extends CallOptions {
   /** Whether `close()` deregisters the instance. If false, it stays until its lease expires. Default: true. */
   readonly deregisterOnClose?: boolean;
   /**
-   * Called on every state change. `lost` means that the lease expired, and `reregistered` that the instance has a new
-   * lease. Without this listener or the client's `log`, a lost registration causes a process warning.
+   * Called on every state change. `lost` means that the lease expired, and `reregistered` that the instance has a valid
+   * lease again. Without this listener or the client's `log`, a lost registration causes a process warning.
    */
   readonly onStateChange?: (state: RegistrationState) => void;
+  /**
+   * Called with each new reason why the instance cannot be registered, or has not been renewed within its TTL. The client
+   * keeps retrying.
+   */
+  readonly onError?: (error: Error) => void;
   /**
    * Called when a newer registration replaces this one, for example in a rolling restart. This registration is then
    * `closed`, and its methods fail with LEASE_MISMATCH.
@@ -287,9 +293,20 @@ export class Registration {
       if (how === 'replaced' && !canJoin) this.onReplaced();
       else this.onLost();
     };
-    this.keepAlives.keep(lease, ttlMs, this.data, onEnded, (reason) =>
-      this.warn('a registration could not be renewed within its TTL and may have expired', { error: reason }),
-    );
+    this.keepAlives.keep(lease, ttlMs, this.data, onEnded, (error) => this.onOverdue(error));
+  }
+
+  /** Keeps the lease, because only its renewal shows whether another process has replaced the instance meanwhile. */
+  private onOverdue(error: QuorateError | undefined): void {
+    if (!error) {
+      if (this.current === 'lost') this.setState('reregistered');
+      return;
+    }
+    this.warn('a registration could not be renewed within its TTL and may have expired', { error: error.message });
+    this.call(() => this.options?.onError?.(error));
+    // Leases do not expire in an outage, but they do in a cluster that rejects this client.
+    const isOutage = isUnavailable(error) || error.code === Code.UNAVAILABLE;
+    if (!isOutage && !this.ending && this.current !== 'lost') this.setState('lost');
   }
 
   /** Logs a problem. If the application would not hear of it otherwise, it also becomes a process warning. */
@@ -311,7 +328,7 @@ export class Registration {
     // Start re-registering before notifying, so that a listener that calls update() sees the re-registration in
     // progress.
     this.restoring = this.restore();
-    this.setState('lost');
+    if (this.current !== 'lost') this.setState('lost');
   }
 
   /** Yields to the newer registration. Re-registering would make the two replace each other forever. */
@@ -366,6 +383,7 @@ export class Registration {
           error: errorMessage(error),
           isHandled: reasons.has(reasonOf(error)),
         });
+        if (error instanceof Error && !reasons.has(reasonOf(error))) this.call(() => this.options?.onError?.(error));
         reasons.add(reasonOf(error));
         await this.pause(backoff.next());
       }

@@ -92,10 +92,14 @@ export class SharedStream implements WatchSink<RegistryEvent> {
     if (event.kind !== 'progress') this.follower.acknowledge(event.revision);
   }
 
-  /** An access error may concern only one of several services, so it ends a shared stream. */
-  retriesAfter(denial: QuorateError): boolean {
+  /** A rejection may concern only one of several services, so it ends a shared stream. */
+  retriesAfter(rejection: QuorateError): boolean {
     if (this.isShared || this.isTentative) return false;
-    return this.watches[0]?.sink?.retriesAfter?.(denial) ?? false;
+    return this.watches[0]?.sink?.retriesAfter?.(rejection) ?? false;
+  }
+
+  onStall(error: QuorateError): void {
+    for (const { sink } of this.watches) sink?.onStall?.(error);
   }
 
   failsOver(): boolean {

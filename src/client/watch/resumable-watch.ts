@@ -16,6 +16,7 @@ import { encodeRequest } from '../connection/request.js';
 import type { Cancellable, ResponseStream } from '../connection/transport.js';
 import { type Failure, failureOf, isDenied } from '../errors.js';
 import type { ProgressEvent, SnapshotEvent } from './events.js';
+import { staleMsOf } from './stalls.js';
 
 export interface ChangesEvent {
   readonly kind: 'changes';
@@ -28,8 +29,15 @@ export type WatchEvent<Item, Changes extends ChangesEvent> = SnapshotEvent<Item>
 /** Receives the events of a WatchSource. */
 export interface WatchSink<Event> {
   onEvent(event: Event): void;
-  /** Return true to keep retrying after an access error. Otherwise the error ends the watch. */
-  retriesAfter?(denial: QuorateError): boolean;
+  /** Return true to keep retrying after the cluster has rejected the watch. Otherwise the watch ends. */
+  retriesAfter?(rejection: QuorateError): boolean;
+  /**
+   * Called repeatedly while the watch retries after a rejection, or has long found no member with a quorum. An event that
+   * is not stale ends that state.
+   */
+  onStall?(error: QuorateError): void;
+  /** True if the sink tells the user about a stall. Otherwise the client does. */
+  readonly reportsStalls?: boolean;
   /** Return false to end the watch when its member fails, instead of resuming it on another. */
   failsOver?(): boolean;
   /** Called once when the watch ends, but not after close(). The error is undefined if the client was closed. */
@@ -144,6 +152,11 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   private openedAt = 0;
   /** The number of stream failures since the last delivered event. */
   private failures = 0;
+  /** The last failure since a member with a quorum served the watch, and the time of the first. */
+  private outage: { readonly error: QuorateError; readonly since: number } | undefined;
+  /** True if the watch was rejected since then, which explains more than the failures of other members. */
+  private isRejected = false;
+  private hasDelivered = false;
   /** The number of consecutive failovers from members that had lost contact with the leader. */
   private staleFailovers = 0;
   /** When members first reported that the resume revision is in the future. */
@@ -250,6 +263,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     this.protocol.feedback?.leave(this.previous?.endpoint);
     this.dropPrevious();
     this.connection.rebalancer.delete(this);
+    this.connection.stalls.onClosed(this);
     this.drop();
     this.connection.release(this.clientHandle);
   }
@@ -280,9 +294,11 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
 
   private afterLogin(failure: Failure | undefined): void {
     if (!failure) this.open();
-    else if (isDenied(failure)) this.waitOrEnd(failure.error);
-    else if (failure.retry === 'never') this.end(failure.error);
-    else this.reopening = setLongTimeout(() => this.open(), this.backoff.next(failure.retryAfterMs));
+    else if (failure.retry === 'never') this.waitOrEnd(failure.error);
+    else {
+      this.noteOutage(failure.error);
+      this.reopening = setLongTimeout(() => this.open(), this.backoff.next(failure.retryAfterMs));
+    }
   }
 
   private drop(): void {
@@ -376,7 +392,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     // Another member may be fresher. The watch resumes there after this revision, so it never goes back.
     if (this.staleMs > 0 && this.stream && this.staleFailovers < this.connection.ring.size - 1) {
       this.staleFailovers++;
-      this.failOver(`the member has had no quorum for ${this.staleMs} ms`, false);
+      this.failOver(new QuorateError('NO_QUORUM', `the member has had no quorum for ${this.staleMs} ms`), false);
     }
   }
 
@@ -418,7 +434,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
       // If every member has lost the leader, stay on each for a while instead of cycling through them rapidly.
       if (this.staleFailovers < ring.size - 1 || performance.now() - this.openedAt > limit) {
         this.staleFailovers++;
-        this.failOver(`the member has not heard from the leader for ${leaderContactAgeMs} ms`, false);
+        const message = `the member has not heard from the leader for ${leaderContactAgeMs} ms`;
+        this.failOver(new QuorateError('NO_QUORUM', message), false);
         return;
       }
     } else {
@@ -440,39 +457,56 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     this.backoff.reset();
     this.aheadSince = undefined;
     if (!isProgress(event) && this.protocol.isAwaited?.(event)) this.awaited = revision;
-    this.sink?.onEvent(this.staleMs > 0 ? { ...event, staleMs: this.staleMs } : event);
+    const aged = this.staleMs > 0 ? { ...event, staleMs: this.staleMs } : event;
+    this.hasDelivered = true;
+    this.isRejected = false;
+    if (staleMsOf(aged) > 0) this.noteOutage(new QuorateError('NO_QUORUM', `${this.endpoint.address} has no quorum`));
+    else if (this.outage) {
+      this.outage = undefined;
+      this.connection.stalls.onRecovered(this);
+    }
+    this.sink?.onEvent(aged);
   }
 
   private onDenial(error: QuorateError): void {
     this.drop();
     if (!this.login.renew(error)) this.waitOrEnd(error);
-    else if (this.login.shouldFailOver) this.failOver(error.message, false);
+    else if (this.login.shouldFailOver) this.failOver(error, false);
     else this.open();
   }
 
-  /** Retries after an access error if the sink wants to, because the credentials file or the permissions may change. */
-  private waitOrEnd(denial: QuorateError): void {
-    if (!this.sink?.retriesAfter?.(denial)) {
-      this.end(denial);
+  /**
+   * Retries after a rejection if the sink wants to. Credentials, permissions, proxies and members all change while a
+   * program runs, so the only final error is one in the name that the program itself has chosen.
+   */
+  private waitOrEnd(rejection: QuorateError): void {
+    if (rejection.reason === 'INVALID_NAME' || !this.sink?.retriesAfter?.(rejection)) {
+      this.end(rejection);
       return;
     }
     const { ring } = this.connection;
+    this.drop();
     this.login.reset();
+    this.noteOutage(rejection);
+    this.isRejected = true;
     // Switch members, because this one may be partitioned and never learn of new credentials or permissions.
     this.endpoint = ring.after(this.endpoint);
     this.reopening = setLongTimeout(() => this.open(), this.backoff.next(ring.tuning.deniedMs));
+    this.stall(rejection);
   }
 
   private onFailure(failure: Failure): void {
     const { error, retry } = failure;
-    if (retry === 'elsewhere') this.connection.startup.onFailure(this.endpoint, error);
+    const { startup, ring } = this.connection;
+    if (retry === 'elsewhere') startup.onFailure(this.endpoint, error);
     if (isDenied(failure)) this.onDenial(error);
     else if (error.reason === 'REVISION_IN_FUTURE') this.onAhead(error);
+    else if (error.reason === 'CONNECTION_REJECTED' && this.failures >= ring.size - 1) this.waitOrEnd(error);
     // A running watch outlasts a full quota, which may still count the watch's own previous stream.
-    else if (error.reason === 'QUOTA_EXCEEDED' && this.hasStarted) this.failOver(error.message, true);
+    else if (error.reason === 'QUOTA_EXCEEDED' && this.hasStarted) this.failOver(error, true);
     else if (retry !== 'never' || error.reason === 'CANCELLED' || error.reason === 'DEADLINE_EXCEEDED')
-      this.failOver(error.message, retry === 'later');
-    else this.end(error);
+      this.failOver(error, retry === 'later');
+    else this.waitOrEnd(error);
   }
 
   /**
@@ -495,12 +529,18 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
       );
       this.revision = undefined;
     }
-    this.failOver(error.message, false);
+    this.failOver(error, false);
   }
 
   private onWatchdog(): void {
-    if (!this.stream || this.paused) return;
+    if (this.paused) return;
     const { tuning, size } = this.connection.ring;
+    const { outage } = this;
+    // A watch that is still starting has a caller who waits for it, and gets the cause from there.
+    const isRunning = this.hasStarted || this.hasDelivered;
+    if (outage && isRunning && !this.isRejected && performance.now() - outage.since > tuning.watchQuietMs)
+      this.stall(outage.error);
+    if (!this.stream) return;
     // The first request to a service waits only so long, and the one member that is up may be the last in the ring.
     const isSearching = this.protocol.allowsStale && !this.origin && this.failures < size - 1;
     if (performance.now() - this.lastMessageAt <= tuning.watchQuietMs * (isSearching ? searchingFactor : 1)) return;
@@ -508,8 +548,20 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     this.failOver('the member stopped sending on a watch', false);
   }
 
-  private failOver(reason: string, later: boolean): void {
+  private noteOutage(error: QuorateError): void {
+    this.outage = { error, since: this.outage?.since ?? performance.now() };
+  }
+
+  private stall(error: QuorateError): void {
+    if (this.sink && !this.sink.reportsStalls) this.connection.stalls.add(this, error);
+    this.sink?.onStall?.(error);
+  }
+
+  private failOver(cause: QuorateError | string, later: boolean): void {
+    const error = typeof cause === 'string' ? new QuorateError('UNREACHABLE', cause) : cause;
+    const reason = error.message;
     this.drop();
+    this.noteOutage(error);
     if (this.sink?.failsOver?.() === false) {
       this.end(undefined);
       return;

@@ -6,6 +6,7 @@ import { cancelled } from '../errors.js';
 import { defaultTuning } from '../options.js';
 import type { SnapshotEvent } from './events.js';
 import type { ChangesEvent, WatchEvent, WatchSource } from './resumable-watch.js';
+import { staleMsOf } from './stalls.js';
 
 /** A view applies each event at once, so it never pauses its source. */
 export type ViewSource<Event> = Omit<WatchSource<Event>, 'pause' | 'resume'>;
@@ -74,7 +75,10 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
     source.start(
       {
         onEvent: (event) => this.onEvent(event),
-        retriesAfter: (denial) => this.outlasts(denial),
+        retriesAfter: () => this.state === 'live',
+        onStall: (error) => {
+          this.failure = error;
+        },
         onEnd: (error) => this.end(error),
       },
       undefined,
@@ -108,12 +112,15 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
     return this.source.drifts;
   }
 
-  /** True if the view or its client was closed, or if the view failed permanently. */
+  /** True if the view or its client was closed, or if the cluster rejected the view before it was ready. */
   get closed(): boolean {
     return this.state === 'closed';
   }
 
-  /** The error that closed the view, such as INVALID_NAME, or the access error that currently blocks its updates. */
+  /**
+   * The error that closed the view before it was ready, such as INVALID_NAME, or the error that currently blocks its
+   * updates. A view that has been ready retries until it is closed.
+   */
   get error(): QuorateError | undefined {
     return this.failure;
   }
@@ -141,31 +148,13 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
 
   private readonly onAbort = (): void => this.close();
 
-  /**
-   * Keeps retrying after an access error once the view is ready. Otherwise the application would silently use stale
-   * data forever.
-   */
-  private outlasts(denial: QuorateError): boolean {
-    if (this.state !== 'live') return false;
-    if (!this.failure)
-      this.log.error(
-        { reason: denial.reason, error: denial.message },
-        'access denied for a view; keeping the current state and retrying',
-      );
-    this.failure = denial;
-    return true;
-  }
-
   private onEvent(event: WatchEvent<Item, Changes>): void {
     const now = performance.now();
     if (this.staleMs > 0 && !(isSnapshot(event) && event.isUnrelated)) this.lastOutageAt = now;
-    // Members before 0.5.0 report only the time since they heard from the leader.
-    const silentMs =
-      'leaderContactAgeMs' in event && event.leaderContactAgeMs > this.quietMs ? event.leaderContactAgeMs : 0;
-    const { staleMs = silentMs } = event;
+    const staleMs = staleMsOf(event, this.quietMs);
     this.isMarkedStale = staleMs > 0;
     this.confirmedAt = this.latestRevision > 0 ? Math.max(this.confirmedAt, now - staleMs) : now - staleMs;
-    this.failure = undefined;
+    if (staleMs === 0) this.failure = undefined;
     this.latestRevision = event.revision;
     if (isSnapshot(event)) this.onSnapshot(event);
     else if (event.kind === 'changes') this.onChanges(event);

@@ -1,5 +1,5 @@
 /** A watch as an async iterable with a bounded queue. */
-import type { QuorateError } from '../../base/errors.js';
+import { isDenial, type QuorateError } from '../../base/errors.js';
 import { integer } from '../checks.js';
 import type { Closable } from '../connection/connection.js';
 import type { WatchOptions } from './events.js';
@@ -18,12 +18,15 @@ interface Waiter<Event> {
  * An async iterator of watch events. The watch starts on the first `next()`.
  *
  * A slow consumer causes backpressure: the member coalesces changes instead of this process buffering them. Iteration
- * ends on `break`, `close()`, an aborted signal or when the client is closed. It throws only errors that a failover
- * cannot fix, such as INVALID_NAME.
+ * ends on `break`, `close()`, an aborted signal or when the client is closed. It throws if the cluster rejects it
+ * at its start, as with INVALID_NAME, or denies access later. After any other error, it retries.
  */
 export class Watch<Event extends { readonly kind: string; readonly revision: number }>
   implements AsyncIterableIterator<Event, undefined>, Closable
 {
+  /** If set before the start, this reports in place of the client that the watch gets no updates. @internal */
+  onStall: ((error: QuorateError) => void) | undefined;
+  private hasEvents = false;
   private readonly queue: Event[] = [];
   private readonly waiters: Waiter<Event>[] = [];
   private state: 'new' | 'running' | 'paused' | 'ended' = 'new';
@@ -90,12 +93,16 @@ export class Watch<Event extends { readonly kind: string; readonly revision: num
     this.state = 'running';
     const sink: WatchSink<Event> = {
       onEvent: (event) => this.onEvent(event),
+      retriesAfter: ({ reason }) => this.hasEvents && !isDenial(reason),
+      reportsStalls: this.onStall !== undefined,
+      onStall: (error) => this.onStall?.(error),
       onEnd: (error) => this.end(error),
     };
     this.source.start(sink, this.afterRevision);
   }
 
   private onEvent(event: Event): void {
+    this.hasEvents = true;
     if (event.kind === 'progress' && !this.options.progress) return;
     const waiter = this.waiters.shift();
     if (waiter) {

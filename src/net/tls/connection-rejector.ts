@@ -63,6 +63,8 @@ function forbiddenResponse(body: string): string {
     'content-type: text/plain; charset=utf-8',
     `content-length: ${Buffer.byteLength(body)}`,
     'connection: close',
+    // An agent must tell this from the denial of a request that it forwards.
+    'x-quorate-reason: CONNECTION_REJECTED',
   ];
   return `${head.join('\r\n')}\r\n\r\n${body}`;
 }

@@ -12,7 +12,7 @@ import { agentHeaders, agentPaths, unknownAgentReason } from '../../wire/agent.j
 import type { AgentCredentials } from './credentials.js';
 import type { Definitions } from './definition-files.js';
 import { LocalChecks } from './local-checks.js';
-import { MemberError, type Members, type Reply } from './members.js';
+import { ConnectionRejected, MemberError, type Members, type Reply } from './members.js';
 
 export interface Host {
   readonly node: string;
@@ -78,6 +78,8 @@ export class HostSession {
         this.onSuccess(member);
       } catch (error) {
         if (!(error instanceof MemberError)) throw error;
+        if (error instanceof ConnectionRejected && !this.hasJoined)
+          throw new CommandError(`cannot join through ${error.message}`, CommandExit.DENIED);
         this.onFailure(member, error);
       }
       for (const resolve of waiters) resolve();

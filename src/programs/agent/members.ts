@@ -10,6 +10,7 @@ import http, {
 } from 'node:http';
 import https from 'node:https';
 import { isIP } from 'node:net';
+import { text as readText } from 'node:stream/consumers';
 import { lineageHeader } from '../../base/lineage.js';
 import { parseAddress } from '../../base/settings/address.js';
 import { errorMessage } from '../../base/thrown.js';
@@ -35,6 +36,13 @@ export class MemberError extends Error {
     readonly mayHaveArrived: boolean,
   ) {
     super(`${member}: ${reason}`);
+  }
+}
+
+/** The member did not accept the agent's own certificate, or its connection without TLS. */
+export class ConnectionRejected extends MemberError {
+  constructor(member: string, reason: string) {
+    super(member, reason, false);
   }
 }
 
@@ -150,6 +158,11 @@ export class Members {
       });
       request.on('response', (response) => {
         onConnect();
+        if (reasonIn(response) === 'CONNECTION_REJECTED') {
+          this.onUnreachable(member);
+          const onText = (text: string) => reject(new ConnectionRejected(member, text.trim().slice(0, 500)));
+          return void readText(response).catch(errorMessage).then(onText);
+        }
         this.failures = 0;
         const lineage = response.headers[lineageHeader];
         if (typeof lineage === 'string') this.onLineage?.(lineage);

@@ -1,5 +1,4 @@
 /** A local copy of a namespace's instances by service, which knows whether it can be relied on. */
-import { pause } from '../../base/async/timers.js';
 import type { Connection } from '../../client/connection/connection.js';
 import type { Instance } from '../../client/registry/instance.js';
 import {
@@ -20,7 +19,6 @@ export interface MirrorOptions extends RegistrySelection, Pick<FollowerOptions, 
   readonly signal: AbortSignal;
 }
 
-const restartMs = 5_000;
 const none: ReadonlyMap<string, Instance> = new Map();
 
 export class RegistryMirror {
@@ -36,7 +34,7 @@ export class RegistryMirror {
   era = '';
   private readonly services = new Map<string, Map<string, Instance>>();
   private readonly waiters = new Map<() => void, number>();
-  private follower: RegistryFollower;
+  private readonly follower: RegistryFollower;
 
   constructor(
     private readonly connection: Connection,
@@ -86,19 +84,17 @@ export class RegistryMirror {
   }
 
   private follow(): RegistryFollower {
-    const { subscriber, settings, signal } = this.options;
+    const { subscriber, settings } = this.options;
     const follower = registryFollower(this.connection, this.options, subscriber, { settings });
-    const restart = async (error: Error | undefined): Promise<void> => {
-      if (!error) return;
-      this.setFailure(error);
-      await pause(restartMs, signal);
-      if (!signal.aborted) this.follower = this.follow();
-    };
-    const retriesAfter = (denial: Error): boolean => {
-      this.setFailure(denial);
+    const retriesAfter = (rejection: Error): boolean => {
+      this.setFailure(rejection);
       return true;
     };
-    follower.start({ onEvent: (event) => this.onEvent(event), retriesAfter, onEnd: restart }, undefined);
+    const onEvent = (event: RegistryEvent) => this.onEvent(event);
+    follower.start(
+      { onEvent, retriesAfter, reportsStalls: true, onEnd: (error) => error && this.setFailure(error) },
+      undefined,
+    );
     return follower;
   }
 

@@ -134,6 +134,7 @@ async function register(
     if (state === 'lost') report('lost', 'the registration was lost; registering again');
     if (state === 'reregistered') report('registered', 'registered again');
   };
+  const onError = ({ message }: Error) => report('trouble', `cannot keep the registration; retrying: ${message}`);
   const onReplaced = () =>
     report('replaced', 'replaced by a newer registration with the same ID; the program keeps running unregistered');
   while (!stop.aborted) {
@@ -142,6 +143,7 @@ async function register(
         ttlMs,
         signal: giveUp,
         onStateChange,
+        onError,
         onReplaced,
       });
       report('registered', `registered at ${instance.address} port ${instance.port} (lease ${registration.lease})`);

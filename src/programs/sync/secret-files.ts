@@ -9,6 +9,7 @@ import { SecretReferences } from '../../client/binding/secret-references.js';
 import { ConfigSource } from '../../client/config/config-watch.js';
 import { ConfigDocument } from '../../client/config/document.js';
 import type { Connection } from '../../client/connection/connection.js';
+import { isUnavailable } from '../../client/errors.js';
 import { Rejection } from './rejection.js';
 import { yamlSafeJson } from './yaml-safe-json.js';
 
@@ -39,6 +40,11 @@ export class SecretFiles {
     const watch = (document: { namespace: string; key: string }) =>
       new ConfigSource(connection, document, { isBound: true });
     this.references = allowed && new SecretReferences(allowed, watch, '--secrets');
+    if (!this.references) return;
+    this.references.onStall = (name, error) => {
+      // The sync reports an outage itself.
+      if (!isUnavailable(error)) warn(`cannot follow ${name}; keeping its last value: ${error.message}`);
+    };
   }
 
   /**

@@ -18,6 +18,7 @@ import { type ConfigDocument, checkHasValue } from '../../client/config/document
 import type { ProcessExit } from '../../client/config/exit.js';
 import type { Connection } from '../../client/connection/connection.js';
 import type { Cancellable } from '../../client/connection/transport.js';
+import { isUnavailable, reasonOf } from '../../client/errors.js';
 import type { ConfigEvent } from '../../client/watch/events.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { counted } from '../../terminal/output/table.js';
@@ -73,7 +74,7 @@ export class Sync {
   readonly firstResult: Promise<Error | undefined>;
   /** Resolves when a program can start on `documents`. */
   readonly usable: Promise<void>;
-  /** Resolves if the watch ends with an error that retrying cannot fix. */
+  /** Resolves if the cluster rejects the watch before there are any documents. Afterward, every error is retried. */
   readonly failed: Promise<Error>;
   private onResult: (error: Error | undefined) => void = () => {};
   private onUsable: () => void = () => {};
@@ -108,7 +109,9 @@ export class Sync {
   /** Why the program has not loaded the last good documents after it failed to load others. */
   private unrestored: Error | undefined;
   private rejection: string | undefined;
-  private outage: string | undefined;
+  private outage: Error | undefined;
+  /** The watch's last error since the last event. */
+  private stall: QuorateError | undefined;
   private idleTimer: Cancellable | undefined;
   private retry: Timer | undefined;
   private downTimer: Timer | undefined;
@@ -136,7 +139,7 @@ export class Sync {
 
   /** Why the published documents may not be in effect. */
   get problem(): string | undefined {
-    return this.outage ?? this.foundNothing?.message ?? this.rejection ?? this.unloaded?.message;
+    return this.outage?.message ?? this.foundNothing?.message ?? this.rejection ?? this.unloaded?.message;
   }
 
   /** The revision at which the cluster had no documents in the scope, if it still has none. */
@@ -159,12 +162,17 @@ export class Sync {
     this.source.start(
       {
         onEvent: (event) => this.onEvent(event),
-        retriesAfter: (denial) => {
+        retriesAfter: (rejection) => {
           this.checkCache();
           if (!this.documents) return false;
           this.expectEvent(Number.POSITIVE_INFINITY);
-          this.onOutage(denial);
+          this.onOutage(rejection);
           return true;
+        },
+        reportsStalls: true,
+        onStall: (error) => {
+          this.stall = error;
+          if (this.outage && !isUnavailable(error)) this.onOutage(error);
         },
         onEnd: (error) => {
           if (!error) return;
@@ -259,12 +267,15 @@ export class Sync {
 
   private onSilence(): void {
     this.checkCache();
-    this.onOutage(new QuorateError('UNREACHABLE', `no response from the cluster: ${this.connection.startup.cause}`));
+    if (this.stall && !isUnavailable(this.stall)) this.onOutage(this.stall);
+    else
+      this.onOutage(new QuorateError('UNREACHABLE', `no response from the cluster: ${this.connection.startup.cause}`));
   }
 
-  private onOutage(error: Error): void {
-    if (this.outage !== error.message) this.options.report('trouble', this.withFallback(error));
-    this.outage = error.message;
+  private onOutage(error: QuorateError): void {
+    // The message may name a member, which changes with each attempt.
+    if (reasonOf(this.outage) !== error.reason) this.options.report('trouble', this.withFallback(error));
+    this.outage = error;
     this.fallBack(error);
   }
 
@@ -275,7 +286,7 @@ export class Sync {
   private onEvent(event: ConfigEvent): void {
     this.expectEvent(idleTimeoutMs);
     if (this.outage !== undefined) this.options.report('trouble', 'the cluster is responding again');
-    this.outage = undefined;
+    this.outage = this.stall = undefined;
     if (event.kind === 'progress') return;
     this.checkCache();
     this.revision = event.revision;

@@ -72,7 +72,9 @@ Examples:
           if (state === 'lost') terminal.writeError(`${full}: the registration was lost; registering again`);
           if (state === 'reregistered') terminal.writeError(`${full}: registered again`);
         };
-        const registration = await client.registry.register(instance, { ttlMs, onReplaced, onStateChange });
+        const onError = ({ message }: Error) =>
+          terminal.writeError(`${full}: cannot keep the registration; retrying: ${message}`);
+        const registration = await client.registry.register(instance, { ttlMs, onReplaced, onStateChange, onError });
         const { lease } = registration;
         printResult({ ...name, id, lease, ttlMs }, () => `${full}: registered until Ctrl-C (lease ${lease})`);
         await aborted(AbortSignal.any([interrupted, replaced.signal]));

@@ -1,7 +1,9 @@
 import { Argument, type Command } from 'commander';
 import { formatAddress } from '../../../base/settings/address.js';
+import { isUnavailable } from '../../../client/errors.js';
 import type { Instance } from '../../../client/registry/instance.js';
 import type { RegistryEvent } from '../../../client/watch/events.js';
+import type { Watch } from '../../../client/watch/watch.js';
 import { callCommand, eventText } from '../../../terminal/call.js';
 import { unhealthyReason } from '../../../terminal/output/instance-format.js';
 import { escapeControls } from '../../../terminal/output/table.js';
@@ -67,12 +69,15 @@ Examples:
 
 /** Shows a full-screen live table until Ctrl-C. */
 async function showLive(
-  events: AsyncIterable<RegistryEvent>,
+  events: Watch<RegistryEvent>,
   terminal: Terminal,
   namespace: string,
   services: readonly string[],
 ): Promise<void> {
   const board = new Board();
+  events.onStall = (error) => {
+    board.rejection = isUnavailable(error) ? undefined : escapeControls(error.message);
+  };
   const [only] = services;
   const title = services.length === 1 ? `${namespace}/${only}` : [namespace, ...services].join(' ');
   const screen = new Screen(terminal, (size) =>
