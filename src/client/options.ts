@@ -121,6 +121,8 @@ export interface Tuning {
   readonly startMs: number;
   /** How long after an outage load balancers keep using the vanished instances of a service that has no others. */
   readonly healingMs: number;
+  /** How long a service must be empty and unused before a picker drops it, and its cache file is deleted. */
+  readonly serviceIdleMs: number;
   /** How long close() waits for deregistrations. */
   readonly closeMs: number;
   /** The initial and maximum reconnect backoff of a channel. */
@@ -149,9 +151,16 @@ export const defaultTuning: Tuning = {
   settingsMs: 30_000,
   startMs: 3_000,
   healingMs: 15_000,
+  serviceIdleMs: 600_000,
   closeMs: 2_000,
   reconnectStartMs: 50,
   reconnectCapMs: 500,
   pingMs: 5_000,
   pingTimeoutMs: 3_000,
 };
+
+/** Tests that run whole programs shorten the idle time with a variable, which the other libraries read too. */
+export function tuningFromEnvironment(env: NodeJS.ProcessEnv): Partial<Tuning> {
+  const serviceIdleMs = Number(env.QUORATE_TEST_IDLE_MS);
+  return Number.isSafeInteger(serviceIdleMs) && serviceIdleMs > 0 ? { serviceIdleMs } : {};
+}

@@ -1,10 +1,12 @@
 /** Client-side load balancing for callers that send requests themselves, for example over HTTP. */
 
 import { backoffMs } from '../../base/async/backoff.js';
-import { setLongTimeout, type Timer } from '../../base/async/timers.js';
+import { afterUnref, setLongTimeout, type Timer } from '../../base/async/timers.js';
 import { QuorateError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
 import { balancingPolicyNames, isBalancingPolicyName, type PolicyName } from '../../base/registry/balancing-policy.js';
 import { invalidArgument, milliseconds, numberAtLeast, text } from '../checks.js';
+import { defaultTuning } from '../options.js';
 import type { Instance } from '../registry/instance.js';
 import type { RetryPolicy } from '../registry/routing.js';
 import { Balancer, type BalancerOptions } from './balancer.js';
@@ -64,10 +66,12 @@ const maxEjectionMs = 30_000;
 
 /**
  * Picks instances of services by name, for client-side load balancing. Watches each service from its first pick until
- * the picker or the client is closed.
+ * the picker or the client is closed. A service that has had neither instances nor picks for 10 minutes is dropped, and
+ * watched again from its next pick.
  */
 export class ServicePicker {
   private readonly services = new Map<string, ServiceTargets>();
+  private cancelSweep: (() => void) | undefined;
   private isClosed = false;
 
   private readonly options: ServicePickerOptions;
@@ -90,11 +94,8 @@ export class ServicePicker {
   async pick(service: string, key?: string, options: PickOptions = {}): Promise<Picked> {
     if (this.isClosed) throw new QuorateError('CANCELLED', 'the picker is closed');
     let targets = this.services.get(service);
-    if (!targets || targets.ended) {
-      targets?.close();
-      targets = new ServiceTargets(this.source, service, this.options);
-      this.services.set(service, targets);
-    }
+    if (!targets || targets.ended) targets = this.follow(service);
+    targets.usedAt = performance.now();
     if (!targets.known) await targets.ready(milliseconds(options.timeoutMs ?? 10_000, 'timeoutMs'));
     return targets.pick(key ?? targets.keyIn(options.headers), options.tried ?? []);
   }
@@ -115,6 +116,41 @@ export class ServicePicker {
     this.isClosed = true;
     for (const targets of this.services.values()) targets.close();
     this.services.clear();
+    this.cancelSweep?.();
+  }
+
+  private get idleMs(): number {
+    return this.source.serviceIdleMs ?? defaultTuning.serviceIdleMs;
+  }
+
+  private follow(service: string): ServiceTargets {
+    this.drop(service);
+    if (this.services.size >= limits.servicesPerProcess) this.makeRoom();
+    const targets = new ServiceTargets(this.source, service, this.options);
+    this.services.set(service, targets);
+    this.sweepLater();
+    return targets;
+  }
+
+  /** Drops the empty services that were used least recently, so that a burst of names has a bounded cost. */
+  private makeRoom(): void {
+    const empty = [...this.services.values()].filter((each) => each.isEmpty || each.ended);
+    // Services with instances do not count, or enough of them would leave no room for any empty one.
+    const excess = Math.max(0, empty.length + 1 - limits.servicesPerProcess);
+    for (const { name } of empty.sort((a, b) => a.usedAt - b.usedAt).slice(0, excess)) this.drop(name);
+  }
+
+  private sweepLater(): void {
+    this.cancelSweep ??= afterUnref(this.idleMs / 10, () => {
+      this.cancelSweep = undefined;
+      for (const [name, each] of this.services) if (each.ended || each.idleMs >= this.idleMs) this.drop(name);
+      if (this.services.size > 0) this.sweepLater();
+    });
+  }
+
+  private drop(service: string): void {
+    this.services.get(service)?.close();
+    this.services.delete(service);
   }
 }
 
@@ -134,6 +170,8 @@ function checkedOptions(options: ServicePickerOptions): ServicePickerOptions {
 
 /** The instances of one service. */
 class ServiceTargets {
+  /** When the last pick started, by performance.now(). */
+  usedAt = 0;
   private readonly followed: WatchedService;
   private readonly release: () => void;
   private readonly stopListening: () => void;
@@ -149,7 +187,7 @@ class ServiceTargets {
 
   constructor(
     private readonly source: ServiceSource,
-    private readonly name: string,
+    readonly name: string,
     private readonly options: ServicePickerOptions,
   ) {
     const { service, release } = watchService(source, options.namespace, name);
@@ -168,6 +206,15 @@ class ServiceTargets {
 
   get ended(): boolean {
     return this.followed.ended;
+  }
+
+  get isEmpty(): boolean {
+    return this.followed.isEmpty;
+  }
+
+  /** How long the service has been both empty and unused. */
+  get idleMs(): number {
+    return Math.min(this.followed.emptyMs, performance.now() - this.usedAt);
   }
 
   async ready(timeoutMs: number): Promise<void> {

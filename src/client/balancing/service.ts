@@ -24,6 +24,8 @@ export interface ServiceSource {
   readonly settingsMs: number;
   /** How long after an outage to keep vanished instances, in milliseconds. By default, they are not kept. */
   readonly healingMs?: number;
+  /** How long a service must be empty and unused before a picker drops it, in milliseconds. Default: 600,000. */
+  readonly serviceIdleMs?: number;
   /** Why the cluster has not responded, for error messages. */
   readonly outageCause?: string;
   /** Counts a request to an instance for canary analysis. */
@@ -45,6 +47,8 @@ export class WatchedService {
   /** Usable instances that were removed just after an outage. Their leases have expired, and they are about to return. */
   private readonly vanished = new Map<string, Instance>();
   private healingTimer: NodeJS.Timeout | undefined;
+  /** When the instances last changed, by performance.now(). */
+  private changedAt = performance.now();
   private readonly becameReady: Promise<void>;
 
   constructor(
@@ -54,6 +58,7 @@ export class WatchedService {
   ) {
     this.view = source.view(namespace, name, { onSettings: (settings) => this.onPushed(settings) });
     this.view.onChange((change) => {
+      this.changedAt = performance.now();
       this.noteVanished(change);
       this.notify();
     });
@@ -78,6 +83,18 @@ export class WatchedService {
   /** The traffic split, retry policy and hash header from the service's settings. */
   get routing(): ResolvedRouting {
     return this.settings.routing ?? noRouting;
+  }
+
+  /** True if the initial list has arrived, and there is no instance now. */
+  get isEmpty(): boolean {
+    return this.isReady && this.view.current.size === 0 && this.vanished.size === 0;
+  }
+
+  /** How long the service has been empty, in milliseconds. An outage restarts the count, because it expires leases. */
+  get emptyMs(): number {
+    const { staleMs, error, lastOutageAt } = this.view;
+    const isOutage = staleMs > 0 && error?.reason !== 'PERMISSION_DENIED';
+    return this.isEmpty && !isOutage ? performance.now() - Math.max(this.changedAt, lastOutageAt) : 0;
   }
 
   /** True once the initial instance list has arrived. */

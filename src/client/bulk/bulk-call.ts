@@ -192,7 +192,7 @@ export class BulkCall {
     this.backoff.reset();
     this.progressAt = this.askedAt = performance.now();
     this.login.reset();
-    this.connection.ring.hear(response);
+    this.connection.ring.hear(response, this.endpoint);
     for (const rejection of response.refusals) {
       this.listener.onRejection(rejection.number + this.offset, rejection);
       if (this.over) return;
@@ -233,10 +233,7 @@ export class BulkCall {
     this.drop();
     const { ring } = this.connection;
     ring.log.debug({ from: this.endpoint.address, why: error.message }, 'retrying the bulk write stream');
-    if (!later) {
-      ring.leave(this.endpoint, error.message);
-      this.endpoint = ring.after(this.endpoint);
-    }
+    if (!later) this.endpoint = ring.failOver(this.endpoint, error.message);
     this.failures++;
     if (this.packets.isEmpty) return;
     const delay = this.failures < ring.size && !later ? 0 : this.backoff.next(retryAfterMs);

@@ -147,9 +147,12 @@ function checked(facts: ConsumerOptions, field: string): ConsumerOptions {
   throw new QuorateError('INVALID_FIELD', text, { field });
 }
 
+/** A document that is never read again would otherwise be remembered forever. */
+const maxHeldDocuments = 10_000;
+
 /** Tracks which release each received document belongs to. */
 export class HeldReleases {
-  /** Keyed by document name. */
+  /** Keyed by document name, from the least to the most recently received. */
   private readonly held = new Map<string, Pick<ConfigDocument, 'namespace' | 'release'>>();
 
   note(documents: readonly ConfigDocument[]): void {
@@ -157,8 +160,12 @@ export class HeldReleases {
       // Ignore a document that predates its known release; it came from a lagging member. A release ID is its start
       // revision.
       if (since < (this.held.get(name)?.release ?? 0)) continue;
-      if (release === 0) this.held.delete(name);
-      else this.held.set(name, { namespace, release });
+      this.held.delete(name);
+      if (release !== 0) this.held.set(name, { namespace, release });
+    }
+    for (const oldest of this.held.keys()) {
+      if (this.held.size <= maxHeldDocuments) break;
+      this.held.delete(oldest);
     }
   }
 

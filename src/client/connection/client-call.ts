@@ -118,7 +118,15 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
     }
     if (this.awaitsLogin) return;
     const newest = this.attempts[this.attempts.length - 1];
-    if (!newest || this.only || now < this.hedgeAt) return;
+    if (!newest || this.only) return;
+    const { preferred } = this.ring;
+    // The client has failed back, so the address of this attempt may be unreachable.
+    const isAbandoned = !newest.endpoint.hasResponded && this.ring.failedBackAt > newest.startedAt;
+    if (isAbandoned && !this.pause && !this.busy(preferred)) {
+      this.attempt(preferred);
+      return;
+    }
+    if (now < this.hedgeAt) return;
     this.ring.leave(newest.endpoint, 'timed out waiting for a response');
     const next = this.idleAfter(newest.endpoint);
     if (next) this.attempt(next);
@@ -200,7 +208,7 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
   private onResponse(attempt: Attempt, response: Res): void {
     this.remove(attempt);
     this.end();
-    this.ring.hear(response);
+    this.ring.hear(response, attempt.endpoint);
     try {
       this.resolve(this.procedure.convert(response));
     } catch (error) {

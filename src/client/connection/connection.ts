@@ -20,11 +20,18 @@ import { Identity } from '../auth/identity.js';
 import { flag, invalidArgument, milliseconds, text } from '../checks.js';
 import { ConsumerIdentity } from '../config/consumer.js';
 import { cancelled, reasonOf } from '../errors.js';
-import { type CallOptions, type ConnectOptions, defaultTuning, type Tuning } from '../options.js';
+import {
+  type CallOptions,
+  type ConnectOptions,
+  defaultTuning,
+  type Tuning,
+  tuningFromEnvironment,
+} from '../options.js';
 import { Stalls } from '../watch/stalls.js';
 import { ClientCall, type Procedure } from './client-call.js';
 import type { Endpoint } from './endpoint.js';
 import { parseEndpoint, parseEndpoints, wantTls } from './endpoint-list.js';
+import { Failback } from './failback.js';
 import { opaque } from './opaque.js';
 import { Pacer } from './pacer.js';
 import { Rebalancer } from './rebalancer.js';
@@ -51,6 +58,12 @@ const listMembers = {
   }),
 };
 
+/** Needs no quorum, so its header shows at once whether the member has one. */
+const isCurrent = {
+  method: clusterService.listMembers,
+  convert: ({ header }: ListMembersResponse) => !header?.staleMs,
+};
+
 const login = { method: authService.login, isLogin: true, convert: (response: LoginResponse) => response };
 
 export class Connection {
@@ -71,6 +84,15 @@ export class Connection {
   /** Sent with each unary write. */
   writeHeaders: SentMetadata | undefined;
   private readonly waiting: WaitingCalls;
+  private readonly failback = opaque(
+    new Failback<Endpoint>({
+      current: () => this.ring.preferred,
+      responsive: () => this.ring.responsive,
+      probe: (endpoint, signal) =>
+        this.unary(isCurrent, {}, { signal, timeoutMs: this.ring.tuning.hedgeAfterMs }, endpoint).catch(() => false),
+      moveTo: (endpoint) => this.failBack(endpoint),
+    }),
+  );
   private readonly adopted = new Set<Closable>();
   private readonly cacheWrites = new Set<Promise<void>>();
   private requestPrefix: string | undefined;
@@ -85,7 +107,7 @@ export class Connection {
    * @throws TypeError for options of the wrong type
    */
   constructor(options: ConnectOptions, open: OpenTransport, tuning: Partial<Tuning> = {}) {
-    const fullTuning = { ...defaultTuning, ...tuning };
+    const fullTuning = { ...defaultTuning, ...tuningFromEnvironment(process.env), ...tuning };
     const log = options?.log ?? silentLog;
     const addresses = parseEndpoints(options?.endpoints);
     if (typeof log.warn !== 'function')
@@ -105,6 +127,7 @@ export class Connection {
       random,
       () => this.refreshMembers(),
       rebalances ? () => this.rebalancer.onExcess() : () => {},
+      () => this.failback.start(),
     );
     this.timeoutMs = milliseconds(options.timeoutMs ?? 10_000, 'timeoutMs');
     const cacheDir = options.cacheDir ?? (process.env.QUORATE_CACHE_DIR || undefined);
@@ -178,6 +201,13 @@ export class Connection {
     return found;
   }
 
+  private failBack(to: Endpoint): void {
+    const from = this.ring.preferred;
+    if (!this.rebalancer.moveTo(to)) return;
+    this.ring.failedBackAt = performance.now();
+    this.ring.log.info({ from: from.address, to: to.address }, 'left an address that has never responded');
+  }
+
   /**
    * Refreshes the endpoints from the cluster's membership in the background. Failures are ignored, because the next
    * response triggers another refresh.
@@ -236,6 +266,7 @@ export class Connection {
     for (const closable of [...this.adopted]) closable.close();
     this.adopted.clear();
     this.rebalancer.close();
+    this.failback.stop();
     this.waiting.abortAll(cancelled('the client was closed'));
     const finalRequests = this.ring.close();
     return this.cacheWrites.size === 0 ? finalRequests : Promise.all([finalRequests, ...this.cacheWrites]);

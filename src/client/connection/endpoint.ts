@@ -5,6 +5,8 @@ import type { Method } from '../../wire/proto/schema.js';
 import type { Transport } from './transport.js';
 
 export class Endpoint {
+  /** True once a member has responded at this address. */
+  hasResponded = false;
   private opened: Transport | undefined;
   /** The number of shutdown requests in flight, which close() waits for. */
   private finalRequests = 0;

@@ -16,6 +16,8 @@ export interface RpcResponse {
 }
 
 export class Ring {
+  /** When the client last gave up an endpoint that has never responded (failback.ts), by performance.now(). */
+  failedBackAt = 0;
   private endpoints: Endpoint[];
   /** The addresses that the caller configured. They are kept even if the membership does not list them. */
   private readonly configured: ReadonlySet<string>;
@@ -39,6 +41,8 @@ export class Ring {
     private readonly onMembershipChange: () => void,
     /** Called when a response shows that its member has more than its share of the clients. */
     private readonly onExcess: () => void,
+    /** Called when new calls have moved away from an endpoint that failed. */
+    private readonly onFailover: () => void,
   ) {
     this.endpoints = addresses.map((address, position) => new Endpoint(address, position, open));
     this.configured = new Set(addresses);
@@ -57,6 +61,11 @@ export class Ring {
     return this.at(this.position);
   }
 
+  /** The endpoints that have responded at some time. */
+  get responsive(): Endpoint[] {
+    return this.endpoints.filter(({ hasResponded }) => hasResponded);
+  }
+
   /** Identifies the cluster in cache files. */
   get origin(): CacheOrigin {
     const endpoints = [...this.configured].map((address) => address.toLowerCase());
@@ -72,7 +81,8 @@ export class Ring {
   }
 
   /** Checks a response's header for a membership change and for a request to rebalance. */
-  hear({ header }: RpcResponse): void {
+  hear({ header }: RpcResponse, from: Endpoint): void {
+    from.hasResponded = true;
     if (header?.timelineId) this.lastHeader = header;
     const hash = header?.membersHash ?? 0;
     if (hash !== 0 && hash !== this.membersHash) this.onMembershipChange();
@@ -118,6 +128,14 @@ export class Ring {
     if (endpoint.position !== this.position || this.size === 1) return;
     this.position = this.after(endpoint).position;
     this.log.info({ from: endpoint.address, to: this.preferred.address, why: reason }, 'failed over to another member');
+    this.onFailover();
+  }
+
+  /** Like leave(), and returns the endpoint on which a stream continues. */
+  failOver(endpoint: Endpoint, reason: string): Endpoint {
+    this.leave(endpoint, reason);
+    const [next, { preferred }] = [this.after(endpoint), this];
+    return !next.hasResponded && preferred.hasResponded && preferred !== endpoint ? preferred : next;
   }
 
   backoff(): Backoff {

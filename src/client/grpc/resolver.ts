@@ -5,6 +5,8 @@ import { hashText, mix } from '../../base/hash.js';
 import { errorMessage } from '../../base/thrown.js';
 import { Roster, type RosterEntry } from '../balancing/roster.js';
 import { type WatchedService, watchService } from '../balancing/service.js';
+import { defaultTuning } from '../options.js';
+import type { Instance } from '../registry/instance.js';
 import { Attributes, attributesKey } from './load-balancer.js';
 import { channelServiceConfig, serviceConfig } from './service-config.js';
 import { endpointsOf, openStore, type Store } from './stores.js';
@@ -18,12 +20,18 @@ interface Following {
   release(): void;
 }
 
+interface Listing extends Pick<WatchedService, 'policy' | 'routing'> {
+  readonly instances: readonly Instance[];
+}
+
 export class QuorateResolver implements experimental.Resolver {
   private readonly target: Target;
   private readonly ownConfig: ReturnType<typeof channelServiceConfig>;
   private readonly seed = randomInt(2 ** 32 - 1);
   private roster: Roster;
   private following: Following | undefined;
+  /** grpc-js stops the resolver of an idle channel. If the channel wakes up during an outage, it uses this list. */
+  private last: Listing | undefined;
   private timer: NodeJS.Timeout | undefined;
   /** The last service config and routing settings passed to the listener, as JSON. */
   private lastConfig: string | undefined;
@@ -72,7 +80,9 @@ export class QuorateResolver implements experimental.Resolver {
       },
     };
     this.following = following;
-    this.timer = setTimeout(() => this.onTimeout(), firstListMs);
+    const { last } = this;
+    if (last?.instances.length) this.timer = setTimeout(() => this.publish(last), defaultTuning.startMs);
+    else this.timer = setTimeout(() => this.onTimeout(), firstListMs);
     this.timer.unref();
     service.ready().then(
       () => {
@@ -102,11 +112,15 @@ export class QuorateResolver implements experimental.Resolver {
   private onChange(): void {
     if (!this.following) return;
     clearTimeout(this.timer);
-    const { service } = this.following;
-    const { policy, routing } = service;
+    const { policy, routing, instances } = this.following.service;
+    this.last = { policy, routing, instances: [...instances] };
+    this.publish(this.last);
+  }
+
+  private publish({ policy, routing, instances }: Listing): void {
     const config = serviceConfig(this.target, policy, routing, this.ownConfig);
     const configText = JSON.stringify([config, routing]);
-    if (!this.roster.update(service.instances, routing.split) && configText === this.lastConfig) return;
+    if (!this.roster.update(instances, routing.split) && configText === this.lastConfig) return;
     this.lastConfig = configText;
     const list = this.ordered(this.roster.list);
     const attributes = new Map<string, RosterEntry>();

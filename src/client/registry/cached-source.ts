@@ -8,6 +8,7 @@ import { staleWaitMs, type WatchSink } from '../watch/resumable-watch.js';
 import type { ViewSource } from '../watch/view.js';
 import { applyEvent } from './first-list.js';
 import type { Instance } from './instance.js';
+import type { InstanceCache } from './instance-cache.js';
 import type { CachedService, InstanceFile } from './instance-file.js';
 import type { BalancingSettings } from './service.js';
 
@@ -18,6 +19,8 @@ const saveEveryMs = 1_000;
 
 export class CachedSource implements ViewSource<RegistryEvent> {
   private readonly source: ViewSource<RegistryEvent>;
+  private readonly file: InstanceFile;
+  private releaseFile: (() => void) | undefined;
   /** The cluster's instances by ID. */
   private readonly instances = new Map<string, Instance>();
   private settings: BalancingSettings | undefined;
@@ -32,10 +35,12 @@ export class CachedSource implements ViewSource<RegistryEvent> {
 
   constructor(
     open: (onSettings: OnSettings) => ViewSource<RegistryEvent>,
-    private readonly file: InstanceFile,
+    private readonly cache: InstanceCache,
+    service: string,
     private readonly connection: Connection,
     private readonly onSettings: OnSettings | undefined,
   ) {
+    this.file = cache.fileOf(service);
     this.source = open((settings) => {
       this.settings = settings;
       onSettings?.(settings);
@@ -48,6 +53,7 @@ export class CachedSource implements ViewSource<RegistryEvent> {
   }
 
   start(sink: WatchSink<RegistryEvent>): void {
+    this.releaseFile = this.cache.retain(this.file);
     this.cached = this.file.load();
     const { startup, ring } = this.connection;
     if (this.cached) this.fallbackTimer = startup.wait(ring.tuning.startMs, () => this.onOutage(sink));
@@ -63,6 +69,7 @@ export class CachedSource implements ViewSource<RegistryEvent> {
     this.fallbackTimer?.cancel();
     this.save();
     this.saveTimer?.cancel();
+    this.releaseFile?.();
     this.source.close();
   }
 

@@ -156,7 +156,7 @@ export class KeepAlives implements Closable, Movable {
     this.failures = 0;
     this.backoff.reset();
     this.login.reset();
-    this.connection.ring.hear(response);
+    this.connection.ring.hear(response, this.endpoint);
     const lease = this.leases.get(response.lease);
     if (!lease) return;
     if (response.ttlMs > 0 && !response.replaced) {
@@ -202,8 +202,7 @@ export class KeepAlives implements Closable, Movable {
     const reason = error.message;
     this.reportOverdue(error);
     ring.log.debug({ from: this.endpoint.address, why: reason }, 'reconnecting the keep-alive stream');
-    ring.leave(this.endpoint, reason);
-    this.endpoint = ring.after(this.endpoint);
+    this.endpoint = ring.failOver(this.endpoint, reason);
     this.failures++;
     // Each rejected connection costs a member a TLS handshake.
     const minMs = error.reason === 'CONNECTION_REJECTED' ? ring.tuning.deniedMs : 0;

@@ -34,7 +34,7 @@ import {
   statusNumber,
   statusOf,
 } from './instance.js';
-import { InstanceFile } from './instance-file.js';
+import { InstanceCache } from './instance-cache.js';
 import { allInstances, instancePageOf } from './instance-pages.js';
 import { KeepAlives } from './keep-alive.js';
 import { isShared, Registration, type RegistrationOptions } from './registration.js';
@@ -162,6 +162,7 @@ export type RegistryView = LiveView<Instance, RegistryChangesEvent>;
 export class RegistryClient {
   private readonly keepAlives: KeepAlives;
   private readonly streams: StreamPool;
+  private readonly cache: InstanceCache | undefined;
   private readonly registrations = new Set<Registration>();
   private subscriberPrefix: string | undefined;
   private subscribers = 0;
@@ -170,6 +171,7 @@ export class RegistryClient {
   constructor(private readonly connection: Connection) {
     this.keepAlives = new KeepAlives(connection);
     this.streams = new StreamPool(connection, () => this.nextSubscriber());
+    this.cache = connection.cacheDir === undefined ? undefined : new InstanceCache(connection.cacheDir, connection);
   }
 
   /**
@@ -351,20 +353,20 @@ export class RegistryClient {
     return this.connection.ring.tuning.healingMs;
   }
 
+  /** See Tuning. @internal */
+  get serviceIdleMs(): number {
+    return this.connection.ring.tuning.serviceIdleMs;
+  }
+
   /** Returns a map of a service's instances by ID, which updates automatically. */
   view(namespace: string, service: string, options?: RegistryViewOptions): RegistryView {
-    const { ring, cacheDir, startup } = this.connection;
+    const { ring, startup } = this.connection;
     const allowStale = flag(options?.allowStale ?? true, 'allowStale');
     const open = (onSettings: RegistryViewOptions['onSettings']) =>
       new FirstList(this.sourceOf(namespace, service, { ...options, allowStale, onSettings }), startup);
     const source =
-      cacheDir !== undefined && allowStale && options?.selector === undefined
-        ? new CachedSource(
-            open,
-            new InstanceFile(cacheDir, `${namespace}/${service}`, ring.log),
-            this.connection,
-            options?.onSettings,
-          )
+      this.cache && allowStale && options?.selector === undefined
+        ? new CachedSource(open, this.cache, `${namespace}/${service}`, this.connection, options?.onSettings)
         : open(options?.onSettings);
     return new LiveView(source, registryViewModel, ring.log, options?.signal, ring.tuning.watchQuietMs);
   }

@@ -318,7 +318,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   private onResponse(response: Res): void {
     this.lastMessageAt = performance.now();
     this.login.reset();
-    this.connection.ring.hear(response);
+    this.connection.ring.hear(response, this.endpoint);
     this.staleMs = response.header?.staleMs ?? 0;
     if (response.header && this.staleMs > 0 && this.isFromElsewhere(response.header)) {
       this.failOver('the member has no quorum, and belongs to another cluster or era', true);
@@ -568,8 +568,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     }
     const { ring } = this.connection;
     ring.log.debug({ from: this.endpoint.address, why: reason }, 'reconnecting a watch');
-    ring.leave(this.endpoint, reason);
-    this.endpoint = ring.after(this.endpoint);
+    this.endpoint = ring.failOver(this.endpoint, reason);
     this.failures++;
     if (this.failures < ring.size && !later) this.open();
     // This timer keeps the process alive, because a caller is waiting for events and no stream is open.

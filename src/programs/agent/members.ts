@@ -14,6 +14,7 @@ import { text as readText } from 'node:stream/consumers';
 import { lineageHeader } from '../../base/lineage.js';
 import { parseAddress } from '../../base/settings/address.js';
 import { errorMessage } from '../../base/thrown.js';
+import { Failback } from '../../client/connection/failback.js';
 import type { TlsOptions } from '../../client/connection/tls.js';
 import { agentHeaders, agentPaths } from '../../wire/agent.js';
 import { TlsPool } from './tls-pool.js';
@@ -49,6 +50,8 @@ export class ConnectionRejected extends MemberError {
 const connectMs = 2_000;
 const idleMs = 60_000;
 const maxIdleConnections = 16;
+/** Needs neither credentials nor a quorum. Without a leader, the response is an empty JSON string. */
+const leaderQuery = { method: 'GET', path: '/v1/status/leader', headers: {}, body: '' };
 /** The reasons with which a member asks its clients to use another one. */
 const unavailable = new Set(['MEMBER_STOPPING', 'MEMBER_DIFFERS']);
 
@@ -70,6 +73,10 @@ export class Members {
   private readonly unresponsive = new Set<string>();
   /** Heartbeats keep their own connection, so that they never queue behind a burst of TLS handshakes. */
   private readonly heartbeatPool: http.Agent;
+  /** The addresses that have responded at some time. */
+  private responsive: readonly string[] = [];
+  private readonly failback = this.failbackOf('current');
+  private readonly readerFailback = this.failbackOf('reader');
 
   constructor(
     private readonly endpoints: readonly string[],
@@ -99,16 +106,38 @@ export class Members {
   /** Adds the cluster's current members to the configured endpoints, so that the agent survives their replacement. */
   learn(addresses: readonly string[]): void {
     this.addresses = [...new Set([...this.endpoints, ...addresses.filter((address) => parseAddress(address))])];
+    this.responsive = this.responsive.filter((address) => this.addresses.includes(address));
   }
 
   /** Moves on to the next member, unless another request has already done so. */
   avoid(member: string): void {
-    if (member === this.current) this.current = this.after(member);
+    if (member !== this.current) return;
+    this.current = this.after(member);
+    this.failback.start();
   }
 
   /** Like avoid(), for reads. */
   avoidReader(member: string): void {
-    if (member === this.reader) this.reader = this.after(member);
+    if (member !== this.reader) return;
+    this.reader = this.after(member);
+    this.readerFailback.start();
+  }
+
+  private failbackOf(role: 'current' | 'reader'): Failback<string> {
+    return new Failback({
+      current: () => this[role],
+      responsive: () => this.responsive,
+      probe: (member, signal) =>
+        this.exchange(member, leaderQuery, connectMs, signal).then(
+          ({ status, body }) => status === 200 && !body.toString().startsWith('""'),
+          () => false,
+        ),
+      moveTo: (member) => {
+        this[role] = member;
+        for (const [request, target] of this.inFlight)
+          if (!this.responsive.includes(target)) request.destroy(new Error('the address has never responded'));
+      },
+    });
   }
 
   private after(member: string): string {
@@ -164,6 +193,7 @@ export class Members {
           return void readText(response).catch(errorMessage).then(onText);
         }
         this.failures = 0;
+        if (!this.responsive.includes(member)) this.responsive = [...this.responsive, member];
         const lineage = response.headers[lineageHeader];
         if (typeof lineage === 'string') this.onLineage?.(lineage);
         if (!unavailable.has(reasonIn(response))) return resolve(response);
@@ -251,6 +281,8 @@ export class Members {
   }
 
   close(): void {
+    this.failback.stop();
+    this.readerFailback.stop();
     this.pool.destroy();
     this.heartbeatPool.destroy();
   }

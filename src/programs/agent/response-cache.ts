@@ -32,6 +32,8 @@ const saveChangeMs = 1_000;
 const saveConfirmationMs = 60_000;
 /** Ages are measured on different hosts, so only a clear difference counts. */
 const ageMarginMs = 1_000;
+/** An empty response is dropped once no query has renewed it for this long. */
+const idleMs = 600_000;
 const format = 1;
 
 export function ageOf({ currentAtMs }: Pick<CachedResponse, 'currentAtMs'>): number {
@@ -72,6 +74,7 @@ export class ResponseCache {
     const known = this.get(key);
     if (known && isStale && known.currentAtMs > response.currentAtMs + ageMarginMs) return known;
     this.put(key, response);
+    if (!isStale) this.dropIdle();
     this.saveWithin(known?.version === response.version ? saveConfirmationMs : saveChangeMs);
     return response;
   }
@@ -139,6 +142,13 @@ export class ResponseCache {
         this.log.warn('save', { file, error: errorMessage(error) }, message);
       }
     });
+  }
+
+  private dropIdle(): void {
+    for (const [key, oldest] of this.empty) {
+      if (ageOf(oldest) < idleMs) return;
+      this.remove(key);
+    }
   }
 
   private restore(entry: StoredFields): void {

@@ -1,7 +1,17 @@
 /** Tests pick(service, key), for programs that send their own requests. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { silentLog } from '../../../src/base/log.js';
 import { ServicePicker, type ServicePickerOptions } from '../../../src/client/balancing/service-picker.js';
-import { type InstanceIn, registryService, type WatchRegistryResponseIn } from '../../../src/wire/proto/gen/quorate.js';
+import { instanceOf } from '../../../src/client/registry/instance.js';
+import { registryViewModel } from '../../../src/client/registry/registry-watch.js';
+import type { RegistryEvent } from '../../../src/client/watch/events.js';
+import { LiveView, type ViewSource } from '../../../src/client/watch/view.js';
+import {
+  Instance,
+  type InstanceIn,
+  registryService,
+  type WatchRegistryResponseIn,
+} from '../../../src/wire/proto/gen/quorate.js';
 import { until } from '../../support/until.js';
 import { FakeCluster, type FakeStream } from '../fake-server.js';
 
@@ -68,6 +78,27 @@ describe('a picker', () => {
     expect(new Set([first, second, third].map(({ authority }) => authority)).size).toBe(3);
     // If all instances were tried, reusing one is better than failing.
     expect((await web.pick('web', 'ann', { tried: [first, second, third] })).authority).toBeDefined();
+  });
+
+  test('keeps at most 1,000 empty services, and drops those that were used least recently', async () => {
+    const open = new Set<string>();
+    const view = (_namespace: string, name: string) => {
+      const items = name === 'web' ? [instanceOf(Instance.decode(Instance.encode(instance('a'))))] : [];
+      const source: ViewSource<RegistryEvent> = {
+        drifts: 0,
+        start: (sink) => sink.onEvent({ kind: 'snapshot', revision: 5, resync: false, items }),
+        acknowledge() {},
+        close: () => void open.delete(name),
+      };
+      open.add(name);
+      return new LiveView(source, registryViewModel, silentLog, undefined);
+    };
+    const getService = async () => ({ policy: 'round_robin' });
+    const gateway = new ServicePicker({ view, getService, settingsMs: 60_000 }, { namespace: 'prod' });
+    pickers.push(gateway);
+    await gateway.pick('web');
+    for (let n = 0; n < 1_100; n++) await expect(gateway.pick(`gone-${n}`)).rejects.toThrow('no usable instance');
+    expect([open.size, open.has('web'), open.has('gone-99'), open.has('gone-100')]).toEqual([1_001, true, false, true]);
   });
 
   test('counts in-flight requests', async () => {

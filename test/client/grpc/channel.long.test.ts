@@ -152,6 +152,15 @@ describe('a channel', () => {
     await reaches(client, ['a', 'b', 'c']);
   });
 
+  test('uses its last list if it wakes up from idleness while no member can be reached', async () => {
+    await service.provide(['a']);
+    const client = service.channel('', { 'grpc.client_idle_timeout_ms': 1_000 });
+    await reaches(client, ['a']);
+    await until('the watch has ended', () => service.streams[0]?.cancelled);
+    service.cluster.member(0).kill();
+    expect(await call(client)).toBe('a');
+  });
+
   test('waits for the first list, fails while there is no instance, and recovers when one appears', async () => {
     const client = service.channel();
     const failed = await call(client).catch((error: unknown) => error);

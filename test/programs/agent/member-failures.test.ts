@@ -62,6 +62,17 @@ it('gives up a blocking query on a hung member that a DNS query, not a heartbeat
   await expect(blocked).rejects.toThrow('stopped responding');
 });
 
+it('returns to a load balancer from learned addresses that have never responded', async () => {
+  const balancer = await fakeMember(() => 200);
+  const members = connectTo(balancer);
+  members.learn([await fakeMember(() => undefined), await fakeMember(() => undefined)]);
+  await members.put('internal/agent/heartbeat/web-1', {}, '', 60_000);
+  members.avoid(balancer);
+  members.avoidReader(balancer);
+  await expect(members.put('internal/agent/heartbeat/web-1', {}, '', 60_000)).rejects.toThrow('never responded');
+  await until('writes and reads use the balancer', () => members.current === balancer && members.reader === balancer);
+});
+
 it("does not give the heartbeats' connection to a blocking query", async () => {
   const ports: unknown[] = [];
   const member = await fakeMember(({ method, socket }) => {

@@ -184,6 +184,17 @@ it('keeps reading from a member that responds while heartbeats try the others', 
   expect(members.current).not.toBe(address);
 });
 
+it('drops empty responses that no query has renewed, but not during an outage', () => {
+  const cache = new ResponseCache(undefined, silentLog);
+  const response = { currentAtMs: Date.now() - 3_600_000, version: '', headers: {}, body: Buffer.alloc(0) };
+  const kept = () => ['quiet', 'removed'].filter((key) => cache.get(key));
+  cache.update('quiet', { ...response, isEmpty: false }, true);
+  cache.update('removed', { ...response, isEmpty: true }, true);
+  expect(kept()).toEqual(['quiet', 'removed']);
+  cache.update('other', { ...response, currentAtMs: Date.now(), isEmpty: false }, false);
+  expect(kept()).toEqual(['quiet']);
+});
+
 it('bounds the cache, evicts empty responses first, and ignores a damaged file', async () => {
   const file = cacheFile();
   writeFileSync(file, '{"format":1,"entries":[{"key":5},null');
