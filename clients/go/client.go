@@ -43,15 +43,15 @@ type Client struct {
 	cacheDir     string
 	log          *slog.Logger
 	process      *process
+	services     *serviceTable
 	registration atomic.Pointer[registration]
 	draining     chan struct{} // Holds a token during a drain, so that concurrent calls wait for the first.
 	isCutOff     atomic.Bool   // True if no member has served the drain.
 	isServer     atomic.Bool   // True once Handler has counted a request.
 	hangLimit    hangLimit
 
-	mu       sync.Mutex
-	services map[string]*Service
-	calls    *http.Transport // Carries the requests to services.
+	mu    sync.Mutex
+	calls *http.Transport // Carries the requests to services.
 }
 
 // New returns a client. It does not contact the cluster.
@@ -61,9 +61,11 @@ func New(config Config) (*Client, error) {
 		return nil, fmt.Errorf("quorate: %w", err)
 	}
 	c := &Client{me: config.Instance.withID(), grace: cmp.Or(config.Grace, time.Minute)}
-	c.log, c.services, c.draining = cmp.Or(config.Logger, slog.Default()), map[string]*Service{}, make(chan struct{}, 1)
+	c.log, c.draining = cmp.Or(config.Logger, slog.Default()), make(chan struct{}, 1)
 	c.cacheDir = cmp.Or(config.CacheDir, os.Getenv("QUORATE_CACHE_DIR"))
 	c.process = newProcess(transport, c.me, c.log)
+	c.services = newServiceTable(c)
+	c.process.tidy = c.services.tidy
 	return c, nil
 }
 

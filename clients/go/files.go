@@ -13,9 +13,11 @@ import (
 	"sync/atomic"
 )
 
+const temporaryPrefix = ".quorate-"
+
 // replaceFile replaces a file atomically. Only the owner can read it, which matters because documents may hold secrets.
 func replaceFile(path string, content []byte) error {
-	file, err := os.CreateTemp(filepath.Dir(path), ".quorate-")
+	file, err := os.CreateTemp(filepath.Dir(path), temporaryPrefix)
 	if err != nil {
 		return err
 	}

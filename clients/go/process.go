@@ -105,16 +105,20 @@ type process struct {
 	dirty     chan struct{} // Holds a token while there is something that no poll has carried yet.
 	left      chan struct{} // Closed after the last poll.
 	wakes     sync.WaitGroup
+	// tidy is called between polls, and returns true if it has more to do.
+	tidy func(isCurrent bool) bool
 	// Only the goroutine that polls uses these.
+	isTidying       bool
 	fallbackUntil   time.Time
 	acceptsOutcomes bool // Older members reject a poll with outcomes.
-	polledServices  int  // How many services the last successful poll had.
-	// How many members have failed or were stale since the last current response, and for how many services.
+	polledServices  int  // The value of addedServices at the last successful poll.
+	// How many members have failed or were stale since the last current response, and addedServices then.
 	tried, triedServices int
 
 	mu                  sync.Mutex
 	next                poll
 	documents, services []subscription
+	addedServices       int // Unlike the length of services, it also grows if one service replaces another.
 	isStarted           bool
 	// While a member holds a poll, this cancels it. After a wake request, isWoken is true until the next poll.
 	interrupt context.CancelFunc
@@ -146,12 +150,27 @@ func (p *process) add(list *[]subscription, limit int, s subscription) error {
 	} else if len(*list) >= limit {
 		return fmt.Errorf("a client follows at most %d documents and %d services", maxDocuments, maxServices)
 	}
+	if list == &p.services {
+		p.addedServices++
+	}
 	if *list = append(slices.Clip(*list), s); !p.isStarted {
 		p.isStarted = true
 		go p.run()
 	}
 	p.reportSoon()
 	return nil
+}
+
+func (p *process) isLeaving() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.next.Leaving
+}
+
+func (p *process) removeServices(removed map[subscription]bool) {
+	p.change(func() {
+		p.services = slices.DeleteFunc(slices.Clone(p.services), func(each subscription) bool { return removed[each] })
+	})
 }
 
 // change runs edit with the lock held, and makes a poll carry the result.
@@ -269,16 +288,16 @@ func (p *process) run() {
 	defer close(p.left)
 	for p.ctx.Err() == nil {
 		ctx, interrupt := context.WithCancel(p.ctx)
-		next, documents, services := p.prepare(interrupt)
-		if len(services) > p.triedServices {
-			p.tried, p.triedServices = 0, len(services)
+		next, documents, services, added := p.prepare(interrupt)
+		if added > p.triedServices {
+			p.tried, p.triedServices = 0, added
 		}
 		// A pick may be waiting for a service that this poll lacks, and cannot outlast the timeouts of all members.
 		p.transport.polls.onFailover = func(int64) {
 			p.tried++
 			p.mu.Lock()
 			defer p.mu.Unlock()
-			if len(p.services) > len(services) {
+			if p.addedServices > added {
 				interrupt()
 			}
 		}
@@ -305,10 +324,13 @@ func (p *process) onPolled(documents, services []subscription, received updates,
 	}
 	if result.stale > 0 {
 		// Another member may be fresher, and this one serves no documents.
-		p.transport.skip(p.transport.polls.member.Load())
+		member := p.transport.polls.member.Load()
+		p.transport.skip(member)
+		p.transport.polls.stale[member] = true
 		p.tried, problem = p.tried+1, errStale
 	} else if err == nil {
-		p.tried, p.polledServices = 0, len(services)
+		p.tried, p.polledServices = 0, p.triedServices
+		clear(p.transport.polls.stale)
 	}
 	pause := p.retries.note(problem, pollPause)
 	if result.isOutage = p.tried >= len(p.transport.members); result.isOutage || problem == nil {
@@ -324,6 +346,7 @@ func (p *process) onPolled(documents, services []subscription, received updates,
 		each.onPolled(result)
 	}
 	p.deliver(documents, received.Documents)
+	p.isTidying = p.tidy(problem == nil)
 	if time.Now().Before(p.fallbackUntil) {
 		return fallbackInterval
 	} else if _, isAwaited := p.patience(); isAwaited && result.stale > 0 && !result.isOutage {
@@ -332,7 +355,7 @@ func (p *process) onPolled(documents, services []subscription, received updates,
 	return pause
 }
 
-func (p *process) prepare(interrupt context.CancelFunc) (next poll, documents, services []subscription) {
+func (p *process) prepare(interrupt context.CancelFunc) (next poll, documents, services []subscription, added int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	select {
@@ -348,11 +371,11 @@ func (p *process) prepare(interrupt context.CancelFunc) (next poll, documents, s
 	// A member without a quorum then says so at once. An exit must reach a member that has one.
 	next.AllowStale = (len(p.services) > 0 || isNew) && next.Exit == nil
 	// A request that is not held finds a responsive member sooner.
-	isNew = isNew || len(p.services) > p.polledServices
-	if !isNew && !next.Leaving && p.retries.err() == nil && !time.Now().Before(p.fallbackUntil) {
+	isNew = isNew || p.addedServices > p.polledServices
+	if !isNew && !p.isTidying && !next.Leaving && p.retries.err() == nil && !time.Now().Before(p.fallbackUntil) {
 		next.WaitMs, p.interrupt = pollWait.Milliseconds(), interrupt
 	}
-	return next, p.documents, p.services
+	return next, p.documents, p.services, p.addedServices
 }
 
 func (p *process) deliver(subscriptions []subscription, received []update) {

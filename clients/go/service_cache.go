@@ -16,11 +16,13 @@ type cachedList struct {
 	Instances []*target `json:"instances"`
 }
 
-func (s *Service) cacheFile() string {
-	return filepath.Join(s.client.cacheDir, url.QueryEscape(s.name)+".json")
+func cacheFileName(service string) string { return url.QueryEscape(service) + ".json" }
+
+func (s *instanceList) cacheFile() string {
+	return filepath.Join(s.client.cacheDir, cacheFileName(s.name))
 }
 
-func (s *Service) loadCache() bool {
+func (s *instanceList) loadCache() bool {
 	if s.client.cacheDir == "" {
 		return false
 	}
@@ -43,7 +45,7 @@ func (s *Service) loadCache() bool {
 }
 
 // awaitCluster lets picks use the cached list if no member responds.
-func (s *Service) awaitCluster() {
+func (s *instanceList) awaitCluster() {
 	p := s.client.process
 	if !p.outage.await(p.ctx, s.settled.Done()) {
 		p.outage.set(true)
@@ -56,7 +58,7 @@ func (s *Service) awaitCluster() {
 }
 
 // checkCache forgets a cached list that belongs elsewhere.
-func (s *Service) checkCache() {
+func (s *instanceList) checkCache() {
 	s.mu.Lock()
 	isForeign := s.cache != nil && !s.cache.check()
 	if isForeign {
@@ -69,7 +71,7 @@ func (s *Service) checkCache() {
 	}
 }
 
-func (s *Service) saveCache(list cachedList) {
+func (s *instanceList) saveCache(list cachedList) {
 	if s.client.cacheDir == "" {
 		return
 	}

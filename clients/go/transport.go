@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -24,6 +25,8 @@ const (
 	defaultEndpoints = "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103"
 	requestTimeout   = 3 * time.Second
 	maxResponseBytes = 64 << 20
+	// The retries of a member before each one that has never responded, and the time in which they must start.
+	maxRetries, retryTime = 3, time.Second
 )
 
 var clusterIdentity = regexp.MustCompile(`^[0-9a-z-]{1,64}$`)
@@ -47,6 +50,7 @@ type channel struct {
 	turn       chan struct{} // Holds a token while a request is in progress.
 	member     atomic.Int64  // The member of the latest request.
 	onFailover func(member int64)
+	stale      map[int64]bool // The members that a retry would not help. Only the goroutine that polls changes it.
 }
 
 // A transport sends requests to /api/v1, and fails over between members.
@@ -54,6 +58,7 @@ type transport struct {
 	polls, control *channel
 	members        []url.URL
 	current        atomic.Int64
+	responsive     []atomic.Bool // True for the members that have responded, and have not timed out since.
 	tokenFile      string
 	token          atomic.Value
 	cluster        atomic.Value // The identity that a member last reported. Members before 0.6.0 report none.
@@ -91,13 +96,14 @@ func newTransport(config Config) (*transport, error) {
 		}
 		t.members = append(t.members, *u)
 	}
+	t.responsive = make([]atomic.Bool, len(t.members))
 	t.current.Store(rand.N(int64(len(t.members))))
 	t.token.Store(strings.TrimSpace(config.Token))
 	return t, t.readToken()
 }
 
 func newChannel(config Config, ca *caFile) *channel {
-	c := &channel{http: config.Transport, turn: make(chan struct{}, 1), onFailover: func(int64) {}}
+	c := &channel{http: config.Transport, turn: make(chan struct{}, 1), onFailover: func(int64) {}, stale: map[int64]bool{}}
 	if c.http == nil {
 		// It uses no proxy and follows no redirects, so the token goes only to members.
 		direct := &http.Transport{
@@ -137,7 +143,42 @@ func (t *transport) skip(member int64) {
 	t.current.CompareAndSwap(member, (member+1)%int64(len(t.members)))
 }
 
-// do tries each member once, so the request must be idempotent.
+// attempts yields each member in turn, and before one that has never responded, those that have. A firewall may drop all
+// packets to the former, and a load balancer that has just failed may work at the next attempt.
+func (t *transport) attempts(via *channel, wait time.Duration) iter.Seq2[int64, bool] {
+	return func(yield func(member int64, isOutOfTurn bool) bool) {
+		first, size := t.current.Load(), int64(len(t.members))
+		failed, retryUntil := map[int64]bool{}, time.Time{}
+		try := func(member int64, isOutOfTurn bool) bool {
+			started := time.Now()
+			if !yield(member, isOutOfTurn) {
+				return false
+			}
+			if failed[member] = true; !t.responsive[member].Load() {
+				retryUntil = time.Now().Add(retryTime)
+			} else if retryUntil.IsZero() {
+				retryUntil = started.Add(min(wait, time.Since(started)) + retryTime)
+			}
+			return true
+		}
+		for attempt := range size {
+			next := (first + attempt) % size
+			for retries := 0; retries < maxRetries && !t.responsive[next].Load(); retries++ {
+				for other := range size {
+					isDue := !failed[other] || time.Now().Before(retryUntil)
+					if isDue && t.responsive[other].Load() && !via.stale[other] && !try(other, true) {
+						return
+					}
+				}
+			}
+			if !try(next, false) {
+				return
+			}
+		}
+	}
+}
+
+// do tries every member, so the request must be idempotent.
 func (t *transport) do(ctx context.Context, via *channel, r request) error {
 	select {
 	case via.turn <- struct{}{}:
@@ -150,11 +191,12 @@ func (t *transport) do(ctx context.Context, via *channel, r request) error {
 		return err
 	}
 	tokenErr, failures := t.readToken(), []string{}
-	first, size := t.current.Load(), int64(len(t.members))
-	for attempt := range size {
-		index := (first + attempt) % size
+	for index, isOutOfTurn := range t.attempts(via, r.wait) {
 		via.member.Store(index)
-		err := t.send(ctx, via.http, t.members[index], r, body)
+		err := t.send(ctx, via.http, index, r, body)
+		if isOutOfTurn && (err == nil || statusOf(err) != 0) {
+			t.current.Store(index)
+		}
 		if err == nil {
 			return nil
 		} else if statusOf(err) != 0 {
@@ -163,7 +205,12 @@ func (t *transport) do(ctx context.Context, via *channel, r request) error {
 			return fmt.Errorf("%w: %w", ErrUnreachable, ctx.Err())
 		}
 		if timeout := net.Error(nil); errors.As(err, &timeout) && timeout.Timeout() {
+			// A second timeout would use up the time that a lease leaves for the other members.
+			t.responsive[index].Store(false)
 			err = errors.New("timed out")
+		}
+		if isOutOfTurn {
+			continue
 		}
 		failures = append(failures, fmt.Sprintf("%s: %v", t.members[index].Host, err))
 		t.skip(index)
@@ -173,8 +220,8 @@ func (t *transport) do(ctx context.Context, via *channel, r request) error {
 	return fmt.Errorf("%w: %s", ErrUnreachable, strings.Join(failures, "; "))
 }
 
-func (t *transport) send(ctx context.Context, via http.RoundTripper, target url.URL, r request, body []byte) error {
-	timeout := requestTimeout
+func (t *transport) send(ctx context.Context, via http.RoundTripper, member int64, r request, body []byte) error {
+	target, timeout := t.members[member], requestTimeout
 	if r.timeout != nil {
 		timeout = r.timeout()
 	}
@@ -201,6 +248,7 @@ func (t *transport) send(ctx context.Context, via http.RoundTripper, target url.
 		return err
 	}
 	defer res.Body.Close()
+	t.responsive[member].Store(true)
 	if cluster := res.Header.Get("Quorate-Cluster"); clusterIdentity.MatchString(cluster) {
 		t.cluster.Store(cluster)
 	}

@@ -12,6 +12,8 @@ from typing import Any
 from ._errors import log
 from ._members import Members
 
+TEMPORARY_PREFIX = ".quorate-"
+
 
 class Cache:
     """The origin of content that was read from a file. Raises an exception if the label is malformed."""
@@ -30,7 +32,7 @@ class Cache:
 
     def is_usable(self) -> bool:
         """The result can change once a member has responded, so ask when the content is needed."""
-        if not self._is_ignored and (mismatch := self._mismatch()):
+        if not self._is_ignored and (mismatch := self.mismatch()):
             self._is_ignored = True
             log.warning("%s: ignoring the cache file %s: %s", self._name, self._path, mismatch)
         return not self._is_ignored
@@ -41,7 +43,7 @@ class Cache:
             age = time.time() - self.as_of
             log.warning("%s of %s starts from the cache file %s, age %ds: %s", what, self._name, self._path, age, cause)
 
-    def _mismatch(self) -> str:
+    def mismatch(self) -> str:
         label, members = self._label, self._members
         if "endpoints" not in label:
             return ""
@@ -80,7 +82,7 @@ def write_document(members: Members, name: str, path: Path, body: bytes, version
 
 def replace_file(path: Path, content: bytes) -> None:
     """Replaces a file atomically. Only the owner can read it, which matters because documents may hold secrets."""
-    descriptor, temporary = tempfile.mkstemp(prefix=".quorate-", dir=path.parent)
+    descriptor, temporary = tempfile.mkstemp(prefix=TEMPORARY_PREFIX, dir=path.parent)
     try:
         with open(descriptor, "wb") as file:
             file.write(content)

@@ -54,7 +54,7 @@ class Channel:
     def request(
         self, method: str, path: str, body: object, read: Callable[[Any], T], wait: float = 0, end: float = math.inf
     ) -> T:
-        """Tries each member once, so the request must be idempotent. A member may hold it for `wait` seconds.
+        """Tries every member, so the request must be idempotent. A member may hold it for `wait` seconds.
 
         `read` converts the JSON response, and raises an exception if it is malformed. `end` is a monotonic deadline.
         """
@@ -108,7 +108,7 @@ class Channel:
             except QuorateError:
                 raise
             except Exception as error:
-                attempts.fail(target, error)
+                attempts.fail(target, error, wait)
                 self._on_failover(target)
         raise attempts.error
 
@@ -118,10 +118,13 @@ class Channel:
             return read(self._exchange(target, request, wait, end), token_problem)
         except QuorateError:
             raise
-        except Exception:
+        except Exception as error:
             self._disconnect()
             if self.is_interrupted:
                 raise Interrupted from None
+            if isinstance(error, TimeoutError):
+                # A second timeout would use up the time that a lease leaves for the other members.
+                self._members.responsive -= {target.url}
             raise
 
     def _exchange(self, target: Target, request: _Request, wait: float, end: float) -> Response:
@@ -160,6 +163,7 @@ class Channel:
         connection.sendall("\r\n".join([*lines, f"Content-Length: {len(data)}", "", ""]).encode() + data)
         with HTTPResponse(connection, method=method) as response:
             response.begin()
+            self._members.responsive |= {target.url}
             self._members.note_cluster(response.getheader("Quorate-Cluster", ""))
             body = bytearray()
             while chunk := response.read1(1 << 16):

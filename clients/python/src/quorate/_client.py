@@ -8,6 +8,7 @@ import ssl
 import sys
 import threading
 import time
+import weakref
 from collections.abc import Callable, Sequence
 from http.server import BaseHTTPRequestHandler
 from pathlib import Path
@@ -24,6 +25,7 @@ from ._process import LEAVE_SECONDS, ORDERLY, UNKNOWN, Exit, Process
 from ._registration import Registration
 from ._server import Server, ShutdownSignals
 from ._service import Service
+from ._service_table import ServiceTable
 
 T = TypeVar("T")
 
@@ -62,7 +64,6 @@ class Client:
             raise ValueError("specify a token or a token file, not both")
         members = Members(endpoints, token, os.fspath(token_file), tls or os.environ.get("QUORATE_CACERT", ""))
         cache_dir = cache_dir or os.environ.get("QUORATE_CACHE_DIR", "")
-        self._cache_dir = Path(cache_dir).absolute() if cache_dir else None
         zone = instance.zone if instance else os.environ.get("QUORATE_ZONE", "")
         self._process = Process(members, _consumer_of(instance), zone, self._start_in_worker)
         # uWSGI's master only loads first values. Polling and registering are left to its workers.
@@ -71,7 +72,8 @@ class Client:
         self._starting_in_worker = threading.Lock()
         self._instance = instance
         self._handles_signals = handle_signals
-        self._services: dict[str, Service] = {}
+        self._table = ServiceTable(self._process, Path(cache_dir).absolute() if cache_dir else None)
+        self._services: weakref.WeakValueDictionary[str, Service] = weakref.WeakValueDictionary()
         self._is_closed = False
         self._reset()
         _lifecycle.add(self)
@@ -110,14 +112,13 @@ class Client:
         await asyncio.to_thread(self._await_registration, self._start_registration())
 
     def service(self, name: str) -> Service:
-        """Returns the service "namespace/name", without blocking. It is watched until the client is closed."""
-        self._start_in_worker()
+        """Returns the service "namespace/name", without blocking. The result is valid until the client is closed.
+
+        A service that has been empty and unused for 10 minutes is not watched until it is used again.
+        """
+        self._table.use(name)
         with self._lock:
-            if name not in self._services:
-                service = Service(self._process, name, self._cache_dir)
-                self._process.add(service)
-                self._services[name] = service
-            return self._services[name]
+            return self._services.setdefault(name, Service(self._process, self._table, name))
 
     def watch(
         self, name: str, parse: Callable[[bytes], T], *, cache_file: str | os.PathLike[str] | None = None
@@ -186,6 +187,7 @@ class Client:
         self._ending = threading.RLock()
         self._registration: Registration | None = None
         self._is_cut_off = False
+        self._table.reset()
         self._disconnects = Disconnects(self._process.counts.add_served)
 
     def _after_fork(self) -> None:

@@ -5,6 +5,8 @@ import re
 import socket
 import ssl
 import threading
+import time
+from collections import Counter
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -12,6 +14,10 @@ from typing import Any, NamedTuple
 from urllib.parse import SplitResult, urlsplit
 
 from ._errors import NoQuorum, QuorateError
+
+# The retries of an endpoint before each one that has never responded, and the time in which they must start.
+MAX_RETRIES = 3
+RETRY_SECONDS = 1
 
 
 class Target(NamedTuple):
@@ -46,6 +52,8 @@ class Members:
         self._index = random.randrange(len(self._urls))
         # The addresses of the current endpoint that have not failed yet.
         self._targets: list[Target] = []
+        # The endpoints that have responded, and have not timed out since.
+        self.responsive: frozenset[SplitResult] = frozenset()
 
     def reset(self) -> None:
         """Replaces what a fork or monkey-patching has made unusable. The current member stays, since it works."""
@@ -77,6 +85,10 @@ class Members:
                 del self._targets[0]
                 if not self._targets:
                     self._index = (self._index + 1) % len(self._urls)
+
+    def move_to(self, url: SplitResult) -> None:
+        with self._lock:
+            self._index, self._targets = self._urls.index(url), []
 
     def reread_token(self) -> str:
         """Keeps the current token if the file is unusable, as it may be during a rotation. Returns the problem."""
@@ -118,16 +130,41 @@ class Members:
 
 
 class Round:
-    """Tries each member once."""
+    """Tries each member, and before one that has never responded, those that have.
+
+    A firewall may drop all packets to the former, and a load balancer that has just failed may work the next time.
+    """
 
     def __init__(self, members: Members) -> None:
         self._members = members
         self.failures: dict[Target, str] = {}
         self.lacks_quorum = False
+        # The endpoints that a retry would not help.
+        self.stale: set[SplitResult] = set()
+        self._retries: Counter[SplitResult] = Counter()
+        self._retry_until = self._started_at = 0.0
 
     def next_target(self) -> Target | None:
+        target, responsive = self._next_untried(), self._members.responsive
+        self._started_at = time.monotonic()
+        if not target or target.url in responsive:
+            return target
+        if untried := responsive - {each.url for each in self.failures}:
+            url = min(untried)
+        elif self._started_at < self._retry_until and (due := responsive - self.stale):
+            url = min(due, key=self._retries.__getitem__)
+            if self._retries[url] == MAX_RETRIES:
+                return target
+            self._retries[url] += 1
+            self.failures = {each: cause for each, cause in self.failures.items() if each.url != url}
+        else:
+            return target
+        self._members.move_to(url)
+        return self._members.current()
+
+    def _next_untried(self) -> Target | None:
         # An endpoint may be listed more than once.
-        for _ in range(self._members.size):
+        for _ in range(self._members.size + len(self.failures)):
             if (target := self._members.current()) not in self.failures:
                 return target
             self._members.skip(target)
@@ -137,11 +174,16 @@ class Round:
         tried = {_authority_of(each.url) for each in (*self.failures, target)}
         return len(tried) == len(self._members.endpoints) and not self._members.has_next_address
 
-    def fail(self, target: Target, error: Exception) -> None:
+    def fail(self, target: Target, error: Exception, wait: float = 0) -> None:
+        """`wait` is how long the member was allowed to hold the request."""
         self.lacks_quorum |= isinstance(error, NoQuorum)
         cause = "no quorum" if isinstance(error, NoQuorum) else f"{type(error).__name__}: {error!s:.300}"
         self.failures[target] = f"{target.url.netloc}: {cause}"
         self._members.skip(target)
+        if target.url not in self._members.responsive:
+            self._retries, self._retry_until = Counter(), time.monotonic() + RETRY_SECONDS
+        elif not self._retry_until:
+            self._retry_until = min(self._started_at + wait, time.monotonic()) + RETRY_SECONDS
 
     @property
     def error(self) -> QuorateError:

@@ -94,6 +94,9 @@ class Process:
         self.counts = Counts()
         # Documents and services call this whenever the program uses them.
         self.before_use = before_use
+        # Called between polls with their channel, or None if no member is current. Returns True if it has more to do.
+        self.tidy: Callable[[Channel | None], bool] = lambda _: False
+        self._is_tidying = False
         # A suspended process has no tasks and no connections, and is not listed as a consumer.
         self.is_suspended = False
         self._identity = {"consumer": consumer, "zone": zone}
@@ -143,20 +146,24 @@ class Process:
         self.is_in_outage |= is_overdue
         return self.is_in_outage
 
+    def check_open(self) -> None:
+        if self._is_leaving:
+            raise QuorateError("the client is closed", reason="CANCELLED")
+
     def add(self, subscription: Subscription) -> None:
         with self._lock:
             kind = subscription._kind
-            if self._is_leaving:
-                raise QuorateError("the client is closed", reason="CANCELLED")
+            self.check_open()
             if sum(each._kind == kind for each in self._subscriptions) >= MAX_NAMES[kind]:
                 raise QuorateError(f"a client follows at most {MAX_NAMES[kind]} {kind}", reason="INVALID_FIELD")
             self._subscriptions = [*self._subscriptions, subscription]
             self._start(0)
         self.report_soon()
 
-    def remove(self, subscription: Subscription) -> None:
+    def remove(self, *subscriptions: Subscription) -> None:
+        removed = set(subscriptions)
         with self._lock:
-            self._subscriptions = [each for each in self._subscriptions if each is not subscription]
+            self._subscriptions = [each for each in self._subscriptions if each not in removed]
         self.report_soon()
 
     def announce(self, exit: Exit) -> None:
@@ -314,7 +321,7 @@ class Process:
         except QuorateError:
             raise
         except Exception as error:
-            self._round.fail(target, error)
+            self._round.fail(target, error, body["waitMs"] / 1000)
             self.counts.add_cells(counts)
             return 0
         finally:
@@ -326,11 +333,14 @@ class Process:
             self._deliver(subscriptions, updates, stale)
             if body["leaving"]:
                 return None
+            self._is_tidying = self.tidy(self._polls)
             return _fallback.INTERVAL_SECONDS if self._is_falling_back else PAUSE_SECONDS
         # Another member may be fresher, and this one serves no documents.
         is_last, self.lacks_quorum = self._round.is_last(target), True
         self._round.fail(target, NoQuorum())
+        self._round.stale.add(target.url)
         self._deliver(subscriptions, updates, stale)
+        self.tidy(None)
         return 0 if is_last or self._is_awaited() else self._retries.failed(self._retries.error or self._round.error)
 
     def _next_body(self) -> dict[str, Any]:
@@ -346,7 +356,7 @@ class Process:
         # A request that is not held finds a responsive member sooner.
         is_settled = has_tags and self._polled is self._subscriptions and not self._is_leaving
         is_failing = self._retries.error or self._round.failures or self._is_falling_back
-        can_wait = is_settled and not is_failing and not self.members.has_unpatched_tls
+        can_wait = is_settled and not is_failing and not self._is_tidying and not self.members.has_unpatched_tls
         return body | {"waitMs": POLL_SECONDS * 1000 if can_wait else 0}
 
     def _send(self, target: Target, body: dict[str, Any], subscriptions: list[Subscription]) -> tuple[float, _Updates]:
@@ -400,6 +410,7 @@ class Process:
             each._on_polled(None)
             if is_rejected:
                 each._give_up_waiting()
+        self.tidy(None)
         return None if self._is_leaving and (is_rejected or self._polled is None) else pause
 
     def _run_wakes(self, is_stopped: threading.Event) -> None:

@@ -36,6 +36,8 @@ final class Cache {
     void run(Path file) throws Exception;
   }
 
+  static final String TEMPORARY_PREFIX = ".quorate-";
+
   private final String name;
   private final Path file;
   private final Members members;
@@ -148,7 +150,7 @@ final class Cache {
 
   /** Replaces a file atomically. Only the owner can read it, which matters because documents may hold secrets. */
   static void replace(Path file, String text) throws IOException {
-    Path temporary = Files.createTempFile(file.getParent(), ".quorate-", null);
+    Path temporary = Files.createTempFile(file.getParent(), TEMPORARY_PREFIX, null);
     try {
       Files.move(Files.writeString(temporary, text, WRITE, SYNC), file, ATOMIC_MOVE);
     } finally {

@@ -5,6 +5,7 @@ import io.quorate.client.Members.Target;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -64,7 +65,7 @@ final class Channel {
     }
   }
 
-  /** Tries each member once, so the request must be idempotent. */
+  /** Tries every member, so the request must be idempotent. */
   <T> T send(Request<T> request, Deadline end) throws QuorateException, InterruptedException {
     return send(request, end, new Round(members), Timeouts.DEFAULT);
   }
@@ -104,6 +105,7 @@ final class Channel {
       String failure = "";
       try {
         var response = exchange(target, request, end, timeoutMs);
+        members.responsive.add(target.uri());
         if (CLUSTER.matcher(response.cluster()).matches()) {
           members.cluster = response.cluster();
         }
@@ -129,7 +131,11 @@ final class Channel {
         if (isInterrupted) {
           throw new QuorateException("the request was canceled", 0, "CANCELLED");
         }
-        round.failed(target, failure + (e.getCause() == null ? e : e.getCause()));
+        if (e instanceof SocketTimeoutException) {
+          // A second timeout would use up the time that a lease leaves for the other members.
+          members.responsive.remove(target.uri());
+        }
+        round.failed(target, failure + (e.getCause() == null ? e : e.getCause()), request.waitMs());
       }
       onFailover.accept(target);
     }

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -36,9 +35,8 @@ public final class Client implements AutoCloseable {
   private final Instance me;
   private final String listen;
   private final Duration grace;
-  private final Path cacheDir;
   private final Poller poller;
-  private final Map<String, Service> services = new ConcurrentHashMap<>();
+  private final ServiceTable services;
   private final Thread hook = new Thread(this::onShutdown, "quorate shutdown");
   /** Guards the registration, and makes concurrent drains wait for the first. */
   private final ReentrantLock lock = new ReentrantLock();
@@ -64,12 +62,13 @@ public final class Client implements AutoCloseable {
     me = builder.me;
     listen = settings.get("QUORATE_LISTEN");
     grace = builder.grace;
-    cacheDir = settings.containsKey("QUORATE_CACHE_DIR") ? Path.of(settings.get("QUORATE_CACHE_DIR")) : null;
     String consumer = me == null ? settings.getOrDefault("QUORATE_CONSUMER", "java-" + UUID.randomUUID())
         : Channel.GSON.toJson(
             Map.of("service", me.service(), "instance", me.id(), "zone", me.zone(), "version", me.version()));
     String zone = me == null ? settings.getOrDefault("QUORATE_ZONE", "") : me.zone();
     poller = new Poller(new Members(settings, builder.sslContext), consumer, zone);
+    services = new ServiceTable(poller, settings);
+    poller.tidier = services::tidy;
     requests = new ServedRequests(poller.counts);
     changeHooks(() -> Runtime.getRuntime().addShutdownHook(hook));
   }
@@ -133,13 +132,16 @@ public final class Client implements AutoCloseable {
     }
   }
 
-  /** Returns the service "namespace/name". It is watched from the first call until the client is closed. */
+  /**
+   * Returns the service "namespace/name", which is valid until the client is closed. A service that has been empty and
+   * unused for 10 minutes is not watched until it is used again.
+   */
   public Service service(String name) {
-    return services.computeIfAbsent(name, each -> {
-      var service = new Service(poller, each, cacheDir);
-      poller.add(service);
-      return service;
-    });
+    InstanceList list = services.use(name);
+    if (list == null) {
+      throw new IllegalStateException("the client is closed");
+    }
+    return list.handle;
   }
 
   /**

@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -46,6 +48,8 @@ final class Members {
     }
   }
 
+  /** The endpoints that have responded, and have not timed out since. */
+  final Set<URI> responsive = ConcurrentHashMap.newKeySet();
   private final List<URI> endpoints;
   private final String tokenFile;
   private final int salt = ThreadLocalRandom.current().nextInt() | 1;
@@ -114,6 +118,13 @@ final class Members {
       targets.removeFirst();
       index = targets.isEmpty() ? (index + 1) % endpoints.size() : index;
     }
+  }
+
+  /** Makes an endpoint the current one, and returns its first address. */
+  synchronized Target moveTo(URI endpoint) {
+    index = endpoints.indexOf(endpoint);
+    targets.clear();
+    return current();
   }
 
   /** Returns the factory for a new connection, which trusts the current content of the CA file. */

@@ -8,6 +8,7 @@ import io.quorate.client.Members.Target;
 import io.quorate.client.Subscription.Report;
 import io.quorate.client.Subscription.Update;
 import java.lang.System.Logger.Level;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,7 +30,7 @@ final class Poller {
   private static final Timeouts WHILE_CACHE_WAITS = new Timeouts(1_000, Channel.TIMEOUT_MS);
   private static final Timeouts WHILE_SEEKING_FRESHER = new Timeouts(500, 500);
   private static final int MAX_DOCUMENTS = 256;
-  private static final int MAX_SERVICES = 1_000;
+  static final int MAX_SERVICES = 1_000;
 
   private record Updates(List<Update> documents, List<Update> services, long staleMs, boolean acceptsOutcomes) {
     Updates {
@@ -41,6 +42,13 @@ final class Poller {
 
   private record Woken(boolean known) {}
 
+  /** Work between polls. */
+  interface Tidier {
+    /** The channel is null if no member is current. Returns true if there is more to do. */
+    boolean tidy(Channel channel) throws InterruptedException;
+  }
+
+  volatile Tidier tidier;
   /** Carries all other requests. */
   final Channel control;
   final Members members;
@@ -63,8 +71,11 @@ final class Poller {
   private boolean mustWake;
   private boolean isLeaving;
   private boolean isStopped;
-  /** How many services the last poll had. */
-  private int polledServices;
+  /** The services of the last poll. */
+  private List<Subscription> polled = List.of();
+  /** True if a service has been added since the last poll. */
+  private boolean hasNewService;
+  private boolean isTidying;
   /** Older members reject a poll with outcomes. Only the thread that polls uses this. */
   private boolean acceptsOutcomes;
   private Exit exit;
@@ -82,7 +93,7 @@ final class Poller {
   }
 
   synchronized void add(Subscription subscription) {
-    boolean isService = subscription instanceof Service;
+    boolean isService = subscription instanceof InstanceList;
     if (isLeaving) {
       throw new IllegalStateException("the client is closed");
     }
@@ -91,6 +102,7 @@ final class Poller {
           "a client follows at most " + MAX_DOCUMENTS + " documents and " + MAX_SERVICES + " services");
     }
     (isService ? services : documents).add(subscription);
+    hasNewService |= isService;
     if (threads.isEmpty()) {
       threads = List.of(Retries.start("poll", this::runPolls), Retries.start("wake", this::runWakes));
     }
@@ -100,6 +112,15 @@ final class Poller {
   void remove(Document<?> document) {
     documents.remove(document);
     reportSoon();
+  }
+
+  synchronized void removeServices(Collection<InstanceList> removed) {
+    services.removeAll(removed);
+    reportSoon();
+  }
+
+  synchronized boolean isLeaving() {
+    return isLeaving;
   }
 
   boolean lacksQuorum() {
@@ -186,16 +207,17 @@ final class Poller {
     }
     isDirty = mustWake = polls.isInterrupted = false;
     List<Report> documentReports = reportsOf(documents);
-    List<Report> serviceReports = reportsOf(services);
+    polled = List.copyOf(services);
+    List<Report> serviceReports = reportsOf(polled);
     // A request that is not held finds a responsive member sooner.
     isHeld = !isLeaving && exit == reportedExit && retries.error == null && !fallback.isActive()
-        && serviceReports.size() == polledServices && !round.lacksQuorum && timeouts() == Timeouts.DEFAULT
+        && !hasNewService && !isTidying && !round.lacksQuorum && timeouts() == Timeouts.DEFAULT
         && Stream.concat(documentReports.stream(), serviceReports.stream()).allMatch(each -> each.tag() != null);
-    if (serviceReports.size() > polledServices && round.lacksQuorum) {
+    if (hasNewService && round.lacksQuorum) {
       // A member that was stale may still have the freshest list of the new service.
       startRound(true);
     }
-    polledServices = serviceReports.size();
+    hasNewService = false;
     int waitMs = isHeld ? POLL_MS : 0;
     var body = new HashMap<String, Object>(identity);
     body.putAll(Map.of("documents", documentReports, "services", serviceReports, "leaving", isLeaving, "waitMs", waitMs));
@@ -209,8 +231,6 @@ final class Poller {
 
   /** Returns the milliseconds to wait before the next poll. */
   private long poll(Request<Updates> request) throws InterruptedException {
-    // Services are only ever appended, so these are the ones in the request.
-    var polled = List.copyOf(services).subList(0, polledServices);
     Updates updates;
     try {
       updates = fallback.send(request, round, timeouts());
@@ -224,6 +244,7 @@ final class Poller {
         subscriptions().forEach(Subscription::checkCache);
       }
       polled.forEach(each -> each.onPolled(null));
+      isTidying = tidier.tidy(null);
       return failRound(e);
     }
     onPolled(request, true);
@@ -232,15 +253,17 @@ final class Poller {
     if (updates.staleMs() > 0) {
       // Another member may be fresher, and this one serves no documents.
       round.lacksQuorum = true;
-      round.failed(polls.lastTarget(), "no quorum");
+      round.failed(polls.lastTarget(), "no quorum", request.waitMs());
+      round.stale.add(polls.lastTarget().uri());
     } else {
       startRound(false);
       retries.succeeded();
       outage.set(false);
     }
-    deliver(updates.services(), services);
+    deliver(updates.services(), polled);
     polled.forEach(each -> each.onPolled(updates.staleMs()));
     deliver(updates.documents(), documents);
+    isTidying = !isLeaving() && tidier.tidy(updates.staleMs() > 0 ? null : polls);
     return updates.staleMs() > 0 ? pauseAfterStale() : fallback.isActive() ? Fallback.INTERVAL_MS : PAUSE_MS;
   }
 
@@ -353,7 +376,7 @@ final class Poller {
 
   /** A pick may be waiting for a service that the poll lacks, and cannot outlast the timeouts of all members. */
   private synchronized void onPollFailover(Target failed) {
-    if (services.size() > polledServices) {
+    if (hasNewService) {
       polls.interrupt();
     }
   }
