@@ -11,6 +11,7 @@ export const exceptions = {
   'Explicit drain': ['TypeScript'],
   'Replacement is final': ['TypeScript'],
   'Ejection backs off': ['TypeScript'],
+  'No service limit': ['TypeScript'],
   'No default consumer': ['TypeScript'],
   'Fails fast at startup': ['TypeScript'],
   'Synchronous listeners': ['TypeScript'],

@@ -42,7 +42,7 @@ export interface Commands {
   resume(): void;
   /** Returns the document's value at each call of the listener. */
   heard(): string[];
-  /** Follows a service without waiting for its instances. */
+  /** Follows a service without waiting for its instances. Until the next `follow`, its picks reuse that handle. */
   follow(service: Named): void;
   /** Returns instance IDs. */
   pick(service: Named & { readonly times: number }): string[];

@@ -37,6 +37,7 @@ export class MemberProxy {
   exit: Report['exit'];
   readonly events = new EventEmitter<{ request: [] }>();
   private fault: Fault | undefined;
+  private isAffected: (path: string) => boolean = () => true;
   private readonly agent = new http.Agent({ keepAlive: true, timeout: 4_000 });
 
   private constructor(
@@ -72,11 +73,11 @@ export class MemberProxy {
   /** Accepts connections and never responds, like a frozen member. */
   freeze(): void {
     this.link.block('listener');
-    this.fault = () => {};
+    [this.fault, this.isAffected] = [() => {}, () => true];
   }
 
-  inject(fault: Fault): void {
-    this.fault = fault;
+  inject(fault: Fault, isAffected = (_path: string) => true): void {
+    [this.fault, this.isAffected] = [fault, isAffected];
     this.link.cut();
   }
 
@@ -103,7 +104,7 @@ export class MemberProxy {
   private onRequest(request: http.IncomingMessage, response: http.ServerResponse): void {
     const { method, url = '', headers } = request;
     this.record(url, request);
-    if (this.fault) return void this.fault(response);
+    if (this.fault && this.isAffected(url)) return void this.fault(response);
     const upstream = http.request(`http://${this.member}${url}`, { method, headers, agent: this.agent }, (reply) =>
       reply.pipe(response.writeHead(reply.statusCode ?? 502, reply.headers)),
     );
@@ -118,7 +119,7 @@ export class MemberProxy {
     session.on('stream', (stream, headers) => {
       stream.on('error', () => {});
       this.record(headers[':path'] ?? '', stream);
-      if (this.fault) this.fault(new http2.Http2ServerResponse(stream));
+      if (this.fault && this.isAffected(headers[':path'] ?? '')) this.fault(new http2.Http2ServerResponse(stream));
       else if (member.closed || member.destroyed) session.destroy();
       else this.relay(stream, member.request(headers));
     });

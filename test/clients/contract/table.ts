@@ -7,11 +7,22 @@ import { connecting } from './scenarios/connecting.js';
 import { counts } from './scenarios/counts.js';
 import { discovery } from './scenarios/discovery.js';
 import { documents } from './scenarios/documents.js';
+import { longevity } from './scenarios/longevity.js';
 import { registration } from './scenarios/registration.js';
 import { shutdown } from './scenarios/shutdown.js';
 import { startup } from './scenarios/startup.js';
 
-export const scenarios = { connecting, registration, discovery, documents, caches, startup, counts, shutdown };
+export const scenarios = {
+  connecting,
+  registration,
+  discovery,
+  documents,
+  caches,
+  startup,
+  counts,
+  shutdown,
+  longevity,
+};
 
 export interface Cell {
   readonly title: string;

@@ -82,6 +82,7 @@ func run(c command) (result any, err error) {
 		if me := &config.Instance; c.ID != "" {
 			me.ID, me.Weight, me.Metadata = c.ID, 7, map[string]string{"tier": "gold"}
 		}
+		held = nil
 		client, err = quorate.New(config)
 	case "register":
 		err = client.Register()
@@ -104,7 +105,7 @@ func run(c command) (result any, err error) {
 	case "resume":
 		close(resumed)
 	case "follow":
-		client.Service(c.Name)
+		held = map[string]*quorate.Service{c.Name: client.Service(c.Name)}
 	case "pick":
 		return pick(c)
 	case "call":
@@ -145,9 +146,15 @@ func listen(document *quorate.Document[string]) {
 	})
 }
 
+var held map[string]*quorate.Service
+
 func pick(c command) (ids []string, err error) {
 	for range c.Times {
-		peer, err := client.Service(c.Name).Pick(background)
+		service := held[c.Name]
+		if service == nil {
+			service = client.Service(c.Name)
+		}
+		peer, err := service.Pick(background)
 		if err != nil {
 			return nil, err
 		}

@@ -3,6 +3,7 @@ import io.quorate.client.Client;
 import io.quorate.client.Document;
 import io.quorate.client.Instance;
 import io.quorate.client.QuorateException;
+import io.quorate.client.Service;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -32,6 +33,7 @@ public final class Program {
   private Client client;
   private HttpClient http;
   private Runnable unlisten;
+  private Map<String, Service> held = Map.of();
 
   public static void main(String[] args) throws Exception {
     var program = new Program();
@@ -68,7 +70,8 @@ public final class Program {
       case "heard" -> heard;
       case "pick" -> {
         var ids = new ArrayList<String>();
-        while (ids.size() < c.times) ids.add(client.service(c.name).pick().id());
+        var service = held.containsKey(c.name) ? held.get(c.name) : client.service(c.name);
+        while (ids.size() < c.times) ids.add(service.pick().id());
         yield ids;
       }
       case "call" -> System.getenv("CALLER").equals("HttpClient") ? send(c) : open(c);
@@ -89,7 +92,7 @@ public final class Program {
       case "listen" -> listen(documents.get(c.name));
       case "unlisten" -> unlisten.run();
       case "resume" -> resumed.countDown();
-      case "follow" -> client.service(c.name);
+      case "follow" -> held = Map.of(c.name, client.service(c.name));
       case "count" -> client.count(c.calls, c.errors);
       case "serve" -> {
         if (c.server.equals("servlet")) Servers.startTomcat(client, me);
@@ -106,6 +109,7 @@ public final class Program {
 
   private void connect(Command c) throws IOException {
     me = c.service == null ? null : Instance.fromEnv(c.service);
+    held = Map.of();
     if (c.id != null) me = new Instance(me.service(), c.id, me.address(), me.port(), "", "", 7, Map.of("tier", "gold"));
     var builder = Client.builder().instance(me);
     if (c.endpoints != null) builder.endpoints(c.endpoints);

@@ -117,6 +117,7 @@ class Program:
             self.me = quorate.Instance(me.service, me.address, me.port, id, weight=7, metadata={"tier": "gold"})
         self.grace = {"grace": graceMs / 1000} if graceMs else {}
         self.client = quorate.Client(self.me, endpoints=endpoints, token=token, cache_dir=cacheDir)
+        self.held = {}
 
     def register(self):
         self.client.register()
@@ -148,10 +149,10 @@ class Program:
         self.resumed.set()
 
     def follow(self, name):
-        self.client.service(name)
+        self.held = {name: self.client.service(name)}
 
     def pick(self, name, times):
-        return [self.client.service(name).pick().id for _ in range(times)]
+        return [(self.held.get(name) or self.client.service(name)).pick().id for _ in range(times)]
 
     def call(self, name, path, timeoutMs):
         with self.client.service(name).call() as peer:
