@@ -134,7 +134,7 @@ export class Permissions {
           'deduplication',
           `${visit.words} was deduplicated as ${id}, but its user has had no such request applied`,
         );
-    } else if (!isRejection(outcome.result)) {
+    } else if (!isRejection(outcome.result) && !isStale(outcome.result)) {
       if (names.every((name) => remembered.get(name)))
         world.violated(
           'deduplication',
@@ -150,6 +150,11 @@ export class Permissions {
   private writesOf(command: Command): (Write | undefined)[] {
     return labelsOf(command, this.requestId).map((label) => this.writes.get(label));
   }
+}
+
+/** A command that was prepared from outdated state changes nothing, and its member sends it again with the same ID. */
+function isStale(result: Result): boolean {
+  return result.kind === 'error' && result.reason === 'PUBLICATION_STALE';
 }
 
 function isRejection(result: Result): boolean {
