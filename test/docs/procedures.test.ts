@@ -25,7 +25,6 @@ const runners: Readonly<Record<string, readonly string[]>> = {
   'kubernetes-backups': [onKubernetes],
   monitoring: [operations],
   quotas: [operations],
-  'region-sync': ['test/deploy/manifests/region-sync.verify.ts'],
   runbook: [operations],
   security: [operations, 'test/deploy/site.ts', 'test/e2e/secure-cluster.long.test.ts'],
   tuning: [operations],
@@ -36,8 +35,7 @@ const runners: Readonly<Record<string, readonly string[]>> = {
 const descriptions: Readonly<Record<string, readonly string[]>> = {
   'backup-and-repair': ['Redo the lost changes', 'A member does not start'],
   deploy: ['Signals and graceful shutdown'],
-  platforms: ['Develop on macOS or Windows'],
-  'region-sync': ['Run the region sync'],
+  platforms: ['Node.js versions', 'macOS', 'Windows', 'File names'],
   tuning: ['Heap size'],
 };
 

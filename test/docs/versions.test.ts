@@ -45,12 +45,9 @@ it('each section of the changelog opens with its highlights', () => {
   expect(versions.filter((_, i) => !/^.*\n\n\*\*Highlights\.\*\* /.test(sections[i] ?? ''))).toEqual([]);
 });
 
-it("the platform pages name CI's versions of Node.js", () => {
+it("the platform page names CI's versions of Node.js", () => {
   const find = (file: string, pattern: RegExp) => pattern.exec(new Page(file).text)?.[1];
   const all = find('.ci/run', /^lts=(\d+)/m);
   const quick = `${find('package.json', /"node": ">=(\d+)/)} and ${find('deploy/Containerfile', /^ARG BASE=.*node:(\d+)/m)}`;
-  expect(new Page('docs/operations/platforms.md').text).toContain(
-    `Node.js ${all}, and the quick tests also on ${quick}.`,
-  );
-  expect(new Page('docs/reference/platforms.md').text).toContain(`| ${all} | All of \`.ci/run\`. |\n| ${quick} |`);
+  expect(new Page('docs/operations/platforms.md').text).toContain(`| ${all} | All of \`.ci/run\`. |\n| ${quick} |`);
 });

@@ -148,7 +148,7 @@ sync:
   extraVolumes: []
   extraVolumeMounts: []
 
-# Fails services over to another region (docs/operations/region-sync.md).
+# Fails services over to another region (docs/guides/regions.md).
 regionSync:
   enabled: false
   # Required. The other region's name, in lowercase letters, digits and hyphens. It must differ from every other sync's.

@@ -1,6 +1,6 @@
 /**
  * The differences between Linux, macOS and Windows. No other file in src reads process.platform. The resulting limits
- * are listed in docs/reference/platforms.md.
+ * are listed in docs/operations/platforms.md.
  */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { constants, existsSync, statSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** Reads the contexts file, which names clusters and their credentials. See docs/reference/contexts.md. */
+/** Reads the contexts file, which names clusters and their credentials. See docs/guides/contexts.md. */
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';

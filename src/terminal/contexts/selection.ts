@@ -1,4 +1,4 @@
-/** Decides whether a command uses a context, and which of its credentials. See docs/reference/contexts.md. */
+/** Decides whether a command uses a context, and which of its credentials. See docs/guides/contexts.md. */
 import { type Credentials, credentialVariables } from '../../client/auth/credentials.js';
 import { parseEndpoint, wantTls } from '../../client/connection/endpoint-list.js';
 import { tlsVariables } from '../../client/connection/tls.js';

@@ -30,7 +30,7 @@ const objectsIn = (text: string) => parseAllDocuments(text).map((document) => do
 const podIn = (text: string) => objectsIn(text).find(({ spec }) => spec?.template).spec.template.spec;
 
 const sync = { enabled: true, name: 'eu1', namespaces: { shop: 'prod', 'shop-test': 'test' } };
-const { regionSync } = parse(new Page('docs/operations/region-sync.md').blocks('yaml').join(''));
+const { regionSync } = parse(new Page('docs/guides/regions.md').blocks('yaml', 'With Helm').join(''));
 const agent = { enabled: true };
 const workloads = ['statefulset.yaml', 'sync.yaml', 'region-sync.yaml', 'agent.yaml'];
 const outside = { members: { enabled: false }, connection: { endpoints: ['10.0.0.1:7101', '10.0.0.2:7101'] } };

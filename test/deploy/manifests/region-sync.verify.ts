@@ -1,5 +1,5 @@
 /**
- * Runs the command of the systemd unit, and that of the chart's pod, with the files of docs/operations/region-sync.md.
+ * Runs the command of the systemd unit, and that of the chart's pod, with the files of docs/guides/regions.md.
  * Directories stand in for /etc/quorate and for the pod's volumes.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { Page } from '../../docs/page.js';
 import { TestCluster } from '../../support/cluster.js';
 import { succeed } from '../podman.js';
 
-const page = new Page('docs/operations/region-sync.md');
+const page = new Page('docs/guides/regions.md');
 const directory = temporaryDirectory();
 const save = (name: string, text: string) => writeFileSync(path.resolve(directory, name), text, { mode: 0o640 });
 const cleanups: (() => Promise<unknown>)[] = [() => removeDirectory(directory)];
