@@ -2,7 +2,7 @@
  * Summarizes a run of the pipeline: `node .ci/report.mjs DIRECTORY STEP…`. Each named step must have left STEP.json in
  * the directory, as a Vitest report or as `{ passed, failed }`. Any step that failed has left STEP.failed.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 const [directory, ...names] = process.argv.slice(2);
@@ -45,6 +45,15 @@ const testsWhere = (matches) =>
   );
 const skipped = new Set(testsWhere((status) => status !== 'passed' && status !== 'failed'));
 printList(`skipped tests: ${skipped.size}`, [...skipped].sort());
+// See test/support/repeats.ts.
+const repeatsFile = path.join(directory, 'repeats.jsonl');
+const repeats = existsSync(repeatsFile) ? readFileSync(repeatsFile, 'utf8').trim().split('\n').map(JSON.parse) : [];
+const timesOf = (subject) => repeats.filter((each) => each.subject === subject).length;
+const lastReasons = new Map(repeats.map(({ subject, reason }) => [subject, reason]));
+printList(
+  `repeated checks: ${repeats.length}`,
+  [...lastReasons].map(([subject, reason]) => `${timesOf(subject)} x ${subject}: ${reason}`),
+);
 const failures = testsWhere((status) => status === 'failed');
 if (failures.length > 0) printList('failed tests:', failures);
 

@@ -35,6 +35,7 @@ test.each([
   ['a broken report', { 'compat.json': '{' }, '2 passed, 1 failed'],
   ['an uncaught error and a failed step', { 'quick.failed': '', 'fuzz.failed': '' }, '5 passed, 2 failed'],
   ['a test file that did not run', { 'test/b.test.ts': '' }, '5 passed, 1 failed'],
+  ['repeats', { 'repeats.jsonl': '{"subject":"a","reason":"slow"}\n'.repeat(2) }, '5 passed, 0 failed'],
 ])("the pipeline's report counts %s", (_, changes, lastLine) => {
   const cwd = mkdtempSync(path.join(tmpdir(), 'quorate-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
@@ -44,5 +45,6 @@ test.each([
   const args = [path.resolve('.ci/report.mjs'), '.', 'quick', 'compat'];
   const { stdout, status } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
   expect(stdout.trim().split('\n').at(-1)).toBe(lastLine);
+  expect(stdout).toContain('repeats.jsonl' in changes ? 'repeated checks: 2\n  2 x a: slow' : 'repeated checks: 0');
   expect(status).toBe(lastLine.endsWith(' 0 failed') ? 0 : 1);
 });

@@ -1,7 +1,9 @@
 /** A gRPC client that uses only a release's .proto files, like a program in another language. */
+
 import { readdirSync } from 'node:fs';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { loadSync, type MethodDefinition } from '@grpc/proto-loader';
+import { reportRepeat } from '../support/repeats.js';
 
 const callMs = 60_000;
 /** gRPC: CANCELLED. */
@@ -92,6 +94,7 @@ export class Raw {
       } catch (error) {
         const code = error instanceof Error && 'code' in error ? Number(error.code) : undefined;
         if (code === undefined || !busy.has(code) || attempt === attempts) throw error;
+        reportRepeat(name, String(error));
       }
     }
   }

@@ -37,7 +37,6 @@ else {
     if (values.quiet && state === 'passed') return;
     console.log(`${state}  ${title} (${Math.round(tookMs / 1_000)} s)`);
     if (state !== 'passed') console.log(message.replace(/^/gm, '    '));
-    else if (message) console.log(`    repeated after: ${message.split('\n')[0]}`);
   });
   await Promise.all(reports).finally(() => runner.close());
   console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);

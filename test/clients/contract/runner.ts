@@ -7,6 +7,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { memoized } from '../../../src/base/async/concurrently.js';
 import { errorMessage } from '../../../src/base/thrown.js';
 import { removeDirectory, temporaryDirectory } from '../../../src/testing/cleanup.js';
+import { reportRepeat } from '../../support/repeats.js';
 import { TimingError } from './expectations.js';
 import { Fixtures } from './fixtures.js';
 import { checkout, type LibraryName, libraries, type Sources } from './libraries.js';
@@ -21,7 +22,7 @@ const attemptMs = 180_000;
 
 export interface Outcome {
   readonly state: 'passed' | 'failed' | 'skipped';
-  /** Why it did not pass, or why it was repeated. */
+  /** Why it did not pass. */
   readonly message: string;
   readonly tookMs: number;
 }
@@ -89,6 +90,7 @@ export class Runner {
         if (error instanceof Unsupported) return outcome('skipped');
         if (!(error instanceof TimingError) || attempt >= (this.options.attempts ?? defaultAttempts))
           return outcome('failed');
+        reportRepeat(cell.title, message);
       }
     }
   }

@@ -1,6 +1,8 @@
 /** Runs a lane, which is a sequence of command lines with its own directory. */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { reportRepeat } from '../../support/repeats.js';
 import { eventually, messageOf } from '../checks.js';
 import { collect, hasEnded, launch, type Ran, run, stop } from '../processes.js';
 import { type CommandLine, wordsOf } from './command-line.js';
@@ -81,6 +83,7 @@ export class Lane {
     let ran = await once();
     const canWait = !line.includes(unusedPort) && !command.meanwhile;
     for (let i = 1; i < attempts && canWait && isUnavailable(ran); i++) {
+      reportRepeat(`quorate ${line}`, ran.errors);
       await this.waitForLeader();
       ran = await once();
     }
