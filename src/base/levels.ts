@@ -233,6 +233,8 @@ export const since = {
    * has it. Members query each other for renewed client certificates.
    */
   expiredCredentials: 21,
+  /** A freeze also stops a retry that canary analysis decided on just before it. */
+  frozenRetries: 21,
 } as const;
 
 /** The highest feature level that this version supports. */

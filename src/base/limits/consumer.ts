@@ -45,6 +45,8 @@ export const consumerLimits = {
   /** How often consumers report their request statistics, and how long a report stays valid. */
   reportEveryMs: 10_000,
   reportedCallsMs: 30_000,
+  /** How long a member keeps their sum, which shows canary analysis what is normal. */
+  pastCallsMs: 300_000,
   /** Maximum time that a request waits for consumers to adopt a version, and the minimum time between its queries. */
   maxAdoptionWaitMs: 600_000,
   adoptionPollMs: 150,

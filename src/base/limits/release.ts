@@ -80,8 +80,6 @@ export const releaseLimits = {
     attributionMs: 10_000,
     /** A failure is prompt if it shows within this time after the delivery, or as soon as checks can show it. */
     promptFailureMs: 25_000,
-    /** How long more refusals, a slowdown or silence must last. A burst stays in the counts for 30 s. */
-    degradationMs: 40_000,
     /** A canary may be slow for this long after its start, while its caches are cold. */
     warmupMs: 120_000,
     /** Failures and releases this close to a canary's failure can explain it. */

@@ -34,6 +34,8 @@ interface Period extends CallCounts {
 /** Consumer reports that arrive less than this far apart are merged, to bound memory use. */
 const minPeriodMs = 1_000;
 const maxPeriods = 64;
+/** Periods that are no longer recent are merged into longer ones. */
+const [pastPeriodMs, maxPastPeriods] = [60_000, 30];
 
 export class Reports {
   /** The consumer has applied everything up to this revision, except the documents that it rejected (`heldBack`). */
@@ -49,6 +51,7 @@ export class Reports {
   /** Set once the whole process is ending. */
   exit: Exit | undefined;
   private periods: Period[] = [];
+  private past: Period[] = [];
 
   /** @param resumedAfter the consumer's revision when its watch moved to this member */
   constructor(private readonly resumedAfter = 0) {}
@@ -77,7 +80,36 @@ export class Reports {
     return sumOfCounts(this.recent(nowMs).filter(({ from }) => from < revision));
   }
 
+  /** Splits `countsFrom` by the age of the reports, oldest first. A consumer reports once in each interval. */
+  intervalsFrom(revision: number, nowMs: number): CallCounts[] {
+    const { reportedCallsMs, reportEveryMs } = limits;
+    const periods = this.periods.filter(({ from }) => from >= revision);
+    const length = reportedCallsMs / reportEveryMs;
+    return Array.from({ length }, (_, at) =>
+      sumOfCounts(periods.filter(({ endMs }) => Math.floor((nowMs - endMs) / reportEveryMs) === length - 1 - at)),
+    );
+  }
+
+  /** Like `countsBefore`, but looks back for minutes. Returns undefined if there were no requests. */
+  pastBefore(revision: number, nowMs: number): CallCounts | undefined {
+    const periods = [...this.past, ...this.periods].filter(
+      ({ from, endMs }) => from < revision && nowMs - endMs < limits.pastCallsMs,
+    );
+    return periods.length > 0 ? sumOfCounts(periods) : undefined;
+  }
+
+  private archive(period: Period, nowMs: number): void {
+    const last = this.past.at(-1);
+    if (last?.from === period.from && period.endMs - last.endMs < pastPeriodMs)
+      Object.assign(last, sumOfCounts([last, period]));
+    else
+      this.past = [...this.past.filter(({ endMs }) => nowMs - endMs < limits.pastCallsMs), period].slice(
+        -maxPastPeriods,
+      );
+  }
+
   private count({ calls, errors, outcomes }: CallCounts, nowMs: number): void {
+    for (const period of this.periods) if (nowMs - period.endMs >= limits.reportedCallsMs) this.archive(period, nowMs);
     this.periods = this.recent(nowMs);
     const last = this.periods.at(-1);
     const from = this.revision || this.resumedAfter;

@@ -6,7 +6,7 @@ import type { CallCounts } from '../../base/documents/outcomes.js';
 import { limits } from '../../base/limits.js';
 import type { Canary, ServiceResult, Signal } from '../../core/model/releases/analysis.js';
 import { type Cohort, isAFifth, thatWorked, wasFailing } from './cohort.js';
-import type { Reference, Worsening } from './comparison.js';
+import type { Outcome, Reference } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 import type { Findings } from './degradations.js';
 import { type Explanation, firstOf, joined } from './explanation.js';
@@ -43,9 +43,9 @@ export interface Failure {
   readonly isCertain: boolean;
   readonly seenIn: 'health' | 'requests' | 'metrics' | 'service' | 'degradation' | 'peers';
   /** For a comparison of requests: what got worse, compared with what, and for how long before it counted. */
-  readonly outcome?: Worsening['outcome'] | undefined;
+  readonly outcome?: Outcome | 'silence' | undefined;
   readonly reference?: Reference | undefined;
-  readonly lastedMs?: number;
+  readonly lastedMs?: number | undefined;
 }
 
 export interface Assessment extends Measurements {
@@ -115,7 +115,15 @@ function failuresOf({ cohort, requests, metrics, unlinked, degraded }: Measureme
     if (health.kind === 'failing')
       return health.isOld
         ? []
-        : [{ consumer, why: `${name}: ${health.why}`, isCertain: true, seenIn: health.seenIn ?? 'health' }];
+        : [
+            {
+              consumer,
+              why: `${name}: ${health.why}`,
+              isCertain: true,
+              seenIn: health.seenIn ?? 'health',
+              lastedMs: health.lastedMs,
+            },
+          ];
     const metric = metrics.byConsumer.get(name);
     if (metric?.kind !== 'violated' && metric?.kind !== 'vanished') return [];
     return [{ consumer, why: joined(metric), isCertain: metric.kind === 'violated', seenIn: 'metrics' }];

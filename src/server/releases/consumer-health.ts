@@ -38,6 +38,8 @@ interface Failure {
   /** True if it was already failing before it received the release. */
   readonly isOld: boolean;
   readonly seenIn?: 'requests';
+  /** How long its requests had been failing when that became clear. */
+  readonly lastedMs?: number;
 }
 
 export interface ExaminedConsumer extends Omit<ReleaseConsumer, 'instances'> {

@@ -126,6 +126,10 @@ export interface ReleaseConsumer extends Pick<Consumer, 'name' | 'service' | 'in
   /** Services that it seems to belong to, although its instance is unknown. */
   readonly services?: readonly string[];
   readonly job?: Job;
+  /** Its counts by report interval, oldest first. Older members send only their sum. */
+  readonly intervals?: readonly CallCounts[] | undefined;
+  /** Its requests of the last few minutes, up to its first selection. */
+  readonly past?: CallCounts | undefined;
   /** True if it replaces its processes all the time, as it did without the release. */
   readonly isRecycled?: boolean;
 }
@@ -256,6 +260,8 @@ export function localWatches(subscriptions: Subscriptions, release: Release, ste
     );
   // Ended processes must not make the list too long to analyze, so the oldest make way, also for polling consumers.
   let surplus = concerned.length - limits.consumersPerRelease / 2;
+  // The response must fit into one peer message. In so large a fleet, the sums of 30 s say enough.
+  const hasRoom = concerned.length <= limits.consumersPerRelease / 4;
   for (const subscription of concerned) {
     const { subject, end } = subscription;
     const { consumer, reports } = subject;
@@ -273,7 +279,11 @@ export function localWatches(subscriptions: Subscriptions, release: Release, ste
       enteredAt: entered,
       before: entered === undefined ? undefined : reports?.countsBefore(entered, nowMs),
     };
-    if (rows.push(Object.assign(row, client, details)) === maxRows()) break;
+    const history = hasRoom && {
+      intervals: row.calls > 0 ? reports?.intervalsFrom(countedFrom(subscription, member), nowMs) : undefined,
+      past: reports?.pastBefore(isSelected ? selectedAt(release, consumer) : Number.POSITIVE_INFINITY, nowMs),
+    };
+    if (rows.push(Object.assign(row, client, details, history)) === maxRows()) break;
   }
   return rows;
 }
@@ -334,9 +344,10 @@ function rowOf(
   subscription: Subscription<Documents>,
   consumer: Consumer,
   release: Release,
-  { enteredAt: entered = Number.POSITIVE_INFINITY, removedAt = 0, isWithheld }: Membership,
+  member: Membership,
   nowMs: number,
 ): LocalRow {
+  const { enteredAt: entered = Number.POSITIVE_INFINITY, removedAt = 0, isWithheld } = member;
   const { position, end, sinceMs } = subscription;
   const keys = release.versions.map(({ key }) => key);
   const { reports } = subscription.subject;
@@ -355,6 +366,11 @@ function rowOf(
     endedMs: end && Math.round(nowMs - end.atMs),
     leaving: reports?.leaving ?? false,
     exit: reports?.exit,
-    ...(reports?.countsFrom(has ? entered : removedAt, nowMs) ?? noCalls),
+    ...(reports?.countsFrom(countedFrom(subscription, member), nowMs) ?? noCalls),
   };
+}
+
+/** Returns the revision from which a watch has had its current version. */
+function countedFrom({ position }: Subscription<Documents>, { enteredAt, removedAt = 0 }: Membership): number {
+  return enteredAt !== undefined && position.lastChange >= enteredAt ? enteredAt : removedAt;
 }

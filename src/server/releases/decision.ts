@@ -20,6 +20,7 @@ import type { Assessment } from './assessment.js';
 import { type Cohort, cohortOf, needsCanary, wasFailing } from './cohort.js';
 import { minCalls, noCalls } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
+import { exitsText } from './exited-canaries.js';
 import { type Explanation, firstOf, joined, storedForm } from './explanation.js';
 import type { Attribution } from './investigation.js';
 import type { Measured } from './measure.js';
@@ -53,18 +54,12 @@ export function obstaclesOf(
 ): Obstacles {
   const { services } = measured;
   const absence = observations.awaitedAbsences().find(({ isEarly }) => isEarly);
-  const [exited] = measured.memory.exitedCanaries ?? [];
   return {
-    doubt:
-      doubt ||
-      (observations.losesCanaries ? 'canaries keep shutting down, while consumers on the stable version do not' : ''),
+    doubt: doubt || exitsText(measured.memory.exitedCanaries),
     hold: firstOf([...services.map(({ hold }) => hold), ...services.map((each) => policyText(machine, release, each))]),
     awaited: firstOf([
       ...services.map(({ awaited }) => awaited),
       absence ? `${absence.name ?? 'a canary'} has stopped, and may be restarting` : '',
-      exited
-        ? `the canary ${exited.name} has exited for an unknown reason, and ${exited.cohort} has no other consumer: start one, or use "quorate config advance"`
-        : '',
       untriedText(machine, release, measured),
     ]),
   };
@@ -83,14 +78,14 @@ function untriedText({ clock }: StateMachine, release: Release, { services, memo
   return away ? `${away.name} has had no canary, and may be restarting` : '';
 }
 
-function policyText({ rules }: StateMachine, release: Release, { result, cohort }: Assessment): string {
+function policyText({ rules }: StateMachine, release: Release, { result, cohort, requests }: Assessment): string {
   const { service, health, evidence } = result;
   // A condition that compares the groups has verified the earlier steps, but cannot apply to one that covers everybody.
   if ((health !== 'healthy' && health !== 'unverified') || (isBaking(release) && cohort.control.length === 0))
     return '';
   const { requireSignal, requireTraffic } = rules.policyOfRelease(release);
   if (requireTraffic && evidence.every((signal) => signal === 'health check'))
-    return `the canaries of ${service} have served no requests and have no metrics, but the release policy requires that`;
+    return `the canaries of ${service} have served ${requests.served} of ${minCalls} requests and have no metrics, but the release policy requires traffic`;
   return requireSignal && evidence.length === 0
     ? `no health signal from ${service}, but the release policy requires one`
     : '';

@@ -1,57 +1,67 @@
-/**
- * Finds the canaries that refuse more requests, are slower or have fallen silent. A scanner, a hot key or a cold cache
- * looks the same, so a degradation only holds the step until it has lasted for a while.
- */
-
+/** Finds the canaries that refuse more requests, are slower or have fallen silent. */
 import { type CallCounts, sumOfCounts } from '../../base/documents/outcomes.js';
 import type { SideEffect } from '../../base/documents/side-effects.js';
 import { limits } from '../../base/limits.js';
 import type { Failure } from './assessment.js';
 import { type Cohort, thatWorked } from './cohort.js';
-import { degradationOf, isSilent, minCalls, noCalls, type Reference, type Worsening } from './comparison.js';
+import {
+  minCalls,
+  referenceOf,
+  type Stable,
+  scores,
+  staysWorse,
+  strongest,
+  type Worsening,
+  worseningOf,
+} from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 import type { Observations } from './observations.js';
 import type { RequestMemory } from './requests.js';
+import type { Series } from './series.js';
 
 export interface Comparison {
+  /** Its control group omits the former canaries that were set aside. */
   readonly cohort: Cohort;
+  /** True if there are such former canaries. */
+  readonly hasSubstitutes: boolean;
   readonly memory: RequestMemory;
-  readonly tolerated: readonly SideEffect[];
+  readonly canaries: Series;
+  readonly control: Series;
+  readonly stable: Stable;
+  /** The side effects that the release does not tolerate. */
+  readonly unwanted: readonly SideEffect[];
   readonly observations: Observations;
 }
 
 export interface Findings {
   readonly failures: readonly Failure[];
-  /** Describes a degradation that has not lasted long enough yet, or is empty. */
+  /** Describes a worsening that may still be chance or a warm-up, or is empty. */
   readonly awaited: string;
 }
 
-type Found = Worsening & { readonly reference: Reference };
-
-const { degradationMs, warmupMs } = limits.incidents;
 /** A degradation of this share of the requests is unmistakable. */
 const certainExtent = 0.7;
 
 export function degradedCanaries(comparison: Comparison): Findings {
-  const { cohort, observations } = comparison;
-  const canaries = thatWorked(cohort.canaries);
-  const control = sumOfCounts(cohort.control);
-  const ofGroup = inQuietGroup(canaries, comparison);
+  const { cohort, canaries, stable, unwanted, observations } = comparison;
+  const ofGroup = strongest(unwanted.map((each) => worseningOf(each, canaries.spans, referenceOf(each, stable))));
+  const counts = { control: sumOfCounts(cohort.control).calls, service: sumOfCounts(cohort.consumers).calls };
   const failures: Failure[] = [];
-  let awaited = '';
-  for (const consumer of canaries) {
-    const found = inCanary(consumer, control, comparison) ?? silenceOf(consumer, control, comparison) ?? ofGroup;
-    if (!found) continue;
-    const { outcome, reference, extent } = found;
+  let pending = ofGroup && `${cohort.name}: ${ofGroup.why}`;
+  for (const consumer of thatWorked(cohort.canaries)) {
+    const silence = silenceOf(consumer, counts, comparison);
+    const isPartOfGroup = ofGroup && staysWorse(ofGroup.outcome, consumer, ofGroup.reference);
+    const found = strongest([inCanary(consumer, comparison), isPartOfGroup ? ofGroup : undefined]);
+    if (silence) failures.push(silence);
+    if (silence || !found) continue;
+    const { outcome, reference, extent, lastedMs, score, isHarm } = found;
     const why = `${consumer.name}: ${found.why}`;
-    const lastedMs = observations.noteDegraded(consumer.name);
-    const isCold =
-      outcome === 'slowdown' && Math.max(lastedMs, observations.startedMs(consumer) ?? warmupMs) < warmupMs;
+    const isCold = outcome === 'slowdown' && observations.mayBeCold(consumer);
     const refusesAll =
       outcome === 'refusals' &&
       consumer.calls >= minCalls &&
       consumer.outcomes?.refused === consumer.calls - consumer.errors;
-    if (refusesAll || (lastedMs >= degradationMs && !isCold))
+    if (refusesAll || (isHarm && !isCold))
       failures.push({
         consumer,
         why,
@@ -61,54 +71,47 @@ export function degradedCanaries(comparison: Comparison): Findings {
         reference,
         lastedMs,
       });
-    else awaited ||= `waiting to see whether this lasts: ${why}`;
+    // Among many canaries, some are always under a weak suspicion.
+    else if (score >= scores.harm) pending = why;
   }
-  return { failures, awaited };
+  return { failures, awaited: pending ? `waiting to see whether this lasts: ${pending}` : '' };
 }
 
-function inCanary(
-  canary: ExaminedConsumer,
-  control: CallCounts,
-  { memory, tolerated, observations }: Comparison,
-): Found | undefined {
-  const against = (counts: CallCounts, isOwnPast: boolean) => compared(canary, { counts, isOwnPast }, tolerated);
-  const before = observations.beforeOf(canary) ?? noCalls;
-  if ((before.outcomes?.calls ?? 0) < minCalls) return against(memory.baseline, false) ?? against(control, false);
-  // Its own past may have been an outage. The control group then shows more, unless this instance has always been worse.
-  const wasWorse = () => degradationOf(before, { counts: memory.controlBefore ?? noCalls, isOwnPast: true }, tolerated);
-  const againstControl = against(control, false);
-  return against(before, true) ?? (againstControl && !wasWorse() ? againstControl : undefined);
+/** One canary can vanish in the sum of many. To save memory, it has a series only while it looks worse. */
+function inCanary(canary: ExaminedConsumer, { memory, unwanted, observations }: Comparison): Worsening | undefined {
+  const past = observations.pastOf(canary);
+  const isOwnPast = (past.outcomes?.calls ?? 0) >= minCalls;
+  const reference = { counts: isOwnPast ? past : memory.baseline, isOwnPast };
+  const worse = unwanted.filter((each) => canary.outcomes && staysWorse(each, canary, reference));
+  if (worse.length === 0) return undefined;
+  const { spans } = observations.seriesOf(`canary ${canary.name}`, [canary]);
+  return strongest(worse.map((each) => worseningOf(each, spans, reference)));
 }
 
-/** One window of a quiet service has too few requests to compare, so the whole step counts. */
-function inQuietGroup(canaries: readonly CallCounts[], { memory, tolerated }: Comparison): Found | undefined {
-  if (canaries.some(({ calls }) => calls >= minCalls)) return undefined;
-  return compared(
-    memory.canaries,
-    { counts: sumOfCounts([memory.baseline, memory.control]), isOwnPast: false },
-    tolerated,
-  );
+/** Silence is how an older library shows that requests hang. */
+export function isSilent({ calls }: CallCounts, before: CallCounts): boolean {
+  return before.calls >= 2 * minCalls && 10 * calls < before.calls;
 }
 
 function silenceOf(
   canary: ExaminedConsumer,
-  control: CallCounts,
-  { cohort, memory, tolerated, observations }: Comparison,
-): Found | undefined {
-  const { name, calls, job } = canary;
-  const average = Math.round(memory.baseline.calls / Math.max(1, memory.baseline.consumers));
-  const before = observations.beforeOf(canary) ?? { calls: average, errors: 0 };
-  if (job || !isSilent(canary, before) || observations.runningMs(name) < limits.minStepMs) return undefined;
+  calls: { readonly control: number; readonly service: number },
+  { cohort, hasSubstitutes, memory: { baseline }, unwanted, observations }: Comparison,
+): Failure | undefined {
+  const average = Math.round(baseline.calls / Math.max(1, baseline.consumers));
+  const own = observations.beforeOf(canary);
+  const before = own ?? { calls: average, errors: 0 };
+  if (canary.job || !isSilent(canary, before) || observations.runningMs(canary.name) < limits.reportedCallsMs)
+    return undefined;
   // Callers that wait for each response send fewer requests to a slower service.
-  if (calls > 0 && tolerated.includes('slowdown')) return undefined;
-  const haveCallersLeft =
-    cohort.control.length > 0 ? 3 * control.calls < average * cohort.control.length : observations.hasServed(canary);
-  if (haveCallersLeft) return undefined;
-  const why = `only ${calls} requests were completed, against ${before.calls} before`;
-  return { outcome: 'silence', why, extent: 1 - calls / before.calls, reference: { counts: before, isOwnPast: true } };
-}
-
-function compared(counts: CallCounts, reference: Reference, tolerated: readonly SideEffect[]): Found | undefined {
-  const found = degradationOf(counts, reference, tolerated);
-  return found && { reference, ...found };
+  if (canary.calls > 0 && !unwanted.includes('slowdown')) return undefined;
+  const hasServed = observations.hasServed(canary);
+  const haveCallersLeft = cohort.control.length > 0 ? 3 * calls.control < average * cohort.control.length : hasServed;
+  // The service as a whole has kept its traffic, apart from chance.
+  const lost = baseline.calls - calls.service - 3 * Math.sqrt(baseline.calls);
+  const haveCallersMoved = (hasServed || !own) && lost < before.calls / 2;
+  if (haveCallersLeft || (haveCallersMoved && hasSubstitutes)) return undefined;
+  const why = `${canary.name}: only ${canary.calls} requests were completed, against ${before.calls} before`;
+  const reference = { counts: before, isOwnPast: true };
+  return { consumer: canary, why, isCertain: false, seenIn: 'degradation', outcome: 'silence', reference };
 }

@@ -50,7 +50,7 @@ export interface Investigation {
   readonly leastMs: number;
   /** The services in which a canary's start failed or was cut short. Only another start can repeat that. */
   readonly needsStart: readonly string[];
-  /** Canaries whose degradation has outlasted a suspension. They can show nothing more, and make way for others. */
+  /** Canaries that have lost their callers, or whose degradation has outlasted a suspension. They make way for others. */
   readonly setAside?: readonly Pick<Suspect, 'name' | 'service'>[] | undefined;
 }
 
@@ -112,7 +112,7 @@ function checkInvariants(state: State, { incident, action, names, finding }: Att
   assert(isSuspended || !now.hasGivenUp, 'no canary keeps a release that the analysis has given up');
   assert(isSuspended || !incident?.suspension, 'a failure is attributed only after the suspension');
   assert(finding !== undefined || !(isSuspended || action), 'the step does not advance during a suspension');
-  assert(now.mayRetry || (action !== 'resume' && action !== 'retry'), 'a paused release is not retried');
+  assert(now.mayRetry || (action !== 'resume' && action !== 'retry'), 'a paused or frozen release is not retried');
 }
 
 function afterGivingUp(incident: Investigation | undefined, { isSuspended }: Circumstances): Attribution {
@@ -247,6 +247,7 @@ function resumeWhenQuiet(
     (rival === undefined ? 'one failure can be a coincidence' : `release ${rival} has reached the same consumers`);
   const unsure = (outlook: string) =>
     findingOf('UNSURE', `${outlook}: the release may not be the cause, as ${cause}; `, incident);
+  if (now.isFrozen) return { incident, finding: unsure('suspended until the freeze ends'), isQueued: true };
   const unwell = suspects.find((_, at) => !allowsRetry(suspectStates[at]));
   if (unwell) {
     // It cannot recover while another release harms it.
@@ -265,7 +266,9 @@ function resumeWhenQuiet(
   // A release that has healed canaries goes ahead at once, because the other retry may be unable to pass without it.
   if (ahead !== undefined && !now.services.some(({ healed }) => healed > 0))
     return { incident, finding: unsure(`suspended until release ${ahead} has been retried`), isQueued: true };
-  const degraded = suspects.filter((_, at) => others === undefined && suspectStates[at] === 'unchanged');
+  const degraded = suspects.filter(
+    ({ outcome }, at) => others === undefined && (suspectStates[at] === 'unchanged' || outcome === 'silence'),
+  );
   const setAside = union(
     incident.setAside ?? [],
     degraded.map(({ name, service }) => ({ name, service })),
@@ -280,6 +283,7 @@ function retryWithdrawn(incident: Investigation, now: Circumstances): Attributio
   const [first] = withdrawn;
   if (!first) return undefined;
   const finding = findingOf('UNSURE', `${first.name} is back on the stable version until a retry: `, incident);
+  if (now.isFrozen) return { incident, finding, isQueued: true };
   const ready = withdrawn.filter((suspect) => allowsRetry(stateOf(suspect, now)));
   if (ready.length === 0) return { incident, finding, isQueued: now.rivalOf([first.name], false) !== undefined };
   if (!isQuiet(ready, now) || !now.mayRetry) return { incident, finding };
@@ -345,10 +349,9 @@ function describe({
     return { why: `${who} ${harmTexts[outcome]} while the canaries had the release${advice}`, detail };
   }
   const others = control.filter(({ health }) => health.kind === 'failing').length;
-  const comparison =
-    control.length > 0 && outcome === 'errors'
-      ? `, compared with ${others} of ${control.length} consumers on the stable version`
-      : '';
+  const compared =
+    outcome === 'errors' ? `, compared with ${others} of ${control.length} consumers on the stable version` : '';
+  const comparison = control.length > 0 ? compared : ', and there was no control group to compare with';
   return {
     why: `${failures.length} of ${canaries.length} canaries of ${name} ${harmTexts[outcome]}${comparison}${advice}`,
     detail,

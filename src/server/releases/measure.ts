@@ -1,14 +1,16 @@
 /** Gathers the signals of a release's consumers for one round of canary analysis. */
+import { sideEffects } from '../../base/documents/side-effects.js';
 import { limits } from '../../base/limits.js';
 import type { AnalysisResult } from '../../core/model/releases/analysis.js';
 import { attemptStart, currentStep, isSuspended, type Release, slotsOf } from '../../core/model/releases/release.js';
 import { sumOfCounts } from '../../replica/watch/reports.js';
 import { type Assessment, assess } from './assessment.js';
 import { type Cohort, cohortOf, cohortsOf, needsCanary, thatWorked } from './cohort.js';
-import { noCalls } from './comparison.js';
+import { noCalls, normalOf } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
-import type { ConsumerList, ExitedCanary } from './consumer-list.js';
-import { degradedCanaries } from './degradations.js';
+import type { ConsumerList } from './consumer-list.js';
+import { type Comparison, degradedCanaries } from './degradations.js';
+import { type Exits, holdsRelease, trackExits } from './exited-canaries.js';
 import type { MachineHost } from './in-turns.js';
 import { carriedOver, type Investigation } from './investigation.js';
 import { checkMetrics, noMetrics } from './metrics/check.js';
@@ -27,8 +29,7 @@ export interface Memory {
   /** When the release started or was last resumed. */
   readonly deliveredAt: number;
   readonly services: readonly ServiceMemory[];
-  /** Exited canaries whose service has no consumer left. Members forget exits before the analysis gives up. */
-  readonly exitedCanaries?: readonly ExitedCanary[] | undefined;
+  readonly exitedCanaries?: readonly Exits[] | undefined;
   readonly incident?: Investigation | undefined;
 }
 
@@ -70,9 +71,13 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
   const setAside = new Set(memory.incident?.setAside?.map(({ name }) => name));
   const parts = cohortsOf(round.consumers).map((cohort) => {
     const known = remembered.get(cohort.name);
-    const own = known?.controlBefore && !isNewAttempt ? known : freshMemory(cohort, known, observations, clock);
+    const isKept = known?.controlBefore !== undefined && memory.deliveredAt === last?.deliveredAt;
+    const own =
+      isKept && !isNewAttempt
+        ? known
+        : { ...freshMemory(cohort, known, observations, clock), ...(isKept && evidenceIn(known)) };
     const consumers = cohort.consumers.map((each) => {
-      const health = healthWithErrors(each, observations.beforeOf(each), own.baseline, observations.hasServed(each));
+      const health = healthWithErrors(each, observations.pastOf(each), own.baseline, observations.hasServed(each));
       if (each.has && health.kind === 'running' && cohort.control.length > 0 && setAside.has(each.name))
         return { ...each, health: degradedBefore };
       return health === each.health ? each : { ...each, health };
@@ -85,7 +90,6 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
   observations.record(consumers, clock, isSuspended(release) ? new Set() : pinned, round.knownRanks);
   const metrics = await checkMetrics(round.prometheus, release, cohorts, observations);
   const stepMs = release.steps[currentStep(release)]?.forMs ?? 0;
-  const tolerated = release.guard?.tolerate ?? [];
   const services: Assessment[] = [];
   const kept: ServiceMemory[] = [];
   for (const { cohort, own } of parts) {
@@ -99,9 +103,7 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
       healed,
       untriedAt,
     };
-    const before = sumOfCounts(working.flatMap((each) => observations.beforeOf(each) ?? []));
-    const peers = cohort.control.filter(({ name }) => !setAside.has(name));
-    const comparison = { cohort: { ...cohort, control: peers }, memory: counted, tolerated, observations };
+    const comparison = comparisonOf(cohort, counted, memory, round);
     const isRetry = memory.incident?.retried.includes(cohort.name) === true;
     // A release that is already under suspicion is a fix only if most of its canaries needed one.
     const wereFailing = Math.max(healed, cohort.canaries.filter(({ wasDown }) => wasDown).length);
@@ -111,7 +113,7 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
       baseline: own.baseline,
       degraded: degradedCanaries(comparison),
       peers: harmedPeers(comparison, { deliveredAt: memory.deliveredAt, isRetry, isFix }),
-      requests: judgeRequests(working, control, before, counted, tolerated.includes('refusals')),
+      requests: judgeRequests(comparison),
       metrics: metrics.byService.get(cohort.name) ?? noMetrics,
       unlinked: await unlinkedOf(host, cohort, memory.attempt),
       healed,
@@ -120,6 +122,7 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
     const assessed = assess(measurements, { observations, stepMs });
     services.push(assessed);
     // The errors of a canary that is about to be withdrawn must not count against the others.
+    if (assessed.failures.length > 0) comparison.canaries.clear();
     kept.push(assessed.failures.length > 0 ? { ...counted, canaries: noCalls, control: noCalls, clock } : counted);
   }
   const weightOf = ({ baseline, canaries, healed }: ServiceMemory) => baseline.calls + canaries.calls + healed;
@@ -127,29 +130,39 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
   const present = new Set(kept.map(({ name }) => name));
   const away = memory.services.filter(({ name }) => !present.has(name));
   const busiest = [...kept, ...away].sort((a, b) => weightOf(b) - weightOf(a)).slice(0, limits.rememberedServices);
-  const exitedCanaries = exitsWithoutSuccessor(round, memory, cohorts, clock);
+  // An older exit is either in the memory already, or a person has advanced the release despite it.
+  const exited = round.exitedCanaries?.filter(
+    ({ endedMs = 0 }) => clock - endedMs > memory.attemptedAt - limits.restartGraceMs,
+  );
+  const exitedCanaries = trackExits(memory.exitedCanaries ?? [], exited ?? [], cohorts, observations);
   return { services, consumers, values: metrics.values, memory: { ...memory, services: busiest, exitedCanaries } };
 }
 
-function exitsWithoutSuccessor(
-  { exitedCanaries = [] }: Round,
-  memory: Memory,
-  cohorts: readonly Cohort[],
-  clock: number,
-): ExitedCanary[] | undefined {
-  // An older exit is either in the memory already, or a person has advanced the release despite it.
-  const recent = exitedCanaries.filter(
-    ({ endedMs = 0 }) => clock - endedMs > memory.attemptedAt - limits.restartGraceMs,
-  );
-  const exited = [...(memory.exitedCanaries ?? []), ...recent];
-  if (exited.length === 0) return undefined;
-  // A canary that turns out to be a job comes back under its name, but in a cohort of its own.
-  const present = new Set(
-    cohorts.flatMap(({ name, consumers }) => consumers.map((each) => (each.job ? each.name : name))),
-  );
-  return [...new Map(exited.map(({ name, cohort }) => [cohort, { name, cohort }])).values()]
-    .filter(({ name, cohort }) => !present.has(name) && !present.has(cohort))
-    .slice(0, limits.rememberedServices);
+function comparisonOf(
+  cohort: Cohort,
+  memory: RequestMemory,
+  { deliveredAt, incident }: Memory,
+  { release, observations }: Round,
+): Comparison {
+  const setAside = incident?.setAside?.filter(({ service }) => service === cohort.name) ?? [];
+  const peers = cohort.control.filter(({ name }) => !setAside.some((each) => each.name === name));
+  const working = thatWorked(cohort.canaries);
+  const control = observations.seriesOf(`control of ${cohort.name} since ${deliveredAt}`, thatWorked(peers));
+  return {
+    cohort: { ...cohort, control: peers },
+    hasSubstitutes: setAside.length > 0,
+    memory,
+    canaries: observations.seriesOf(`canaries of ${cohort.name} since ${deliveredAt}`, working),
+    control,
+    stable: {
+      ownPast: sumOfCounts(working.map((each) => observations.pastOf(each))),
+      ownRecent: sumOfCounts(working.flatMap((each) => observations.beforeOf(each) ?? [])),
+      controlPast: memory.controlBefore?.calls ? memory.controlBefore : memory.baseline,
+      control: control.total,
+    },
+    unwanted: sideEffects.filter((each) => !release.guard?.tolerate?.includes(each)),
+    observations,
+  };
 }
 
 function memoryFor(release: Release, last: Memory | undefined, clock: number): Memory {
@@ -162,7 +175,8 @@ function memoryFor(release: Release, last: Memory | undefined, clock: number): M
       ? { ...last.incident, suspects: [], suspension: undefined }
       : carriedOver(last?.incident);
   const deliveredAt = last && !isSameStep ? last.deliveredAt : clock;
-  const exitedCanaries = isSameStep ? last.exitedCanaries : undefined;
+  // Only a person can have advanced the release past exits that held it.
+  const exitedCanaries = last?.exitedCanaries?.filter((each) => isSameStep || !holdsRelease(each));
   return { step, attempt, attemptedAt: clock, deliveredAt, services: last?.services ?? [], exitedCanaries, incident };
 }
 
@@ -178,12 +192,17 @@ function freshMemory(
   return {
     name,
     baseline,
-    controlBefore: sumOfCounts(control),
+    controlBefore: normalOf(sumOfCounts(control), sumOfCounts(control.flatMap(({ past }) => past ?? []))),
     canaries: noCalls,
     control: noCalls,
     clock,
     healed: known?.healed ?? 0,
   };
+}
+
+/** The canaries keep the release from step to step, so the requests that they have served still count. */
+function evidenceIn({ canaries, control, clock }: RequestMemory) {
+  return { canaries, control, clock };
 }
 
 function isHealed(canary: ExaminedConsumer, observations: Observations): boolean {

@@ -15,6 +15,7 @@ import {
   recyclingOf,
   scheduleOf,
 } from './runs.js';
+import { intervalsOf } from './series.js';
 
 /** All that the members know about one consumer. Both lists are newest first. */
 interface Slot {
@@ -134,7 +135,8 @@ function mergeJob({ identity, watches }: Slot, job: Job): ReleaseConsumer {
   const { name, service, instance, kind, place, enteredAt, isWithheld } = identity;
   const has = enteredAt !== undefined;
   const refusal = watches.find((row) => row.refusal !== undefined)?.refusal;
-  const counts = sumOfCounts(watches.filter((row) => row.has === has));
+  const counted = watches.filter((row) => row.has === has);
+  const counts = { intervals: intervalsOf(counted), ...sumOfCounts(counted) };
   return { name, service, instance, kind, place, enteredAt, isWithheld, has, live: true, job, refusal, ...counts };
 }
 
@@ -184,6 +186,8 @@ function mergeConsumer({ watches: all, runs }: Slot, routine: Recycling | undefi
     services: [...new Set(rows.flatMap(({ services }) => services ?? []))],
     // A server may replace its workers before they have sent more than their last report.
     ...sumOfCounts(counted),
+    intervals: intervalsOf(counted),
+    past: sumOfCounts(all.flatMap(({ past }) => past ?? [])),
     place,
     enteredAt,
     processes: [...new Set(rows.flatMap(({ processes }) => processes ?? []))],

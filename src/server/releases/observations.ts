@@ -6,8 +6,10 @@
 import { limits } from '../../base/limits.js';
 import { NO_RANK } from '../../core/model/releases/release.js';
 import type { CallCounts } from '../../replica/watch/reports.js';
+import { noCalls, normalOf } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 import { mostlyServes } from './requests.js';
+import { Series } from './series.js';
 
 interface Observation {
   readonly consumer: ExaminedConsumer;
@@ -38,30 +40,34 @@ interface Absence {
   readonly isOrderly: boolean;
 }
 
-const maxLoneExits = 3;
+/** A canary's requests before it got the release, which members soon forget. */
+interface Before {
+  readonly enteredAt: number | undefined;
+  readonly recent: CallCounts;
+  /** The minutes before it was first selected. */
+  readonly past: CallCounts;
+  readonly normal: CallCounts;
+}
 
 export class Observations {
   private known = new Map<string, Observation>();
   /** By selection hash, or by name if the current step does not rank the canary. */
   private readonly absences = new Map<number | string, Absence>();
-  private readonly befores = new Map<string, CallCounts & { readonly enteredAt: number | undefined }>();
+  private readonly befores = new Map<string, Before>();
   private readonly everSeen = new Set<string>();
-  /** Since when each degradation of this round and of the previous one has lasted. */
-  private degraded = new Map<string, number>();
-  private wereDegraded = new Map<string, number>();
+  /** The series that this round has used, and those of the previous one. */
+  private series = new Map<string, Series>();
+  private lastSeries = new Map<string, Series>();
   private startedAt: number | undefined;
   private clock = 0;
-  /** For each service, how often all its canaries have shut down in order since another of its consumers came or went. */
-  private readonly loneExits = new Map<string, number>();
+  /** For each service that has lost a consumer in this round, that consumer's name. */
+  gone = new Map<string, string>();
+  /** The services that a new consumer has joined in this round, or that one on the stable version has left. */
+  turnover = new Set<string>();
   /** When the time of the current step ran out. */
   dueAt: number | undefined;
   /** True once a canary has been seen that also had another release. */
   hasHadRival = false;
-
-  /** True if the release seems to make its consumers shut down. Replacing them would stop the whole fleet one by one. */
-  get losesCanaries(): boolean {
-    return [...this.loneExits.values()].some((count) => count >= maxLoneExits);
-  }
 
   /**
    * @param pinned the step's listed canaries, which may have left before this leader saw them
@@ -76,7 +82,7 @@ export class Observations {
     const before = this.known;
     this.clock = clock;
     this.startedAt ??= clock;
-    [this.wereDegraded, this.degraded] = [this.degraded, new Map()];
+    [this.lastSeries, this.series] = [this.series, new Map()];
     // If processes that share a name are in both groups, the canary comes last and counts.
     const ordered = consumers.toSorted((a, b) => Number(a.has) - Number(b.has));
     this.known = new Map(ordered.map((each) => [each.name, this.observe(each, before.get(each.name))]));
@@ -96,24 +102,38 @@ export class Observations {
     for (const [slot, { since }] of this.absences)
       if (clock - since > limits.startupDeadlineMs && !pinned.has(slot as number)) this.absences.delete(slot);
     if (this.befores.size > 2 * limits.consumersPerRelease) this.befores.clear();
-    this.countLoneExits(consumers, gone, wasSelected);
+    // A former canary that comes back was restarted, which is no sign of a deployment.
+    const newcomers = consumers.filter(({ name }) => clock !== this.startedAt && !this.everSeen.has(name));
+    const leavers = gone.flatMap((each) => (wasSelected(each) ? [] : each.consumer));
+    this.turnover = new Set([...newcomers, ...leavers].map(({ cohort }) => cohort));
+    this.gone = new Map(gone.map(({ consumer }) => [consumer.cohort, consumer.name]));
+    if (this.everSeen.size > limits.consumersPerRelease * 2) this.everSeen.clear();
+    for (const { name } of consumers) this.everSeen.add(name);
   }
 
-  /** Notes that a consumer or a group is degraded in this round, and returns for how long it has been. */
-  noteDegraded(name: string): number {
-    const since = this.wereDegraded.get(name) ?? this.clock;
-    this.degraded.set(name, since);
-    return this.clock - since;
+  /** Returns a group's requests up to this round. A series ends with the first round that does not ask for it. */
+  seriesOf(name: string, group: readonly ExaminedConsumer[]): Series {
+    const series = (this.lastSeries.get(name) ?? new Series()).update(group, this.clock);
+    this.series.set(name, series);
+    return series;
   }
 
-  /** Returns the consumer's request counts from before it got the release, which members soon forget. */
-  beforeOf({ name, has, enteredAt, before }: ExaminedConsumer): CallCounts | undefined {
-    if (!has) return undefined;
-    const last = this.befores.get(name);
-    const kept = last?.enteredAt === enteredAt ? last : undefined;
-    if (!before || before.calls <= (kept?.calls ?? 0)) return kept;
-    this.befores.set(name, { ...before, enteredAt });
-    return before;
+  /** Returns a canary's requests in the 30 s before it got the release, if there were any. */
+  beforeOf(canary: ExaminedConsumer): CallCounts | undefined {
+    const recent = this.remember(canary)?.recent;
+    return recent?.calls ? recent : undefined;
+  }
+
+  /** Returns the requests that show how a canary normally does on the stable version. */
+  pastOf(canary: ExaminedConsumer): CallCounts {
+    return this.remember(canary)?.normal ?? noCalls;
+  }
+
+  /** Returns true if the consumer has started so recently that it may be slow without getting faster. */
+  mayBeCold(consumer: ExaminedConsumer): boolean {
+    const { ms, isExact } = this.versionAge(consumer.name);
+    const startedMs = consumer.has || !isExact ? this.startedMs(consumer) : ms;
+    return startedMs !== undefined && startedMs < limits.incidents.warmupMs;
   }
 
   /** Returns true if a canary has served requests since it got the release, even if it has restarted since. */
@@ -239,26 +259,15 @@ export class Observations {
     };
   }
 
-  private countLoneExits(
-    consumers: readonly ExaminedConsumer[],
-    gone: readonly Observation[],
-    wasSelected: (observation: Observation) => boolean,
-  ): void {
-    // A former canary that comes back was restarted, which is no sign of a deployment.
-    const newcomers = consumers.filter(({ name }) => !this.everSeen.has(name));
-    if (this.everSeen.size > limits.consumersPerRelease * 2) this.everSeen.clear();
-    for (const { name } of consumers) this.everSeen.add(name);
-    const { loneExits } = this;
-    const canaries = consumers.filter(({ has }) => has);
-    const tried = new Set(canaries.map(({ cohort }) => cohort));
-    for (const cohort of new Set(gone.map(({ consumer }) => consumer.cohort)))
-      if (!tried.has(cohort)) loneExits.set(cohort, (loneExits.get(cohort) ?? 0) + 1);
-    // A job that has just been recognized explains its earlier exits.
-    if (canaries.some(({ job, name }) => job && this.runningMs(name) === 0)) loneExits.clear();
-    // A canary that has come back and stayed was only restarted.
-    for (const { name, cohort } of canaries) if (this.runningMs(name) > limits.signalDelayMs) loneExits.delete(cohort);
-    const leavers = gone.flatMap((each) => (wasSelected(each) ? [] : each.consumer));
-    for (const { cohort } of [...newcomers, ...leavers]) loneExits.delete(cohort);
+  private remember({ name, has, enteredAt, before = noCalls, past = noCalls }: ExaminedConsumer): Before | undefined {
+    if (!has) return undefined;
+    const last = this.befores.get(name);
+    const kept = last?.enteredAt === enteredAt ? last : undefined;
+    if (kept && before.calls <= kept.recent.calls) return kept;
+    const longest = last && last.past.calls > past.calls ? last.past : past;
+    const fresh = { enteredAt, recent: before, past: longest, normal: normalOf(before, longest) };
+    this.befores.set(name, fresh);
+    return fresh;
   }
 }
 

@@ -3,6 +3,7 @@ import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { MAX_ANALYSIS_GAP_MS } from '../../core/machine/bounds.js';
 import type { ReleaseJudgeCommand } from '../../core/machine/commands/release-judge.js';
+import { heldBy } from '../../core/machine/gate.js';
 import type { AnalysisResult, Decision } from '../../core/model/releases/analysis.js';
 import {
   currentLimit,
@@ -17,6 +18,7 @@ import { clusterWideName, isAFifth } from './cohort.js';
 import { type ExaminedConsumer, examineAll } from './consumer-health.js';
 import type { ConsumerList, ConsumerSource } from './consumer-list.js';
 import { decide, isOverdue, legacyEvidence, obstaclesOf } from './decision.js';
+import { holdsRelease } from './exited-canaries.js';
 import type { MachineHost } from './in-turns.js';
 import { attribute } from './investigation.js';
 import { type Measured, type Memory, measure, memoryOf } from './measure.js';
@@ -88,7 +90,7 @@ export class ReleaseAnalysis {
     // More canaries would spread any harm that the release may be doing.
     const mayBeHarmful =
       attribution?.finding !== undefined ||
-      observations.losesCanaries ||
+      measured.memory.exitedCanaries?.some(holdsRelease) ||
       measured.services.some(({ failures, unlinked }) => failures.length + (unlinked?.worse ?? 0) > 0);
     const mayRefill = !mayBeHarmful && (release.state === 'RUNNING' || release.awaitsApproval);
     const refill = mayRefill ? await this.refill(release, found, measured.consumers, doubt) : undefined;
@@ -109,6 +111,7 @@ export class ReleaseAnalysis {
     const isFromEarlierStep = ({ enteredAt = 0 }: ExaminedConsumer) => enteredAt < memory.attempt;
     // A release that has waited for days need not be retried for days.
     const longestMs = limits.signalDelayMs + release.steps.reduce((sum, { forMs }) => sum + forMs, 0);
+    const isFrozen = heldBy({ rules: host.machine.rules, wallMs: Date.now() }, [release]) !== undefined;
     return {
       clock,
       services,
@@ -121,7 +124,8 @@ export class ReleaseAnalysis {
         release.byGuard &&
         !release.awaitsApproval,
       attemptMs: clock - memory.attemptedAt,
-      mayRetry: release.state === 'RUNNING' || release.awaitsApproval === true,
+      mayRetry: !isFrozen && (release.state === 'RUNNING' || release.awaitsApproval === true),
+      isFrozen,
       mayWithdraw: (release.undo?.withdrawn.length ?? 0) < limits.releaseAdmissions,
       isFromEarlierStep,
       exposedMs(canary) {

@@ -1,15 +1,20 @@
 /** Compares the request counts of a service's canaries with its control group, and with the time before the release. */
 import { limits } from '../../base/limits.js';
 import { type CallCounts, sumOfCounts } from '../../replica/watch/reports.js';
-import { certain, errorsText, exceeds, gStatistic, minCalls, minErrors, rateOf } from './comparison.js';
+import type { Failure } from './assessment.js';
+import { thatWorked } from './cohort.js';
+import { errorsText, isAbove, margins, minCalls, minErrors, referenceOf, scores, worseningOf } from './comparison.js';
 import type { ConsumerHealth, ExaminedConsumer } from './consumer-health.js';
+import type { Comparison } from './degradations.js';
+import { intervalsOf, recentSpans } from './series.js';
 
-/** Members keep only a short window of counts, so the analysis adds the windows up. */
+/** The counts that a new leader needs. Leaders of older versions read and write the same fields. */
 export interface RequestMemory {
   /** One window of the whole service on the stable version, from the start of the step. */
   readonly baseline: CallCounts & { readonly consumers: number };
-  /** The control group's part of it. Leaders of older versions did not store it. */
+  /** The control group's requests before the step. The oldest leaders did not store them. */
   readonly controlBefore?: CallCounts | undefined;
+  /** The sums of all windows since the canaries got the release. */
   readonly canaries: CallCounts;
   readonly control: CallCounts;
   /** When the last window was added, on the cluster clock. */
@@ -18,18 +23,17 @@ export interface RequestMemory {
 
 export interface RequestFindings {
   /** Set if the canaries as a group have more errors than they should. */
-  readonly fault: { readonly why: string; readonly isCertain: boolean } | undefined;
+  readonly fault: Pick<Failure, 'why' | 'isCertain' | 'lastedMs'> | undefined;
   readonly isControlWorse: boolean;
   /** True if the canaries have served enough requests to count as evidence. */
   readonly haveServed: boolean;
+  /** The number of requests that count toward that. */
+  readonly served: number;
   /** Why the step must wait for more requests, or empty. */
   readonly awaited: string;
   /** Returns true if a canary with these earlier counts should have requests. Without any, its service's decide. */
   wasBusy(before: CallCounts | undefined): boolean;
 }
-
-/** A difference in error rates that makes one consumer count as failing, and one that counts against a group. */
-const [consumerMargin, groupMargin] = [0.2, 0.01];
 
 export function mostlyFails({ calls, errors }: CallCounts): boolean {
   return errors >= 3 && 2 * errors > calls;
@@ -41,21 +45,24 @@ export function mostlyServes({ calls, errors }: CallCounts): boolean {
 
 /**
  * Returns a consumer's health in the light of its requests.
- * @param before its own counts from before it got the release, if they are known
+ * @param before its own counts from before it got the release
  * @param hasServed true if it has served requests with the release, so that a failure cannot be an old one
  */
 export function healthWithErrors(
   consumer: ExaminedConsumer,
-  before: CallCounts | undefined,
+  before: CallCounts,
   baseline: CallCounts,
   hasServed: boolean,
 ): ConsumerHealth {
   const { health, calls, errors } = consumer;
   if (health.kind === 'failing' && !health.isOld) return health;
-  const reference = before && (before.calls >= minCalls || mostlyFails(before)) ? before : baseline;
-  const why = `${errors} of ${calls} requests ${errorsText(consumer)}`;
-  if (exceeds(consumer, reference, consumerMargin)) return { kind: 'failing', why, isOld: false, seenIn: 'requests' };
+  const reference = before.calls >= minCalls || mostlyFails(before) ? before : baseline;
+  const spans = errors >= minErrors ? recentSpans(intervalsOf([consumer])) : [];
+  const found = worseningOf('errors', spans, { counts: reference, isOwnPast: true }, margins.consumerErrors);
+  if (found?.isHarm)
+    return { kind: 'failing', why: found.why, isOld: false, seenIn: 'requests', lastedMs: found.lastedMs };
   if (!mostlyFails(consumer) || !mostlyFails(reference)) return health;
+  const why = `${errors} of ${calls} requests ${errorsText(consumer)}`;
   return hasServed ? { kind: 'failing', why, isOld: false, seenIn: 'requests' } : { kind: 'failing', why, isOld: true };
 }
 
@@ -69,33 +76,13 @@ export function tally(memory: RequestMemory, canaries: CallCounts, control: Call
   };
 }
 
-/**
- * @param canaries those that were working before the release
- * @param before their counts from that time
- */
-export function judgeRequests(
-  canaries: readonly CallCounts[],
-  control: readonly CallCounts[],
-  before: CallCounts,
-  memory: RequestMemory,
-  toleratesRefusals: boolean,
-): RequestFindings {
+export function judgeRequests({ cohort, memory, canaries: series, stable, unwanted }: Comparison): RequestFindings {
   const { baseline } = memory;
+  const [canaries, control] = [thatWorked(cohort.canaries), thatWorked(cohort.control)];
   const window = { canaries: sumOfCounts(canaries), control: sumOfCounts(control) };
-  // The window reacts faster, and the sum sees smaller differences.
   const periods = [window, memory];
-  const wasWorse = exceeds(before, baseline, groupMargin);
-  const [fault] = periods.flatMap((period) => {
-    const isAlone = period.control.calls === 0;
-    const reference = isAlone ? baseline : period.control;
-    // While many requests fail everywhere, the groups differ merely because they report at different times.
-    if (!exceeds(period.canaries, reference, Math.max(groupMargin, rateOf(reference) / 2))) return [];
-    if (wasWorse && !exceeds(period.canaries, before, groupMargin)) return [];
-    const { calls, errors } = period.canaries;
-    const when = isAlone ? 'before the step' : 'on the stable version';
-    const why = `${errors} of ${calls} canary requests ${errorsText(period.canaries)}, against ${reference.errors} of ${reference.calls} ${when}`;
-    return { why, isCertain: gStatistic(period.canaries, reference) >= certain };
-  });
+  const found = canaries.length > 0 ? worseningOf('errors', series.spans, referenceOf('errors', stable)) : undefined;
+  const why = found ? `on the canaries, ${found.why} on the stable version` : '';
   const served = Math.max(...periods.map((each) => each.canaries.calls - each.canaries.errors));
   const hasSuccess = periods.some(({ canaries: own }) => own.calls - own.errors > (own.outcomes?.refused ?? 0));
   const usual =
@@ -107,14 +94,14 @@ export function judgeRequests(
   const isSuspicious =
     canaries.length > 0 && periods.some(({ canaries: own }) => 2 * own.errors > own.calls) && !mostlyFails(baseline);
   return {
-    fault,
-    isControlWorse: exceeds(window.control, baseline, groupMargin),
-    haveServed: served >= minCalls && (hasSuccess || toleratesRefusals),
+    fault: found?.isHarm ? { why, isCertain: found.score >= scores.certain, lastedMs: found.lastedMs } : undefined,
+    isControlWorse: isAbove('errors', window.control, baseline, margins.errors),
+    haveServed: served >= minCalls && (hasSuccess || !unwanted.includes('refusals')),
+    served: hasSuccess ? served : 0,
     wasBusy: (own) => Math.min(usual, own?.calls ?? usual) >= 2 * minCalls,
-    awaited: isIdle
-      ? `the canaries have served only ${served} requests, although the service is busy`
-      : isSuspicious
-        ? "most of the canaries' few requests have failed"
-        : '',
+    awaited:
+      (isIdle && `the canaries have served only ${served} of ${minCalls} requests, although the service is busy`) ||
+      (isSuspicious && "most of the canaries' few requests have failed") ||
+      (why && `waiting to see whether this lasts: ${why}`),
   };
 }

@@ -3,8 +3,9 @@ import { limits } from '../../base/limits.js';
 import type { Canary } from '../../core/model/releases/analysis.js';
 import type { Assessment, Failure } from './assessment.js';
 import { isAFifth, thatWorked } from './cohort.js';
-import { errorMargin, exceeds, staysWorse } from './comparison.js';
+import { isAbove, margins, staysWorse } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
+import { isSilent } from './degradations.js';
 import type { Observations } from './observations.js';
 
 export interface Suspect extends Pick<Failure, 'seenIn' | 'outcome' | 'reference'> {
@@ -29,8 +30,9 @@ export interface Circumstances {
   readonly isSuspended: boolean;
   /** True if the release was paused because the analysis was inconclusive. */
   readonly hasGivenUp: boolean;
-  /** False while a person has paused the release. */
+  /** False while a person has paused the release, or its namespace is frozen. */
   readonly mayRetry: boolean;
+  readonly isFrozen: boolean;
   /** True if the release record has room for more single withdrawals. */
   readonly mayWithdraw: boolean;
   /** Time since the step started, or started over. */
@@ -131,10 +133,15 @@ function observedState(
   const isLikeControl = assessed.metrics.isControlViolated && elapsedMs >= recoveryMs;
   const mayStillFail = {
     health: job?.result === 'none',
-    degradation: outcome && reference && staysWorse(outcome, consumer, reference),
+    degradation:
+      outcome &&
+      reference &&
+      (outcome === 'silence' ? isSilent(consumer, reference.counts) : staysWorse(outcome, consumer, reference)),
     peers: assessed.peers.isWorse,
     requests:
-      calls > 0 ? 2 * errors > calls || exceeds(consumer, assessed.baseline, errorMargin) : elapsedMs < recoveryMs,
+      calls > 0
+        ? 2 * errors > calls || isAbove('errors', consumer, assessed.baseline, margins.peerErrors)
+        : elapsedMs < recoveryMs,
     metrics: (assessed.metrics.byConsumer.get(name)?.kind ?? 'met') !== 'met' && !isLikeControl,
     service: (assessed.unlinked?.worse ?? 0) > 0,
   }[seenIn];

@@ -1,6 +1,8 @@
 import { beforeEach, expect, it } from 'vitest';
+import { since } from '../../../src/base/levels.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import type { Terms } from '../../../src/core/model/proposal.js';
+import { isSuspended } from '../../../src/core/model/releases/release.js';
 import { publish, putService, rollback } from './builders.js';
 import { WALL } from './driver.js';
 import { begin, changes, evidence, move, ReleaseDriver } from './release-builders.js';
@@ -84,6 +86,21 @@ it('lets canary analysis roll back, and people pause and abort but not resume', 
   driver.ok(move(paused, 'HOLD'), 'configPublish');
   expect(driver.rejected(move(paused, 'RESUME')).reason).toBe('NAMESPACE_FROZEN');
   driver.ok(move(paused, 'BACK'), 'configPublish');
+});
+
+it.each([
+  [since.frozenRetries, true],
+  [since.frozenRetries - 1, false],
+])('at feature level %i, stops a retry that was decided before it: %s', (level, staysSuspended) => {
+  driver = Object.assign(new ReleaseDriver(), { level });
+  const id = driver.begin({ a: 'new' });
+  const { chosen, rest } = evidence();
+  const found = { verdict: 'UNSURE', why: '', chosen, rest, canaries: [], values: [], leastMs: 0 } as const;
+  const act = (kind: 'suspend' | 'resume') =>
+    driver.analyze(id, evidence(), { decision: { ...found, action: { kind } } });
+  act('suspend');
+  driver.run(freeze);
+  expect(isSuspended(act('resume'))).toBe(staysSuspended);
 });
 
 it('postpones a scheduled change, and publishes it after the freeze', () => {

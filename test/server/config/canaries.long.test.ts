@@ -203,7 +203,7 @@ it.each([
   await judgeTimes(1);
   expect((await config.releases.list('prod').next()).value).toMatchObject({
     state: 'TAKEN_BACK',
-    why: expect.stringMatching(/^1 of 1 canaries of prod\/web failed .*: instance prod\/web\/w3: down/),
+    why: expect.stringMatching(/^1 of 1 canaries of prod\/web failed, .*: instance prod\/web\/w3: down/),
   });
 });
 
@@ -241,7 +241,7 @@ it.each([
 );
 
 it.each([
-  [true, 2, 100, '100 of 1000 canary requests failed, against 2 of 1000 before the step'],
+  [true, 2, 100, 'failed, against 4 of 2000 on the stable version'],
   [undefined, 100, 105, 'requests served in '],
 ])(
   'compares errors with the pre-step baseline if there is no control group (suspended: %s)',

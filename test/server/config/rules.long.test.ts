@@ -113,7 +113,7 @@ it('a policy can demand more than a health check', async () => {
   const [waiting] = await runFor(90, await release('a'));
   expect(waiting).toMatchObject({
     state: 'RUNNING',
-    judgement: { why: expect.stringContaining('have served no requests') },
+    judgement: { why: expect.stringContaining('have served 0 of 20 requests') },
   });
 });
 

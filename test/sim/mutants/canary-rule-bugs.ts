@@ -99,7 +99,7 @@ export const canaryRuleBugs: readonly Mutant[] = [
         find: 'const isIdle = served < minCalls &&',
         replace: 'const isIdle = false &&',
       },
-      { file: `${canary}/degradations.ts`, find: 'if (job || !isSilent(', replace: 'if (true || !isSilent(' },
+      { file: `${canary}/degradations.ts`, find: 'if (canary.job || !isSilent(', replace: 'if (true || !isSilent(' },
     ],
     seeds: 1500,
     fleet: true,
@@ -123,8 +123,8 @@ export const canaryRuleBugs: readonly Mutant[] = [
     edits: [
       {
         file: `${canary}/comparison.ts`,
-        find: 'if (counts.errors < minErrors ||',
-        replace: 'if (rateOf(counts) < 0.9 || counts.errors < minErrors ||',
+        find: 'if (own.hits < minErrors ||',
+        replace: 'if (rateOf(own) < 0.9 || own.hits < minErrors ||',
       },
     ],
     seeds: 1500,

@@ -6,7 +6,8 @@ import { readFileSync } from 'node:fs';
 import { seededRandom } from '../../../src/base/random.js';
 import type { Mutant } from './mutant.js';
 
-const files = 'assessment comparison decision-table degradations incident peers requests runs suspects suspension';
+const files =
+  'assessment comparison decision-table degradations investigation peers requests runs series shares suspects suspension';
 const flipped: Readonly<Record<string, string>> = {
   '===': '!==',
   '!==': '===',

@@ -1,6 +1,6 @@
 /** Scenarios with a known end. They pin down the rules and margins that random scenarios leave room for. */
 import { readFileSync } from 'node:fs';
-import type { Change, Effect, Harm, Noise, Scenario, Service } from './scenario.js';
+import type { Change, Effect, Harm, Noise, Scenario, Service, Workload } from './scenario.js';
 
 type Stored = Scenario & { readonly title: string };
 
@@ -62,13 +62,30 @@ const onlyMetrics = {
   conditions: ['sum(rate(errors_total{id=~$canary_ids}[1m])) / sum(rate(requests_total{id=~$canary_ids}[1m])) < 0.1'],
 };
 
+/** Three instances with 3% refusals and 1% failures, and a release with the default steps. */
+function ordinary(perSecond: number, workload: Partial<Workload>): Partial<Change & Scenario> {
+  const own = { routes: [{ medianMs: 40, share: 1 }], sigma: 0.4, ...workload };
+  const requests = { traffic: 5 * perSecond, errorRate: 0.01, outcomes: { ...outcomes, refusalRate: 0.03 } };
+  const steps = [{ count: 1 }, { percent: 25 }].map((each) => ({ ...each, forMs: 300_000 }));
+  return { services: [{ ...web, size: 3, spread: 1, ...requests, workload: own }], steps, policy: 'requireTraffic' };
+}
+
+const fiveTimes = harm('slows requests', { factor: 5 });
+const routes = [
+  { medianMs: 8, share: 0.6 },
+  { medianMs: 150, share: 0.3 },
+  { medianMs: 1_500, share: 0.1 },
+];
+const cache = (halfLifeMs: number) => ({ routes: [{ medianMs: 8, share: 1 }], cache: { missMs: 120, halfLifeMs } });
+const freeze = (atMs: number): Noise => ({ kind: 'freeze', atMs, forMs: 1_800_000 });
+
 const cases: readonly (readonly [string, Change['expected'], Partial<Change & Scenario>])[] = [
   ['30% of the requests hang', rolledBack(1, 'hung'), harm('hangs requests', { share: 0.3 })],
   ['the canary rejects the value', rolledBack(0, 'rejected'), harm('rejects')],
   ['all requests hang', rolledBack(1, 'requests hung'), harm('hangs requests')],
   [
     'requests hang in an older library',
-    rolledBack(1, 'stopped completing'),
+    rolledBack(2, 'stopped completing'),
     { ...harm('hangs requests'), services: [older] },
   ],
   ['requests fail in an older library', rolledBack(1), { ...harm('fails requests'), services: [older] }],
@@ -94,6 +111,38 @@ const cases: readonly (readonly [string, Change['expected'], Partial<Change & Sc
   ['requests take five times as long', rolledBack(2), harm('slows requests', { factor: 5 })],
   ['requests take half as long again', promoted(0), harm('slows requests', { factor: 1.5 })],
   ['a sole instance gets slow', rolledBack(1), { ...harm('slows requests'), services: [{ ...web, size: 1 }] }],
+  ['a heavy tail gets slower', rolledBack(2, 'slower'), { ...ordinary(6, { sigma: 1.4 }), ...fiveTimes }],
+  ['mixed routes get slower', rolledBack(2, 'slower'), { ...ordinary(6, { routes }), ...fiveTimes }],
+  ['a quiet service gets slower', rolledBack(2, 'slower'), { ...ordinary(1, { sigma: 1.4 }), ...fiveTimes }],
+  ['instances fail for 3 s now and then', promoted(0), ordinary(10, { bursts: { forMs: 3_000, everyMs: 300_000 } })],
+  ['instances often fail for 1 s', promoted(0), ordinary(20, { bursts: { forMs: 1_000, everyMs: 100_000 } })],
+  ['a change empties a cache', promoted(0), ordinary(9, cache(21_000))],
+  ['a change empties a cache that fills slowly', promoted(0), ordinary(9, cache(42_000))],
+  ['four callers move', promoted(1), ordinary(6, { callers: { count: 4, moveEveryMs: 180_000 } })],
+  ['traffic ends during the first step', promoted(0, 'requests served'), ordinary(6, { endsAtMs: 140_000 })],
+  ['traffic ends too early', paused(1, ' of 20 requests'), ordinary(0.3, { endsAtMs: 120_000 })],
+  [
+    'a freeze delays the retry of a bad release',
+    rolledBack(2),
+    { ...harm('fails checks', late), noise: [freeze(150_000)] },
+  ],
+  [
+    'a freeze delays the retry of a withdrawn canary',
+    promoted(0),
+    {
+      services: [{ ...web, size: 10 }],
+      steps: [{ count: 6, forMs: 60_000 }],
+      noise: [...trouble('canary trouble', { symptom: 'fails checks' }, 30_000).noise, freeze(120_000)],
+    },
+  ],
+  [
+    'an outage hits the bake time',
+    rolledBack(1, 'there was no control group to compare with'),
+    {
+      steps: [...plain.steps, { bake: true, forMs: 120_000 }],
+      noise: [{ kind: 'outage', service: 'web', symptom: 'fails requests', atMs: 160_000, forMs: 20_000 }],
+    },
+  ],
   ['a slowdown is intended', promoted(0), { ...harm('slows requests'), tolerate: ['slowdown'] }],
   ['another degradation is intended', rolledBack(1), { ...harm('slows requests'), tolerate: ['refusals'] }],
   ['a failure comes late', rolledBack(2, 'the retry failed too'), harm('fails checks', late)],
@@ -139,7 +188,7 @@ const cases: readonly (readonly [string, Change['expected'], Partial<Change & Sc
   ],
   [
     'a sole instance fails',
-    rolledBack(1, 'prod/web failed ('),
+    rolledBack(1, 'prod/web failed, and there was no control group'),
     { ...harm('fails checks'), services: [{ ...web, size: 1 }] },
   ],
   [
@@ -195,7 +244,7 @@ const cases: readonly (readonly [string, Change['expected'], Partial<Change & Sc
   ['a shared slowdown stays', promoted(1), trouble('outage', slow)],
   [
     'a policy demands traffic in vain',
-    paused(1),
+    paused(1, 'quorate config resume'),
     { policy: 'requireTraffic', services: [{ ...web, size: 2, traffic: 0 }] },
   ],
   ['the cluster is upgraded during a good release', promoted(0), { upgradeAtMs: 120_000 }],

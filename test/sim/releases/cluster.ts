@@ -95,6 +95,15 @@ export class Cluster {
     return this.machine.revision;
   }
 
+  freeze(forMs: number): void {
+    const freeze = { reason: 'incident', author: 'ann', untilMs: this.wallMs + forMs };
+    this.run({ kind: 'putNamespace', namespace, change: {}, freeze });
+  }
+
+  get isFrozen(): boolean {
+    return this.machine.rules.freezeOf(namespace, this.wallMs) !== undefined;
+  }
+
   async approve(id: number): Promise<void> {
     this.run({ ...move(id, 'NEXT'), ...(await selectNext(this, this.consumers, this.release(id))) });
   }

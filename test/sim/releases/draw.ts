@@ -26,6 +26,10 @@ export function drawScenario(seed: number): Scenario {
   const changes = ['a', 'b'].slice(0, dice.pick([1, 1, 2])).flatMap((name) => drawChange(dice, name, services) ?? []);
   const spanMs = Math.max(...changes.map((each) => each.atMs + durationOf(each))) - warmupMs;
   const noise = Array.from({ length: dice.pick([0, 1, 1, 2, 3]) }, () => drawNoise(dice, services, spanMs));
+  // A release cannot start during a freeze.
+  const freezeAtMs = Math.max(...changes.map(({ atMs }) => atMs)) + dice.time(5_000, 240_000);
+  const freeze = { kind: 'freeze', atMs: freezeAtMs, forMs: dice.time(60_000, 1_200_000) } as const;
+  if (dice.chance(0.1)) noise.push(freeze);
   // Jobs, recycled workers and tolerated degradations need the new feature level.
   const mayUpgrade =
     services.every(({ job, recycling, model }) => !job && !recycling && model !== 'worker') &&

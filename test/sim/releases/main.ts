@@ -1,7 +1,8 @@
-/** Usage: npm run sim -- --fleet [--seed N] [--seeds N] [--from N] [--keep-going] [--stored TITLE] */
+/** Usage: npm run sim -- --fleet [--seed N] [--seeds N] [--from N] [--keep-going] [--stored TITLE] [--scorecard] */
 import { parseArgs } from 'node:util';
 import { storedScenarios } from './cases.js';
 import { drawScenario } from './draw.js';
+import { scorecard } from './scorecard.js';
 import { FleetSimulation } from './simulation.js';
 
 const { values } = parseArgs({
@@ -10,11 +11,19 @@ const { values } = parseArgs({
     seed: { type: 'string' },
     seeds: { type: 'string' },
     stored: { type: 'string' },
+    scorecard: { type: 'boolean' },
+    only: { type: 'string' },
     from: { type: 'string' },
     'keep-going': { type: 'boolean', default: false },
   },
 });
 const from = Number(values.seed ?? values.from ?? Math.floor(Math.random() * 1e9));
+if (values.scorecard) {
+  const seeds = Number(values.seeds ?? (values.seed ? 1 : 100));
+  console.log(`seeds ${from} to ${from + seeds - 1}`);
+  await scorecard({ from, seeds, only: new RegExp(values.only ?? ''), isVerbose: values.seed !== undefined });
+  process.exit();
+}
 const count = Number(values.seeds ?? (values.seed ? 1 : values.stored === undefined ? 1_000 : 0));
 const totals = { good: 0, goodRolledBack: 0, bad: 0, badRolledBack: 0 };
 const seedsByKind = new Map<string, number[]>();

@@ -10,6 +10,7 @@ import type { SimulatedPrometheus } from './prometheus.js';
 import { isSilence, isTolerated, patienceMs, showsInRequests } from './promises.js';
 import { type Build, serve } from './requests.js';
 import { type Change, type Dice, type Effect, type Harm, type Service, tickMs } from './scenario.js';
+import { Course } from './workload.js';
 
 export interface Surroundings {
   readonly cluster: Cluster;
@@ -17,6 +18,7 @@ export interface Surroundings {
   readonly dice: Dice;
   readonly changes: readonly Change[];
   readonly scrapeMs: number;
+  readonly seed: number;
   /** The values that currently harm programs other than their own. */
   readonly spreading: readonly Exposure[];
   readonly programs: readonly Program[];
@@ -65,6 +67,7 @@ export class Program {
   disturbedAtMs = Number.NEGATIVE_INFINITY;
   private consumer: Consumer;
   private readonly build: Build;
+  private readonly course: Course | undefined;
   /** Since when its callers have suffered from one value. */
   private suffering: { readonly from: Exposure; readonly sinceMs: number } | undefined;
   private readonly versions = new Map<string, string>();
@@ -92,6 +95,7 @@ export class Program {
     this.phaseMs = around.dice.time(0, 60_000);
     const draw = () => (spread ? around.dice.between(1, spread) : 1);
     this.build = { load: draw(), slowness: draw() };
+    this.course = service.workload && new Course(service, service.workload, around, this.peers.length);
   }
 
   private get nowMs(): number {
@@ -162,6 +166,7 @@ export class Program {
       else if (isStart) Object.assign(exposure, loaded);
     }
     if (!hasChanged || this.watches.length === 0) return;
+    if (!isStart) this.course?.emptyCache(this.nowMs);
     if (!isStart) this.around.log(`${this.id} has ${[...this.versions.values()]}`);
     for (const { position } of this.watches) position.lastChange = machine.revision;
     this.report();
@@ -345,7 +350,8 @@ export class Program {
   private serve(): void {
     const { service, build } = this;
     const isCold = this.startedAtMs > tickMs && this.nowMs - this.startedAtMs < (service.outcomes?.coldMs ?? 0);
-    const current = isCold ? { load: build.load, slowness: 10 * build.slowness } : build;
+    const warm = this.course?.at(this.nowMs, build) ?? build;
+    const current = isCold ? { ...warm, slowness: 10 * build.slowness } : warm;
     const { sent, hurt, counts } = serve(this.around.dice, service, current, this.effects());
     this.unreported = sumOfCounts([this.unreported, counts]);
     this.totals.requests += counts.calls;

@@ -1,11 +1,15 @@
 /** The requests that one instance gets in a tick, and how they end for their callers. */
 import { type CallCounts, durationBucket } from '../../../src/base/documents/outcomes.js';
 import type { Dice, Effect, Service } from './scenario.js';
+import { drawDuration } from './workload.js';
 
 /** An instance's traffic and duration, as multiples of its service's. */
 export interface Build {
   readonly load: number;
   readonly slowness: number;
+  /** The shares of this tick's requests that miss the cache, and that fall into a burst of errors. */
+  readonly misses?: number;
+  readonly burst?: number;
 }
 
 export interface Served {
@@ -16,7 +20,8 @@ export interface Served {
   readonly counts: CallCounts;
 }
 
-export function serve(dice: Dice, service: Service, { load, slowness }: Build, effects: readonly Effect[]): Served {
+export function serve(dice: Dice, service: Service, build: Build, effects: readonly Effect[]): Served {
+  const { load, slowness, misses = 0, burst = 0 } = build;
   const effectOf = (symptom: Effect['symptom']) => effects.findLast((each) => each.symptom === symptom);
   const hitBy = (symptom: Effect['symptom'], among: number) => {
     const passing = effects.reduce(
@@ -31,7 +36,8 @@ export function serve(dice: Dice, service: Service, { load, slowness }: Build, e
   const hung = hitBy('hangs requests', sent);
   const broken = hitBy('fails requests', sent - hung);
   const rest = sent - hung - broken;
-  const failed = broken + (effectOf('fails requests') ? 0 : Math.min(rest, dice.poisson(rest * service.errorRate)));
+  const usual = effectOf('fails requests') && !service.workload ? 0 : dice.poisson(rest * service.errorRate);
+  const failed = broken + Math.min(rest, usual + dice.binomial(rest, burst));
   const limited = hitBy('refuses requests', sent - hung - failed);
   const answered = sent - hung - failed - limited;
   const invalid = dice.binomial(answered, service.outcomes?.refusalRate ?? 0);
@@ -39,9 +45,17 @@ export function serve(dice: Dice, service: Service, { load, slowness }: Build, e
   const hurt = hung + broken + limited + slow;
   if (!service.outcomes) return { sent, hurt, counts: { calls: sent - hung, errors: failed } };
   const durations: number[] = [];
-  const medianMs = service.outcomes.medianMs * slowness;
-  addDurations(dice, durations, answered - invalid - slow, medianMs);
-  addDurations(dice, durations, slow, medianMs * (effectOf('slows requests')?.factor ?? 1));
+  const {
+    workload,
+    outcomes: { medianMs },
+  } = service;
+  const add = (requests: number, factor: number) => {
+    if (!workload) return addDurations(dice, durations, requests, medianMs * slowness * factor);
+    for (let left = requests; left > 0; left--)
+      count(durations, slowness * factor * drawDuration(dice, workload, misses), 1);
+  };
+  add(answered - invalid - slow, 1);
+  add(slow, effectOf('slows requests')?.factor ?? 1);
   const scans = Math.round(sent * (effectOf('is scanned')?.factor ?? 0));
   const outcomes = { calls: sent + scans, refused: limited + invalid + scans, hung, durations };
   return { sent, hurt, counts: { calls: outcomes.calls, errors: failed + hung, outcomes } };
@@ -58,11 +72,14 @@ const shape = [
 function addDurations(dice: Dice, histogram: number[], requests: number, medianMs: number): void {
   let left = requests;
   for (const [multiple, share] of shape) {
-    const count = dice.binomial(left, share);
-    if (count === 0) continue;
-    const bucket = durationBucket(multiple * medianMs);
-    while (histogram.length <= bucket) histogram.push(0);
-    histogram[bucket] = (histogram[bucket] ?? 0) + count;
-    left -= count;
+    const drawn = dice.binomial(left, share);
+    if (drawn > 0) count(histogram, multiple * medianMs, drawn);
+    left -= drawn;
   }
+}
+
+function count(histogram: number[], ms: number, requests: number): void {
+  const bucket = durationBucket(ms);
+  while (histogram.length <= bucket) histogram.push(0);
+  histogram[bucket] = (histogram[bucket] ?? 0) + requests;
 }

@@ -35,10 +35,26 @@ export interface Service {
   readonly outcomes?: { readonly medianMs: number; readonly refusalRate: number; readonly coldMs: number };
   /** The greatest ratio between two healthy instances, in speed and in traffic. */
   readonly spread?: number;
+  readonly workload?: Workload;
   /** Set if it replaces all of its processes at short intervals. */
   readonly recycling?: Routine;
   /** A job without a stable name has another one in each run. A brief one runs between two analysis rounds. */
   readonly job?: Routine & { readonly isNamed: boolean; readonly isBrief?: boolean };
+}
+
+/** The ways in which the requests of a healthy service are untidy. */
+export interface Workload {
+  /** Durations are log-normal around the median of their route. */
+  readonly routes: readonly { readonly medianMs: number; readonly share: number }[];
+  readonly sigma: number;
+  /** An instance fails all requests for a moment, at random times. */
+  readonly bursts?: { readonly everyMs: number; readonly forMs: number };
+  /** Loading any version empties the cache. The share of misses then halves again and again. */
+  readonly cache?: { readonly missMs: number; readonly halfLifeMs: number };
+  /** Each caller has one long-lived connection, which it moves to a random instance from time to time. */
+  readonly callers?: { readonly count: number; readonly moveEveryMs: number };
+  /** When the callers stop sending requests. */
+  readonly endsAtMs?: number;
 }
 
 interface Routine {
@@ -89,7 +105,7 @@ export interface Change {
 export type Noise = { readonly atMs: number; readonly forMs: number } & (
   | ({ readonly kind: 'failure' | 'canary trouble' | 'outage'; readonly service: string } & Effect)
   | { readonly kind: 'deployment' | 'scale-out' | 'scale-in'; readonly service: string }
-  | { readonly kind: 'election' | 'leader crash' | 'metrics gap' }
+  | { readonly kind: 'election' | 'leader crash' | 'metrics gap' | 'freeze' }
 );
 
 export interface Scenario {
@@ -103,6 +119,8 @@ export interface Scenario {
   readonly seed: number;
   /** If set, the cluster has the feature level before `requestOutcomes` until then. */
   readonly upgradeAtMs?: number;
+  /** Set by the scorecard, which counts wrong verdicts instead of stopping at them. */
+  readonly isUnchecked?: boolean;
 }
 
 export class Dice {
@@ -131,6 +149,10 @@ export class Dice {
     let count = 0;
     for (let trial = 0; trial < trials; trial++) if (this.chance(probability)) count++;
     return count;
+  }
+
+  normal(): number {
+    return Math.sqrt(-2 * Math.log(1 - this.random())) * Math.cos(2 * Math.PI * this.random());
   }
 
   poisson(mean: number): number {

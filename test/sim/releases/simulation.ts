@@ -32,7 +32,7 @@ export class FleetSimulation {
   private readonly spreading: Exposure[] = [];
   readonly programs: Program[] = [];
   leaderlessAtMs = 0;
-  private readonly trials: Trial[] = [];
+  readonly trials: Trial[] = [];
   private readonly timers = new Map<number, (() => void)[]>();
   private readonly logged = new Map<Trial, string>();
 
@@ -85,7 +85,7 @@ export class FleetSimulation {
         if (restart) this.after(restart.afterMs, () => this.restartCanary(trial, restart.downMs));
       }
     }
-    for (const trial of trials) trial.checkProgress();
+    if (!scenario.isUnchecked) for (const trial of trials) trial.checkProgress();
   }
 
   private prepare(): void {
@@ -105,18 +105,20 @@ export class FleetSimulation {
     const open = this.trials.filter(({ hasEnded }) => !hasEnded);
     const moves = () => open.map(({ release }) => release.movedAt).join();
     const before = moves();
-    for (const trial of open) trial.observe();
+    if (!this.scenario.isUnchecked) for (const trial of open) trial.observe();
     await this.cluster.analyze().catch((error) => {
       throw new Violation('invariant', 'the analysis has thrown', String(error));
     });
     if (this.print) for (const trial of open) this.logResult(trial);
     for (const trial of open) await this.operate(trial);
     if (moves() !== before) this.deliver();
-    for (const trial of open) trial.check();
+    for (const trial of open) trial.follow();
+    if (!this.scenario.isUnchecked) for (const trial of open) trial.check();
   }
 
   /** An operator looks at the release now and then, and does what it asks for. */
   private async operate({ release, canaries, change }: Trial): Promise<void> {
+    if (this.cluster.isFrozen) return;
     if (this.cluster.nowMs === change.advanceAtMs) return this.cluster.approve(release.id);
     const result = this.cluster.machine.releases.analysisResultOf(release);
     if (result?.clock !== this.cluster.nowMs || !isOpen(release) || !this.dice.chance(0.3)) return;
@@ -191,6 +193,9 @@ export class FleetSimulation {
         break;
       case 'election':
         cluster.elect(noise.forMs);
+        break;
+      case 'freeze':
+        cluster.freeze(noise.forMs);
         break;
       case 'metrics gap':
         this.prometheus.isDown = true;

@@ -38,6 +38,9 @@ export class Trial {
   /** The service of a canary that the operator has restarted. */
   restarted: Service | undefined;
   hasEnded = false;
+  /** When the analysis first returned a canary to the stable version. */
+  stoppedAtMs: number | undefined;
+  private last: Release | undefined;
   private pausedAtMs: number | undefined;
   private readonly suspensions = new Set<number | undefined>();
   private wasBlocked: boolean | undefined;
@@ -93,10 +96,18 @@ export class Trial {
   }
 
   /** Call this after the analysis, once the programs have their new versions. */
-  check(): void {
+  follow(): void {
     const { release } = this;
+    const { nowMs } = this.world.cluster;
     this.hasEnded = !isOpen(release);
     if (isSuspended(release)) this.suspensions.add(release.undo?.suspendedAt);
+    if (release.undo) this.stoppedAtMs ??= nowMs;
+    if (release.state === 'WAITING' && !release.awaitsApproval) this.pausedAtMs ??= nowMs;
+  }
+
+  check(): void {
+    const { release } = this;
+    this.checkFreeze(release);
     if (release.state === 'WAITING' && !release.awaitsApproval) this.checkPause();
     if (release.state === 'FOR_ALL') this.checkPromotion();
     else if (release.state === 'TAKEN_BACK') this.checkRollback();
@@ -127,12 +138,22 @@ export class Trial {
       );
   }
 
+  private checkFreeze(release: Release): void {
+    const { last } = this;
+    this.last = release;
+    if (!last || !this.world.cluster.isFrozen) return;
+    const withdrawn = ({ undo }: Release) => undo?.withdrawn.filter(({ retriedAt }) => !retriedAt).length ?? 0;
+    if (release.undo?.resumedAt !== last.undo?.resumedAt || withdrawn(release) < withdrawn(last))
+      throw this.violation('containment', 'retried during a freeze', '');
+    if (isSuspended(last) && last.state === 'RUNNING' && release.state === 'WAITING')
+      throw this.violation('progress', 'given up while a freeze prevented the retry', '');
+  }
+
   private checkPause(): void {
     const { cluster, leaderlessAtMs } = this.world;
-    this.pausedAtMs ??= cluster.nowMs;
     this.wasBlocked ??= this.isBlockedByBadValue;
     const [canary] = this.canaries;
-    if (canary && cluster.nowMs - Math.max(this.pausedAtMs, leaderlessAtMs) > roundsMs)
+    if (canary && cluster.nowMs - Math.max(this.pausedAtMs ?? 0, leaderlessAtMs) > roundsMs)
       throw this.violation('recovery', 'the analysis has given up, and a canary keeps the value', canary.id);
   }
 

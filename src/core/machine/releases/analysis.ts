@@ -37,7 +37,7 @@ interface Move {
 export function applyDecision(parts: Parts, release: Release, decision: Decision, selections: Selections): void {
   const { action, leastMs, isQueued, ...found } = decision;
   const timed = timedResult(parts, release, found, sampleOf(parts, release, decision));
-  // Neither a wait for another release nor the time before a retry makes the analysis inconclusive.
+  // Neither a wait for another release or a freeze nor the time before a retry makes the analysis inconclusive.
   const result = isQueued || action?.kind === 'retry' ? { ...timed, unsureMs: 0 } : timed;
   const move =
     (action && actionMove(parts, release, action, result)) ??

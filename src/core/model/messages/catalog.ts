@@ -196,7 +196,8 @@ export const catalog = {
   tooFewCanaries: () => 'the step had too few canaries',
   newCanaries: () => 'the step has selected new canaries',
   approvalNeeded: () => 'the step has passed and needs approval: "quorate config advance" gives it',
-  inconclusive: (cause: string) => `canary analysis is inconclusive: ${cause}`,
+  inconclusive: (cause: string) =>
+    `canary analysis is inconclusive: ${cause}; try again with "quorate config resume", or end the release with "quorate config abort"`,
   unverified: (cause: string, finding: string) => `unverified: ${cause}; ${finding}`,
   noCanaries: () => 'no consumer has the release',
   outage: (failing: number, consumers: number) =>

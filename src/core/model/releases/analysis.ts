@@ -82,7 +82,7 @@ export interface Decision
   /** The minimum duration of the step. */
   readonly leastMs: number;
   readonly action?: Action | undefined;
-  /** True while the release only waits for its turn to be retried, which is no reason to pause it. */
+  /** True while the release only waits for its turn or for the end of a freeze to be retried, which is no reason to pause it. */
   readonly isQueued?: boolean | undefined;
 }
 

@@ -40,7 +40,10 @@ it('rewords only the part of a message that comes from an older record', () => {
 
 it.each([
   [quoting(message('canariesRejected', 1, 2), 'password=1'), '1 of 2 canaries rejected the release'],
-  [message('inconclusive', nested(verbatim('no data (password=1)'))), 'canary analysis is inconclusive: no data'],
+  [
+    message('inconclusive', nested(verbatim('no data (password=1)'))),
+    'canary analysis is inconclusive: no data; try again with "quorate config resume", or end the release with "quorate config abort"',
+  ],
   [quoting(message('finding', 'web (eu) has no data'), 'password=1'), 'web (eu) has no data'],
   ['1 of 2 that had it refused it (password=1)', '1 of 2 canaries rejected the release'],
 ])('removes the quote from %s', (stored, shown) => {
