@@ -1,7 +1,8 @@
 /** Formats entries of the timeline. */
+import { byRole } from '../base/candidate-roles.js';
 import { groupTitle, inGroups } from '../base/change-groups.js';
 import { byline, shortCommit } from '../base/documents/provenance.js';
-import type { Change, Degradation } from '../client/index.js';
+import type { CandidateChange, Change, Degradation } from '../client/index.js';
 import { type Cell, table, time } from '../terminal/output/table.js';
 
 const header = ['ID', 'TIME (UTC)', 'KIND', 'WHO', 'WHAT', 'WHY'];
@@ -34,6 +35,12 @@ function whyOf(change: Change): string {
   return parts.filter(Boolean).join('; ');
 }
 
+/** Returns the command that undoes the whole change, or '' if none of these entries of it can be undone. */
+export function undoCommandOf(entries: readonly Pick<Change, 'id' | 'undoable' | 'undoneBy'>[]): string {
+  const entry = entries.find(({ undoable, undoneBy }) => undoable && !undoneBy);
+  return entry ? `quorate undo ${entry.id} --whole` : '';
+}
+
 /** A change with several entries gets a heading, with the ID of its first row. */
 function rowsOf(entries: readonly [Change, ...Change[]]): Cell[][] {
   const [first] = entries;
@@ -46,13 +53,14 @@ function rowsOf(entries: readonly [Change, ...Change[]]): Cell[][] {
     what,
     why,
   ];
+  const command = undoCommandOf(entries);
   if (entries.length === 1) {
-    const part = groupSize > 1 ? ` (${groupTitle(1, groupSize)})` : '';
+    const part = groupSize > 1 ? ` (${groupTitle(1, groupSize)}${command && `; ${command}`})` : '';
     return [row(first, first.kind, whatOf(first) + part, whyOf(first))];
   }
   const why = entries.map(whyOf).find(Boolean) ?? '';
   return [
-    row(first, 'change', `${groupTitle(entries.length, groupSize)}:`, why),
+    row(first, 'change', `${groupTitle(entries.length, groupSize)}${command && ` (${command})`}:`, why),
     ...entries.map((each) => row(each, `  ${each.kind}`, `  ${whatOf(each)}`, whyOf(each) === why ? '' : whyOf(each))),
   ];
 }
@@ -62,11 +70,24 @@ export function degradationText(degradation: Degradation): string {
   const state = removed
     ? `${namespace}/${service} was removed at ${time(sinceMs)}: its instances were drained or deregistered (${usableBefore} usable before).`
     : `${namespace}/${service} has been degraded since ${time(sinceMs)}: ${usable} of ${instances} instances are usable (${usableBefore} before).`;
-  if (candidates.length === 0)
-    return `${state}\nNo possible cause found: no recent change to the service or its configuration is recorded.`;
-  const rows = candidates.map(({ relation, change }) => {
-    const summary = relation === 'name' ? `${change.summary} (probably used by this service)` : change.summary;
-    return { ...change, summary };
-  });
-  return `${state}\nPossible causes (changes made shortly before; "quorate changes ID" shows one):\n${changeTable(rows)}`;
+  const { causes, responses } = byRole(candidates);
+  return [
+    state,
+    causes.length === 0
+      ? 'No possible cause found: no recent change to the service or its configuration is recorded.'
+      : `Possible causes (changes made shortly before; "quorate changes ID" shows one):\n${candidateTable(causes)}`,
+    ...(responses.length > 0 ? [`Responses (undos and drains since then):\n${candidateTable(responses)}`] : []),
+  ].join('\n');
+}
+
+function candidateTable(candidates: readonly CandidateChange[]): string {
+  return changeTable(
+    candidates.map(({ relation, role, change }) => {
+      const notes = [
+        relation === 'name' && 'probably used by this service',
+        role === 'later' && 'after the incident started',
+      ].filter(Boolean);
+      return notes.length > 0 ? { ...change, summary: `${change.summary} (${notes.join('; ')})` } : change;
+    }),
+  );
 }

@@ -39,7 +39,7 @@ export function addPreviewOptions(command: Command): Command {
     .option('--dry-run', 'show what would change, without changing it')
     .option('--diff', 'also show the diff of each document and schema')
     .option('--partial', 'skip what cannot be undone, instead of changing nothing')
-    .addOption(overrideOption("bypass the freeze, release policy or review that blocks a document's step"));
+    .addOption(overrideOption('bypass the freeze, release policy or review that blocks a step'));
 }
 
 export async function runUndo(send: Send, flags: UndoFlags, session: Session, terminal: Terminal): Promise<void> {
@@ -53,8 +53,7 @@ export async function runUndo(send: Send, flags: UndoFlags, session: Session, te
     preview.revisions === 0 || preview.steps.some((step) => (step.blocked ? !partial : step.changedSince && !force));
   const risks = new Risks(session, terminal);
   const taken = preview.steps.filter(({ blocked }) => !blocked);
-  const splitsChange = preview.toMs === undefined && preview.left?.some(({ undoable }) => undoable);
-  if (taken.some(isRisky) || (splitsChange && !flags.only)) risks.note();
+  if (taken.some(isRisky) || (splitsChange(preview) && !flags.only)) risks.note();
   const deletions = taken.filter(({ kind, action }) => kind === 'document' && action === 'delete');
   await risks.checkDeletions(deletions.map(({ namespace, name }) => ({ namespace, key: name })));
   if (dryRun) {
@@ -75,6 +74,11 @@ export async function runUndo(send: Send, flags: UndoFlags, session: Session, te
     () => `undone at revision ${revision}: ${extentText(preview)}`,
   );
   reportAdoption(uptake, format, terminal);
+}
+
+/** A rollback to a time also lists unrelated entries in `left`. */
+export function splitsChange({ toMs, left = [], restOfChange = 0 }: UndoPlan): boolean {
+  return toMs === undefined ? left.some(({ undoable }) => undoable) : restOfChange > 0;
 }
 
 function isRisky({ kind, action, recentRollback, warnings }: UndoStep): boolean {

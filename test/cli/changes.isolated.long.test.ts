@@ -151,7 +151,7 @@ it('shows a push as one change with its commit, and filters by author', async ()
   await quorate('config push origin/files prod');
   await publish('prod/c', '1');
   expect((await quorate('changes --author tester')).output.trim().split('\n').slice(1)).toEqual([
-    expect.stringMatching(/One change with 2 entries: +commit \w{12} by Ann: change$/),
+    expect.stringMatching(/One change with 2 entries \(quorate undo \d+ --whole\): +commit \w{12} by Ann: change$/),
     expect.stringContaining('Published prod/b'),
     expect.stringContaining('Published prod/a'),
   ]);

@@ -19,7 +19,7 @@ export interface UndoOptions extends MutationOptions, WaitOptions {
    * trial of changed health checks and the minimum of usable instances.
    */
   readonly force?: boolean | undefined;
-  /** A reason to bypass the freeze, release policy or review that blocks a document's step. Requires `config override`. */
+  /** A reason to bypass the freeze, release policy or review that blocks a step. Requires `config override`. */
   readonly override?: string | undefined;
 }
 
@@ -41,6 +41,8 @@ export interface UndoSelection {
   readonly to?: Date | string | number | undefined;
   /** With `key`: the version that the document must have. */
   readonly ifVersion?: number | undefined;
+  /** Also undoes the rest of each change that this rolls back, such as the documents that were published with these. */
+  readonly whole?: boolean | undefined;
 }
 
 /** The result of an undo. */
@@ -59,7 +61,7 @@ export async function undoDocuments(
   selection: UndoSelection,
   options: UndoOptions = {},
 ): Promise<Undone> {
-  const { namespace, key, prefix = '', to, ifVersion } = selection;
+  const { namespace, key, prefix = '', to, ifVersion, whole = false } = selection;
   // On the wire, these would select the whole namespace and the previous version.
   if (key === '') throw invalidArgument('key', 'a key that is not empty', key);
   const time = to instanceof Date ? to.toJSON() : to;
@@ -70,6 +72,7 @@ export async function undoDocuments(
     prefix: text(prefix, 'prefix'),
     ...(typeof time === 'number' ? { toVersion: time } : { to: text(time ?? '', 'to') }),
     ifVersion,
+    whole: flag(whole, 'whole'),
   };
   return send(connection, undoService.documents, request, options);
 }

@@ -29,7 +29,7 @@ export function coveredKeys({ namespace, pattern }: SchemaName): { readonly key:
 }
 
 /** Returns the permission for all documents that the schema matches. */
-export function coveredBy(verb: 'read' | 'write', { namespace, pattern }: SchemaName): NamedGrant {
+export function coveredBy(verb: 'read' | 'write' | 'override', { namespace, pattern }: SchemaName): NamedGrant {
   const prefix = prefixOf(pattern);
   return prefix === undefined ? need.document(verb, namespace, pattern) : need.documents(verb, namespace, prefix);
 }

@@ -81,6 +81,7 @@ export interface CandidateData {
   readonly kind: string;
   readonly action: string;
   readonly relation: string;
+  readonly role: string;
   readonly summary: string;
   readonly namespace: string;
   readonly documents: readonly { readonly key: string; readonly version: number }[];

@@ -23,11 +23,11 @@ import type { UnaryCall } from '../../server/call/unary-call.js';
 import { requireEntry } from '../../server/changes/visibility.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
 import type { CheckRunner } from '../../server/registry/check-change.js';
-import { planDocuments } from '../../server/undo/documents.js';
-import { planEntry, withRestOfChange } from '../../server/undo/entry.js';
-import { type Left, leftSince } from '../../server/undo/left.js';
-import { carryOut, checkConsent, type Plan, tokenOf } from '../../server/undo/plan.js';
+import { planEntry } from '../../server/undo/entry.js';
+import { carryOut, checkConsent, tokenOf } from '../../server/undo/plan.js';
+import { planRollback } from '../../server/undo/rollback.js';
 import { type Targets, targetsAt, targetsOfLastChange, targetsOfVersion } from '../../server/undo/targets.js';
+import type { WholePlan } from '../../server/undo/whole-change.js';
 import {
   type UndoChangeRequest,
   type UndoDocumentsRequest,
@@ -44,7 +44,7 @@ interface Undo extends UndoOptions {
   readonly requestId: string;
 }
 
-interface Planned extends Plan, Partial<Left> {
+interface Planned extends WholePlan {
   /** The comment to record if the caller gave none. */
   readonly comment: string;
   readonly toMs?: number | undefined;
@@ -64,11 +64,11 @@ const defaults: UndoOptions = {
 
 export function serveUndo(table: Handlers, checks: CheckRunner): void {
   table.unary(undoService.change, (request, call) => onUndoChange(request, call, checks));
-  table.unary(undoService.documents, onUndoDocuments);
+  table.unary(undoService.documents, (request, call) => onUndoDocuments(request, call, checks));
 }
 
-export function onUndoDocuments(request: UndoDocumentsRequest, call: UndoCall): void {
-  const { namespace, key, prefix, to } = request;
+export function onUndoDocuments(request: UndoDocumentsRequest, call: UndoCall, checks: CheckRunner): void {
+  const { namespace, key, prefix, to, whole } = request;
   const undo = undoOf(request);
   checkSelection(request);
   const toMs = to === '' ? undefined : parsePastInstant(to, 'to', wallNow());
@@ -80,14 +80,9 @@ export function onUndoDocuments(request: UndoDocumentsRequest, call: UndoCall): 
     ...(undo.dryRun ? [] : [key === '' ? need.some(selected('write')) : selected('write')]),
   );
   serve(call, undo, async () => {
-    const plan = await planDocuments(call, await targetsOf(call, request, toMs), undo);
-    if (toMs === undefined) return { ...(await withRestOfChange(call, plan, request)), comment: '' };
-    return {
-      ...plan,
-      ...(await leftSince(call, request, toMs)),
-      comment: `rolled back to ${formatInstant(toMs)}`,
-      toMs,
-    };
+    const targets = await targetsOf(call, request, toMs);
+    const plan = await planRollback(call, request, targets, { ...undo, whole, checks }, toMs);
+    return { ...plan, comment: toMs === undefined ? '' : `rolled back to ${formatInstant(toMs)}`, toMs };
   });
 }
 
@@ -168,6 +163,7 @@ async function attemptUndo(call: UndoCall, undo: Undo, makePlan: () => Promise<P
     toMs: plan.toMs,
     left: plan.left,
     moreLeft: plan.moreLeft,
+    restOfChange: plan.restOfChange,
   };
   const documents = plan.steps
     .filter(({ kind, blocked }) => (kind === 'document' || kind === 'release') && blocked === undefined)

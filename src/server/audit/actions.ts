@@ -71,6 +71,9 @@ export function actionsOf(command: SingleCommand, result?: Result, releases?: Re
           action: command.text === undefined ? 'schema delete' : 'schema put',
           name: `${command.namespace}/${command.pattern}`,
         },
+        ...(command.override
+          ? [on('config override', `${command.namespace}/${command.pattern}`, command.override)]
+          : []),
       ];
     case 'putNamespace':
       return [onNamespace(command)];

@@ -29,7 +29,7 @@ import { CallerUsage } from '../usage/caller-usage.js';
 import { replicateUnlessOverQuota } from '../usage/early-rejection.js';
 import { CallAudit, enablesAuthentication } from './call-audit.js';
 import type { Calls } from './calls.js';
-import { contextOfHeader, groupFor, takesContext } from './change-context.js';
+import { contextOfHeader, groupFor, inContext, takesContext } from './change-context.js';
 import { leasesUsedBy, memberChecksLeaseOwners, mustRejectLease } from './foreign-leases.js';
 import type { Failure } from './status.js';
 
@@ -423,7 +423,7 @@ export class Caller {
     const { group } = this;
     const header = this.headers?.get(changeHeader)[0]?.toString() ?? '';
     if (!(header || group) || this.machine.level < since.fullTimeline) return command;
-    return { ...command, context: { group, ...contextOfHeader(header, this.holder?.user.name), ...command.context } };
+    return inContext(command, { group, ...contextOfHeader(header, this.holder?.user.name) });
   }
 
   private foreignLeaseDenial(command: Command): ErrorResult | undefined {

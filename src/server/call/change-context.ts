@@ -20,6 +20,14 @@ export function contextOfHeader(header: string, user: string | undefined): Chang
   };
 }
 
+/** The entries of documents and releases take their commit from the version, so a command that writes one gets it too. */
+export function inContext(command: SingleCommand, stated: ChangeContext): SingleCommand {
+  const context = { ...stated, ...command.context };
+  return 'publishedAtMs' in command
+    ? { ...command, commit: command.commit ?? context.commit, context }
+    : { ...command, context };
+}
+
 /** The user is part of the hash, so that nobody can add entries to someone else's change. */
 export function groupFor(user: string | undefined, id: string = randomUUID()): string {
   return hash('sha256', JSON.stringify([user, id])).slice(0, 24);

@@ -17,6 +17,15 @@ export function isSettled(sinceMs: number, nowMs: number): boolean {
 }
 
 /**
+ * Returns the revision at which the decline that includes `revision` became an incident. Planned drains may precede it.
+ * @param points newest first
+ */
+export function onsetOf(points: readonly UsablePoint[], revision: number): number {
+  const falls = lastFalls(points.filter((point) => point.revision <= revision));
+  return falls.findLast(({ worse }) => worse)?.revision ?? revision;
+}
+
+/**
  * Returns the decline that the service has not recovered from, if any.
  * @param points newest first
  */

@@ -4,6 +4,7 @@ import { unreachable } from '../../base/assert.js';
 import { formatDuration } from '../../base/text/duration.js';
 import { formatInstant } from '../../base/text/instant.js';
 import { whyNotUndoable } from '../../core/machine/changes/declarations.js';
+import { isDirectUndo } from '../../core/machine/changes/related-entries.js';
 import {
   type ChangeEntry,
   type FailoverChange,
@@ -28,8 +29,11 @@ const memberVerbs = { added: 'Added', promoted: 'Promoted', changed: 'Changed', 
 /** TimelineView adds the fields that depend on other entries. */
 type Described = Omit<Change, 'group' | 'groupSize' | 'subject' | 'undoneBy'>;
 
-/** @param entry the part that the viewer may see */
-export function describeEntry(entry: ChangeEntry, viewer: Viewer): Described {
+/**
+ * @param entry the part that the viewer may see
+ * @param isUndo see `isUndo` in ChangeLog, which also knows about layers
+ */
+export function describeEntry(entry: ChangeEntry, viewer: Viewer, isUndo = isDirectUndo(entry)): Described {
   const { id, revision, atMs, kind, action, namespace, author = '', user = '', reason = '', commit = '' } = entry;
   const documents = entry.kind === 'document' ? [entry] : entry.kind === 'release' ? entry.documents : [];
   const fields = fieldsOf(entry, viewer);
@@ -51,7 +55,10 @@ export function describeEntry(entry: ChangeEntry, viewer: Viewer): Described {
       secret,
     })),
     release: ('release' in entry && entry.release) || 0,
-    summary: summaryOf(entry, fields) + (layer && `, because its layer ${layer} changed`),
+    summary:
+      asUndo(entry, summaryOf(entry, fields)) +
+      (layer && `, because its layer ${layer} ${isUndo ? 'was rolled back' : 'changed'}`),
+    isUndo,
     author,
     user,
     automatic: entry.automatic ?? false,
@@ -66,6 +73,17 @@ export function describeEntry(entry: ChangeEntry, viewer: Viewer): Described {
     ...('pattern' in entry &&
       (entry.before ?? entry.after) && { schema: { before: entry.before ?? '', after: entry.after ?? '' } }),
   };
+}
+
+/** Names the entries that an entry has undone. */
+export function undoneText({ undoes = [] }: ChangeEntry): string {
+  return `${undoes.length > 1 ? 'entries' : 'entry'} ${someOf(undoes.map(String))}`;
+}
+
+/** Without the prefix, a fix would read like the fault. It comes first, because long lines are cut off. */
+function asUndo(entry: ChangeEntry, summary: string): string {
+  if (!entry.undoes?.length) return summary;
+  return `Undo of ${undoneText(entry)}: ${summary.charAt(0).toLowerCase()}${summary.slice(1)}`;
 }
 
 function layerOf(entry: ChangeEntry, viewer: Viewer): string {
@@ -96,6 +114,8 @@ function summaryOf(entry: ChangeEntry, fields: readonly ChangedField[]): string 
   switch (entry.kind) {
     case 'document': {
       const name = `${namespace}/${entry.key}`;
+      if (entry.undoesCreation) return `Deleted ${name} to undo its creation`;
+      if (entry.rollbackTo && entry.deleted) return `Deleted ${name} by a rollback to version ${entry.rollbackTo}`;
       if (entry.rollbackTo) return `Rolled back ${name} to version ${entry.rollbackTo}`;
       return entry.deleted ? `Deleted ${name}` : `Published ${name} version ${entry.version}`;
     }
@@ -163,8 +183,14 @@ function failoverSummary({ action, region, usable }: FailoverChange, service: st
 function overrideSummary(entry: StatusChange | WeightChange, instance: string): string {
   if (isWeightChange(entry))
     return entry.after ? `Set the weight of ${instance} to ${entry.after}` : `Reset the weight of ${instance}`;
-  if (entry.kind === 'drain') return entry.after ? `Drained ${instance}` : `Ended the drain of ${instance}`;
-  return entry.after ? `Set ${instance} to ${entry.after.status}` : `Cleared the status override of ${instance}`;
+  const { before, after, direct, directAfter } = entry;
+  const override = after
+    ? `Set the status override of ${instance} to ${after.status}`
+    : `Cleared the status override of ${instance}`;
+  if (directAfter) return `${override}, and returned it to ${directAfter}`;
+  if (after && after.status === before?.status) return `Changed the reason why ${instance} is ${after.status}`;
+  if (entry.kind === 'drain') return after ? `Drained ${instance}` : `Ended the drain of ${instance}`;
+  return after || direct ? `Set ${instance} to ${after?.status ?? 'UP'}` : override;
 }
 
 function isUndoable(entry: ChangeEntry, viewer: Viewer): boolean {

@@ -26,7 +26,7 @@ export class TimelineView {
     const visible = this.groups.get(group) ?? this.visibleGroup(entry);
     this.groups.set(group, visible);
     return {
-      ...describeEntry(entry, this.viewer),
+      ...describeEntry(entry, this.viewer, this.log.isUndo(entry)),
       group,
       groupSize: visible.size,
       subject: (visible.showsSubject && entry.subject) || '',

@@ -5,7 +5,7 @@ import { need } from '../../core/model/grant.js';
 import type { Access } from '../call/access.js';
 import type { Group } from './groups.js';
 import { requiring, type Step, withOwner } from './plan.js';
-import { RecentRollbacks } from './recent-rollbacks.js';
+import type { RecentRollbacks } from './recent-rollbacks.js';
 import type { Abort, Target, Targets } from './targets.js';
 
 export class DocumentSteps {
@@ -13,15 +13,14 @@ export class DocumentSteps {
   private readonly changed: ReadonlySet<string>;
   private readonly dependents: readonly DocumentName[];
   private readonly rejections = new Map<Target | Abort, string>();
-  private readonly recent: RecentRollbacks;
 
   constructor(
     private readonly call: Access,
     private readonly accepted: readonly Group[],
     rejected: ReadonlyMap<Group, string>,
     private readonly verb: 'write' | 'override',
+    private readonly recent: RecentRollbacks,
   ) {
-    this.recent = new RecentRollbacks(call.machine);
     this.dependents = accepted.flatMap(({ dependents }) => dependents);
     this.changed = new Set([...accepted.flatMap(({ documents }) => documents), ...this.dependents].map(fullName));
     for (const [{ documents, aborts }, rejection] of rejected)

@@ -20,24 +20,27 @@ import { asRequested, type RequestedChange } from '../config/publish-request.js'
 import { DocumentSteps } from './document-steps.js';
 import { type Group, groupsOf, inBatches } from './groups.js';
 import { replacedAtMs } from './history.js';
-import type { Plan, Step, Write } from './plan.js';
+import { needsOverride, type Plan, type Write } from './plan.js';
+import type { RecentRollbacks } from './recent-rollbacks.js';
 import type { Target, Targets } from './targets.js';
 
 const noLabel: VersionLabel = { author: '', comment: '', publishedAtMs: 0 };
 
-const namedRollbacks = 5;
-
 export interface DocumentOptions {
   /** The reason for an emergency override, or empty. */
   readonly override: string;
-  /** Set if the undo restores schemas first. The write validates the documents against those. */
-  readonly skipsSchemas?: boolean;
 }
 
 type Check = (batch: readonly Group[]) => Promise<string | undefined>;
 
-export async function planDocuments<Res>(call: Call<Res>, targets: Targets, options: DocumentOptions): Promise<Plan> {
-  const { override } = options;
+/** @param skipsSchemas true if the undo restores schemas first. The write validates the documents against those. */
+export async function planDocuments<Res>(
+  call: Call<Res>,
+  targets: Targets,
+  recent: RecentRollbacks,
+  { override }: DocumentOptions,
+  skipsSchemas: boolean,
+): Promise<Plan> {
   const verb = override ? 'override' : 'write';
   const mayWrite = ({ namespace, key }: DocumentName) => call.permissions.allows(need.document(verb, namespace, key));
   const groups = groupsOf(
@@ -46,7 +49,7 @@ export async function planDocuments<Res>(call: Call<Res>, targets: Targets, opti
     targets.aborts.filter(({ release, key }) => mayWrite({ namespace: release.namespace, key })),
   );
   const rejected = override ? new Map<Group, string>() : await inSteps(call, lateDeletions(call.machine, groups));
-  const check: Check = (batch) => rejectionOf(call, batch, options);
+  const check: Check = (batch) => rejectionOf(call, batch, override, skipsSchemas);
   const candidates = groups.filter((group) => !rejected.has(group));
   const batches: Group[][] = [];
   for (const batch of inBatches(call.machine, candidates)) batches.push(...(await accepted(check, batch, rejected)));
@@ -54,11 +57,11 @@ export async function planDocuments<Res>(call: Call<Res>, targets: Targets, opti
     (batch: Group[]): Write =>
     async (label, requestId) =>
       (await publish(call, commandOf(call.machine, batch, label, override), requestId)).revision;
-  const described = new DocumentSteps(call, batches.flat(), rejected, verb);
+  const described = new DocumentSteps(call, batches.flat(), rejected, verb, recent);
   const steps = described.of(targets);
   return {
     steps,
-    warnings: [...rollbackWarnings(steps), ...targets.warnings, ...described.warnings()],
+    warnings: [...targets.warnings, ...described.warnings()],
     writes: batches.map(writeOf),
   };
 }
@@ -77,23 +80,9 @@ function* lateDeletions(machine: StateMachine, groups: readonly Group[]): Steps<
       yield;
       if (nowMs - replacedAtMs(machine, target, target.restores) <= limits.freeRollbackMs) continue;
       const rule = isFrozen ? `${target.namespace} is frozen` : 'its policy requires a release';
-      found.set(
-        group,
-        `${fullName(target)} was created more than 24 hours ago, and ${rule}, so deleting it needs --override REASON`,
-      );
+      found.set(group, needsOverride(fullName(target), rule));
     }
   return found;
-}
-
-function rollbackWarnings(steps: readonly Step[]): string[] {
-  const all = steps.flatMap(({ namespace, name, recentRollback }) =>
-    recentRollback ? `${namespace}/${name}: ${recentRollback}` : [],
-  );
-  if (all.length <= namedRollbacks + 1) return all;
-  return [
-    ...all.slice(0, namedRollbacks),
-    `${all.length - namedRollbacks} more documents were rolled back within the last hour`,
-  ];
 }
 
 /** Returns the batches that pass every check. It bisects a batch that fails, to find the groups that are at fault. */
@@ -119,7 +108,8 @@ async function accepted(check: Check, batch: Group[], rejected: Map<Group, strin
 async function rejectionOf<Res>(
   call: Call<Res>,
   batch: readonly Group[],
-  { override, skipsSchemas }: DocumentOptions,
+  override: string,
+  skipsSchemas: boolean,
 ): Promise<string | undefined> {
   await nextTurn();
   if (call.over) throw new QuorateError('DEADLINE_EXCEEDED', 'the request ended while the undo was being planned');

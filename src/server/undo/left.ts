@@ -2,16 +2,16 @@
 import { whyNotUndoable } from '../../core/machine/changes/declarations.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import { type ChangeEntry, keysOfEntry } from '../../core/model/change-entry.js';
 import { namespaceKey } from '../../core/model/namespace-settings.js';
 import { settingsKey } from '../../core/model/registry-keys.js';
+import type { ChangeEntry } from '../../core/model/change-entry.js';
 import { isOpen } from '../../core/model/releases/release.js';
 import type { LeftEntry } from '../../wire/proto/plain-undo.js';
 import type { Access } from '../call/access.js';
 import { describeEntry } from '../changes/describe.js';
 import { scan } from '../changes/scan.js';
 import { visiblePart } from '../changes/visibility.js';
-import { type Selection, selects } from './targets.js';
+import { covers, type Selection, selects } from './targets.js';
 
 export interface Left {
   readonly left: LeftEntry[];
@@ -59,8 +59,16 @@ export function leftOf(call: Access, entries: readonly ChangeEntry[], obstacles?
   return { left, moreLeft: entries.length - left.length };
 }
 
-/** Lists what a rollback to a time leaves of the later entries of its namespace, and of those of the whole cluster. */
-export async function leftSince(call: Access, selection: Selection, atMs: number): Promise<Left> {
+/**
+ * Lists what a rollback to a time leaves of the later entries of its namespace, and of those of the whole cluster.
+ * @param undone the entries that it undoes besides those of the selection
+ */
+export async function leftSince(
+  call: Access,
+  selection: Selection,
+  atMs: number,
+  undone: readonly ChangeEntry[],
+): Promise<Left> {
   const { changeLog, releases } = call.machine;
   const found = new Map<number, ChangeEntry>();
   const seenReleases = new Set<number>();
@@ -68,7 +76,7 @@ export async function leftSince(call: Access, selection: Selection, atMs: number
     const { namespace } = stored;
     if (stored.atMs <= atMs || (namespace !== '' && namespace !== selection.namespace) || isEffect(stored)) return;
     const entry = visiblePart(stored, call.permissions);
-    if (!entry || keysOfEntry(entry).some((key) => selects(selection, { namespace, key }))) return;
+    if (!entry || covers(selection, entry)) return;
     if (entry.kind === 'release') {
       // A promoted release has an entry for each document, and an aborted one has left nothing.
       const release = !seenReleases.has(entry.release) && releases.get(namespace, entry.release);
@@ -81,6 +89,7 @@ export async function leftSince(call: Access, selection: Selection, atMs: number
     if (!undo) found.set(entry.id, entry);
     else if (!goesFurtherBack(undo, entry)) found.delete(undo.id);
   });
+  for (const { id } of undone) found.delete(id);
   return leftOf(call, [...found.values()]);
 }
 

@@ -28,6 +28,12 @@ export interface Step extends UndoStep {
 /** Entries that changed the same thing, oldest first. */
 export type Entries<Change> = readonly [Change & ChangeEntry, ...(Change & ChangeEntry)[]];
 
+/** The fields with which a command passes a freeze. `override` is the reason, if it passes only as an override. */
+export interface FreezeTerms {
+  readonly rollback?: true | undefined;
+  readonly override?: string | undefined;
+}
+
 /** Writes one revision. */
 export type Write = (label: VersionLabel, requestId: string) => Promise<Revision>;
 
@@ -61,7 +67,8 @@ export function undoing<Res>(
 ): Write {
   return async (label, requestId) => {
     const { author, comment, commit } = label;
-    const command = { ...commandOf(label), context: { author, comment, commit, undoes: entries.map(({ id }) => id) } };
+    const context = { author, comment, ...(commit && { commit }), undoes: entries.map(({ id }) => id) };
+    const command = { ...commandOf(label), context };
     const { result, revision } = await execute(call, command, requestId);
     if (result.kind === 'error') throw asError(result);
     return revision;
@@ -76,7 +83,7 @@ export interface Consent {
 
 export function tokenOf({ steps }: Plan): string {
   const identity = steps.map((step) => [
-    subjectOf(step),
+    nameOf(step),
     step.action,
     step.fromVersion,
     step.toVersion,
@@ -100,14 +107,14 @@ export function checkConsent(call: Access, plan: Plan, { ifPlan, partial, force 
     const others = blocked.length > 1 ? ` (and ${blocked.length - 1} more)` : '';
     const advice = plan.writes.length > 0 ? '; --partial undoes the rest' : '';
     throw (
-      denial ?? new QuorateError('UNDO_BLOCKED', `cannot undo ${subjectOf(first)}${others}: ${first.blocked}${advice}`)
+      denial ?? new QuorateError('UNDO_BLOCKED', `cannot undo ${nameOf(first)}${others}: ${first.blocked}${advice}`)
     );
   }
   const changed = plan.steps.find((step) => step.changedSince !== undefined && step.blocked === undefined);
   if (changed && !force)
     throw new QuorateError(
       'UNDO_CONFLICT',
-      `${subjectOf(changed)} has changed again: ${changed.changedSince}; --force discards that too${forcedSafeguards(plan.steps)}`,
+      `${nameOf(changed)} has changed again: ${changed.changedSince}; --force discards that too${forcedSafeguards(plan.steps)}`,
     );
 }
 
@@ -136,6 +143,11 @@ export function requiring(call: Access, permission: RequiredPermission, step: St
   return { ...step, missing: permission, blocked: `it requires the permission "${grantText(permission)}"` };
 }
 
+/** Explains why a rule blocks the undo of an old creation. */
+export function needsOverride(subject: string, rule: string): string {
+  return `${subject} was created more than 24 hours ago, and ${rule}, so deleting it needs --override REASON`;
+}
+
 /** Says so if `quorate apply` manages the resource. */
 export function withOwner({ machine }: Access, resource: Resource, step: Step): Step {
   const directory = ownerOf(machine, resource);
@@ -143,7 +155,7 @@ export function withOwner({ machine }: Access, resource: Resource, step: Step): 
   return { ...step, directory, warnings: [...step.warnings, ownerWarning(directory)] };
 }
 
-function subjectOf({ namespace, name, instance, release }: Step): string {
+export function nameOf({ namespace, name, instance, release }: Step): string {
   if (release) return `release ${release} of ${namespace}/${name}`;
   return [namespace, name, instance].filter(Boolean).join('/');
 }

@@ -7,13 +7,24 @@ import { type DocumentName, fullName } from '../../core/model/config-keys.js';
 import { coveredBy, schemaKey } from '../../core/model/config-schema.js';
 import type { Call } from '../call/call.js';
 import { type SchemaText, violationsOf } from '../config/set-schema.js';
-import { type Entries, noPlan, type Plan, planOf, requiring, type Step, undoing, withOwner } from './plan.js';
+import {
+  type Entries,
+  type FreezeTerms,
+  noPlan,
+  type Plan,
+  planOf,
+  requiring,
+  type Step,
+  undoing,
+  withOwner,
+} from './plan.js';
 
 /** @param restored the documents that the same undo restores afterward */
 export async function planSchema<Res>(
   call: Call<Res>,
   entries: Entries<SchemaChange>,
   restored: readonly DocumentName[],
+  terms: FreezeTerms,
 ): Promise<Plan> {
   const [{ namespace, pattern, before: text }] = entries;
   const record = current(call.machine, schemaKey(namespace, pattern));
@@ -36,7 +47,7 @@ export async function planSchema<Res>(
   const ifRevision = record?.modRevision ?? 0;
   return planOf(
     requiring(call, permission, withOwner(call, { kind: 'schema', name: `${namespace}/${pattern}` }, step)),
-    undoing(call, entries, () => ({ kind: 'putSchema', namespace, pattern, text, rollback: true, ifRevision })),
+    undoing(call, entries, () => ({ kind: 'putSchema', namespace, pattern, text, ...terms, ifRevision })),
   );
 }
 

@@ -12,7 +12,7 @@ import { settingsFromVersion, settingsJson } from '../../core/model/service-sett
 import type { Call } from '../call/call.js';
 import { serviceFields } from '../changes/changed-fields.js';
 import { type CheckRunner, tryChangedChecks } from '../registry/check-change.js';
-import { type Entries, noPlan, type Plan, planOf, requiring, undoing, withOwner } from './plan.js';
+import { type Entries, type FreezeTerms, noPlan, type Plan, planOf, requiring, undoing, withOwner } from './plan.js';
 import { revertFields } from './revert-fields.js';
 
 export interface ServiceOptions {
@@ -25,6 +25,7 @@ export function planSettings<Res>(
   call: Call<Res>,
   entries: Entries<SettingsChange>,
   { force, checks }: ServiceOptions,
+  { override }: FreezeTerms,
 ): Plan {
   const [{ namespace, service, before: earliest }] = entries;
   const stored = present(current(call.machine, settingsKey(namespace, service)), 'obstacleTo has found the settings');
@@ -70,6 +71,7 @@ export function planSettings<Res>(
     json,
     ifVersion: version,
     rollback: true,
+    override,
     author,
     comment,
   }));

@@ -6,6 +6,7 @@ import { notRestorable } from '../../core/machine/config/rollback.js';
 import { asError } from '../../core/machine/failure.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
+import { type ChangeEntry, keysOfEntry } from '../../core/model/change-entry.js';
 import { type ConfigVersion, type DocumentName, fullName, purgedKey } from '../../core/model/config-keys.js';
 import type { Release } from '../../core/model/releases/release.js';
 import type { UndoStep } from '../../wire/proto/plain-undo.js';
@@ -41,6 +42,17 @@ export interface Targets {
 }
 
 export const noTargets: Targets = { documents: [], aborts: [], warnings: [] };
+
+/** A document or release that is in both keeps the first one's target. */
+export function joinTargets(first: Targets, second: Targets): Targets {
+  const names = new Set(first.documents.map(fullName));
+  const releases = new Set(first.aborts.map(({ release }) => release.id));
+  return {
+    documents: [...first.documents, ...second.documents.filter((each) => !names.has(fullName(each)))],
+    aborts: [...first.aborts, ...second.aborts.filter(({ release }) => !releases.has(release.id))],
+    warnings: [...first.warnings, ...second.warnings],
+  };
+}
 
 /** Returns undefined if the document is already in the earlier state. */
 export function targetOf(
@@ -115,6 +127,11 @@ export interface Selection extends DocumentName {
 
 export function selects({ namespace, key, prefix }: Selection, name: DocumentName): boolean {
   return name.namespace === namespace && (key === '' ? name.key.startsWith(prefix) : name.key === key);
+}
+
+/** Returns true if the entry is about a selected document. */
+export function covers(selection: Selection, entry: ChangeEntry): boolean {
+  return keysOfEntry(entry).some((key) => selects(selection, { namespace: entry.namespace, key }));
 }
 
 /** @throws QuorateError TOO_MANY_CHANGES */

@@ -30,8 +30,8 @@ function viewerOf(webhook: Webhook): Viewer {
   return { allows: (need) => 'key' in need && includesNamespace(webhook, need.key.slice(0, need.key.indexOf('/'))) };
 }
 
-function dataOf({ relation, change }: CandidateChange): CandidateData {
+function dataOf({ relation, role, change }: CandidateChange): CandidateData {
   const { id, atMs, kind, action, summary, namespace, author, user, reason } = change;
   const documents = change.documents.map(({ key, version }) => ({ key, version }));
-  return { id, atMs, kind, action, relation, summary, namespace, documents, author, user, reason };
+  return { id, atMs, kind, action, relation, role, summary, namespace, documents, author, user, reason };
 }

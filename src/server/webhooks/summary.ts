@@ -1,6 +1,7 @@
 /** Describes an event in one line for people. */
 
 import { unreachable } from '../../base/assert.js';
+import { byRole } from '../../base/candidate-roles.js';
 import { byline } from '../../base/documents/provenance.js';
 import type { CandidateData, EventOf, FailoverData, WebhookEvent } from '../../core/model/webhook-event.js';
 
@@ -72,8 +73,8 @@ function failoverSummary(type: 'service.failover' | 'service.failback', data: Fa
 }
 
 function candidateSummary(candidates: readonly CandidateData[]): Span[] {
-  return candidates
-    .slice(0, namedCandidates)
+  return byRole(candidates)
+    .causes.slice(0, namedCandidates)
     .flatMap((each, at) => [
       at === 0 ? '. Possible causes: ' : '; ',
       { quoted: each.summary },

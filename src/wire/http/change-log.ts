@@ -40,6 +40,9 @@ export const ChangeEntry = z
     subject: z.string().describe('The subject of the Git commit. Empty unless the caller may read the whole change.'),
     layer: z.string().describe('The layer that changed the document, if the caller may read it; otherwise empty.'),
     undoneBy: count.describe('The ID of the entry that has undone this one, or 0.'),
+    isUndo: z
+      .boolean()
+      .describe('The entry returns something to an earlier state, by an undo, a rollback or an abort.'),
     name: z
       .string()
       .describe('The pattern of a schema, or the name of a user, role, member or the like; may be empty.'),
@@ -59,6 +62,11 @@ export const CandidateChange = z
       .describe(
         '`service`: the service itself changed. `reads`: it reads the document. `name`: the document is named after it. `quota`: a quota covers it. `access`: a revoked grant covered it.',
       ),
+    role: z
+      .string()
+      .describe(
+        'From the likeliest cause: `earlier` (it preceded the incident), `later`, `symptom` (instances left by themselves) or `response` (an undo or a drain during the incident).',
+      ),
     change: ChangeEntry,
   })
   .meta({ id: 'CandidateChange' });
@@ -75,7 +83,9 @@ export const Degradation = ServiceName.extend({
     .describe('True if all instances were drained or deregistered, and none failed. Such services are listed last.'),
   candidates: z
     .array(CandidateChange)
-    .describe('Up to 5 changes from shortly before, the closest first. They are not necessarily the cause.'),
+    .describe(
+      'Up to 5 changes from shortly before and during the incident, the newest first. They are not necessarily the cause.',
+    ),
 }).meta({ id: 'Degradation' });
 export type Degradation = z.infer<typeof Degradation>;
 

@@ -473,6 +473,7 @@ export const routes = {
         .describe('A timestamp, or a duration before now such as `30m`. Required without `key`.'),
       toVersion: z.int().min(1).optional().describe('With `key`: the version to return to.'),
       ifVersion,
+      whole: z.boolean().optional().describe('Also undo the rest of each change that this rolls back.'),
       ...undoing,
     },
     UndoPlan,

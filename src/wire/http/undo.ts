@@ -11,7 +11,7 @@ export const undoing = {
   force: flag.describe(
     'Also take the steps that have `changedSince`. For a service, also skip the trial of changed health checks and the minimum of usable instances.',
   ),
-  override: text.describe("A reason to bypass the freeze, release policy or review that blocks a document's step."),
+  override: text.describe('A reason to bypass the freeze, release policy or review that blocks a step.'),
   comment: text,
   author,
   commit,
@@ -37,7 +37,7 @@ export const UndoStep = z
     changedSince: text.describe('The later change that the step would discard too.'),
     directory: text.describe('The directory whose next `quorate apply` overwrites the undo.'),
     warnings: z.array(z.string()).readonly(),
-    recentRollback: text.describe('Set if the document was rolled back within the last hour. It says by whom.'),
+    recentRollback: text.describe('Set if it was rolled back or undone within the last hour. It says by whom.'),
     fromText: text.describe("A schema's current text."),
     toText: text.describe('The text that the schema returns to.'),
   })
@@ -68,6 +68,11 @@ export const UndoPlan = z
       .optional()
       .describe("The entries that stay in effect: the rest of the entry's group, or those since `to`."),
     moreLeft: count.optional().describe('The number of such entries that `left` has no room for.'),
+    restOfChange: count
+      .optional()
+      .describe(
+        'The number of other entries of the same change that can be undone. The steps include them only with `whole`.',
+      ),
   })
   .meta({ id: 'UndoPlan' });
 export type UndoPlan = z.infer<typeof UndoPlan>;

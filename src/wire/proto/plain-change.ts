@@ -1,4 +1,5 @@
 /** The timeline's messages as plain objects, for the client and the HTTP API. */
+import { roleOf } from '../../base/candidate-roles.js';
 import type * as wire from './gen/quorate.js';
 
 export interface ChangedDocument {
@@ -57,6 +58,8 @@ export interface Change {
   readonly layer: string;
   /** The ID of the entry that has undone this one. */
   readonly undoneBy: number;
+  /** True if the entry returns something to an earlier state, by an undo, a rollback or an abort. */
+  readonly isUndo: boolean;
   /** The schema's pattern, or the name of the user, role, token, issuer, quota, webhook or member. */
   readonly name: string;
   /** The reason for bypassing a freeze or a release policy. */
@@ -72,6 +75,11 @@ export interface CandidateChange {
    * `quota` (a quota covers it) or `access` (a revoked grant covered it).
    */
   readonly relation: string;
+  /**
+   * From the likeliest cause: `earlier` (it preceded the incident), `later`, `symptom` (instances left by themselves) or
+   * `response` (an undo or a drain during the incident).
+   */
+  readonly role: string;
   readonly change: Change;
 }
 
@@ -85,7 +93,7 @@ export interface Degradation {
   readonly instances: number;
   /** True if all instances were drained or deregistered, and none failed. */
   readonly removed?: boolean | undefined;
-  /** The closest first. */
+  /** The newest first. */
   readonly candidates: CandidateChange[];
 }
 
@@ -97,6 +105,8 @@ export function plainChange(message: wire.ChangeEntry): Change {
     ...{ id, revision, atMs, kind, action, namespace, service, instance, release, summary },
     ...{ author, user, automatic, reason, commit, undoable },
     ...{ group, groupSize, commitAuthor, subject, layer, undoneBy, name, override },
+    // Older members do not send it.
+    isUndo: message.isUndo || action === 'rolled_back' || action === 'aborted',
     ...(schema && { schema: { before: schema.before, after: schema.after } }),
     documents: message.documents.map(({ key, version, previousVersion, deleted, secret }) => ({
       key,
@@ -111,8 +121,11 @@ export function plainChange(message: wire.ChangeEntry): Change {
 
 export function plainDegradation(message: wire.Degradation): Degradation {
   const { namespace, service, sinceMs, usableBefore, usable, instances, removed } = message;
-  const candidates = message.candidates.flatMap(({ relation, change }) =>
-    change ? { relation, change: plainChange(change) } : [],
-  );
+  const candidates = message.candidates.flatMap(({ relation, role, change: entry }) => {
+    if (!entry) return [];
+    const change = plainChange(entry);
+    // Older members send no role.
+    return { relation, role: role || roleOf(change, change.atMs > sinceMs), change };
+  });
   return { namespace, service, sinceMs, usableBefore, usable, instances, removed, candidates };
 }

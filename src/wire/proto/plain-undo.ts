@@ -22,7 +22,7 @@ export interface UndoStep {
   /** The directory that manages this with `quorate apply`. Its next apply overwrites the undo. */
   readonly directory?: string | undefined;
   readonly warnings: readonly string[];
-  /** Set if the document was rolled back within the last hour. It says by whom. */
+  /** Set if it was rolled back or undone within the last hour. It says by whom. */
   readonly recentRollback?: string | undefined;
   /** For a schema: its current text and the one that it returns to. Each is absent if there is none. */
   readonly fromText?: string | undefined;
@@ -56,10 +56,12 @@ export interface UndoPlan {
   readonly left?: readonly LeftEntry[] | undefined;
   /** The number of such entries that `left` has no room for. */
   readonly moreLeft?: number | undefined;
+  /** The number of other entries of the same change that can be undone. The steps include them only with `whole`. */
+  readonly restOfChange?: number | undefined;
 }
 
 export function plainUndo(response: UndoResponse): UndoPlan {
-  const { header, applied, steps, warnings, revisions, token, toMs, moreLeft } = response;
+  const { header, applied, steps, warnings, revisions, token, toMs, moreLeft, restOfChange } = response;
   const left = response.left.map(({ id, summary, undoable, remedy }) => ({ id, summary, undoable, remedy }));
   return {
     revision: header?.revision ?? 0,
@@ -71,6 +73,7 @@ export function plainUndo(response: UndoResponse): UndoPlan {
     toMs,
     left,
     moreLeft,
+    restOfChange,
   };
 }
 

@@ -2,16 +2,22 @@
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/random.js';
 import { reasonOf } from '../../../src/client/errors.js';
-import { undoAll, undoableTypes, violationsOf } from './model/checks.js';
+import { secondResponder, undoAll, undoableTypes, violationsOf } from './model/checks.js';
 import { undeclaredIn } from './model/declared.js';
 import { operationsOf, pickFrom, themes } from './model/operations.js';
 import { stateOf } from './model/state.js';
+import { falseTextsIn } from './model/texts.js';
 import { startWorld, type World, web } from './model/world.js';
 
 const seeds = Array.from({ length: Number(process.env.SEEDS ?? themes.length) }, (_, seed) => seed);
 const requests = 150;
 const concurrency = 4;
-const seen = { started: new Set<string>(), effective: new Set<string>(), restored: new Set<string>() };
+const seen = {
+  started: new Set<string>(),
+  effective: new Set<string>(),
+  restored: new Set<string>(),
+  warned: new Set<string>(),
+};
 
 async function run(seed: number): Promise<void> {
   const random = seededRandom(seed);
@@ -19,6 +25,7 @@ async function run(seed: number): Promise<void> {
   const { log, replica } = world;
   const theme = themes[seed % themes.length] ?? 'documents';
   const crashes: unknown[] = [];
+  const unwarned: string[] = [];
   const commitOne = () => log.commitFor(pickFrom(random, log.proposed).intent);
   const relations = () => {
     const { changeLog } = replica.machine;
@@ -35,7 +42,11 @@ async function run(seed: number): Promise<void> {
       'undos',
       'freezes',
     ] as const);
-    const operation = pickFrom(random, operationsOf(from, world, random, n));
+    const followsUndo = log.commits.findLast(({ entries }) => entries.length > 0)?.intent.isUndo;
+    const operation =
+      random() < (followsUndo ? 0.3 : 0.03)
+        ? secondResponder(world, unwarned, seen.warned)
+        : pickFrom(random, operationsOf(from, world, random, n));
     seen.started.add(operation.name);
     await log.start(operation, async () => {
       try {
@@ -57,18 +68,23 @@ async function run(seed: number): Promise<void> {
   const found = log.commits.flatMap((commit) => [...violationsOf(commit), ...undeclaredIn(commit)]);
   for (const { intent, writes } of log.commits)
     if (writes.some(({ kind }) => kind !== 'origin' && kind !== 'request')) seen.effective.add(intent.name);
+  const { changes } = await world.root.changes.list({ limit: 1_000 });
+  found.push(...falseTextsIn(log.commits, new Map(changes.map((each) => [each.id, each]))));
   const { violations, restored } = await undoAll(world);
   for (const type of restored) seen.restored.add(type);
-  expect([...crashes, ...replica.caught, ...found, ...violations]).toEqual([]);
+  expect([...crashes, ...replica.caught, ...found, ...unwarned, ...violations]).toEqual([]);
 }
 
 it.each(seeds)('keeps the promises of the timeline, undo and freezes with seed %i', run);
 
-it('has seen every operation take effect, and every undoable subject restored', async () => {
+it('has seen every operation take effect, and every undoable subject restored and guarded', async () => {
   const ineffective = () => [...seen.started].filter((name) => !seen.effective.has(name));
+  const unguarded = () => undoableTypes.filter((type) => !seen.warned.has(type));
   // Any change to the product can make a few seeds miss a rare operation.
-  for (let more = 0; more < 3 * themes.length && ineffective().length > 0; more++) await run(seeds.length + more);
+  for (let more = 0; more < 3 * themes.length && ineffective().length + unguarded().length > 0; more++)
+    await run(seeds.length + more);
   expect(ineffective()).toEqual([]);
+  expect(unguarded()).toEqual([]);
   expect([...seen.restored]).toEqual(expect.arrayContaining(undoableTypes));
 });
 

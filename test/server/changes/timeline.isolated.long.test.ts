@@ -113,6 +113,22 @@ it('keeps a change together through its approval and its promotion, and other us
   );
 });
 
+it("records the header's commit on every kind of entry", async () => {
+  const site = await startSite();
+  const [namespace, value, commit] = ['prod', { text: '1' }, '1a2b3c4d'];
+  const since = await fromNow(site);
+  const http = site.http.with({ [changeHeader]: formatChangeHeader({ commit }) });
+  await http.call('PUT /documents/{namespace}/{key...}', { namespace, key: 'a', value });
+  await http.call('POST /releases/{namespace}', { namespace, changes: [{ key: 'b', value }] });
+  for (const release of await site.openReleases()) await site.config.releases.promote(release);
+  await http.call('PUT /services/{namespace}/{service}/settings', { ...web, minDrainMs: 1_000 });
+  await http.call('POST /change-log/{id}/undo', { id: String((await fromNow(site)).afterId) });
+  const entries = (await list(site, since)).filter(({ action }) => action !== 'promoted');
+  expect(entries.map((each) => `${each.kind} ${each.commit}`)).toEqual(
+    ['document', 'release', 'document', 'settings', 'settings'].map((kind) => `${kind} ${commit}`),
+  );
+});
+
 it("names a dependent's layer to those who may read it, and marks the dependent undone with it", async () => {
   const site = await startSite();
   const { config } = site;

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { present } from '../../../src/base/assert.js';
+import { limits } from '../../../src/base/limits.js';
 import { outcomeText } from '../config/config-member.js';
 import { startMember, valuesOf } from './fixture.js';
 
@@ -117,6 +118,68 @@ it.each<[string, Action[]]>([
     applied: false,
     steps: [],
   });
+});
+
+it.each<[string, Action]>([
+  ['a document', put('2')],
+  ['a promotion', promote],
+  ['settings', settings(1_000)],
+  ['a drain', status('DRAINING')],
+  ['a drain without an operator', directly('DRAINING')],
+  ['a weight', weight(5)],
+  ['a schema', schema('object')],
+  ['a policy', policy(60_000)],
+])('stops a second responder from undoing the undo of %s unawares', async (_what, change) => {
+  const member = await start();
+  const { command, lastId, replica } = member;
+  await change(member);
+  await command(`undo ${await lastId()} --author ben --comment alert`);
+  const [id, fixed] = [await lastId(), await member.state()];
+  expect((await command(`changes ${id}`)).output).toMatch(/^\d+ .* (Undo of entry \d+|Rolled back)/);
+  const errors = expect.stringMatching(/warning: .* is already an? (undo|rollback) .*as ben/);
+  expect(await command(`undo ${id}`, 'n', true)).toMatchObject({ code: 1, errors });
+  expect(await member.state()).toEqual(fixed);
+  expect(await command(`undo ${id} --dry-run`)).toMatchObject({ code: 0, errors });
+  replica.advance(3_601_000);
+  expect((await command(`undo ${id} --dry-run`)).errors).not.toContain('as ben');
+});
+
+it('warns about an undo that a later change has followed, and about an older entry of the same service', async () => {
+  const { command, lastId } = await start();
+  await command('service set prod/web --hash-header user');
+  const older = await lastId();
+  await command('service set prod/web --split v2=100%');
+  await command(`undo ${await lastId()}`);
+  const undo = await lastId();
+  expect((await command(`undo ${older} --dry-run`)).errors).toContain(`entry ${undo} is already an undo`);
+  await command('service set prod/web --self-preservation-percent 70');
+  expect((await command(`undo ${older} --dry-run`)).errors).toBe('');
+  expect((await command(`undo ${undo} --dry-run`)).errors).toContain(`entry ${undo} is already an undo`);
+});
+
+it.each<[string, Action, string]>([
+  ['a schema', schema('object'), 'config override prod/a.json'],
+  ["a service's settings", settings(1_000), 'service override prod/web'],
+])('deletes %s of more than a day during a freeze only with an override', async (_what, create, audited) => {
+  const member = await start();
+  const { command, config, replica, userWith } = member;
+  await create(member);
+  const id = await member.lastId();
+  replica.advance(limits.freeRollbackMs + 1_000);
+  expect((await command(`undo ${id} --dry-run`)).output).toContain('would make 1 change');
+  await config.policies.freeze('prod', { reason: 'sale', until: '+1h' });
+  const { revision } = replica.machine;
+  const writer = userWith('config write prod', 'service manage prod');
+  for (const flags of ['', ' --force', ' --partial'])
+    expect(await writer.command(`undo ${id}${flags}`)).toMatchObject({
+      code: 4,
+      errors: expect.stringMatching(/24 hours.*frozen.*--override/),
+    });
+  expect((await writer.command(`undo ${id} --override why`)).errors).toContain('config override');
+  expect(replica.machine.revision).toBe(revision);
+  expect((await command(`undo ${id} --override why`)).code).toBe(0);
+  expect((await command(`changes ${await member.lastId()}`)).output).toContain('override: why');
+  expect(await member.audited.summaries()).toContain(`root: ${audited} why ok`);
 });
 
 it.each<[string, Action, Action]>([

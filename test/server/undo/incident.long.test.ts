@@ -66,6 +66,64 @@ it('says if "config rollback" splits a change, and how to undo all of it', async
   expect(await command('config rollback prod/user')).toMatchObject({ code: 0, errors: '' });
 });
 
+it.each(['1', 'TIME'])('says if "config rollback --to %s" splits an earlier change', async (to) => {
+  const { config, command, inTerminal, values, idOf, moment } = await start();
+  const pair = (value: string) => config.publish(['host', 'user'].map((key) => ({ name: `prod/${key}`, put: value })));
+  await pair('old');
+  const line = `config rollback prod/user --to ${to.replace('TIME', moment().toISOString())}`;
+  await pair('new');
+  const errors = expect.stringMatching(`prod/host.*"quorate undo ${await idOf('user')} --whole"`);
+  await config.put('prod/user', 'newer');
+  expect(await inTerminal(line, 'n')).toMatchObject({ code: 1, errors });
+  expect(await command(line)).toMatchObject({ code: 0, errors });
+  expect(await values()).toEqual({ host: 'new', user: 'old' });
+});
+
+it('rolls back the whole change with a document, but not a change that its undo has canceled', async () => {
+  const { config, replica, values, publishPair } = await start();
+  await publishPair();
+  const user = { namespace: 'prod', key: 'user', to: 1, whole: true };
+  const { revision } = replica.machine;
+  expect(await config.undo(user)).toMatchObject({ revision: revision + 1, restOfChange: 1, left: [], warnings: [] });
+  expect(await values()).toEqual({ host: 'old', user: 'old' });
+  await config.put('prod/user', 'newer');
+  expect(await config.undo(user)).toMatchObject({ restOfChange: 0, steps: [{ name: 'user' }] });
+  expect(await values()).toEqual({ host: 'old', user: 'old' });
+});
+
+it('lists a change with the command that undoes all of it', async () => {
+  const { command, values, publishPair } = await start();
+  await publishPair();
+  const [, undo = ''] = /2 entries \(quorate (undo \d+ --whole)\)/.exec((await command('changes')).output) ?? [];
+  expect((await command('changes --document prod/host')).output).toMatch(/one change; quorate undo \d+ --whole/);
+  expect((await command(undo)).code).toBe(0);
+  expect(await values()).toEqual({ host: 'old', user: 'old' });
+});
+
+it('names the change before an incident first, however many responses follow it', async () => {
+  const { client, config, command, http, idOf, moment } = await start();
+  const web = { namespace: 'prod', service: 'web' };
+  const owners = [];
+  for (let n = 0; n < 9; n++)
+    owners.push(await client.registry.register({ ...web, id: `w${n}`, address: '127.0.0.1', port: 1 }));
+  const candidates = async () => (await http.call('GET /degradations', {})).degradations[0]?.candidates ?? [];
+  for (const value of ['good', 'bad']) await config.put('prod/web/app', value);
+  const bad = await idOf('web/app');
+  await owners[0]?.setStatus('DOWN');
+  moment();
+  await command('service set prod/web --hash-header user');
+  await command(`undo ${bad}`);
+  await owners[1]?.setStatus('DOWN');
+  expect((await candidates()).map(({ role }) => role)).toEqual(['response', 'later', 'earlier', 'earlier']);
+  expect((await command('service health prod/web')).output).toMatch(
+    /Possible causes.*version 2 \(undone.*version 1.*hashHeader \(after the incident.*Responses.*Rolled back/s,
+  );
+  for (let n = 2; n < 8; n++) await client.registry.setStatus({ ...web, id: `w${n}` }, 'DRAINING', { operator: 'ann' });
+  const listed = await candidates();
+  expect(listed.map(({ role }) => role)).toEqual(['response', 'response', 'later', 'earlier', 'earlier']);
+  expect(listed[3]?.change.id).toBe(bad);
+});
+
 it("undoes a dependent's entry through its layer, and keeps the dependent's own later change", async () => {
   const { config, command, idOf } = await start();
   await config.put('prod/base.json', { base: 1 });

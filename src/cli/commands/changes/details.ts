@@ -4,7 +4,7 @@ import { type Difference, difference, diffText } from '../../../terminal/output/
 import { placeholderFor } from '../../../terminal/output/document-format.js';
 import { escapeControls, time } from '../../../terminal/output/table.js';
 import type { Terminal } from '../../../terminal/terminal.js';
-import { commitText, whatOf, whoOf } from '../../change-text.js';
+import { commitText, undoCommandOf, whatOf, whoOf } from '../../change-text.js';
 
 /** `withheld` says why there is no diff. */
 type Compared = ChangedDocument & { readonly diff?: Difference; readonly withheld?: string };
@@ -36,6 +36,7 @@ async function compare(client: QuorateClient, namespace: string, document: Chang
 /** @param others the other entries of its group */
 export function detailsText(change: DetailedChange, terminal: Terminal, others: readonly Change[] = []): string {
   const { id, atMs, reason, override, commit, fields, namespace, name, schema, documents } = change;
+  const undo = others.length > 0 && undoCommandOf([change, ...others]);
   const head = [
     `${id}  ${time(atMs)}  ${whatOf(change)}`,
     `  who: ${whoOf(change)}`,
@@ -43,6 +44,7 @@ export function detailsText(change: DetailedChange, terminal: Terminal, others: 
     ...(override ? [`  override: ${override}`] : []),
     ...(commit ? [`  commit: ${commitText(change)}`] : []),
     ...others.map((each) => `  same change: ${each.id}  ${whatOf(each)}`),
+    ...(undo ? [`  undo all of it: ${undo}`] : []),
     ...fields.map(({ name, before, after }) => `  ${name}: ${before || '(not set)'} -> ${after || '(not set)'}`),
   ];
   const diffs = documents.flatMap(({ key, previousVersion, version, deleted, diff, withheld = '' }) => [

@@ -10,8 +10,9 @@ import { escapeControls } from '../../../terminal/output/table.js';
 import { type DocumentName, documentPrefix, positive } from '../../../terminal/parse.js';
 import { type Session, withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
+import { optionalRead } from '../../optional-read.js';
 import { Risks } from '../../risks.js';
-import { addPreviewOptions, runUndo, type UndoFlags } from '../../undo-flow.js';
+import { addPreviewOptions, runUndo, splitsChange, type UndoFlags } from '../../undo-flow.js';
 import { reportAdoption, waitOption } from './adoption-text.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { stableVersion } from './former-version.js';
@@ -38,7 +39,8 @@ export function rollbackCommand(terminal: Terminal): Command {
 A rollback publishes the earlier content as new versions, and works during a freeze. With a time, it also deletes
 the documents that were created since, recreates those that were deleted, and aborts the releases that were started.
 Without --to, it aborts the document's open release if there is one. A time from "quorate config history" selects
-that version. In a terminal, it asks before it deletes a document or replaces a rollback from the last hour.
+that version. In a terminal, it asks before it deletes a document, replaces a rollback from the last hour, or
+undoes only part of a change.
 
 Examples:
   quorate config rollback prod/db/url
@@ -88,7 +90,20 @@ function withPreview(
   return runUndo(send, { ...options, force: options.replace, isWide: isFolder }, session, terminal);
 }
 
-/** Uses the RPC that members of every version have. */
+/** Asks the planner what the rollback would do. If the cluster or the caller cannot, the history tells part of it. */
+async function risksOf(name: DocumentName, to: number, { client: { config }, connection: { timeoutMs } }: Session) {
+  const again = 'Roll it back again?';
+  const plan = await optionalRead(config.undo({ ...name, to }, { dryRun: true, timeoutMs }));
+  if (plan?.steps.length) {
+    const partly = splitsChange(plan) ? 'Roll back only this document?' : undefined;
+    return { warnings: plan.warnings, question: plan.steps.some((step) => step.recentRollback) ? again : partly };
+  }
+  const stable = await stableVersion(config, name);
+  const recent = stable && recentRollbackText(stable, wallNow());
+  return { warnings: recent ? [`${name.namespace}/${name.key}: ${recent}`] : [], question: recent && again };
+}
+
+/** Writes with the RPC that members of every version have. */
 async function toVersion(
   name: DocumentName,
   version: number,
@@ -98,10 +113,12 @@ async function toVersion(
 ): Promise<void> {
   const { client, format, currentUser, printResult } = session;
   const risks = new Risks(session, terminal);
-  const stable = await stableVersion(client.config, name);
-  const recent = stable && recentRollbackText(stable, wallNow());
-  if (recent) risks.warn(`${name.namespace}/${name.key}: ${recent}`);
-  await risks.confirm('Roll it back again?', options);
+  const { warnings, question } = await risksOf(name, version, session);
+  for (const warning of warnings) terminal.writeError(`warning: ${escapeControls(warning)}`);
+  if (question) {
+    risks.note();
+    await risks.confirm(question, options);
+  }
   const published = await client.config.rollback(name, version, await changeOptions(options, currentUser));
   printResult(
     { ...name, ...published, toVersion: version },

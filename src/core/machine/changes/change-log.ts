@@ -18,7 +18,7 @@ import { evacuationEntries } from './evacuation-entries.js';
 import { FairLog } from './fair-log.js';
 import type { Cause } from './falls.js';
 import { deregistrationOf, operatorEntry, statusAction } from './operator-entries.js';
-import { entriesOfGroup, entriesOfRelease, tagsOf, undoOf } from './related-entries.js';
+import { entriesOfGroup, entriesOfRelease, isUndo, tagsOf, undoOf } from './related-entries.js';
 import { type ResourceState, resourceEntry } from './resource-entries.js';
 import { authorshipOfCaller, authorshipOfCommand } from './revision.js';
 import { type PointFilter, type Trigger, UsableSeries } from './usable-series.js';
@@ -33,6 +33,7 @@ export type ChangeLogView = Pick<
   | 'groupOf'
   | 'undoneBy'
   | 'wasRemovedAfter'
+  | 'isUndo'
   | 'currentPoints'
   | 'pointsOf'
   | 'causeOf'
@@ -101,6 +102,10 @@ export class ChangeLog {
   /** Returns the retained entries of the same change, oldest first. */
   groupOf(entry: ChangeEntry): ChangeEntry[] {
     return entriesOfGroup(this.entries, entry);
+  }
+
+  isUndo(entry: ChangeEntry): boolean {
+    return isUndo(this.entries, entry);
   }
 
   undoneBy(entry: ChangeEntry): ChangeEntry | undefined {

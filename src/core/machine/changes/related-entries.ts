@@ -36,6 +36,19 @@ export function entriesOfRelease(entries: Entries, id: number): ChangeEntry[] {
   return entries.tagged(`release ${id}`);
 }
 
+/** Returns true if the entry returns its subject to an earlier state, by an undo, a rollback or an abort. */
+export function isDirectUndo(entry: ChangeEntry): boolean {
+  if (entry.kind === 'document') return Boolean(entry.rollbackTo || entry.undoesCreation);
+  if (entry.kind === 'release') return entry.action === 'aborted' || entry.action === 'rolled_back';
+  return Boolean(entry.undoes?.length);
+}
+
+/** Also true for a document that has followed the rollback of a layer. */
+export function isUndo(entries: Entries, entry: ChangeEntry): boolean {
+  if (isDirectUndo(entry) || entry.kind !== 'document' || !entry.layers) return isDirectUndo(entry);
+  return documentsBeside(entries, entry, entry.layers).some((layer) => isUndo(entries, layer));
+}
+
 /** An undo that has been undone itself does not count. */
 export function undoOf(entries: Entries, entry: ChangeEntry): ChangeEntry | undefined {
   if (entry.kind === 'document') return entry.layers ? undoOfDependent(entries, entry) : rollbackPast(entries, entry);

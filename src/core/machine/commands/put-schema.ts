@@ -26,6 +26,8 @@ export interface PutSchemaCommand extends SchemaName {
   readonly ifRevision?: number | undefined;
   /** Set if the command restores an earlier state, which a freeze allows. */
   readonly rollback?: true | undefined;
+  /** Set with `rollback` if it is only allowed as an override. It has the reason, for the timeline and the audit log. */
+  readonly override?: string | undefined;
 }
 
 export const putSchema: CommandType<'putSchema', PutSchemaCommand> = {

@@ -11,7 +11,7 @@ export function undoRoutes(checks: CheckRunner) {
   return {
     'POST /undo/{namespace}': native(
       undoService.documents,
-      onUndoDocuments,
+      (request, call) => onUndoDocuments(request, call, checks),
       (input, call) => ({ ...input, options: optionsOf(input, call) }),
       plainUndo,
     ),

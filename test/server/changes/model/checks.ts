@@ -1,7 +1,8 @@
 /** The model's rules. They come from the manual and from what callers meant, not from the commands' declarations. */
 import { reasonOf } from '../../../../src/client/errors.js';
+import type { Operation } from './operations.js';
 import { changedSubjects, isAbout, partsOf, stateOf } from './state.js';
-import type { Commit, World } from './world.js';
+import type { Commit, Intent, World } from './world.js';
 
 /** See "Freezes" in docs/reference/releases.md. */
 const frozenTypes = ['document', 'schema', 'settings', 'threshold', 'history', 'release'];
@@ -23,6 +24,25 @@ export function* violationsOf({ intent, wallMs, before, after, entries }: Commit
 /** Undoing the start of a release also undoes its promotion, which is another commit. */
 function discardsLater({ before, after }: Commit, subject: string, value: string | undefined): boolean {
   return before.get(subject) !== after.get(subject) && after.get(subject) !== value;
+}
+
+/**
+ * Plays a second person who answers the same alert, and undoes the newest entry. If that is an undo, she must be warned.
+ * @param warned collects the kinds of steps that she was warned about
+ */
+export function secondResponder({ log, root }: World, violations: string[], warned: Set<string>): Operation {
+  const undoes = log.commits.findLast(({ entries }) => entries.length > 0);
+  const intent: Intent = { name: 'second responder', passesFreeze: true, isUndo: true, undoes };
+  const run = async () => {
+    const { id = 0 } = undoes?.entries.find(({ automatic }) => !automatic) ?? {};
+    const { steps, warnings, token } = await root.changes.undo(id, { whole: true, dryRun: true });
+    // A document that follows its layer is covered by the layer's warning.
+    for (const { kind, name, action, recentRollback } of undoes?.intent.isUndo ? steps : [])
+      if (recentRollback && warnings.some((each) => each.includes(recentRollback))) warned.add(kind);
+      else if (action !== 'merge' && action !== 'abort') violations.push(`no warning: entry ${id}, ${kind} ${name}`);
+    await root.changes.undo(id, { whole: true, ifPlan: token });
+  };
+  return { ...intent, run };
 }
 
 /**

@@ -17,6 +17,7 @@ export function pickFrom<T>(random: Random, items: readonly T[]): T {
 }
 
 const passes = { passesFreeze: true };
+const goesBack = { ...passes, isUndo: true };
 const byOwner = { isByOwner: true };
 const op = (name: string, run: Operation['run'], intent?: Omit<Intent, 'name'>): Operation => ({
   name,
@@ -43,7 +44,7 @@ export function operationsOf(theme: Theme | 'freezes' | 'undos', world: World, r
       ];
     case 'undos': {
       const undoes = log.commits.filter(({ entries }) => entries.length > 0).at(pick(-1, -1, -2, -4));
-      return [op('undo', () => root.changes.undo(undoes?.entries.at(-1)?.id ?? 0), { ...passes, undoes })];
+      return [op('undo', () => root.changes.undo(undoes?.entries.at(-1)?.id ?? 0), { ...goesBack, undoes })];
     }
     case 'documents':
       return [
@@ -56,9 +57,9 @@ export function operationsOf(theme: Theme | 'freezes' | 'undos', world: World, r
           await bulk.publish(name, put);
           await bulk.end();
         }),
-        op('rollback', () => config.undo({ namespace, key }), passes),
+        op('rollback', () => config.undo({ namespace, key }), goesBack),
         ...often(
-          op('rollback to a time', () => config.undo({ namespace, to: new Date(now() - pick(1, 2_000)) }), passes),
+          op('rollback to a time', () => config.undo({ namespace, to: new Date(now() - pick(1, 2_000)) }), goesBack),
         ),
         op('override', () => config.proposals.propose([{ name, put }], { override: 'fire' }), passes),
         op('redact', () => config.redact('default/old', 1)),

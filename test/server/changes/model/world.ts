@@ -29,6 +29,8 @@ export interface Intent {
   readonly isByOwner?: boolean;
   /** The user `operator` changes its own roles. */
   readonly isByOperator?: boolean;
+  /** It returns something to an earlier state. */
+  readonly isUndo?: boolean;
   readonly undoes?: Commit | undefined;
 }
 
