@@ -20,7 +20,10 @@ export async function brokenShop(): Promise<never> {
   say(`the shop is taking orders, but it has ${faults.length} problems:\n`);
   for (const { complaint } of faults) console.log(`  - ${complaint}`);
   console.log(`
-Each one follows a change. Find it and undo it, in the console: http://${cluster.endpoints[0]}/
+Each one follows a change. Only the last two fail health checks, so only they are incidents on the console's overview.
+For the first two, look below those, under "In maintenance" and "Other recent changes".
+
+Find each change and undo it, in the console: http://${cluster.endpoints[0]}/
 or in another terminal:
 
   export QUORATE_ENDPOINTS=${cluster.endpoints.join(',')}

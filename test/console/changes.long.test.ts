@@ -108,10 +108,51 @@ describeInBrowser('the timeline in the console', (visit) => {
     await follow(page, 'View document');
     await press(page, 'Roll back to version 2');
     await sees(dialog, 'Version 3 is already a rollback to version 1, by console');
-    expect(await dialog.getByRole('button', { name: 'Publish version 4' }).isDisabled()).toBe(true);
+    expect(await dialog.getByRole('button', { name: 'Roll back', exact: true }).isDisabled()).toBe(true);
     await dialog.getByLabel('Roll back again').check();
-    await press(dialog, 'Publish version 4');
+    await press(dialog, 'Roll back');
     await expect.poll(() => textOf('pair/host')).toBe('new');
+  });
+
+  it("offers the whole change in a document's history", async () => {
+    for (const value of ['old', 'new'])
+      await client.config.publish(['host', 'user'].map((key) => ({ name: `login/${key}`, put: value })));
+    const page = await open('/config/login/user?view=history');
+    const dialog = page.getByRole('dialog');
+    await press(page, 'Roll back to version 1');
+    await sees(dialog, 'login/host');
+    await dialog.getByLabel('Undo the whole change').uncheck();
+    await sees(dialog, /only part of a change, and leaves .*login\/host/);
+    await dialog.getByLabel('Undo the whole change').check();
+    await sees(dialog, 'in one revision');
+    await expectAccessible(page);
+    await press(dialog, 'Roll back');
+    await dialog.waitFor({ state: 'detached' });
+    expect([await textOf('login/host'), await textOf('login/user')]).toEqual(['old', 'old']);
+  });
+
+  it('shows an undo during an incident as a response, below the cause', async () => {
+    const web = { namespace: 'late', service: 'web' };
+    const register = (id: string) => client.registry.register({ ...web, id, address: '127.0.0.1', port: 1 });
+    const owners = await Promise.all(['w1', 'w2', 'w3'].map(register));
+    for (const value of ['good', 'bad']) await client.config.put('late/web/app', value);
+    await owners[0]?.setStatus('DOWN');
+    await client.config.rollback('late/web/app', 1);
+    await owners[1]?.setStatus('DOWN');
+    const page = await open('/');
+    const card = page.getByRole('article', { name: 'late/web' });
+    await sees(card.getByRole('list', { name: 'Responses' }), 'Rolled back late/web/app');
+    const likeliest = card.getByRole('list', { name: 'Possible causes' }).getByRole('listitem').first();
+    expect(await likeliest.innerText()).toMatch(/version 2.*Undone/s);
+    await expectAccessible(page);
+
+    // The instances fit on a laptop's screen below all this.
+    await page.setViewportSize({ width: 1360, height: 860 });
+    await page.goto('/services/late/web');
+    await page.getByRole('list', { name: 'Responses' }).waitFor();
+    const { y = 0, height = 0 } = (await page.getByRole('row', { name: /w3/ }).boundingBox()) ?? {};
+    expect(y + height).toBeLessThanOrEqual(860);
+    await Promise.all(owners.map((owner) => owner.deregister()));
   });
 
   it('shows the diff of a schema, and undoes it', async () => {

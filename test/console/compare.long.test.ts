@@ -147,7 +147,6 @@ describeInBrowser('comparing, copying and searching documents in the console', (
     const page = await open('/config/staging?view=compare&with=eu');
     await press(page, 'Select all');
     await press(page, 'Review 2 changes');
-    await press(page, 'Rollout and schedule options');
     await page.getByLabel('as a canary release').check();
     await press(page, 'Start release');
     await sees(page, 'is at step 1');

@@ -17,6 +17,11 @@ async function publish(page: Page, version: number): Promise<void> {
   await sees(page, `Version ${version}, published`);
 }
 
+async function rollBack(page: Page, version: number): Promise<void> {
+  await press(page.getByRole('dialog'), 'Roll back');
+  await sees(page, `Version ${version} rolled back`);
+}
+
 describeInBrowser('a document in the console', (visit) => {
   let cluster: TestCluster;
   let config: QuorateClient['config'];
@@ -70,7 +75,7 @@ describeInBrowser('a document in the console', (visit) => {
     expect(String(await stored(name))).toBe(limitsText(20, 1));
 
     await press(page, 'Roll back to version 1');
-    await publish(page, 3);
+    await rollBack(page, 3);
     expect(String(await stored(name))).toBe(limitsText(10, 1));
 
     await page.goBack();
@@ -78,7 +83,7 @@ describeInBrowser('a document in the console', (visit) => {
     await press(page, 'Delete document');
     await press(page, 'Roll back to version 3');
     expect(await config.get(name)).toBeUndefined();
-    await publish(page, 5);
+    await rollBack(page, 5);
     expect(String(await stored(name))).toBe(limitsText(10, 1));
   });
 
@@ -107,8 +112,9 @@ describeInBrowser('a document in the console', (visit) => {
     expect(String(await stored(name))).toBe(limitsText(20, 2));
 
     await press(page, 'Roll back to version 3');
+    await sees(page, 'restore version 3');
     await byBen(limitsText(40, 2));
-    await press(page, 'Publish version 5');
+    await press(page, 'Roll back');
     await sees(page, 'The document has changed in the meantime');
     expect(String(await stored(name))).toBe(limitsText(40, 2));
   });

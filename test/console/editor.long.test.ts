@@ -203,7 +203,6 @@ describeInBrowser('editing and releasing as a user with limited permissions', (v
     await sees(page, 'Someone changed this document');
     expect(await page.getByRole('button', { name: 'Publish 3 documents' }).isDisabled()).toBe(true);
     await page.getByRole('checkbox', { name: 'web/set/three' }).uncheck();
-    await press(page, 'Rollout and schedule options');
     await page.getByLabel('as a canary release').check();
     await page.getByLabel('Specific consumers').check();
     expect(await page.getByRole('button', { name: 'Start release' }).isDisabled()).toBe(true);
@@ -239,7 +238,6 @@ describeInBrowser('editing and releasing as a user with limited permissions', (v
     ]);
     const page = await open(`/config/${name}`);
     await review(page, 'new');
-    await press(page, 'Rollout and schedule options');
     await page.getByLabel('as a canary release').check();
     await page.getByLabel('By service or label').check();
     await page.getByLabel('Steps', { exact: true }).fill('100%');

@@ -86,6 +86,16 @@ describeInBrowser('a plot', (visit) => {
     await page.waitForURL(/\/changes\/\d+/);
   });
 
+  it("spans the chosen period, and loads if the browser's language is a POSIX locale", async () => {
+    const { page, slider } = await open('posix');
+    await page.addInitScript("Object.defineProperty(Navigator.prototype, 'language', { get: () => 'en-US@posix' })");
+    await page.reload();
+    await seesLine(page);
+    await slider.press('Home');
+    // The service is only seconds old.
+    await expect.poll(() => slider.getAttribute('aria-valuetext')).toContain('Usable no data');
+  });
+
   it('has its values as text, even if the canvas cannot be loaded', async () => {
     const { page, plot } = await open('mail');
     await page.route('**/assets/canvas-*', (route) => route.abort());

@@ -43,6 +43,9 @@ describeInBrowser('configuration management in the console', (visit) => {
     await sees(page, 'Bake on all consumers');
     await sees(page, 'no requests, metrics or health check in');
     await sees(page, markup);
+    await sees(page, 'At zero throughout: failing consumers');
+    expect(await page.getByRole('figure').count()).toBe(0);
+    await press(page, 'Show empty plots');
     const plot = page.getByRole('figure', { name: 'Failing consumers' });
     await press(plot, /: Step 1$/);
     await sees(plot, 'Roll out to 1 consumer');
@@ -65,7 +68,6 @@ describeInBrowser('configuration management in the console', (visit) => {
     expect(
       await page.evaluate('performance.getEntriesByType("resource").map(({ name }) => name).join()'),
     ).not.toContain('/canvas-');
-    await press(page, 'Rollout and schedule options');
     await page.getByLabel('as a canary release').check();
     await page.getByLabel('based on canary analysis').uncheck();
     await page.getByLabel('Steps', { exact: true }).fill('1, 120%');
@@ -167,7 +169,7 @@ describeInBrowser('configuration management in the console', (visit) => {
     const day = new Date(Date.now() + 2 * 86_400_000).toISOString().slice(0, 10);
     const page = await open('/config/prod/banner');
     await review(page, 'sale');
-    await press(page, 'Rollout and schedule options');
+    await press(page, 'Schedule and approval options');
     await page.getByLabel('Publish at').fill(`${day}T12:00`);
     await press(page, 'Schedule change');
     await sees(page, /12:00:00 Asia.Tokyo \/ .* 03:00:00 UTC/);

@@ -1,6 +1,7 @@
 /** The changes that preceded a degradation. The cluster only knows the order of events, so none is called the cause. */
 import { useState } from 'preact/hooks';
-import type { Degradation } from '../../wire/http/change-log.js';
+import { byRole } from '../../base/candidate-roles.js';
+import type { CandidateChange, ChangeEntry, Degradation } from '../../wire/http/change-log.js';
 import { nameOf } from '../data/services.js';
 import { duration } from '../text/times.js';
 import { list } from '../text/words.js';
@@ -8,52 +9,68 @@ import { Button } from '../ui/button.js';
 import { Steady } from '../ui/steady.js';
 import { Entry } from './entry.js';
 
-export const causesAtFirst = 3;
+const causesAtFirst = 3;
 
 const relationNotes: Readonly<Record<string, string>> = {
   reads: 'Used by this service',
   name: 'Probably used by this service',
 };
 
-/** Lists the likeliest change first, with its diff open. */
-export function Causes({ of }: { of: Degradation }) {
+/** Returns the changes that `Causes` lists at first, the likeliest cause first. */
+export function listedChanges(degradation: Degradation | undefined): ChangeEntry[] {
+  const { causes, responses } = byRole(degradation?.candidates ?? []);
+  return [...causes.slice(0, causesAtFirst), ...responses].map(({ change }) => change);
+}
+
+/** Lists the likeliest change first, and then what people have done about the incident. */
+export function Causes({ of, opensDiff = true }: { of: Degradation; opensDiff?: boolean }) {
   const [showsAll, setShowsAll] = useState(false);
-  const more = of.candidates.length - causesAtFirst;
-  if (of.candidates.length === 0)
-    return (
-      <p class="timeline-note">
-        No possible cause found: no recent change to the service or its configuration is recorded.
-      </p>
-    );
+  const { causes, responses } = byRole(of.candidates);
+  const more = causes.length - causesAtFirst;
+  const list = (title: string, rows: readonly CandidateChange[]) => (
+    <Steady rows={rows} asked={String(showsAll)} keyOf={({ change }) => String(change.id)}>
+      {(shown) => (
+        <ol class="timeline" aria-label={`${title} for ${nameOf(of)}`}>
+          {shown.map(({ change, relation, role }, at) => (
+            <Entry
+              key={change.id}
+              of={change}
+              startsOpen={opensDiff && at === 0 && role !== 'response'}
+              when={offsetText(change.atMs - of.sinceMs)}
+              note={relationNotes[relation]}
+            />
+          ))}
+        </ol>
+      )}
+    </Steady>
+  );
   return (
     <div class="causes">
-      <p class="timeline-heading">
-        <strong>Possible causes</strong> Close in time, but may be unrelated
-        {more > 0 && (
-          <Button kind="bare" onClick={() => setShowsAll(!showsAll)}>
-            {showsAll ? 'Show fewer' : `Show ${more} more`}
-          </Button>
-        )}
-      </p>
-      <Steady
-        rows={showsAll ? of.candidates : of.candidates.slice(0, causesAtFirst)}
-        asked={String(showsAll)}
-        keyOf={({ change }) => String(change.id)}
-      >
-        {(shown) => (
-          <ol class="timeline" aria-label={`Possible causes for ${nameOf(of)}`}>
-            {shown.map(({ change, relation }, at) => (
-              <Entry
-                key={change.id}
-                of={change}
-                startsOpen={at === 0}
-                when={offsetText(change.atMs - of.sinceMs)}
-                note={relationNotes[relation]}
-              />
-            ))}
-          </ol>
-        )}
-      </Steady>
+      {causes.length === 0 ? (
+        <p class="timeline-note">
+          No possible cause found: no recent change to the service or its configuration is recorded.
+        </p>
+      ) : (
+        <>
+          <p class="timeline-heading">
+            <strong>Possible causes</strong> Close in time, but may be unrelated
+            {more > 0 && (
+              <Button kind="bare" onClick={() => setShowsAll(!showsAll)}>
+                {showsAll ? 'Show fewer' : `Show ${more} more`}
+              </Button>
+            )}
+          </p>
+          {list('Possible causes', showsAll ? causes : causes.slice(0, causesAtFirst))}
+        </>
+      )}
+      {responses.length > 0 && (
+        <>
+          <p class="timeline-heading">
+            <strong>Responses</strong> Undos and drains since the incident started
+          </p>
+          {list('Responses', responses)}
+        </>
+      )}
     </div>
   );
 }

@@ -26,7 +26,7 @@ export function FreezeButton({ namespace }: { namespace: string }) {
   );
 }
 
-function FreezeDialog({ suggested, onClose }: { suggested: string; onClose: () => void }) {
+export function FreezeDialog({ suggested, onClose }: { suggested: string; onClose: () => void }) {
   const [namespace, setNamespace] = useState(suggested);
   const [reason, setReason] = useState('');
   const [duration, setDuration] = useState('1h');

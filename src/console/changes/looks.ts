@@ -58,14 +58,18 @@ const actionIcons = new Map<string, 'trash' | 'back' | 'yes'>([
 
 const looks = new Map(Object.entries(kindLooks));
 
-type Described = Pick<ChangeEntry, 'kind' | 'action' | 'fields'>;
+type Described = Pick<ChangeEntry, 'kind' | 'action' | 'fields'> & Partial<Pick<ChangeEntry, 'isUndo'>>;
 
 /** A kind or action from a newer member gets a neutral look. */
 export function lookOf(entry: Described) {
   const look = looks.get(entry.kind);
   const tones: Readonly<Record<string, Tone>> = look?.tones ?? {};
   return {
-    icon: actionIcons.get(entry.action) ?? look?.icon ?? ('edit' as const),
+    icon:
+      actionIcons.get(entry.action) ??
+      (entry.isUndo ? ('back' as const) : undefined) ??
+      look?.icon ??
+      ('edit' as const),
     tone: revokes(entry) ? 'bad' : (tones[entry.action] ?? 'rest'),
   };
 }

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { forcedSafeguards } from '../../base/forced-undo.js';
 import type { UndoPlan, UndoStep } from '../../wire/http/undo.js';
 import type { Live } from '../data/use-live.js';
@@ -18,6 +18,7 @@ import { useOverride } from './use-override.js';
 import { maxOpenDiffs, SchemaDiff, VersionDiff } from './version-diff.js';
 
 const stepsAtOnce = 20;
+const overridable: readonly UndoStep['kind'][] = ['document', 'schema', 'settings'];
 
 interface Confirmation {
   /** Makes the write fail if it would differ from the preview. */
@@ -92,9 +93,27 @@ export function PlanDialog({ preview, problem, apply, override, options, childre
       {repeats && <Checkbox {...again}>Roll back again</Checkbox>}
       {blocked > 0 && possible.length > 0 && <Checkbox {...partial}>Skip {count(blocked, 'blocked step')}</Checkbox>}
       {options}
-      {override.field(steps.some((step) => step.kind === 'document' && step.action !== 'none' && step.blocked))}
+      {override.field(steps.some((step) => overridable.includes(step.kind) && step.action !== 'none' && step.blocked))}
       <Comment value={comment} onChange={setComment} />
     </WriteDialog>
+  );
+}
+
+/** Offers to widen a rollback, if it would otherwise split a change. */
+export function WholeChange({
+  of,
+  ...box
+}: {
+  of: UndoPlan | null | undefined;
+  checked: boolean;
+  onChange: (checked: boolean) => void;
+}) {
+  // The checkbox must keep the focus while the next preview loads.
+  const others = useRef(0);
+  if (of) others.current = of.restOfChange ?? 0;
+  if (others.current === 0) return null;
+  return (
+    <Checkbox {...box}>Undo the whole change, which has {count(others.current, 'more entry', 'more entries')}</Checkbox>
   );
 }
 

@@ -7,7 +7,7 @@ import { parseName } from '../documents/names.js';
 import { timeZone } from '../documents/plan.js';
 import { localTime } from '../text/times.js';
 import { TextField } from '../ui/text-field.js';
-import { PlanDialog, useUndoOverride } from './plan-dialog.js';
+import { PlanDialog, useUndoOverride, WholeChange } from './plan-dialog.js';
 
 const pauseMs = 400;
 /** The console shows whole seconds, and a version's time must select that version. */
@@ -28,11 +28,12 @@ export function RollbackDialog({ initial, onClose }: { initial: RollbackTarget; 
   const target = targetOf(name);
   const problem =
     (typed.trim() === '' && 'Enter the documents to roll back') || (Number.isNaN(toMs) && 'Enter a date and time');
+  const [whole, setWhole] = useState(false);
   const override = useUndoOverride();
-  const request = () => ({ ...target, override: override.reason, to: new Date(toMs).toISOString() });
+  const request = () => ({ ...target, whole, override: override.reason, to: new Date(toMs).toISOString() });
   const preview = useLive(
     async () => (name && !problem ? api('POST /undo/{namespace}', { ...request(), dryRun: true }) : null),
-    [name, toMs, problem, !override.reason],
+    [name, toMs, problem, whole, !override.reason],
   );
   return (
     <PlanDialog
@@ -41,12 +42,14 @@ export function RollbackDialog({ initial, onClose }: { initial: RollbackTarget; 
       preview={preview}
       override={override}
       problem={problem || (name !== typed.trim() && 'There is no preview yet')}
-      apply={(confirmation, { partial }) => api('POST /undo/{namespace}', { ...request(), partial, ...confirmation })}
+      apply={(confirmation, { force, partial }) =>
+        api('POST /undo/{namespace}', { ...request(), force, partial, ...confirmation })
+      }
       onClose={onClose}
     >
       <p>
         Each document gets the content that it had then, as a new version. Documents that were created later are
-        deleted. Service settings and instances do not change.
+        deleted. Service settings and instances do not change, unless you choose to undo a whole change.
       </p>
       <TextField
         label="Documents"
@@ -62,6 +65,7 @@ export function RollbackDialog({ initial, onClose }: { initial: RollbackTarget; 
         value={localTime(toMs)}
         onChange={(value) => setToMs(Date.parse(value) + endOfSecondMs)}
       />
+      <WholeChange of={preview.data} checked={whole} onChange={setWhole} />
     </PlanDialog>
   );
 }

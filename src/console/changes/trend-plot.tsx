@@ -20,7 +20,7 @@ interface Props {
 
 const unit: Unit = { format: number, isInteger: true };
 
-/** Plots a service's usable instances, with a marker at each change. A new service's plot starts with its first data. */
+/** Plots a service's usable instances, with a marker at each change. A compact plot starts with its first data. */
 export function TrendPlot({ of: { points, changes }, periodMs, compact, incidentAtMs }: Props) {
   const nowMs = useStore(now);
   if (points.length === 0) return <p class="quiet">No instances were registered in this period.</p>;
@@ -38,7 +38,7 @@ export function TrendPlot({ of: { points, changes }, periodMs, compact, incident
       title="Usable instances"
       layout={compact ? 'compact' : 'section'}
       data={{ times, series, unit }}
-      period={{ startMs: Math.max(endMs - periodMs, Math.min(...allTimes)), endMs }}
+      period={{ startMs: compact ? Math.max(endMs - periodMs, Math.min(...allTimes)) : endMs - periodMs, endMs }}
       markers={changes.map(markerOf).reverse()}
       shaded={incidentAtMs === undefined ? [] : [{ startMs: incidentAtMs, endMs: Number.POSITIVE_INFINITY }]}
     />

@@ -2,7 +2,9 @@ import type { ComponentProps } from 'preact';
 import { limits } from '../../base/limits.js';
 import { TextField } from '../ui/text-field.js';
 
-export function Comment(props: Pick<ComponentProps<typeof TextField>, 'value' | 'onChange' | 'placeholder'>) {
+export function Comment(
+  props: Pick<ComponentProps<typeof TextField>, 'value' | 'onChange' | 'placeholder' | 'inputRef'>,
+) {
   return (
     <TextField
       {...props}

@@ -1,7 +1,8 @@
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { CodeEditor, EditorOptions } from '../editor/code-editor.js';
 import { hexOf } from '../text/bytes.js';
 import { size } from '../text/words.js';
+import { focusEditor, isFocusAtStart } from '../ui/focus.js';
 import type { Content } from './content.js';
 
 const shownBytes = 256;
@@ -10,6 +11,8 @@ const loadMs = 10_000;
 
 interface Props extends Omit<EditorOptions, 'text'> {
   readonly content: Content;
+  /** Focuses the editor once it has loaded, unless the user has moved on. */
+  readonly autofocus?: boolean;
 }
 
 /** Shows text in the code editor, or a hex dump of the first bytes of binary content. */
@@ -42,7 +45,7 @@ export function Hidden({ as }: { as: NonNullable<Content['hidden']> }) {
 
 let Editor: typeof CodeEditor | undefined;
 
-function TextBox(options: EditorOptions) {
+function TextBox({ autofocus, ...options }: EditorOptions & Pick<Props, 'autofocus'>) {
   const [state, setState] = useState<'loading' | 'loaded' | 'plain'>(Editor ? 'loaded' : 'loading');
   const host = useRef<HTMLDivElement>(null);
   const editor = useRef<CodeEditor>(null);
@@ -64,6 +67,9 @@ function TextBox(options: EditorOptions) {
     if (editor.current) editor.current.update(options);
     else if (state === 'loaded' && Editor && host.current) editor.current = new Editor(host.current, options);
   });
+  useEffect(() => {
+    if (autofocus && state !== 'loading' && isFocusAtStart()) focusEditor();
+  }, [state]);
   return state === 'plain' ? (
     <PlainText {...options} />
   ) : (

@@ -4,7 +4,6 @@ import { api } from '../data/api.js';
 import { href } from '../frame/router.js';
 import { usePoliciesOf, useSettings } from '../rules/use-rules.js';
 import { count } from '../text/words.js';
-import { Button } from '../ui/button.js';
 import { useForceOptions } from './force-options.js';
 import { documentHref, proposalHref, releaseHref } from './names.js';
 import { useAuthor } from './permissions.js';
@@ -30,13 +29,13 @@ export interface Delivery {
 
 /**
  * Returns the form for choosing the delivery, and the request fields that it yields.
- * @param chosen The delivery plan. Undefined until the user opens the rollout options.
+ * @param chosen The delivery plan. Undefined until the user changes it.
  */
 export function useDeliveryTerms(documents: Documents, chosen: Plan | undefined, onChange: (plan: Plan) => void) {
   const policies = usePoliciesOf(documents.namespace, documents.keys);
   const needsRelease = policies.some(({ requireRelease }) => requireRelease);
   const hasRules = needsRelease || policies.some(({ requireSignal, protectInUse }) => requireSignal || protectInUse);
-  const given = chosen ?? (needsRelease ? { ...defaultPlan, inSteps: true } : defaultPlan);
+  const given = chosen ?? (needsRelease ? { ...defaultPlan, inSteps: true, showsOptions: true } : defaultPlan);
   const plan = policies.some(({ steps }) => steps.length > 0) ? { policySteps: true, ...given } : given;
   const requiredApprovals = useSettings(documents.namespace).data?.approvals ?? 0;
   const override = ((requiredApprovals > 0 || hasRules) && plan.override.trim()) || undefined;
@@ -48,20 +47,7 @@ export function useDeliveryTerms(documents: Documents, chosen: Plan | undefined,
   const fields = (
     <>
       {needsRelease && <p class="field">A release policy requires a canary release for this change.</p>}
-      {chosen || needsRelease ? (
-        <PlanFields
-          {...documents}
-          plan={plan}
-          approvals={requiredApprovals}
-          hasRules={hasRules}
-          takesFocus={chosen === defaultPlan}
-          onChange={onChange}
-        />
-      ) : (
-        <p class="field">
-          <Button onClick={() => onChange(defaultPlan)}>Rollout and schedule options</Button>
-        </p>
-      )}
+      <PlanFields {...documents} plan={plan} approvals={requiredApprovals} hasRules={hasRules} onChange={onChange} />
       {boxes}
     </>
   );

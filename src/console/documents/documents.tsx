@@ -1,9 +1,10 @@
-import { useMemo, useState } from 'preact/hooks';
+import { useMemo } from 'preact/hooks';
 import { byline } from '../../base/documents/provenance.js';
 import type { DocumentSummary } from '../../wire/http/documents.js';
 import { FreezeNotices } from '../changes/freezes.js';
 import { useSession } from '../data/session.js';
 import type { Live } from '../data/use-live.js';
+import { overlay } from '../frame/keyboard.js';
 import { href, navigate } from '../frame/router.js';
 import { count, number } from '../text/words.js';
 import { Button } from '../ui/button.js';
@@ -19,7 +20,6 @@ import { useDrafts } from './drafts.js';
 import { InProgressList } from './in-progress-list.js';
 import { type DocumentName, draftsHref, fullName } from './names.js';
 import { NamespaceTabs, namespaceCrumbs } from './namespace-tabs.js';
-import { NewDocument } from './new-document.js';
 import { Adoption, useSubscribers } from './subscribers.js';
 
 /** Kept small, because each row queries all members for its subscribers. */
@@ -44,7 +44,6 @@ interface Props {
 export function Documents({ namespace, all, matching, asked }: Props) {
   const { may } = useSession();
   const drafts = useDrafts();
-  const [naming, setNaming] = useState(false);
   const latest = useMemo(() => matching?.toSorted((a, b) => b.revision - a.revision).slice(0, listed), [matching]);
   const empty = all.data?.length ? (
     <NoMatch what="document" onClear={() => navigate('/config')} />
@@ -68,7 +67,7 @@ export function Documents({ namespace, all, matching, asked }: Props) {
           Master keys
         </a>
       )}
-      {may.writeDocuments.length > 0 && <Button onClick={() => setNaming(true)}>New document</Button>}
+      {may.writeDocuments.length > 0 && <Button onClick={() => overlay.set('new-document')}>New document</Button>}
     </>
   );
   return (
@@ -100,7 +99,6 @@ export function Documents({ namespace, all, matching, asked }: Props) {
           />
         </Section>
       )}
-      {naming && <NewDocument taken={all.data ?? []} onClose={() => setNaming(false)} />}
     </>
   );
 }

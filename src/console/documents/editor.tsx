@@ -52,6 +52,8 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Validation |
         label={`Content of ${draft.name.key}`}
         content={content}
         format={format}
+        // Otherwise the user may only want to read, and single-key shortcuts would edit the document.
+        autofocus={!base || !isSame(before, content)}
         firstLine={linkedLine()}
         edits={edits}
         errorLine={shown?.line}

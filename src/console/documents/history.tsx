@@ -24,12 +24,12 @@ import { Steady } from '../ui/steady.js';
 import { Time } from '../ui/time.js';
 import { noContent } from './content.js';
 import { ContentBox } from './content-box.js';
-import { RollbackDialog } from './dialogs.js';
 import { Diff, useChange } from './diff.js';
 import { keepDraft, useDraft, useDrafts } from './drafts.js';
 import { changedLines } from './edits.js';
 import { type DocumentName, documentHref, fullName, releaseHref } from './names.js';
 import { useMayPublish } from './permissions.js';
+import { VersionRollbackDialog } from './rollback-dialog.js';
 import { Adoption } from './subscribers.js';
 import { formatOf } from './syntax.js';
 import { editable, exists, isStable, readVersion, type Version, type Versions } from './versions.js';
@@ -40,11 +40,11 @@ interface Props {
   readonly subscribers: Subscribers | undefined;
 }
 
-export function History({ name, versions: { kept, newest, next }, subscribers }: Props) {
+export function History({ name, versions: { kept, newest }, subscribers }: Props) {
   const wanted = Number(useParameter('version')) || ((newest ?? kept[0])?.version ?? 0);
   const pair = kept.filter((each) => each.version === wanted || (each.version < wanted && isStable(each))).slice(0, 2);
   const read = useLive(() => Promise.all(pair.map(readVersion)), [wanted, pair[0]?.revision]);
-  const [rollback, setRollback] = useState<{ newest: Version; to: Version; next: number }>();
+  const [rollback, setRollback] = useState<{ newest: Version; to: Version }>();
   const [redacting, setRedacting] = useState<Version>();
   const { admin } = useSession().may;
   const mayPublish = useMayPublish(name);
@@ -69,7 +69,7 @@ export function History({ name, versions: { kept, newest, next }, subscribers }:
         {chosen && (
           <VersionChange chosen={chosen} previous={previous} reach={isNewest ? subscribers : undefined}>
             {mayPublish && newest && to && exists(to) && !to.forgotten && isStable(to) && (
-              <Button writes onClick={() => setRollback({ newest, to, next })}>
+              <Button writes onClick={() => setRollback({ newest, to })}>
                 <Icon name="back" />
                 Roll back to version {to.version}
               </Button>
@@ -88,7 +88,9 @@ export function History({ name, versions: { kept, newest, next }, subscribers }:
           </VersionChange>
         )}
         {redacting && <RedactDialog of={redacting} onClose={() => setRedacting(undefined)} />}
-        {rollback && <RollbackDialog {...rollback} subscribers={subscribers} onClose={() => setRollback(undefined)} />}
+        {rollback && (
+          <VersionRollbackDialog {...rollback} subscribers={subscribers} onClose={() => setRollback(undefined)} />
+        )}
       </div>
     </div>
   );
@@ -118,6 +120,8 @@ function EditFrom({ version, newest }: { version: Version; newest: Version | und
 
 function VersionList({ kept, chosen }: { kept: readonly DocumentSummary[]; chosen: number }) {
   const { releases } = useStore(inProgress);
+  // The list is one tab stop, and the arrow keys move within it.
+  const tabStop = (kept.find(({ version }) => version === chosen) ?? kept[0])?.version;
   const releaseStatus = ({ release }: DocumentSummary) =>
     release && (releases.some(({ id }) => id === release) ? 'in a release' : 'not promoted');
   return (
@@ -126,7 +130,11 @@ function VersionList({ kept, chosen }: { kept: readonly DocumentSummary[]; chose
         <ol class="versions" aria-label="Versions" onKeyDown={moveFocus}>
           {shown.map((each) => (
             <li key={each.version} class={classOf(each)}>
-              <a href={hrefWith({ version: each.version })} aria-current={each.version === chosen || undefined}>
+              <a
+                href={hrefWith({ version: each.version })}
+                tabIndex={each.version === tabStop ? 0 : -1}
+                aria-current={each.version === chosen || undefined}
+              >
                 <b>{each.version}</b>
                 <div>
                   {[

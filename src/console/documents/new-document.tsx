@@ -5,9 +5,11 @@ import { list } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/text-field.js';
-import { type DocumentName, documentHref, fullName, nameProblem, parseName } from './names.js';
+import { useDocuments } from './document-list.js';
+import { documentHref, fullName, nameProblem, parseName } from './names.js';
 
-export function NewDocument({ taken, onClose }: { taken: readonly DocumentName[]; onClose: () => void }) {
+export function NewDocument({ onClose }: { onClose: () => void }) {
+  const taken = useDocuments().data ?? [];
   const allowed = useSession().may.writeDocuments;
   const [typed, setTyped] = useState('');
   const [tried, setTried] = useState(false);
@@ -24,7 +26,11 @@ export function NewDocument({ taken, onClose }: { taken: readonly DocumentName[]
       </Button>
     </>
   );
-  const open = () => (problem ? setTried(true) : navigate(documentHref(name)));
+  const open = () => {
+    if (problem) return setTried(true);
+    onClose();
+    navigate(documentHref(name));
+  };
   return (
     <Dialog title="New document" onClose={onClose} onSubmit={open} actions={actions}>
       <TextField

@@ -25,6 +25,8 @@ export interface Plan {
   readonly bakeTime: string;
   readonly condition: string;
   readonly tolerate: readonly string[];
+  /** Whether the fields for the schedule, approval and override are shown. */
+  readonly showsOptions: boolean;
   readonly at: string;
   readonly until: string;
   readonly reviewed: boolean;
@@ -46,6 +48,7 @@ export const defaultPlan: Plan = {
   bakeTime: '',
   condition: '',
   tolerate: [],
+  showsOptions: false,
   at: '',
   until: '',
   reviewed: false,

@@ -40,10 +40,10 @@ export function Review({ draft, version, delivery, verdict, subscribers, write, 
   const { merged, refusal } = useDryRun(draft);
   const mistake = verdict?.state === 'invalid' ? verdict.text : refusal?.message;
   const words = delivery.labels ?? publishLabels(version, audience(subscribers, lines > 1 ? 'them' : 'it'));
-  // Focus the heading instead of the comment field, where a held-down Enter key would publish.
-  const heading = useRef<HTMLHeadingElement>(null);
+  const comment = useRef<HTMLInputElement>(null);
   useEffect(() => {
-    if (!document.activeElement?.matches('input')) heading.current?.focus();
+    // A long diff stays in view until the user types.
+    if (!document.activeElement?.matches('input')) comment.current?.focus({ preventScroll: true });
   }, []);
   const submit = (event: Event) => {
     event.preventDefault();
@@ -52,9 +52,7 @@ export function Review({ draft, version, delivery, verdict, subscribers, write, 
   return (
     <>
       <div class="title">
-        <h2 ref={heading} tabIndex={-1}>
-          {lines > 0 ? count(lines, 'line changed', 'lines changed') : whole}
-        </h2>
+        <h2>{lines > 0 ? count(lines, 'line changed', 'lines changed') : whole}</h2>
         <span class="quiet">{words.outlook}</span>
       </div>
       <Diff label="Changes" of={change} />
@@ -69,7 +67,7 @@ export function Review({ draft, version, delivery, verdict, subscribers, write, 
         </p>
       )}
       <form class="review" onSubmit={submit}>
-        <Comment value={draft.comment} onChange={(comment) => keepDraft({ ...draft, comment })} />
+        <Comment inputRef={comment} value={draft.comment} onChange={(comment) => keepDraft({ ...draft, comment })} />
         {delivery.fields}
         {mistake && !write.error && (
           <Notice tone="bad" title="This change cannot be published" reason={refusal?.reason}>

@@ -34,12 +34,13 @@ interface Branch {
   readonly classOf: (document: DocumentSummary) => string | undefined;
 }
 
+/** The filter is the tree's only tab stop, and the arrow keys move through the entries. */
 export function Tree(props: { documents: Branch['documents'] | undefined; asked: string; current: Branch['current'] }) {
   const { documents, asked, current } = props;
   const filtered = useParameter('q') !== '';
   return (
     <nav class="tree" aria-label="Documents" onKeyDown={moveFocus}>
-      <TextFilter label="Filter documents" />
+      <TextFilter label="Filter documents" placeholder="Filter, or ↓ to browse" />
       {documents && (
         <Steady key={asked} rows={documents} keyOf={fullName}>
           {(shown, classOf) => {
@@ -94,7 +95,7 @@ function Folder({ parent, alone, ...branch }: Branch & { parent: string; alone: 
   return (
     <li>
       <details open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
-        <summary>
+        <summary tabIndex={-1}>
           <Icon name="turn" class="turn" />
           {parent ? label : <b>{label}</b>}
           {!parent && <span class="n">{number(branch.documents.length)}</span>}
@@ -113,6 +114,7 @@ function Leaf({ document, of }: { document: DocumentSummary; of: Branch }) {
     <li class={of.classOf(document)}>
       <a
         href={documentHref(document, { q: useParameter('q') })}
+        tabIndex={-1}
         aria-current={name === of.current ? 'page' : undefined}
       >
         {name.slice(of.prefix.length)}

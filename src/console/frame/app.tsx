@@ -1,15 +1,17 @@
 import type { VNode } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect } from 'preact/hooks';
 import { paused, useNotLive } from '../data/live.js';
 import { SessionContext, session, useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
 import { Login } from '../login/login.js';
 import { LogoutWarning } from '../login/logout.js';
 import { Search } from '../search/search.js';
+import { focusView } from '../ui/focus.js';
 import { Loading } from '../ui/loading.js';
 import { ReadFailure } from '../ui/notice.js';
 import { Bar } from './bar.js';
 import { KeyboardHelp, overlay } from './keyboard.js';
+import { FreezeDialog, NewDocument, RollbackDialog } from './lazy-views.js';
 import { Navigation } from './navigation.js';
 import { useArea, useLocation } from './router.js';
 import { StaleBanner } from './stale-banner.js';
@@ -43,9 +45,9 @@ function Gate({ children }: { children: VNode }) {
 function Frame() {
   return (
     <>
-      <a class="skip" href="#main">
+      <button class="skip" type="button" onClick={focusView}>
         Skip to content
-      </a>
+      </button>
       <Navigation />
       <Bar />
       <StaleBanner />
@@ -57,16 +59,14 @@ function Frame() {
 
 function Main() {
   const { path, segments, query } = useLocation();
-  const main = useRef<HTMLElement>(null);
-  const navigated = useRef(false);
   useLayoutEffect(() => {
-    if (navigated.current) main.current?.focus({ preventScroll: true });
-    navigated.current = true;
+    // A tab keeps the focus, because it is just above its content.
+    if (!document.activeElement?.closest('.tabs')) focusView();
     // Resume live updates on navigation, so that the new view is not shown next to stale data.
     paused.set(false);
   }, [path, query.get('view')]);
   return (
-    <main id="main" ref={main} tabIndex={-1} class={useNotLive() ? 'stale' : undefined}>
+    <main id="main" tabIndex={-1} class={useNotLive() ? 'stale' : undefined}>
       <LogoutWarning />
       <View key={segments[0]} />
     </main>
@@ -77,5 +77,8 @@ function Overlay() {
   const open = useStore(overlay);
   const close = () => overlay.set(undefined);
   if (open === 'search') return <Search onClose={close} />;
+  if (open === 'new-document') return <NewDocument onClose={close} />;
+  if (open === 'rollback') return <RollbackDialog initial={{ name: '' }} onClose={close} />;
+  if (open === 'freeze') return <FreezeDialog suggested="" onClose={close} />;
   return open === 'keyboard' ? <KeyboardHelp onClose={close} /> : null;
 }

@@ -15,7 +15,7 @@ export function Bar() {
           class="find"
           type="button"
           aria-label="Search"
-          aria-keyshortcuts="/"
+          aria-keyshortcuts="Control+K /"
           onClick={() => overlay.set('search')}
         >
           <Icon name="search" />

@@ -2,6 +2,7 @@ import { session, useSession } from '../data/session.js';
 import { Store, useStore } from '../data/store.js';
 import { Button } from '../ui/button.js';
 import { Dialog } from '../ui/dialog.js';
+import { focusEditor } from '../ui/focus.js';
 import { areasOf } from './areas.js';
 import { preference } from './preference.js';
 import { navigate } from './router.js';
@@ -9,7 +10,7 @@ import { navigate } from './router.js';
 const chordMs = 1500;
 
 /** The global dialog that is open, if any. */
-export const overlay = new Store<'search' | 'keyboard' | undefined>(undefined);
+export const overlay = new Store<'search' | 'keyboard' | 'new-document' | 'rollback' | 'freeze' | undefined>(undefined);
 const singleKeys = new Store(preference.get('single-keys') !== 'off');
 let chordEndsAt = 0;
 
@@ -19,8 +20,11 @@ export function startKeyboard(): void {
     if (event.defaultPrevented || event.isComposing) return;
     const dialog = document.querySelector('dialog[open]');
     const field = fieldOf(event);
-    if (event.ctrlKey || event.metaKey) {
+    // The focus moves on after Enter, so holding it could skip a review or a confirmation.
+    if (event.key === 'Enter' && event.repeat && !field?.matches('textarea, [contenteditable]')) event.preventDefault();
+    else if (event.ctrlKey || event.metaKey) {
       if (event.key === 'Enter') pressMainButton(dialog, event);
+      else if (event.key === 'k' && !event.altKey && !dialog) openSearch(event);
     } else if (dialog || event.altKey) return;
     else if (field && event.key === 'Escape') field.blur();
     else if (!field && singleKeys.value) onSingleKey(event);
@@ -42,12 +46,18 @@ function pressMainButton(dialog: Element | null, event: KeyboardEvent): void {
   button.click();
 }
 
+function openSearch(event: KeyboardEvent): void {
+  event.preventDefault();
+  overlay.set('search');
+}
+
 function onSingleKey(event: KeyboardEvent): void {
   const { data } = session.state.value;
   const area = event.timeStamp < chordEndsAt && data && areasOf(data).find(({ key }) => key === event.key);
   chordEndsAt = event.key === 'g' ? event.timeStamp + chordMs : 0;
   if (area) navigate(area.path);
   else if (event.key === '/') overlay.set('search');
+  else if (event.key === 'e') focusEditor();
   else if (event.key === '?') overlay.set('keyboard');
   else return;
   event.preventDefault();
@@ -64,8 +74,10 @@ export function KeyboardHelp({ onClose }: { onClose: () => void }) {
   return (
     <Dialog title="Keyboard shortcuts" onClose={onClose} actions={<Button onClick={onClose}>Close</Button>}>
       <dl class="facts">
-        <dt>{keys('/')}</dt>
-        <dd>Search</dd>
+        <dt>
+          {keys('Ctrl', 'K')}or {keys('/')}
+        </dt>
+        <dd>Search names, pages and actions</dd>
         <dt>{keys('g')}then a key</dt>
         <dd class="chords">
           {areas.map(({ key, text }) => (
@@ -77,6 +89,8 @@ export function KeyboardHelp({ onClose }: { onClose: () => void }) {
         </dd>
         <dt>{keys('↑', '↓', 'Enter', 'Space')}</dt>
         <dd>Move through a list, open, select</dd>
+        <dt>{keys('e')}</dt>
+        <dd>Go to the editor</dd>
         <dt>{keys('Ctrl', 'Enter')}</dt>
         <dd>Review or publish the current edit</dd>
         <dt>{keys('Ctrl', 'F')}</dt>

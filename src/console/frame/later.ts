@@ -5,8 +5,11 @@
 
 export { Access } from '../access/access.js';
 export { ChangeView } from '../changes/change.js';
+export { FreezeDialog } from '../changes/freeze-button.js';
+export { RollbackDialog } from '../changes/rollback-dialog.js';
 export { Timeline } from '../changes/timeline.js';
 export { Configuration } from '../documents/configuration.js';
+export { NewDocument } from '../documents/new-document.js';
 export { Hosts } from '../hosts/hosts.js';
 export { Keys } from '../keys/keys.js';
 export { ProposalView } from '../proposals/proposal.js';

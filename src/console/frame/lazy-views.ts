@@ -15,3 +15,6 @@ export const SettingsTab = lazy(async () => (await later()).SettingsTab);
 export const WeightDialog = lazy(async () => (await later()).WeightDialog);
 export const Timeline = lazy(async () => (await later()).Timeline);
 export const ChangeView = lazy(async () => (await later()).ChangeView);
+export const NewDocument = lazy(async () => (await later()).NewDocument);
+export const RollbackDialog = lazy(async () => (await later()).RollbackDialog);
+export const FreezeDialog = lazy(async () => (await later()).FreezeDialog);

@@ -1,3 +1,4 @@
+import { byRole } from '../../base/candidate-roles.js';
 import type { Service } from '../data/services.js';
 import { type Incident, incidentOf } from '../services/incident.js';
 import { rankOf } from '../services/states.js';
@@ -21,7 +22,7 @@ function worstFirst(a: Incident, b: Incident): number {
 function byCause(incidents: readonly Incident[]): IncidentGroup[] {
   const groups = new Map<number | Incident, [Incident, ...Incident[]]>();
   for (const incident of incidents) {
-    const cause = incident.degradation?.candidates[0]?.change.id ?? incident;
+    const cause = byRole(incident.degradation?.candidates ?? []).causes[0]?.change.id ?? incident;
     const group = groups.get(cause);
     if (group) group.push(incident);
     else groups.set(cause, [incident]);

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { healthReasonText } from '../../base/registry/health-reason.js';
 import type { ChangeEntry } from '../../wire/http/change-log.js';
 import type { ServiceName } from '../../wire/http/services.js';
-import { Causes, causesAtFirst, SilentMembers } from '../changes/causes.js';
+import { Causes, listedChanges, SilentMembers } from '../changes/causes.js';
 import { TrendPlot } from '../changes/trend-plot.js';
 import { now } from '../data/live.js';
 import { nameOf } from '../data/services.js';
@@ -31,11 +31,8 @@ const serviceHref = ({ namespace, service }: ServiceName) => href(['services', n
 /** Returns a test for the entries that the cards already report. */
 export function reportedBy(groups: readonly IncidentGroup[]): (entry: ChangeEntry) => boolean {
   const names = new Set(groups.flat().map(nameOf));
-  const causes = groups
-    .slice(0, openCards)
-    .flatMap(([first]) => first.degradation?.candidates.slice(0, causesAtFirst) ?? []);
-  return (entry) =>
-    entry.kind === 'outage' ? names.has(nameOf(entry)) : causes.some(({ change }) => change.id === entry.id);
+  const causes = groups.slice(0, openCards).flatMap(([first]) => listedChanges(first.degradation));
+  return (entry) => (entry.kind === 'outage' ? names.has(nameOf(entry)) : causes.some(({ id }) => id === entry.id));
 }
 
 /** @param props.isRanked False until the degradations, which decide the order of the cards, have loaded. */
@@ -142,11 +139,11 @@ function symptomText(incident: Incident): string {
 
 function Evidence({ of, isOver }: { of: Incident; isOver: boolean }) {
   const { problem } = of.summary;
-  const startMs = Math.min(of.sinceMs ?? now.value, of.degradation?.candidates[0]?.change.atMs ?? now.value);
+  const startMs = Math.min(of.sinceMs ?? now.value, listedChanges(of.degradation)[0]?.atMs ?? now.value);
   const trend = useTrend(of, periodStepMs * (1 + Math.round((Math.max(0, now.value - startMs) * 1.25) / periodStepMs)));
   const { data, error } = trend;
   const degradation = of.degradation ?? data?.degradation;
-  const changes = degradation?.candidates.slice(0, causesAtFirst).map(({ change }) => change) ?? [];
+  const changes = listedChanges(degradation);
   return (
     <div class="incident-body">
       <div class="incident-plot">

@@ -4,12 +4,15 @@ import { FreezeNotices } from '../changes/freezes.js';
 import { Undoable } from '../changes/undo.js';
 import { cluster as clusterStore } from '../data/cluster.js';
 import { degradations as degradationsStore, nameOf, type Service, services } from '../data/services.js';
+import { useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
 import { InProgressList } from '../documents/in-progress-list.js';
+import { overlay } from '../frame/keyboard.js';
 import { href } from '../frame/router.js';
 import { MemberTable } from '../members/member-table.js';
 import { clusterHeading, quorumText } from '../members/status-text.js';
 import { count, number } from '../text/words.js';
+import { Button } from '../ui/button.js';
 import { Icon } from '../ui/icon.js';
 import { Head, Section } from '../ui/layout.js';
 import { Loading } from '../ui/loading.js';
@@ -35,6 +38,7 @@ export function Overview() {
   const changes = useChanges();
   const degradations = useStore(degradationsStore);
   const groups = useMemo(() => incidentGroups(registry.data ?? []), [registry.data]);
+  const { may } = useSession();
   const wasEmpty = useRef(false);
   if (!cluster || !needs || (needs.length === 0 && !changes.data && !changes.error))
     return (
@@ -56,6 +60,13 @@ export function Overview() {
           title="Overview"
           heading={
             isEmpty ? 'The cluster is running and has no data yet' : 'The cluster is running and has its first data'
+          }
+          actions={
+            may.writeDocuments.length > 0 && (
+              <Button kind="main" onClick={() => overlay.set('new-document')}>
+                New document
+              </Button>
+            )
           }
         >
           {cluster.leader} is the leader. Run one of these commands and watch the result appear here.

@@ -2,6 +2,7 @@
  * Draws a plot's axes and lines with uPlot. This module is loaded on demand. It imports only types from the console,
  * because shared code would split the first view's script into more requests.
  */
+import './valid-language.js';
 import uPlot from 'uplot';
 import type { Columns, Period, Series, ValueAxis } from './model.js';
 
@@ -13,6 +14,8 @@ export interface Drawing {
 }
 
 const [second, minute, hour, day] = [1_000, 60_000, 3_600_000, 86_400_000];
+/** An upper bound for the characters of a time label, in pixels. */
+const characterWidth = 7;
 const tickIntervals = [
   ...[1, 2, 5, 10, 15, 30].map((count) => count * second),
   ...[1, 2, 5, 10, 15, 30].map((count) => count * minute),
@@ -60,7 +63,14 @@ export class PlotCanvas {
           // Short periods have seconds in their labels.
           space: (_plot, _axis, min, max) => Math.max(max - min < 6 * minute ? 56 : 42, area.offsetWidth / 12),
           incrs: tickIntervals,
-          values: (_plot, ticks, _axis, _space, intervalMs) => ticks.map((atMs) => timeLabel(atMs, intervalMs)),
+          values: (_plot, ticks, _axis, _space, intervalMs) =>
+            ticks.map((atMs) => {
+              const label = timeLabel(atMs, intervalMs);
+              const { startMs, endMs } = this.drawing.time;
+              const center = area.offsetLeft + (area.offsetWidth * (atMs - startMs)) / (endMs - startMs);
+              // The canvas would cut off a label at its edge.
+              return center + (label.length * characterWidth) / 2 > host.clientWidth ? null : label;
+            }),
         },
         {
           ...axis,

@@ -18,7 +18,7 @@ export interface Marker {
 type Group = readonly [Marker, ...Marker[]];
 
 /** The width of a group's button with its margin, in pixels. */
-const buttonWidth = 50;
+const buttonWidth = 60;
 
 interface Props {
   readonly of: readonly Marker[];
@@ -27,14 +27,14 @@ interface Props {
   readonly width: number;
 }
 
-/** Draws a line for each marker. Markers that are too close for a button each share one, which lists them all. */
+/** Draws a line and a button for each marker. Close markers share them, and their button lists them all. */
 export function Markers({ of: markers, time, width }: Props) {
   // The groups are kept while one is open, so that a live update cannot remove or reorder its list.
   const [open, setOpen] = useState<{ group: Group; groups: readonly Group[] }>();
   const groups = open?.groups ?? groupByTime(markers, (buttonWidth / width) * (time.endMs - time.startMs));
   return (
     <>
-      {markers.map(({ key, atMs }) => (
+      {groups.map(([{ key, atMs }]) => (
         <div key={key} class="plot-rule" style={{ '--x': positionOf(atMs, time) }} />
       ))}
       {groups.map((group) => (

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { verdictWord } from '../../base/text/verdicts.js';
 import type { Release, ServiceAnalysis } from '../../wire/http/releases.js';
 import { ahead } from '../text/times.js';
@@ -61,16 +62,24 @@ const serviceColumns: Column<ServiceAnalysis>[] = [
   },
 ];
 
-/** Shows the latest canary analysis result and the counts that it compared. */
-export function CanaryAnalysis({ of: release }: { of: Release }) {
+/**
+ * Shows the latest canary analysis result and the counts that it compared.
+ * @param props.children Shown between the result and its details.
+ */
+export function CanaryAnalysis({ of: release, children }: { of: Release; children: ComponentChildren }) {
   const { judgement, state, steps, step, suspended } = release;
   const runs = state === 'RUNNING';
   if (!judgement)
-    return runs ? (
-      <Section title="Canary analysis">
-        <p class="lead">No result yet.</p>
-      </Section>
-    ) : null;
+    return (
+      <>
+        {runs && (
+          <Section title="Canary analysis">
+            <p class="lead">No result yet.</p>
+          </Section>
+        )}
+        {children}
+      </>
+    );
   const { why, chosen, rest, before, goodMs, atMs, canaries = [], services = [] } = judgement;
   const hasRequestTables = services.some(({ outcomes }) => outcomes?.length);
   const verdict = verdictWord(judgement);
@@ -101,8 +110,9 @@ export function CanaryAnalysis({ of: release }: { of: Release }) {
         {services.length > 0 && (
           <Table label="Services" columns={serviceColumns} rows={services} keyOf={({ service }) => service} />
         )}
-        <HistoryPlots of={release} />
       </Section>
+      {children}
+      <HistoryPlots of={release} />
       <div class="release-tables">
         {services.map((each) => (
           <RequestComparison key={each.service} of={each} />

@@ -1,28 +1,34 @@
+import { useState } from 'preact/hooks';
 import type { Release } from '../../wire/http/releases.js';
 import { useCursorTime } from '../plot/cursor.js';
 import type { Marker } from '../plot/markers.js';
 import { Plot } from '../plot/plot.js';
-import { sentence } from '../text/words.js';
+import { list, sentence } from '../text/words.js';
+import { Button } from '../ui/button.js';
 import { Icon } from '../ui/icon.js';
-import { type Phase, panelsOf, phasesOf } from './history.js';
+import { Section } from '../ui/layout.js';
+import { isFlat, type Phase, panelsOf, phasesOf } from './history.js';
 import { isOpen, progressOf } from './release-state.js';
 import { stepTitle } from './steps.js';
 
 /** Plots the canaries against the control group, and the value of each metric condition. */
 export function HistoryPlots({ of: release }: { of: Release }) {
   const cursor = useCursorTime();
+  const [showsAll, setShowsAll] = useState(false);
   const { beganAtMs, movedAtMs, judgement, conditions = [] } = release;
   if (!judgement?.history?.length) return null;
   const phases = phasesOf(judgement.history, beganAtMs);
   const markers = phases.map((phase) => phaseMarker(phase, release));
   if (!isOpen(release)) markers.push(endMarker(release));
+  const panels = panelsOf(judgement.history, conditions);
+  const flat = panels.filter(isFlat).map(({ title }) => title.toLowerCase());
   const hasRequests = judgement.history.some(
     ({ canaries, control }) => (canaries.errorRate ?? control.errorRate) !== undefined,
   );
   return (
-    <>
+    <Section title="Canaries over time">
       <div class="release-panels">
-        {panelsOf(judgement.history, conditions).map((panel) => (
+        {(showsAll ? panels : panels.filter((panel) => !isFlat(panel))).map((panel) => (
           <Plot
             key={panel.title}
             title={panel.title}
@@ -35,10 +41,18 @@ export function HistoryPlots({ of: release }: { of: Release }) {
           />
         ))}
       </div>
+      {flat.length > 0 && (
+        <p class="hint">
+          At zero throughout: {list(flat, flat.length)}.{' '}
+          <Button kind="bare" onClick={() => setShowsAll(!showsAll)}>
+            {showsAll ? 'Hide empty plots' : 'Show empty plots'}
+          </Button>
+        </p>
+      )}
       {!hasRequests && (
         <p class="hint">No consumer has reported requests, so their outcomes and durations are unknown.</p>
       )}
-    </>
+    </Section>
   );
 }
 

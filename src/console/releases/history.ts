@@ -47,6 +47,11 @@ export function panelsOf(samples: readonly AnalysisSample[], conditions: readonl
   return [...comparisons, ...metrics].filter(({ series }) => series.flatMap(knownValues).length > 0);
 }
 
+/** Returns true if the panel's plot would be empty. */
+export function isFlat({ series }: Panel): boolean {
+  return series.flatMap(knownValues).every((value) => value === 0);
+}
+
 function finite(value: number): number | undefined {
   return Number.isFinite(value) ? value : undefined;
 }

@@ -53,6 +53,7 @@ function Details({ of }: { of: Release }) {
     after: version,
     note: isOpen(of) && <VersionShares name={{ namespace, key }} />,
   }));
+  const diffs = <ChangeList changes={changes} />;
   return (
     <>
       {why && !(byGuard && state === 'RUNNING') && (
@@ -68,8 +69,7 @@ function Details({ of }: { of: Release }) {
         <Conditions of={of.conditions} />
         {of.tolerate && <p class="field">This release tolerates {of.tolerate.join(' and ')}.</p>}
       </Section>
-      {!of.byHand && <CanaryAnalysis of={of} />}
-      <ChangeList changes={changes} />
+      {of.byHand ? diffs : <CanaryAnalysis of={of}>{diffs}</CanaryAnalysis>}
     </>
   );
 }

@@ -104,6 +104,7 @@ function SchemaEditor({ name, stored }: { name: SchemaName; stored: Content }) {
         label="Content of the schema"
         content={content}
         format="JSON"
+        autofocus={stored.bytes.length === 0}
         edits={change.edits}
         errorLine={verdict?.line}
         errorText={verdict?.problem}

@@ -13,11 +13,13 @@ import type { IconName } from '../ui/icon.js';
 import { Name } from '../ui/name.js';
 import { State } from '../ui/state.js';
 
+/** A result of the search, which is a link or an action. */
 export interface Found {
   readonly icon: IconName;
   readonly name: ComponentChildren;
   readonly what: ComponentChildren;
-  readonly to: string;
+  readonly to?: string;
+  readonly run?: () => void;
 }
 
 export function foundOf(hit: Hit): Found {

@@ -8,6 +8,7 @@ import { count } from '../text/words.js';
 import { useModal } from '../ui/dialog.js';
 import { Icon } from '../ui/icon.js';
 import { ReadFailure } from '../ui/notice.js';
+import { commandsFor } from './commands.js';
 import { contentSearch, type Found, foundOf } from './found.js';
 
 const pauseMs = 80;
@@ -24,16 +25,26 @@ export function Search({ onClose }: { onClose: () => void }) {
   const [chosen, setChosen] = useState(0);
   const [entered, setEntered] = useState(false);
   const { live, result } = useSearch(typed.trim());
-  const offersContents = useSession().may.readDocuments.length > 0 && result.q !== '';
-  const found = offersContents ? [...result.found, contentSearch(result.q)] : result.found;
+  const session = useSession();
+  const commands = commandsFor(typed, session);
+  const offersContents = session.may.readDocuments.length > 0 && result.q !== '';
   const isCurrent = result.q === typed.trim();
+  // A name that is also a word of a command, such as a service called "web", comes first.
+  const hits = [...result.found, ...commands];
+  const found = offersContents ? [...hits, contentSearch(result.q)] : hits;
+  const dialog = useModal();
+  const open = ({ to, run }: Found) => {
+    // The page is inert until the dialog has closed.
+    dialog.current?.close();
+    onClose();
+    if (to) navigate(to);
+    run?.();
+  };
 
   // If Enter is pressed before the results arrive, wait for them instead of opening a stale result.
   useLayoutEffect(() => {
-    if (!entered || !isCurrent || !found[chosen]) return;
-    onClose();
-    navigate(found[chosen].to);
-  }, [entered, isCurrent]);
+    if (entered && (isCurrent || live.error) && found[chosen]) open(found[chosen]);
+  }, [entered, isCurrent, live.error]);
   useLayoutEffect(
     () => void document.getElementById(`found-${chosen}`)?.scrollIntoView({ block: 'nearest' }),
     [chosen],
@@ -55,17 +66,17 @@ export function Search({ onClose }: { onClose: () => void }) {
   };
   const closeOnBackdrop = (event: Event) => event.target === event.currentTarget && onClose();
   return (
-    <dialog id="search" ref={useModal()} aria-label="Search" onCancel={onClose} onPointerUp={closeOnBackdrop}>
+    <dialog id="search" ref={dialog} aria-label="Search" onCancel={onClose} onPointerUp={closeOnBackdrop}>
       <div class="box">
         <Icon name="search" />
         <input
           type="text"
           role="combobox"
-          aria-label="Name of a service, instance, document, key or member"
+          aria-label="Name of a service, instance, document, key, member, page or action"
           aria-expanded={found.length > 0}
           aria-controls="found"
           aria-activedescendant={found[chosen] && `found-${chosen}`}
-          placeholder="Service, instance, document, key or member"
+          placeholder="Service, document, key, page or action"
           autocomplete="off"
           autocapitalize="none"
           spellcheck={false}
@@ -74,10 +85,10 @@ export function Search({ onClose }: { onClose: () => void }) {
           onKeyDown={onKeyDown}
         />
       </div>
-      <Options found={found} chosen={chosen} onOpen={onClose} />
+      <Options found={found} chosen={chosen} onOpen={open} />
       <ReadFailure what="search results" of={live} />
-      <p role="status" class={result.q && (result.more || result.found.length === 0) ? 'outcome' : 'hidden'}>
-        {result.q && outcomeOf(result)}
+      <p role="status" class={result.q && (result.more || hits.length === 0) ? 'outcome' : 'hidden'}>
+        {result.q && outcomeOf({ ...result, found: hits })}
       </p>
       <p class="foot">
         <span>
@@ -94,22 +105,32 @@ export function Search({ onClose }: { onClose: () => void }) {
   );
 }
 
-function Options({ found, chosen, onOpen }: { found: readonly Found[]; chosen: number; onOpen: () => void }) {
+function Options({
+  found,
+  chosen,
+  onOpen,
+}: {
+  found: readonly Found[];
+  chosen: number;
+  onOpen: (chosen: Found) => void;
+}) {
+  // The router follows a link, unless it is opened in another tab.
+  const onClick = ({ to: _link, ...action }: Found) => onOpen(action);
   return (
     <div id="found" role="listbox" aria-label="Results" hidden={found.length === 0}>
-      {found.map(({ icon, name, what, to }, at) => (
+      {found.map((each, at) => (
         <a
-          key={to}
+          key={at}
           id={`found-${at}`}
-          href={to}
+          href={each.to}
           role="option"
           tabIndex={-1}
           aria-selected={at === chosen}
-          onClick={onOpen}
+          onClick={() => onClick(each)}
         >
-          <Icon name={icon} />
-          <span class="name">{name}</span>
-          <span class="what">{what}</span>
+          <Icon name={each.icon} />
+          <span class="name">{each.name}</span>
+          <span class="what">{each.what}</span>
         </a>
       ))}
     </div>

@@ -11,6 +11,7 @@ import { Notice, WriteFailure } from '../ui/notice.js';
 import { WriteDialog } from '../ui/write-dialog.js';
 import { DrainProgress } from './drain.js';
 import { isUsable, usableCount } from './states.js';
+import { consumersOf, useSubscribers } from './subscribers.js';
 import { useForce } from './use-force.js';
 
 type Target = ServiceName & { readonly id: string; readonly requestId: string };
@@ -119,6 +120,7 @@ function Confirm({ kind, name, service, instances, onClose, onDone }: ConfirmPro
   const { force, box, onRejected } = useForce('BELOW_MIN_USABLE', "Force: go below the service's minimum");
   // Freeze the number of usable instances when the dialog opens, so that it stays consistent with `instances`.
   const [usable] = useState(service ? usableCount(service) : 0);
+  const { total } = consumersOf(useSubscribers(name).data);
   const left = usable - instances.filter(isUsable).length;
   const ids = instances.map(({ id }) => id);
   return (
@@ -135,10 +137,7 @@ function Confirm({ kind, name, service, instances, onClose, onDone }: ConfirmPro
       onClose={onClose}
     >
       <p>
-        {effect}{' '}
-        {service?.subscribers
-          ? `${count(service.subscribers, 'consumer is', 'consumers are')} notified immediately. `
-          : ''}
+        {effect} {total > 0 && `${count(total, 'consumer is', 'consumers are')} notified immediately. `}
         {left > 0 && `${count(left, 'usable instance')} will remain.`}
       </p>
       {left <= 0 && <Notice tone="warn">{nameOf(name)} will have no usable instance.</Notice>}

@@ -1,4 +1,5 @@
 import type { Drain, ServiceName } from '../../wire/http/services.js';
+import type { Subscribers } from '../../wire/http/subscribers.js';
 import { ApiError, api } from '../data/api.js';
 import { changesService, nameOf } from '../data/services.js';
 import { type Live, useLive } from '../data/use-live.js';
@@ -7,6 +8,7 @@ import { Button } from '../ui/button.js';
 import { Dialog } from '../ui/dialog.js';
 import { Fact } from '../ui/layout.js';
 import { ReadFailure } from '../ui/notice.js';
+import { consumersOf, useSubscribers } from './subscribers.js';
 
 /**
  * Returns the drain progress of the first instance that is not safe to stop yet. Skips deregistered instances, and
@@ -33,10 +35,10 @@ export function useDrain(name: ServiceName, ids: readonly string[]): Live<Drain 
   return live;
 }
 
-export function drainText(drain: Drain): string {
+export function drainText(drain: Drain, subscribers: Subscribers | undefined): string {
   const { remainingMs, unconfirmed } = drain;
   return [
-    subscribersText(drain),
+    subscribersText(drain, consumersOf(subscribers).anonymous),
     remainingMs > 0 && `Consumers may use cached lists for another ${number(Math.ceil(remainingMs / 1_000))} s.`,
     unconfirmed.length > 0 &&
       `These consumers cache or poll, and may still send requests: ${list(unconfirmed, 3)}. Set a minimum drain time to wait for them.`,
@@ -50,14 +52,21 @@ export function drainedText({ unconfirmed }: Drain, it = 'it'): string {
   return unconfirmed.length > 0 ? 'drained, but some consumers cannot confirm it' : `drained: you can stop ${it} now`;
 }
 
-function subscribersText({ done, subscribers, acknowledged, silent }: Drain): string {
-  if (done && subscribers === 0) return 'There are no consumers to wait for.';
-  if (done)
-    return subscribers === 1
+/** The total includes the anonymous consumers, so that it matches the number that were notified. */
+function subscribersText({ done, subscribers, acknowledged, silent }: Drain, anonymous: number): string {
+  const total = subscribers + anonymous;
+  if (done && total === 0) return 'There are no consumers to wait for.';
+  if (done && anonymous === 0)
+    return total === 1
       ? 'The only consumer has acknowledged the drain.'
-      : `All ${number(subscribers)} consumers have acknowledged the drain.`;
-  const unheard = silent.length > 0 ? ` The state of consumers on ${list(silent)} is unknown.` : '';
-  return `${number(acknowledged)} of ${count(subscribers, 'consumer')} ${acknowledged === 1 ? 'has' : 'have'} acknowledged the drain.${unheard}`;
+      : `${total === 2 ? 'Both' : `All ${number(total)}`} consumers have acknowledged the drain.`;
+  return [
+    `${number(acknowledged)} of ${count(total, 'consumer')} ${acknowledged === 1 ? 'has' : 'have'} acknowledged the drain.`,
+    anonymous > 0 && `${count(anonymous, 'is', 'are')} anonymous, and cannot acknowledge it.`,
+    !done && silent.length > 0 && `The state of consumers on ${list(silent)} is unknown.`,
+  ]
+    .filter(Boolean)
+    .join(' ');
 }
 
 /** Shows the progress of a drain and lists the subscribers that have not acknowledged it. */
@@ -73,6 +82,7 @@ export function DrainProgress({
   onUndo: () => void;
 }) {
   const live = useDrain(name, ids);
+  const subscribers = useSubscribers(name);
   const { data: drain } = live;
   const [who, is, it] = ids.length === 1 ? [ids[0], 'is', 'it'] : [list(ids, 3), 'are', 'them'];
   const over = drain === null || drain?.done;
@@ -90,7 +100,7 @@ export function DrainProgress({
   return (
     <Dialog title={title} actions={actions} onClose={onClose}>
       <p role="status">
-        {drain && drainText(drain)} {!over && `Do not stop ${it} yet.`}
+        {drain && drainText(drain, subscribers.data)} {!over && `Do not stop ${it} yet.`}
       </p>
       {drain && drain.missing.length > 0 && (
         <dl class="facts">

@@ -17,8 +17,8 @@ import { Steady } from '../ui/steady.js';
 import type { Trend } from './use-trend.js';
 
 /** About the height of the plot, so that a new change does not move the instances below. */
-const maxLines = 7;
-const maxLinesAfterCauses = 2;
+const maxLines = 6;
+const maxLinesAfterCauses = 1;
 const periods = [
   { value: '10m', text: '10 min' },
   { value: '', text: '1 hour' },
@@ -68,7 +68,7 @@ function Changes({ of, degradation }: { of: Trend } & Pick<Props, 'degradation'>
   return (
     <div class="card flush">
       <SilentMembers names={of.silent} />
-      {degradation && <Causes of={degradation} />}
+      {degradation && <Causes of={degradation} opensDiff={false} />}
       {degradation && others.length > 0 && (
         <p class="timeline-heading">
           <strong>Other changes</strong>

@@ -145,7 +145,7 @@ function Situation({
     return (
       <>
         {override?.by ?? 'It'} started the drain at <Time at={sinceMs} as="clock" />
-        {quoted(reason)}. {drain && drainText(drain)}
+        {quoted(reason)}. {drain && drainText(drain, subscribers)}
         {drain && drain.missing.length > 0 && ` Waiting for: ${list(drain.missing)}.`}
       </>
     );

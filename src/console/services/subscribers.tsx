@@ -18,6 +18,13 @@ export function useSubscribers(name: ServiceName): Live<Subscribers> {
   );
 }
 
+/** Counts consumers as a drain does: once for each name. Anonymous ones send no acknowledgments. */
+export function consumersOf(listed: Subscribers | undefined): { total: number; anonymous: number } {
+  const names = listed?.subscribers.map(({ name }) => name) ?? [];
+  const named = names.filter(Boolean);
+  return { total: (listed?.total ?? 0) - named.length + new Set(named).size, anonymous: names.length - named.length };
+}
+
 /** Lists a service's subscribers and whether each has the latest instance list. */
 export function SubscribersTab({ name, of }: { name: ServiceName; of: Live<Subscribers> }) {
   return (

@@ -3,6 +3,7 @@ import { useId, useLayoutEffect } from 'preact/hooks';
 import { useSession } from '../data/session.js';
 import { useLocation } from '../frame/router.js';
 import { number } from '../text/words.js';
+import { focusView, isFocusAtStart } from './focus.js';
 
 export function useTitle(title: string): void {
   const { cluster } = useSession();
@@ -24,6 +25,10 @@ interface HeadProps {
 /** The header of every view, which contains its only h1. */
 export function Head({ title, heading = title, crumbs, actions, children }: HeadProps) {
   useTitle(title);
+  // A view that has to load first gets its heading after the navigation.
+  useLayoutEffect(() => {
+    if (isFocusAtStart()) focusView();
+  }, []);
   return (
     <div class="head">
       <div>
@@ -37,7 +42,7 @@ export function Head({ title, heading = title, crumbs, actions, children }: Head
             ))}
           </nav>
         )}
-        <h1>{heading}</h1>
+        <h1 tabIndex={-1}>{heading}</h1>
         {children && <p>{children}</p>}
       </div>
       {actions && <div class="actions">{actions}</div>}

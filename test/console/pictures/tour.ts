@@ -101,7 +101,7 @@ export class Tour {
     await this.dialog('new-document', 'Open editor');
     await this.open('history', `/config/${database}?view=history`, 'changed 1 line');
     await press(page, 'Roll back to version 2');
-    await this.dialog('rollback', 'immediately');
+    await this.dialog('rollback', 'restore version 2');
     await this.shop.quorate.config.put('prod/web/logo.png', Buffer.alloc(3_000, '89504e470d0a1a0a00', 'hex'));
     await this.open('binary', '/config/prod/web/logo.png', 'Hex dump');
     await press(page, 'Delete');
@@ -151,7 +151,6 @@ export class Tour {
       const plan = async (rate: number) => {
         await page.goto(`/config/${name}`);
         await review(page, `{"rate": ${rate}}`);
-        await press(page, 'Rollout and schedule options');
         await page.getByLabel('as a canary release').check();
       };
       await plan(0);
@@ -204,7 +203,6 @@ export class Tour {
       await press(page, 'Review changes');
       await follow(page, 'Review them together');
       await this.show('drafts', 'Publish 2 documents');
-      await press(page, 'Rollout and schedule options');
       await page.getByLabel('as a canary release').check();
       await page.getByLabel('Specific consumers').check();
       await page.getByLabel('prod/mail/m-0').check();
@@ -274,6 +272,8 @@ export class Tour {
     await this.open('keys', '/keys?prefix=/apps/cart/&key=/apps/cart/leader', 'Previous values');
     await this.page.keyboard.type('/checkout');
     await this.dialog('search', 'features.yaml');
+    await this.page.keyboard.press('Control+k');
+    await this.dialog('commands', 'Freeze a namespace');
   }
 
   private async administration(): Promise<void> {
