@@ -87,6 +87,8 @@ export class Tour {
     await this.show('instance-draining', 'Undo drain');
     await this.page.keyboard.press('?');
     await this.dialog('keyboard', 'single-key shortcuts');
+    await this.open('responses', '/', 'Responses');
+    await this.open('service-responses', '/services/prod/checkout', 'Responses');
   }
 
   private async documents(): Promise<void> {
