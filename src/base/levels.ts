@@ -235,6 +235,8 @@ export const since = {
   expiredCredentials: 21,
   /** A freeze also stops a retry that canary analysis decided on just before it. */
   frozenRetries: 21,
+  /** The entries of freezes and of a release's moves record the commit that the request stated. */
+  statedCommits: 21,
 } as const;
 
 /** The highest feature level that this version supports. */

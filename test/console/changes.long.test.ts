@@ -152,7 +152,7 @@ describeInBrowser('the timeline in the console', (visit) => {
     await page.getByRole('list', { name: 'Responses' }).waitFor();
     const { y = 0, height = 0 } = (await page.getByRole('row', { name: /w3/ }).boundingBox()) ?? {};
     expect(y + height).toBeLessThanOrEqual(860);
-    await Promise.all(owners.map((owner) => owner.deregister()));
+    await Promise.all(owners.map((owner) => owner.close()));
   });
 
   it('shows the diff of a schema, and undoes it', async () => {

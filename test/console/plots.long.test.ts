@@ -40,7 +40,8 @@ describeInBrowser('a plot', (visit) => {
   it('has a cursor that stays during updates, and follows the theme and the width', async () => {
     const { page, plot, register, slider, time } = await open('cart', { viewport: { width: 1920, height: 1080 } });
     const tooltip = plot.locator('.plot-tooltip');
-    await slider.hover();
+    // The service is only seconds old, so its data is at the right edge.
+    await slider.hover({ position: { x: ((await slider.boundingBox())?.width ?? 0) - 2, y: 20 } });
     await sees(tooltip, 'Usable 1');
     await page.mouse.move(0, 0);
     await tooltip.waitFor({ state: 'detached' });

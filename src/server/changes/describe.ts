@@ -190,7 +190,8 @@ function overrideSummary(entry: StatusChange | WeightChange, instance: string): 
   if (directAfter) return `${override}, and returned it to ${directAfter}`;
   if (after && after.status === before?.status) return `Changed the reason why ${instance} is ${after.status}`;
   if (entry.kind === 'drain') return after ? `Drained ${instance}` : `Ended the drain of ${instance}`;
-  return after || direct ? `Set ${instance} to ${after?.status ?? 'UP'}` : override;
+  if (after) return `Set ${instance} to ${after.status}`;
+  return direct ? `Cleared the ${before?.status} status of ${instance}` : override;
 }
 
 function isUndoable(entry: ChangeEntry, viewer: Viewer): boolean {

@@ -2,9 +2,9 @@
 import { whyNotUndoable } from '../../core/machine/changes/declarations.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
+import type { ChangeEntry } from '../../core/model/change-entry.js';
 import { namespaceKey } from '../../core/model/namespace-settings.js';
 import { settingsKey } from '../../core/model/registry-keys.js';
-import type { ChangeEntry } from '../../core/model/change-entry.js';
 import { isOpen } from '../../core/model/releases/release.js';
 import type { LeftEntry } from '../../wire/proto/plain-undo.js';
 import type { Access } from '../call/access.js';

@@ -112,10 +112,12 @@ async function planSubject<Res, Each extends Kind>(
 }
 
 function bySubject<Each extends Kind>(kind: Each, entries: readonly Entry.ChangeEntry[]): Entries<ChangeOf[Each]>[] {
-  const found = new Map<string, Entry.ChangeEntry[]>();
-  for (const entry of entries.filter((each) => stepKindOf(each) === kind)) {
-    const subject = subjectOf(entry);
-    found.set(subject, [...(found.get(subject) ?? []), entry]);
+  const isOfKind = (entry: Entry.ChangeEntry): entry is Entry.ChangeEntry & ChangeOf[Each] =>
+    stepKindOf(entry) === kind;
+  const found = new Map<string, Entries<ChangeOf[Each]>>();
+  for (const entry of entries.filter(isOfKind)) {
+    const known = found.get(subjectOf(entry));
+    found.set(subjectOf(entry), known ? [...known, entry] : [entry]);
   }
-  return [...found.values()] as unknown as Entries<ChangeOf[Each]>[];
+  return [...found.values()];
 }

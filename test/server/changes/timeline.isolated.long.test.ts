@@ -123,9 +123,10 @@ it("records the header's commit on every kind of entry", async () => {
   for (const release of await site.openReleases()) await site.config.releases.promote(release);
   await http.call('PUT /services/{namespace}/{service}/settings', { ...web, minDrainMs: 1_000 });
   await http.call('POST /change-log/{id}/undo', { id: String((await fromNow(site)).afterId) });
+  await http.call('PUT /freezes/{namespace}', { namespace, reason: 'sale', until: '+1h' });
   const entries = (await list(site, since)).filter(({ action }) => action !== 'promoted');
   expect(entries.map((each) => `${each.kind} ${each.commit}`)).toEqual(
-    ['document', 'release', 'document', 'settings', 'settings'].map((kind) => `${kind} ${commit}`),
+    ['document', 'release', 'document', 'settings', 'settings', 'freeze'].map((kind) => `${kind} ${commit}`),
   );
 });
 

@@ -116,7 +116,7 @@ it('names the change before an incident first, however many responses follow it'
   await owners[1]?.setStatus('DOWN');
   expect((await candidates()).map(({ role }) => role)).toEqual(['response', 'later', 'earlier', 'earlier']);
   expect((await command('service health prod/web')).output).toMatch(
-    /Possible causes.*version 2 \(undone.*version 1.*hashHeader \(after the incident.*Responses.*Rolled back/s,
+    /Possible causes.*version 2 [^\n]*\(undone.*version 1.*hashHeader \(after the incident.*Responses.*Rolled back/s,
   );
   for (let n = 2; n < 8; n++) await client.registry.setStatus({ ...web, id: `w${n}` }, 'DRAINING', { operator: 'ann' });
   const listed = await candidates();

@@ -202,7 +202,9 @@ export class ChangeLog {
   }
 
   /** A promotion belongs to the change that started the release, and a proposal's publication to the one that made it. */
-  private contextFor(entry: NewEntry): Pick<NewEntry, keyof ChangeGroup | 'undoes' | 'override'> | undefined {
+  private contextFor(
+    entry: NewEntry,
+  ): Pick<NewEntry, keyof ChangeGroup | 'undoes' | 'override' | 'commit'> | undefined {
     const { command, level, proposals, keys } = this.parts;
     if (!command || level < since.fullTimeline || (entry.automatic && 'service' in entry)) return undefined;
     const promoted =
@@ -210,7 +212,10 @@ export class ChangeLog {
     const moved = proposals.get(command.kind === 'proposalMove' ? Number(command.id) : keys.revision);
     const proposal = moved?.publishedAt === keys.revision ? moved : undefined;
     const origin = promoted ? entriesOfRelease(this.entries, promoted)[0] : proposal?.partOf;
+    // A document has the commit of its version.
+    const commit = level >= since.statedCommits && entry.kind !== 'document' && command.context?.commit;
     return {
+      ...(commit && !entry.commit && { commit }),
       ...(groupIn(origin) ?? groupIn(command.context)),
       undoes: command.context?.undoes,
       override: command.override || proposal?.terms.override || undefined,

@@ -44,7 +44,10 @@ const claims: readonly Claim[] = [
   [/^Ended the freeze of namespace (\S+)$/, (facts, name) => vanished(facts, `freeze ${name}`)],
   [/^Drained (\S+)$/, (facts, name) => became(facts, name, 'DRAINING')],
   [/^Set (\S+) to ([A-Z_]+)$/, became],
-  [/^(?:Ended the drain|Cleared the status override) of (\S+)$/, (facts, name) => vanished(facts, `status ${name}`)],
+  [
+    /^(?:Ended the drain|Cleared the status override|Cleared the [A-Z_]+ status) of (\S+)$/,
+    (facts, name) => vanished(facts, `status ${name}`),
+  ],
   [
     /^(?:Set|Cleared) the status override of ([^\s,]+)(?: to (\w+))?, and returned it to (\w+)$/,
     ({ after }, name, override, status) =>
