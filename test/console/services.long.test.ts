@@ -54,7 +54,7 @@ describeInBrowser('services in the console', (visit) => {
     await sees(page, '2 are failing their health checks; all of them run 2.1, the others 2.0.');
     await sees(page.getByRole('list', { name: 'Possible causes' }), 'Deployed prod/checkout version 2.1');
     expect(await page.title()).toBe('prod/checkout · test');
-    expect(await page.locator('main:focus').count()).toBe(1);
+    expect(await page.locator('h1:focus').count()).toBe(1);
     await expectAccessible(page);
 
     await follow(page, 'c-4');

@@ -44,7 +44,7 @@ export function HistoryPlots({ of: release }: { of: Release }) {
       {flat.length > 0 && (
         <p class="hint">
           At zero throughout: {list(flat, flat.length)}.{' '}
-          <Button kind="bare" onClick={() => setShowsAll(!showsAll)}>
+          <Button onClick={() => setShowsAll(!showsAll)}>
             {showsAll ? 'Hide empty plots' : 'Show empty plots'}
           </Button>
         </p>

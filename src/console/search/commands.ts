@@ -2,17 +2,19 @@
 import type { Session } from '../../wire/http/access.js';
 import { areasOf } from '../frame/areas.js';
 import { overlay } from '../frame/keyboard.js';
-import { matcher } from '../ui/filters.js';
 import type { Found } from './found.js';
 
 const maxCommands = 8;
 
-/** Returns the commands whose names have all of the typed words. Those of the current page come first. */
+/** Returns the commands in whose names each typed word starts a word. */
 export function commandsFor(typed: string, session: Session): Found[] {
-  const matches = matcher(typed);
+  const words = typed.toLowerCase().split(/\s+/).filter(Boolean);
+  const matches = (name: string) => words.every((word) => ` ${name.toLowerCase()}`.includes(` ${word}`));
+  // Some buttons act at once, so a stray Enter in the empty field must not press one.
+  const actions = words.length > 0 ? [...onPage(), ...everywhere(session)] : [...everywhere(session), ...onPage()];
   const byName = new Map<string, Found>();
-  for (const command of [...onPage(), ...everywhere(session), ...pages(session)])
-    if (matches(command.name.toLowerCase()) && !byName.has(command.name)) byName.set(command.name, command);
+  for (const command of [...actions, ...pages(session)])
+    if (matches(command.name) && !byName.has(command.name)) byName.set(command.name, command);
   return [...byName.values()].slice(0, maxCommands);
 }
 
