@@ -44,9 +44,7 @@ export function HistoryPlots({ of: release }: { of: Release }) {
       {flat.length > 0 && (
         <p class="hint">
           At zero throughout: {list(flat, flat.length)}.{' '}
-          <Button onClick={() => setShowsAll(!showsAll)}>
-            {showsAll ? 'Hide empty plots' : 'Show empty plots'}
-          </Button>
+          <Button onClick={() => setShowsAll(!showsAll)}>{showsAll ? 'Hide empty plots' : 'Show empty plots'}</Button>
         </p>
       )}
       {!hasRequests && (
