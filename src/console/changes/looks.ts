@@ -35,7 +35,7 @@ export const kindLooks = {
   nacos: { icon: 'services', tones: edits },
   maintenance: { icon: 'wrench', tones: { ...edits, changed: 'rest' } },
   history: { icon: 'changes', tones: edits },
-  namespace: { icon: 'changes', tones: edits },
+  namespace: { icon: 'folder', tones: edits },
   access: { icon: 'user', tones: edits },
   issuer: { icon: 'access', tones: edits },
   quota: { icon: 'usage', tones: edits },
