@@ -215,6 +215,14 @@ function slowFrom({ outcomes }: CallCounts, bucket: number): Share {
   return share;
 }
 
+export function mostlyFails({ calls, errors }: CallCounts): boolean {
+  return errors >= 3 && 2 * errors > calls;
+}
+
+export function mostlyServes({ calls, errors }: CallCounts): boolean {
+  return calls - errors >= minErrors && 5 * errors < calls;
+}
+
 /** Returns "failed", "hung" or "failed or hung". */
 export function errorsText({ errors, outcomes }: CallCounts): string {
   if (!outcomes?.hung) return 'failed';

@@ -6,7 +6,7 @@ import { attemptStart, currentStep, isSuspended, type Release, slotsOf } from '.
 import { sumOfCounts } from '../../replica/watch/reports.js';
 import { type Assessment, assess } from './assessment.js';
 import { type Cohort, cohortOf, cohortsOf, needsCanary, thatWorked } from './cohort.js';
-import { noCalls, normalOf } from './comparison.js';
+import { mostlyFails, noCalls, normalOf } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 import type { ConsumerList } from './consumer-list.js';
 import { type Comparison, degradedCanaries } from './degradations.js';
@@ -17,7 +17,7 @@ import { checkMetrics, noMetrics } from './metrics/check.js';
 import type { MetricSource } from './metrics/prometheus.js';
 import type { Observations } from './observations.js';
 import { harmedPeers } from './peers.js';
-import { healthWithErrors, judgeRequests, mostlyFails, type RequestMemory, tally } from './requests.js';
+import { healthWithErrors, judgeRequests, type RequestMemory, tally } from './requests.js';
 import { serviceDetectionMs, trendOf } from './service-trend.js';
 
 /** Stored in the analysis result, so that a new leader can go on. Times are on the cluster clock. */

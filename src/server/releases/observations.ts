@@ -6,9 +6,8 @@
 import { limits } from '../../base/limits.js';
 import { NO_RANK } from '../../core/model/releases/release.js';
 import type { CallCounts } from '../../replica/watch/reports.js';
-import { noCalls, normalOf } from './comparison.js';
+import { mostlyServes, noCalls, normalOf } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
-import { mostlyServes } from './requests.js';
 import { Series } from './series.js';
 
 interface Observation {

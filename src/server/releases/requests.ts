@@ -3,7 +3,17 @@ import { limits } from '../../base/limits.js';
 import { type CallCounts, sumOfCounts } from '../../replica/watch/reports.js';
 import type { Failure } from './assessment.js';
 import { thatWorked } from './cohort.js';
-import { errorsText, isAbove, margins, minCalls, minErrors, referenceOf, scores, worseningOf } from './comparison.js';
+import {
+  errorsText,
+  isAbove,
+  margins,
+  minCalls,
+  minErrors,
+  mostlyFails,
+  referenceOf,
+  scores,
+  worseningOf,
+} from './comparison.js';
 import type { ConsumerHealth, ExaminedConsumer } from './consumer-health.js';
 import type { Comparison } from './degradations.js';
 import { intervalsOf, recentSpans } from './series.js';
@@ -33,14 +43,6 @@ export interface RequestFindings {
   readonly awaited: string;
   /** Returns true if a canary with these earlier counts should have requests. Without any, its service's decide. */
   wasBusy(before: CallCounts | undefined): boolean;
-}
-
-export function mostlyFails({ calls, errors }: CallCounts): boolean {
-  return errors >= 3 && 2 * errors > calls;
-}
-
-export function mostlyServes({ calls, errors }: CallCounts): boolean {
-  return calls - errors >= minErrors && 5 * errors < calls;
 }
 
 /**

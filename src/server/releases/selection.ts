@@ -8,8 +8,8 @@ import {
   type Step,
 } from '../../core/model/releases/release.js';
 import { isForWholeAudience, shareOfRanks, sizeOf } from '../../core/model/releases/rollout.js';
+import { mostlyFails } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
-import { mostlyFails } from './requests.js';
 
 /** Consumers targeted by a release step that have the same selection hash, and so become canaries together. */
 export interface Group {
