@@ -31,8 +31,8 @@ it('adds a command, flag, setting or route only by decision', () => {
     topLevelCommands: 46,
     commands: 167,
     globalFlags: 12,
-    flags: 720,
+    flags: 722,
     settings: 94,
-    routes: 122,
+    routes: 124,
   });
 });

@@ -110,7 +110,7 @@ const tasks = {
       vitest('test/drills/git/vitest.config.ts'),
     ],
     console: [
-      'Screenshots and accessibility checks of every view; --to DIR, --scenes empty,shop,large, --only NAMES, --readme (5 min; needs Chromium)',
+      'Screenshots and accessibility checks of every view; --to DIR, --scenes empty,shop,evacuation,large, --only NAMES, --readme (5 min; needs Chromium)',
       { needs: ['chromium'], reads: ['src/console', 'test/console'] },
       ts('test/console/pictures/main.ts'),
     ],

@@ -207,6 +207,14 @@ groups:
           summary: A service has too few healthy local instances, so another region serves its consumers.
           runbook_url: docs/operations/runbook.md#service-in-failover
 
+      # An evacuation is planned, so it causes an alert only once it may have been forgotten.
+      - alert: QuorateEvacuationOld
+        expr: time() - min by (job) (quorate_condition_start_timestamp_seconds{kind="evacuation"}) > 86400
+        labels: { severity: warning }
+        annotations:
+          summary: Services have been evacuated to another region for {{ $value | humanizeDuration }}.
+          runbook_url: docs/operations/runbook.md#old-evacuation
+
   - name: quorate-kubernetes-sync
     rules:
       # Exported instances expire after 10 minutes without a renewal, so this must fire well before.

@@ -237,6 +237,10 @@ export const since = {
   frozenRetries: 21,
   /** The entries of freezes and of a release's moves record the commit that the request stated. */
   statedCommits: 21,
+  /** Members list the cluster's conditions. */
+  conditions: 21,
+  /** An evacuation withdraws local instances only while a remote one is healthy, and not for SUSPECT ones. */
+  evacuationFallback: 21,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -44,6 +44,7 @@ import { Freshness, type FreshnessOptions } from '../server/call/freshness.js';
 import { RecordScan } from '../server/call/record-scan.js';
 import { Conditions } from '../server/conditions/conditions.js';
 import { CredentialMonitor } from '../server/conditions/credential-monitor.js';
+import { evacuationAlarm } from '../server/conditions/evacuation-alarm.js';
 import { HealthService } from '../server/grpc/health-service.js';
 import { Readiness } from '../server/grpc/readiness.js';
 import { addReflection } from '../server/grpc/reflection.js';
@@ -182,7 +183,7 @@ export function assembleApi(options: ApiOptions): Api {
   const webhooks = new LazyWebhooks({ ...options, targets: options.webhookTargets });
   const safeguards = safeguardsOf(mount);
   const survey = new ClusterSurvey(replica, options.clusterName);
-  const conditions = new Conditions(calls, survey);
+  const conditions = new Conditions(calls, survey, options.instances);
 
   const parts = { tls, records, webhooks, issuers, singleSignOn, safeguards, survey, conditions };
   serveQuorate(port.grpc, port.http, calls, { ...options, ...parts });
@@ -190,12 +191,15 @@ export function assembleApi(options: ApiOptions): Api {
   const links = new InstanceLinks(replica, options.instances, serviceNamespaces);
   servePeerQueries(calls, links, options.checks, enabled?.consul === false);
   const protocolComponents = mountProtocols(mount);
-  const health = mountMonitoring(mount);
+  const health = mountMonitoring(mount, conditions);
   addReflection(port.grpc);
   const mounts = new MountKeeper(replica, options.consul?.mounts ?? [], options.alarms, log);
   const discovery = new DiscoveryKeeper(replica, options.zookeeperDiscovery ?? [], log);
 
-  const monitors = options.alarms ? [records, new MasterKeyMonitor(replica, options.alarms, log)] : [];
+  const { alarms } = options;
+  const monitors = alarms
+    ? [records, new MasterKeyMonitor(replica, alarms, log), evacuationAlarm(replica, alarms)]
+    : [];
   const components = [
     webhooks,
     issuers,
@@ -281,7 +285,7 @@ function agentResolver(mount: Mount, consul: ConsulOptions): DnsResolver {
 }
 
 /** Health endpoints and metrics. */
-function mountMonitoring(mount: Mount): Component {
+function mountMonitoring(mount: Mount, conditions: Conditions): Component {
   const { port, calls, replica, connections, readiness, probes } = mount;
   const metrics = (side: HttpServer): void =>
     serveMetrics(side, calls, {
@@ -294,7 +298,8 @@ function mountMonitoring(mount: Mount): Component {
       },
       addOthers: (page) => {
         mount.releaseMetrics.addTo(page);
-        addInstanceHealthMetrics(page, mount.instances, replica.leadsSinceMs !== undefined);
+        addInstanceHealthMetrics(page, mount.instances, replica);
+        conditions.addMetrics(page);
         addEtcdMetrics(page, replica, port.listener.traffic());
         addPeerMetrics(page, mount.peers?.() ?? new Map());
         port.addMetrics(page);

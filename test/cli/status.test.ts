@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { alarmLines, alarmsOf, levelNote, memberJson, quotaNote, statusTable } from '../../src/cli/commands/status.js';
+import { findConditions } from '../../src/base/conditions/table.js';
+import { conditionLines, memberJson, statusTable } from '../../src/cli/commands/status.js';
+import { alarmsOf, clusterFacts } from '../../src/cli/conditions/cluster-facts.js';
 import type { MemberStatus } from '../../src/client/index.js';
 import { leaderOf, type MemberView } from '../../src/terminal/connect/member-views.js';
 
@@ -55,20 +57,23 @@ function member(name: string, leader: string, term = 3): MemberView {
 const unstarted: MemberView = { address: '', name: undefined, status: undefined };
 const down = (name: string): MemberView => ({ address: '127.0.0.1:9', name, status: undefined });
 
+const linesOf = (members: readonly MemberView[]) =>
+  conditionLines({ conditions: findConditions({ cluster: clusterFacts(members) }, 0) }).map(({ text }) => text);
+
 it('notes quota usage from 80% until an alarm is raised', () => {
   const filled = (dataBytes: number, alarms: MemberStatus['alarms'] = []): MemberView => {
     const view = member('n1', 'n1');
     const space = { dataBytes, alarms, quotaBytes: 100 * 1024 * 1024, quotaMember: 'n2' };
     return { ...view, status: view.status && { ...view.status, ...space } };
   };
-  const notes = [70, 85, 120].map((share) => quotaNote([filled(share * 1024 * 1024), member('n3', 'n1')]));
+  const notes = [70, 85, 120].map((share) => linesOf([filled(share * 1024 * 1024), member('n3', 'n1')]));
   expect(notes).toEqual([
     [],
-    ['Data size is at 85% of the memory quota of n2 (100 MiB). At 100%, new data is rejected.'],
-    [expect.stringContaining('Large records bring the data size to 120% of the memory quota of n2')],
+    [expect.stringContaining('warning: data size is at 85% of the memory quota of n2 (100 MiB)')],
+    [expect.stringContaining('large records bring the data size to 120% of the memory quota of n2')],
   ]);
   const alarm = { kind: 'nospace', member: 'n2', memberId: 2, sinceMs: 0, message: 'full' };
-  expect(quotaNote([filled(100 * 1024 * 1024, [alarm])])).toEqual([]);
+  expect(linesOf([filled(100 * 1024 * 1024, [alarm])])).toEqual(['alarm: full']);
 });
 
 describe('the leader of a cluster', () => {
@@ -129,15 +134,16 @@ describe('alarms', () => {
   };
 
   it('come from the leader, with one line per distinct message', () => {
-    const alarms = alarmsOf([told(member('n2', 'n1'), 'n5'), told(member('n1', 'n1'), 'n2', 'n3')]);
+    const members = [told(member('n2', 'n1'), 'n5'), told(member('n1', 'n1'), 'n2', 'n3')];
+    const alarms = alarmsOf(members);
     expect(alarms.map((alarm) => alarm.member)).toEqual(['n2', 'n3']);
     expect(alarms[0]).toEqual({
       kind: 'corrupt',
       member: 'n2',
-      since: '1970-01-01T00:00:00.000Z',
+      sinceMs: 0,
       message: 'see to n2 and n3',
     });
-    expect(alarmLines(alarms)).toEqual(['alarm: see to n2 and n3']);
+    expect(linesOf(members)).toEqual(['alarm: see to n2 and n3']);
   });
 
   it('come from any member while there is no leader', () => {
@@ -153,13 +159,13 @@ describe('the feature level note', () => {
   };
 
   it('appears while members support a higher level than the cluster uses', () => {
-    expect(levelNote([member('n1', 'n1'), member('n2', 'n1'), down('n3')])).toEqual([]);
-    expect(levelNote([knowing('n1', 1), knowing('n2', 1)])).toEqual([]);
-    expect(levelNote([knowing('n1', 2), knowing('n2', 1), down('n3')])).toEqual([
-      'The cluster is at feature level 1; n1 supports level 2. Upgrade the other members, then run "quorate cluster upgrade".',
+    expect(linesOf([member('n1', 'n1'), member('n2', 'n1'), down('n3')])).toEqual([]);
+    expect(linesOf([knowing('n1', 1), knowing('n2', 1)])).toEqual([]);
+    expect(linesOf([knowing('n1', 2), knowing('n2', 1), down('n3')])).toEqual([
+      expect.stringMatching(/at feature level 1, and n1 supports level 2; upgrade the other members/),
     ]);
-    expect(levelNote([knowing('n1', 2), knowing('n2', 2)])).toEqual([
-      'The cluster is at feature level 1; n1, n2 support level 2. Run "quorate cluster upgrade" to raise it, or it is raised automatically one day after the last member was upgraded. Until then you can downgrade.',
+    expect(linesOf([knowing('n1', 2), knowing('n2', 2)])).toEqual([
+      expect.stringMatching(/n1 and n2 support level 2; run "quorate cluster upgrade"/),
     ]);
   });
 });

@@ -265,7 +265,7 @@ describeInBrowser('the timeline in the console', (visit) => {
   it('keeps the overview working while the feature level is too low', async () => {
     await client.config.put('old/motd', 'hello', { author: 'ann' });
     const visitor = await visit(cluster.endpoints);
-    await visitor.context.route(/api\/v1\/(change-log|degradations|freezes)/, (route) =>
+    await visitor.context.route(/api\/v1\/(change-log|degradations)/, (route) =>
       route.fulfill({ status: 400, json: { reason: 'LEVEL_NOT_KNOWN', message: 'upgrade all members' } }),
     );
     const page = await visitor.open('/');

@@ -1,14 +1,10 @@
 /** The console's wording for states that are hard to produce in a browser test. */
+
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
+import { alarms as alarmConditions } from '../../src/base/conditions/cluster.js';
 import { shellWord } from '../../src/base/text/shell-word.js';
-import {
-  alarmsOf,
-  catchUpText,
-  clusterHeading,
-  faultToleranceText,
-  quorumText,
-} from '../../src/console/members/status-text.js';
+import { catchUpText, clusterHeading, faultToleranceText, quorumText } from '../../src/console/members/status-text.js';
 import { successorOf } from '../../src/console/members/successor.js';
 import { incidentOf, isRemoved } from '../../src/console/services/incident.js';
 import { attentionOf, callersText, serviceText, ticksOf, troubleText } from '../../src/console/services/states.js';
@@ -62,7 +58,7 @@ it('gives no time estimate for a lag that is not shrinking', () => {
 
 it('groups alarms that have the same message', () => {
   const alarms = ['n1', 'n2'].map((name) => ({ kind: 'nospace', member: name, sinceMs: 1, message: 'full' }));
-  expect(alarmsOf({ ...clusterOf(['upToDate']), alarms })).toMatchObject([{ title: 'Alarm “nospace” on n1 and n2' }]);
+  expect(alarmConditions({ alarms })).toMatchObject([{ title: 'Alarm “nospace” on n1 and n2' }]);
 });
 
 it('suggests a replacement member with an unused name and addresses', () => {

@@ -192,6 +192,7 @@ test("run the runbook's commands", async () => {
       ['Alarm `aside`', /compacted/],
       ['Alarm `record`', /no invalid/i],
       ['Alarm `undo`', /prod\/motd/],
+      ['Alarm `evacuation`', /no service .* is evacuated/],
       ['Alarm `webhook`', /1 dropped in total/],
       ['Alarm `issuer`', /outside/],
       ['Alarm `mount`', /mounted\/a/],
@@ -202,6 +203,7 @@ test("run the runbook's commands", async () => {
       ['Tenant quota', /prod/],
       ['Release problems', /limits\.json/],
       ['Region sync', /no region sync is running/],
+      ['Old evacuation', /no service .* is evacuated/],
       ['Unhealthy service', /^w1 /m],
       ['Service in failover', /^w1 /m],
     ] as const) {

@@ -50,7 +50,7 @@ eureka: { peers: ["${outside.url('/eureka/').replace('//', '//user:hidden@')}"] 
   );
   await until('it has expired', async () => (await client.registry.listInstances('prod', 'timer')).length === 0);
   expect((await client.config.get('prod/mode'))?.text()).toBe('old');
-  expect((await quorate(drill.copy, 'status')).output).toContain('This cluster is a drill copy');
+  expect((await quorate(drill.copy, 'status')).output).toContain('this cluster is a drill copy');
   expect(called()).toEqual([]);
 
   const ordinary = await restore();

@@ -15,6 +15,7 @@ export interface ClusterCondition {
   readonly id?: number | undefined;
   readonly author?: string | undefined;
   readonly reason?: string | undefined;
+  readonly affected?: readonly string[] | undefined;
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
 }

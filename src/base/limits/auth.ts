@@ -17,6 +17,8 @@ export const authLimits = {
   maxTokenMs: 3_650 * 86_400_000,
   /** The expiry of a token that is in use is announced this long before. So is that of a client certificate. */
   tokenWarningMs: 14 * 86_400_000,
+  /** The expiry of a member's certificate or CA is announced this long before. */
+  certificateWarningMs: 30 * 86_400_000,
   /** Maximum expired tokens that are kept because they were in use, and for how long after their expiry. */
   expiredTokens: 1_000,
   expiredTokenMs: 90 * 86_400_000,

@@ -116,7 +116,12 @@ function offsetText(ms: number): string {
 
 /** Formats a planned time, such as "2027-03-01 08:00 UTC (2027-03-01 09:00 +01:00 local time, in 9 h)". */
 export function describeInstant(ms: number, nowMs: number): string {
-  return `${clockText(ms)} UTC (${relateInstant(ms, nowMs)})`;
+  return `${utcText(ms)} (${relateInstant(ms, nowMs)})`;
+}
+
+/** Formats a time for a reader whose time zone is unknown. */
+export function utcText(ms: number): string {
+  return `${clockText(ms)} UTC`;
 }
 
 /** Relates a time to the local zone, unless that is UTC, and to the present. */

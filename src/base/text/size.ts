@@ -10,3 +10,15 @@ export function parseSize(text: string): number | undefined {
   const bytes = Number(match[1]) * units[match[2] as keyof typeof units];
   return Number.isSafeInteger(bytes) ? bytes : undefined;
 }
+
+/** 1536 → "1.5 KiB". */
+export function formatSize(bytes: number): string {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+  let value = bytes;
+  let unit = 0;
+  while (value >= 1024 && unit < units.length - 1) {
+    value /= 1024;
+    unit++;
+  }
+  return `${unit === 0 || value >= 100 ? Math.round(value) : value.toFixed(1)} ${units[unit]}`;
+}

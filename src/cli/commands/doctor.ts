@@ -11,16 +11,13 @@ import { paintRows } from '../../terminal/output/colors.js';
 import { counted, escapeControls, table } from '../../terminal/output/table.js';
 import type { Terminal } from '../../terminal/terminal.js';
 import { currentConditions } from '../conditions/current.js';
-import { currentFreezes } from '../current-freezes.js';
 import { examineCluster, isOutOfConnections } from '../doctor/cluster.js';
 import { examineConditions } from '../doctor/conditions.js';
 import { noteEndOfLife } from '../doctor/end-of-life.js';
 import { checkCertificate, type Finding, finding } from '../doctor/findings.js';
-import { noteFreezes } from '../doctor/freezes.js';
 import { examineHost, membersHere, thisHost } from '../doctor/host.js';
 import { examineProduction } from '../doctor/production.js';
 import { examineRecords } from '../doctor/records.js';
-import { examineRegions } from '../doctor/regions.js';
 import { defaultSettings, settingsText } from '../initial-settings.js';
 
 const colorOf = { ok: undefined, warning: 'yellow', failure: 'red' } as const;
@@ -66,9 +63,7 @@ async function examine(call: CallSettings, statusTimeoutMs: number, isStrict: bo
     ...examineCluster(members, isStrict),
     ...(await examineRecords(servers, members, call.timeoutMs)),
     ...examineConditions(await currentConditions(servers, members, call.timeoutMs)),
-    ...(await examineRegions(servers, members, call.timeoutMs)),
     ...(await examineProduction(servers, members, { timeoutMs: call.timeoutMs, isStrict })),
-    ...noteFreezes(await currentFreezes(servers, members, statusTimeoutMs)),
     ...notes,
   ];
   const localMembers = settings ? await membersHere(settings) : [];

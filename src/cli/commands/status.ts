@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
-import type { Freeze } from '../../client/index.js';
-import { localAlarmKinds } from '../../replica/monitor/alarms.js';
+import type { Severity } from '../../base/conditions/condition.js';
+import { isListedIn } from '../../base/conditions/table.js';
 import {
   callCommand,
   callSettings,
@@ -15,23 +15,25 @@ import { inOrder, leaderOf, type MemberView, memberViews } from '../../terminal/
 import { loggedIn } from '../../terminal/connect/one-login.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { type Color, paint, paintRows } from '../../terminal/output/colors.js';
-import { freezeText } from '../../terminal/output/release-text.js';
 import { type Cell, escapeControls, size, table, time } from '../../terminal/output/table.js';
 import { causeIn } from '../../terminal/session.js';
 import type { Terminal } from '../../terminal/terminal.js';
-import { currentFreezes } from '../current-freezes.js';
+import { alarmsOf } from '../conditions/cluster-facts.js';
+import { type CurrentConditions, currentConditions, localMessage } from '../conditions/current.js';
 import { Screen } from '../live/screen.js';
 import { fitted } from '../live/text-width.js';
 
 const watchEveryMs = 1_000;
 
-interface ClusterView {
+interface ClusterView extends CurrentConditions {
   readonly members: readonly MemberView[];
-  readonly freezes: readonly Freeze[] | undefined;
 }
 
 export function statusCommand(terminal: Terminal): Command {
-  return callCommand('status', 'show the status of every member, and any alarms and freezes')
+  return callCommand(
+    'status',
+    'show the status of every member, and any alarms, freezes, evacuations and other conditions',
+  )
     .option('--hash', "also compute a hash of each member's state (reads all data)")
     .addOption(new Option('-w, --watch', 'refresh every second until Ctrl-C').conflicts('hash'))
     .addHelpText(
@@ -69,7 +71,7 @@ Examples:
 }
 
 async function viewOf(servers: Servers, members: readonly MemberView[], timeoutMs: number): Promise<ClusterView> {
-  return { members, freezes: await currentFreezes(servers, members, timeoutMs) };
+  return { members, ...(await currentConditions(servers, members, timeoutMs)) };
 }
 
 /** Shows a live table in a terminal. Otherwise prints one table after another. */
@@ -106,39 +108,66 @@ async function refresh(servers: Servers, before: readonly MemberView[], timeoutM
   return members.some(({ status }) => status) ? members : before.map((member) => ({ ...member, status: undefined }));
 }
 
-function statusJson({ members, freezes }: ClusterView): object {
-  return { leader: leaderOf(members) ?? null, members: members.map(memberJson), alarms: alarmsOf(members), freezes };
+function statusJson({ members, conditions, failure, wasRead }: ClusterView): object {
+  const freezes = conditions
+    .filter(({ kind }) => kind === 'freeze')
+    .map(({ namespace, reason = '', author = '', sinceMs, untilMs }) => ({
+      namespace,
+      reason,
+      author,
+      sinceMs,
+      untilMs,
+    }));
+  return {
+    leader: leaderOf(members) ?? null,
+    members: members.map(memberJson),
+    alarms: alarmsOf(members).map(({ kind, member, sinceMs, message }) => ({
+      kind,
+      member,
+      since: new Date(sinceMs).toISOString(),
+      message,
+    })),
+    ...(wasRead && { freezes }),
+    conditions,
+    conditionsComplete: wasRead && failure === undefined,
+  };
 }
 
-function statusLines(
-  { members: all, freezes = [] }: ClusterView,
-  hash: boolean,
-  { colours }: Terminal,
-  columns?: number,
-): string[] {
-  const members = inOrder(all);
+function statusLines(view: ClusterView, hash: boolean, { colours }: Terminal, columns?: number): string[] {
+  const members = inOrder(view.members);
   const cut = (line: string) => (columns === undefined ? line : fitted(line, columns).trimEnd());
   return [
     ...paintRows(statusTable(members, hash).replace(/.+/g, cut), members.map(colorOf), colours),
-    ...alarmLines(alarmsOf(members)).map((line) => paint(cut(line), 'red', colours)),
-    ...[...quotaNote(members), ...levelNote(members), ...drillNote(members)].map((line) =>
-      paint(cut(line), 'yellow', colours),
-    ),
-    ...freezes.map((freeze) => cut(`note: ${freezeText(freeze)}`)),
+    ...conditionLines(view).map(({ text, color }) => (color ? paint(cut(text), color, colours) : cut(text))),
   ];
+}
+
+const looks: Record<Severity, { readonly label: string; readonly color?: Color }> = {
+  fault: { label: 'fault', color: 'red' },
+  warning: { label: 'warning', color: 'yellow' },
+  planned: { label: 'note' },
+};
+
+export function conditionLines({ conditions, failure }: Omit<CurrentConditions, 'wasRead'>) {
+  const lines = conditions
+    .filter((each) => isListedIn('status', each))
+    .map((each) => {
+      const { label, color } = looks[each.severity];
+      const text = [localMessage(each), each.remedy].filter(Boolean).join('; ');
+      return { text: `${each.kind === 'alarm' ? 'alarm' : label}: ${text}`, color };
+    });
+  if (failure !== undefined)
+    lines.push({
+      text: `warning: freezes, evacuations and other conditions may be missing: ${failure}`,
+      color: 'yellow',
+    });
+  return lines.map(({ text, color }) => ({ text: escapeControls(text), color }));
 }
 
 function colorOf({ status, diskStalled }: MemberView): Color | undefined {
   if (!status || diskStalled) return 'red';
   if (status.role === 'LEADER') return 'green';
   return status.recovering || status.leaderId === 0 ? 'yellow' : undefined;
-}
-
-interface AlarmView {
-  readonly kind: string;
-  readonly member: string;
-  readonly since: string;
-  readonly message: string;
 }
 
 export function statusTable(members: readonly MemberView[], hash: boolean): string {
@@ -187,68 +216,6 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
     return hash ? [...row, status.stateHash, status.stateHashIndex] : row;
   });
   return table(header, rows, ['WATCHERS', 'LEASES', 'KEYS', 'TERM', 'APPLIED']);
-}
-
-/**
- * Returns the leader's alarms, which are the most current, plus local alarms and stalls, which an older leader does not
- * know. Without a leader, returns all alarms.
- */
-export function alarmsOf(members: readonly MemberView[]): AlarmView[] {
-  const statuses = members.flatMap(({ status }) => status ?? []);
-  const leader = statuses.find(({ role }) => role === 'LEADER');
-  const alarms = new Map<string, AlarmView>();
-  for (const status of statuses)
-    for (const { kind, member, sinceMs, message } of status.alarms)
-      if (!leader || status === leader || localAlarmKinds.has(kind) || kind === 'diskstall')
-        alarms.set(`${kind} ${member}`, { kind, member, since: new Date(sinceMs).toISOString(), message });
-  return [...alarms.values()];
-}
-
-/** Returns one line per distinct alarm message. */
-export function alarmLines(alarms: readonly AlarmView[]): string[] {
-  return [...new Set(alarms.map(({ message }) => `alarm: ${escapeControls(message)}`))];
-}
-
-/** Returns a warning if the data size is close to the memory quota. */
-export function quotaNote(members: readonly MemberView[]): readonly string[] {
-  const statuses = members.flatMap(({ status }) => status ?? []);
-  // Use the smallest reported quota, because a recently started member may not know every member's quota yet.
-  const [tightest] = statuses.filter(({ quotaBytes }) => quotaBytes > 0).sort((a, b) => a.quotaBytes - b.quotaBytes);
-  if (!tightest) return [];
-  const { dataBytes, quotaBytes, quotaMember } = tightest;
-  const isFull = statuses.some(({ alarms }) => alarms.some(({ kind }) => kind === 'nospace'));
-  if (dataBytes < 0.8 * quotaBytes || isFull) return [];
-  const share = Math.floor((100 * dataBytes) / quotaBytes);
-  if (share >= 100)
-    return [
-      `Large records bring the data size to ${share}% of the memory quota of ${quotaMember} (${size(quotaBytes)}). More large records may be rejected; other writes are accepted.`,
-    ];
-  return [
-    `Data size is at ${share}% of the memory quota of ${quotaMember} (${size(quotaBytes)}). At 100%, new data is rejected.`,
-  ];
-}
-
-/** Returns the remaining steps of an unfinished upgrade, if any. */
-export function levelNote(members: readonly MemberView[]): readonly string[] {
-  const statuses = members.flatMap(({ status }) => status ?? []);
-  const level = Math.max(0, ...statuses.map((status) => status.level));
-  const highest = Math.max(0, ...statuses.map((status) => status.knownLevel));
-  // A member without data does not know the cluster's level.
-  if (highest <= level || statuses.every(({ appliedIndex }) => appliedIndex === 0)) return [];
-  const supporting = statuses.filter(({ knownLevel }) => knownLevel === highest).map(({ name }) => name);
-  const known = `The cluster is at feature level ${level}; ${supporting.join(', ')} ${supporting.length === 1 ? 'supports' : 'support'} level ${highest}.`;
-  if (supporting.length < members.length)
-    return [`${known} Upgrade the other members, then run "quorate cluster upgrade".`];
-  return [
-    `${known} Run "quorate cluster upgrade" to raise it, or it is raised automatically one day after the last member was upgraded. Until then you can downgrade.`,
-  ];
-}
-
-function drillNote(members: readonly MemberView[]): readonly string[] {
-  if (!members.some(({ status }) => status?.drill)) return [];
-  return [
-    'This cluster is a drill copy: it delivers no webhooks, runs no health checks and connects to nothing outside.',
-  ];
 }
 
 /** Converts a member's status for JSON or YAML output. */

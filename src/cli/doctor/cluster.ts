@@ -4,7 +4,6 @@ import type { MemberStatus } from '../../client/index.js';
 import { inOrder, leaderOf, type MemberView } from '../../terminal/connect/member-views.js';
 import { size } from '../../terminal/output/table.js';
 import { causeIn } from '../../terminal/session.js';
-import { alarmsOf, levelNote } from '../commands/status.js';
 import {
   checkCertificate,
   checkFsync,
@@ -15,7 +14,6 @@ import {
   finding,
   stateOf,
 } from './findings.js';
-import { examineZnodes } from './znodes.js';
 
 /** Long enough to span many heartbeats, even with slow timers. */
 const idleTimeoutMs = 10_000;
@@ -32,12 +30,7 @@ export function examineCluster(members: readonly MemberView[], requiresTls = fal
       found,
       'a majority of the members must be running and able to reach each other',
     ),
-    // Each member's disk is a finding of its own.
-    ...alarmsOf(members)
-      .filter(({ kind }) => kind !== 'disk' && kind !== 'diskfull')
-      .map(({ member, kind, message }) => finding('members', member, 'failure', `alarm ${kind}`, message)),
-    ...checkVersions(members, responding),
-    ...examineZnodes(members),
+    ...checkVersions(responding),
     // The alarm of a member that has stepped aside says why it does not respond.
     ...inOrder(members)
       .filter(({ steppedAside }) => !steppedAside)
@@ -45,7 +38,7 @@ export function examineCluster(members: readonly MemberView[], requiresTls = fal
   ];
 }
 
-function checkVersions(members: readonly MemberView[], responding: readonly MemberStatus[]): Finding[] {
+function checkVersions(responding: readonly MemberStatus[]): Finding[] {
   if (responding.length === 0) return [];
   const own = packageVersion();
   const others = responding.filter(({ serverVersion }) => serverVersion !== own);
@@ -61,7 +54,6 @@ function checkVersions(members: readonly MemberView[], responding: readonly Memb
       found,
       'upgrade whatever is older, one member at a time (docs/operations/upgrade.md)',
     ),
-    ...levelNote(members).map((note) => finding('versions', 'cluster', 'warning', 'an upgrade is unfinished', note)),
   ];
 }
 

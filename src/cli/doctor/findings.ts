@@ -1,4 +1,7 @@
 /** Thresholds and advice, shared by the checks of running members and the checks of the local host. */
+
+import { renewalAdvice } from '../../base/conditions/cluster.js';
+import { quotaWarning } from '../../base/conditions/members.js';
 import { isLoopback, parseAddress } from '../../base/settings/address.js';
 import { raiseFileLimitHint } from '../../base/system/open-files.js';
 import { dayOf, warnBeforeMs } from '../../net/tls/credentials.js';
@@ -74,7 +77,7 @@ export function checkMemory(of: string, what: string, bytes: number, limit: numb
   return finding(
     'memory',
     of,
-    stateOf(bytes > 0.8 * limit, bytes >= limit),
+    stateOf(bytes >= quotaWarning * limit, bytes >= limit),
     `${what} ${size(bytes)} of ${size(limit)}`,
     advice,
   );
@@ -83,11 +86,8 @@ export function checkMemory(of: string, what: string, bytes: number, limit: numb
 export function checkCertificate(of: string, owner: 'member' | 'ca' | 'client', endMs: number): Finding {
   const leftMs = endMs - Date.now();
   const [what, advice] = {
-    member: [
-      'its certificate',
-      `renew it with "quorate certs member ${of} ADDRESS", or "quorate invite" if it was invited`,
-    ],
-    ca: ['its CA', 'replace it with "quorate certs rotate-ca"'],
+    member: ['its certificate', renewalAdvice('member', of)],
+    ca: ['its CA', renewalAdvice('ca', of)],
     client: ['your certificate', 'renew it with "quorate certs client NAME"'],
   }[owner];
   const found = `${what} ${leftMs > 0 ? 'is valid until' : 'expired on'} ${dayOf(endMs)}`;

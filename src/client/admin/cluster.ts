@@ -313,13 +313,14 @@ const procedures = {
   conditions: {
     method: clusterService.listConditions,
     convert: ({ conditions }: ListConditionsResponse): ClusterCondition[] =>
-      conditions.map(({ severity, namespace, id, author, reason, sinceMs, untilMs, ...texts }) => ({
+      conditions.map(({ severity, namespace, id, author, reason, affected, sinceMs, untilMs, ...texts }) => ({
         ...texts,
         severity: severities.find((each) => each === severity) ?? 'warning',
         namespace: namespace || undefined,
         id: id || undefined,
         author: author || undefined,
         reason: reason || undefined,
+        affected: affected.length > 0 ? affected : undefined,
         sinceMs: sinceMs || undefined,
         untilMs: untilMs || undefined,
       })),

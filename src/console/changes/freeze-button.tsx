@@ -3,12 +3,16 @@ import { omissions } from '../../base/change-kinds.js';
 import { limits } from '../../base/limits.js';
 import { parseDuration } from '../../base/text/duration.js';
 import { api } from '../data/api.js';
+import { useFreezes } from '../data/conditions.js';
+import { now } from '../data/live.js';
 import { useSession } from '../data/session.js';
 import { useDebounced } from '../data/use-debounced.js';
 import { useAuthor } from '../documents/permissions.js';
+import { quoted } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Notice } from '../ui/notice.js';
 import { TextField } from '../ui/text-field.js';
+import { Time } from '../ui/time.js';
 import { WriteDialog } from '../ui/write-dialog.js';
 import { useNamespaces } from './use-namespaces.js';
 
@@ -39,10 +43,12 @@ export function FreezeDialog({ suggested, onClose }: { suggested: string; onClos
   };
   const known = useNamespaces();
   const typed = useDebounced(freeze.namespace);
+  const endMs = now.value + (parseDuration(duration.trim()) ?? Number.POSITIVE_INFINITY);
+  const longer = useFreezes().find((each) => each.namespace === freeze.namespace && each.untilMs > endMs);
   return (
     <WriteDialog
       title="Freeze a namespace"
-      button="Freeze"
+      button={longer ? 'Shorten freeze' : 'Freeze'}
       busy="Freezing…"
       disabled={(!freeze.namespace && 'Enter a namespace') || (!freeze.reason && 'Enter a reason') || problem}
       whether="the namespace was frozen"
@@ -71,6 +77,13 @@ export function FreezeDialog({ suggested, onClose }: { suggested: string; onClos
         value={duration}
         onChange={setDuration}
       />
+      {longer && (
+        <Notice tone="warn">
+          This shortens the current freeze, which lasts until <Time at={longer.untilMs} as="clock" />
+          {longer.author && `, by ${longer.author}`}
+          {quoted(longer.reason)}.
+        </Notice>
+      )}
     </WriteDialog>
   );
 }

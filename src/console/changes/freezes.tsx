@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { api } from '../data/api.js';
-import { useFreezes } from '../data/in-progress.js';
+import { useFreezes } from '../data/conditions.js';
 import { useSession } from '../data/session.js';
 import { quoted } from '../text/words.js';
 import { Button } from '../ui/button.js';

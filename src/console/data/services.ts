@@ -7,6 +7,7 @@ import type { Events } from '../../wire/http/events.js';
 import type { Output } from '../../wire/http/routes.js';
 import type { ServiceName, ServiceSummary } from '../../wire/http/services.js';
 import { api } from './api.js';
+import { evacuations, withEvacuation } from './conditions.js';
 import { Store } from './store.js';
 import type { StreamEvent } from './stream-messages.js';
 import { type Live, LiveRead } from './use-live.js';
@@ -17,6 +18,7 @@ export interface Service extends ServiceSummary {
   readonly subscribers?: number | undefined;
   /** The recorded decline. Unlike the states, it accounts for instances that are gone. */
   readonly degradation?: Degradation | undefined;
+  readonly isEvacuated?: boolean;
 }
 
 /**
@@ -63,7 +65,11 @@ export function followServices(mayRead: boolean): () => void {
     const state = summaries.state.value;
     services.set({
       ...state,
-      data: state.data && joined(state.data, counts.state.value.data, declines.state.value.data),
+      data:
+        state.data &&
+        joined(state.data, counts.state.value.data, declines.state.value.data).map((each) =>
+          withEvacuation(each, evacuations.value),
+        ),
     });
     degradations.set(declines.state.value);
   };
@@ -71,6 +77,7 @@ export function followServices(mayRead: boolean): () => void {
     summaries.state.subscribe(show),
     counts.state.subscribe(show),
     declines.state.subscribe(show),
+    evacuations.subscribe(show),
     summaries.start((event) => list.onEvent(event)),
     counts.start((event) => event.name === 'subscribers' && event.data.services),
     declines.start((event) => isDue(event) || outdatesDegradations(event)),

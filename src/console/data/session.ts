@@ -6,6 +6,7 @@ import { useContext } from 'preact/hooks';
 import type { Session } from '../../wire/http/access.js';
 import { api } from './api.js';
 import { followCluster } from './cluster.js';
+import { followConditions } from './conditions.js';
 import { followInProgress } from './in-progress.js';
 import { followStream, reopenStream, retryAt } from './live.js';
 import { followServices } from './services.js';
@@ -27,7 +28,13 @@ export function startSession(): void {
     followedAs = caller;
     for (const end of ends) end();
     ends = data?.may.status
-      ? [followServices(data.may.readServices.length > 0), followCluster(), followInProgress(data.may), followStream()]
+      ? [
+          followServices(data.may.readServices.length > 0),
+          followCluster(),
+          followConditions(),
+          followInProgress(data.may),
+          followStream(),
+        ]
       : [];
   });
   session.start(() => false);

@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { quotaWarning } from '../../base/conditions/members.js';
 import type { Cluster, Member, MemberReport } from '../../wire/http/cluster.js';
 import { href } from '../frame/router.js';
 import { duration } from '../text/times.js';
@@ -7,7 +8,7 @@ import { State } from '../ui/state.js';
 import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
-import { memberName, quotaWarning, slowDiskText } from './status-text.js';
+import { memberName, slowDiskText } from './status-text.js';
 
 export function MemberTable({ cluster, detail }: { cluster: Cluster | undefined; detail: 'least' | 'all' }) {
   const { name, role, state, applied, sync, disk, memory, address, version, uptime } = columnsOf(cluster);

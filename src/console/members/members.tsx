@@ -1,6 +1,8 @@
 import { useState } from 'preact/hooks';
+import { memberTitle } from '../../base/conditions/members.js';
 import type { Cluster, Member } from '../../wire/http/cluster.js';
 import { cluster as clusterStore } from '../data/cluster.js';
+import { conditions } from '../data/conditions.js';
 import { useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
 import { duration } from '../text/times.js';
@@ -12,12 +14,10 @@ import { Time } from '../ui/time.js';
 import { Advice, LastResort } from './advice.js';
 import { MemberTable } from './member-table.js';
 import {
-  alarmsOf,
   clusterHeading,
   faultToleranceText,
   hasStalledDisk,
   isUnhealthy,
-  memberHeading,
   memberName,
   quorumText,
   votes,
@@ -43,7 +43,7 @@ export function Members({ name }: { name: string | undefined }) {
   const chosen = cluster.members.find((member) => memberName(member) === name);
   const voting = cluster.members.filter(votes).length;
   const stalled = cluster.members.filter((member) => !member.learner && hasStalledDisk(member)).length;
-  const aboutOne = chosen ? memberHeading(chosen) : `${name} is not a member`;
+  const aboutOne = chosen ? memberTitle(chosen) : `${name} is not a member`;
   const handOver = may.members && cluster.hasQuorum && voting > 1 && (
     <Button writes onClick={() => setHanding(true)}>
       Transfer leadership
@@ -77,10 +77,11 @@ export function Members({ name }: { name: string | undefined }) {
 }
 
 function Notices({ cluster }: { cluster: Cluster }) {
+  const alarms = useStore(conditions).data?.filter(({ kind }) => kind === 'alarm') ?? [];
   return (
     <>
-      {alarmsOf(cluster).map(({ key, title, message }) => (
-        <Notice key={key} tone="bad" title={title}>
+      {alarms.map(({ subject, title, message }) => (
+        <Notice key={subject} tone="bad" title={title}>
           {sentence(message)}
         </Notice>
       ))}

@@ -1,10 +1,8 @@
 /** Human-readable descriptions of the cluster's state. */
+import { memberTitle } from '../../base/conditions/members.js';
 import type { Cluster, Member } from '../../wire/http/cluster.js';
 import { duration } from '../text/times.js';
 import { count, list, number } from '../text/words.js';
-
-/** The fraction of the memory quota at which members start logging warnings. */
-export const quotaWarning = 0.8;
 
 /** Falls back to the peer address, because a member added by an etcd client has no name until it starts. */
 export function memberName({ name, peerAddress }: Member): string {
@@ -27,23 +25,13 @@ export function hasStalledDisk({ state, report }: Member): boolean {
   return state !== 'silent' && report?.diskStalled === true;
 }
 
-export function memberHeading(member: Member): string {
-  const name = memberName(member);
-  if (member.state === 'silent') return `${name} is unreachable`;
-  if (member.report?.diskStalled) return `${name} has a stalled disk`;
-  if (member.report?.steppedAside) return `${name} has stepped aside`;
-  if (member.report?.recovering) return `${name} lost its data and is recovering`;
-  if (member.state === 'behind') return `${name} is ${count(member.behind, 'entry', 'entries')} behind`;
-  return member.state === 'unknown' ? `${name} is connected` : `${name} is up to date`;
-}
-
 export function clusterHeading({ hasQuorum, members, alarms }: Cluster): string {
   if (!hasQuorum) return 'No quorum: writes fail and reads may be stale';
   const unreachable = members.filter(({ state }) => state === 'silent');
   if (unreachable.length > 1) return `${names(unreachable)} are unreachable`;
   const unhealthy = unreachable.length > 0 ? unreachable : members.filter(isUnhealthy);
   if (unhealthy.length > 1) return `${names(unhealthy)} are behind`;
-  if (unhealthy[0]) return memberHeading(unhealthy[0]);
+  if (unhealthy[0]) return memberTitle(unhealthy[0]);
   if (alarms.length > 0) return 'An alarm is active';
   if (members.some(({ state }) => state === 'unknown')) return 'All members are connected';
   return members.length === 1 ? `${names(members)} is the only member` : 'All members are up to date';
@@ -101,12 +89,4 @@ export function catchUpText({ behind }: Member, gain: number | undefined): strin
   if (gain === undefined || behind === 0) return '';
   if (gain < 1) return 'It is not catching up at the moment.';
   return `It is catching up at ${number(gain)} entries per second: about ${duration(Math.ceil(behind / gain) * 1000)} remaining.`;
-}
-
-/** Groups alarms that have the same message into one. */
-export function alarmsOf({ alarms }: Cluster): { key: string; kind: string; title: string; message: string }[] {
-  return [...new Map(alarms.map((alarm) => [alarm.message, alarm])).values()].map(({ kind, message }) => {
-    const members = list(alarms.filter((alarm) => alarm.message === message).map(({ member }) => member));
-    return { key: `alarm ${kind} ${members}`, kind, title: `Alarm “${kind}” on ${members}`, message };
-  });
 }

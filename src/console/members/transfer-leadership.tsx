@@ -1,8 +1,9 @@
 import { useState } from 'preact/hooks';
+import { memberTitle } from '../../base/conditions/members.js';
 import type { Cluster } from '../../wire/http/cluster.js';
 import { api } from '../data/api.js';
 import { WriteDialog } from '../ui/write-dialog.js';
-import { isUnhealthy, memberHeading } from './status-text.js';
+import { isUnhealthy } from './status-text.js';
 
 export function TransferLeadership({ cluster, onClose }: { cluster: Cluster; onClose: () => void }) {
   const others = cluster.members.filter(({ name, learner }) => !learner && name !== cluster.leader);
@@ -23,7 +24,7 @@ export function TransferLeadership({ cluster, onClose }: { cluster: Cluster; onC
         <select value={to} onChange={(event) => setTo(event.currentTarget.value)}>
           {others.map((member) => (
             <option key={member.id} value={member.name} disabled={isUnhealthy(member)}>
-              {memberHeading(member)}
+              {memberTitle(member)}
             </option>
           ))}
         </select>

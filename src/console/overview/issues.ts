@@ -2,30 +2,29 @@
  * The issues that need attention, most severe first. Used by the overview, the navigation badges and screen readers.
  */
 
-import type { Cluster, Member } from '../../wire/http/cluster.js';
+import type { ClusterCondition } from '../../base/conditions/condition.js';
+import type { ConditionKind } from '../../base/conditions/table.js';
+import type { Cluster } from '../../wire/http/cluster.js';
 import type { Proposal } from '../../wire/http/proposals.js';
 import { cluster, traffic } from '../data/cluster.js';
-import { type InProgress, inProgress } from '../data/in-progress.js';
+import { conditions } from '../data/conditions.js';
+import { inProgress } from '../data/in-progress.js';
 import { nameOf, type Service, services } from '../data/services.js';
 import { session } from '../data/session.js';
 import { Store } from '../data/store.js';
 import { fullName, proposalHref, releaseHref } from '../documents/names.js';
 import { href } from '../frame/router.js';
 import {
-  alarmsOf,
   catchUpText,
   connectionText,
   faultToleranceText,
-  isUnhealthy,
-  memberHeading,
   memberName,
   quorumText,
-  quotaWarning,
   slowDiskText,
 } from '../members/status-text.js';
 import { approvalBlocker, needsApproval } from '../proposals/reviewing.js';
 import { incidentOf } from '../services/incident.js';
-import { list, number, quoted, sentence, size } from '../text/words.js';
+import { list, number, quoted, sentence } from '../text/words.js';
 
 export interface Issue {
   /** The subject of the issue. Stays the same while the issue lasts, so it also serves as a key. */
@@ -42,79 +41,95 @@ export interface DescribedIssue extends Issue {
   readonly action: string;
 }
 
-/** The current issues, or undefined until both members and services have loaded. */
+/** The current issues, or undefined until the members, the conditions and the services have loaded. */
 export const issues = new Store<readonly (Issue | DescribedIssue)[] | undefined>(undefined);
 
 function update(): void {
   const { data, error } = services.value;
-  if (!cluster.value || !(data || error)) {
+  const known = cluster.value;
+  const found = conditions.value;
+  if (!known || !(data || error) || !(found.data || found.error)) {
     issues.set(undefined);
     return;
   }
   const all = [
-    ...ofCluster(cluster.value),
+    ...(found.data ?? []).flatMap((each) => ofCondition(each, known)),
     ...(data ?? []).flatMap(ofService),
-    ...ofConfiguration(inProgress.value),
     ...ofReviews(inProgress.value.proposals),
   ];
   issues.set(all.sort((a, b) => Number(a.tone === 'warn') - Number(b.tone === 'warn')));
 }
 cluster.subscribe(update);
+conditions.subscribe(update);
 services.subscribe(update);
 inProgress.subscribe(update);
 session.state.subscribe(update);
 
-function* ofCluster(known: Cluster): Generator<DescribedIssue> {
-  const where = { area: 'members', href: '/members', action: 'View members' } as const;
-  if (!known.hasQuorum)
-    yield {
-      ...where,
-      subject: 'the cluster',
-      tone: 'bad',
-      title: 'The cluster has no quorum',
-      text: quorumText(known),
-    };
-  for (const { key, kind, title, message } of alarmsOf(known)) {
-    const link = kind === 'webhook' && { href: '/webhooks', action: 'View webhooks' };
-    yield { ...where, ...link, subject: key, tone: 'bad', title, text: sentence(message) };
-  }
-  for (const member of known.members.filter(isUnhealthy)) yield ofMember(member, known);
+type Placement = Pick<DescribedIssue, 'area' | 'href' | 'action'> & { readonly text?: string };
+type Place = (condition: ClusterCondition, known: Cluster) => Placement;
 
-  const used = known.members.find(({ name }) => name === known.servedBy)?.report?.dataBytes ?? 0;
-  if (
-    known.quotaBytes &&
-    used >= quotaWarning * known.quotaBytes &&
-    !known.alarms.some(({ kind }) => kind === 'nospace')
-  )
-    yield {
-      ...where,
-      subject: 'the quota',
-      tone: 'warn',
-      title: `Data size is ${size(used)} of the ${size(known.quotaBytes)} memory quota`,
-      text: 'At the quota, writes that add data are rejected. Delete unneeded data, or give the members more memory.',
-    };
+const inMembers = (): Placement => ({ area: 'members', href: '/members', action: 'View members' });
+const inServices: Place = ({ subject }) => ({
+  area: 'services',
+  href: href(['services', ...subject.split('/')]),
+  action: 'View service',
+});
+
+/** The page to which each condition leads. `notice` marks the planned ones, which need no attention (PlannedNotices). */
+const places: Record<ConditionKind, Place | 'notice' | 'not listed'> = {
+  'no-quorum': (_, known) => ({ ...inMembers(), text: quorumText(known) }),
+  alarm: ({ reason }) => ({ ...inMembers(), ...alarmPages[reason ?? ''] }),
+  'member-down': ofMember,
+  'member-not-voting': ofMember,
+  'member-behind': ofMember,
+  'memory-quota': inMembers,
+  upgrade: inMembers,
+  'znode-acls': inMembers,
+  drill: 'notice',
+  'member-certificate': inMembers,
+  'client-certificate': inMembers,
+  token: () => ({ area: 'members', href: '/access?view=tokens', action: 'View tokens' }),
+  freeze: 'notice',
+  'release-waiting': ({ namespace = '', id = 0, reason = '' }) => ({
+    area: 'releases',
+    href: releaseHref({ namespace, id }),
+    action: 'Review',
+    text: sentence(reason),
+  }),
+  'release-paused': 'not listed',
+  'proposal-blocked': ({ namespace = '', id = 0, reason = '' }) => ({
+    area: 'config',
+    href: proposalHref({ namespace, id }),
+    action: 'Review',
+    text: sentence(reason),
+  }),
+  evacuation: 'notice',
+  failover: 'not listed',
+  'unconfirmed-copies': inServices,
+  'region-sync': () => ({ area: 'services', href: '/services', action: 'View services' }),
+};
+
+/** The member may be newer than this console. */
+const placeByKind = new Map(Object.entries(places));
+
+const alarmPages: Readonly<Record<string, Partial<Placement>>> = {
+  webhook: { href: '/webhooks', action: 'View webhooks' },
+  evacuation: { area: 'services', href: '/services', action: 'View services' },
+};
+
+function ofCondition(condition: ClusterCondition, known: Cluster): DescribedIssue[] {
+  const { kind, severity, title, message, remedy } = condition;
+  const place = placeByKind.get(kind) ?? inMembers;
+  if (typeof place === 'string') return [];
+  const text = [message, remedy].filter(Boolean).map(sentence).join(' ');
+  // A member keeps its issue when it goes from unreachable to behind.
+  const subject = place === ofMember ? condition.subject : subjectOf(condition);
+  return [{ subject, tone: severity === 'fault' ? 'bad' : 'warn', title, text, ...place(condition, known) }];
 }
 
-/** Yields the automatic releases and scheduled proposals that are stuck. */
-function* ofConfiguration({ releases, proposals }: InProgress): Generator<DescribedIssue> {
-  const kind = { area: 'config', tone: 'warn', action: 'Review' } as const;
-  for (const release of releases.filter(({ state, byGuard }) => state === 'WAITING' && byGuard))
-    yield {
-      ...kind,
-      area: 'releases',
-      subject: `release ${release.id}`,
-      title: `The release of ${fullName(release)} is paused and needs a decision`,
-      text: sentence(release.why),
-      href: releaseHref(release),
-    };
-  for (const proposal of proposals.filter(({ state, atMs }) => state === 'OUTDATED' && atMs))
-    yield {
-      ...kind,
-      subject: `proposal ${proposal.id}`,
-      title: `Proposal ${proposal.id} is scheduled, but cannot be published`,
-      text: sentence(proposal.why),
-      href: proposalHref(proposal),
-    };
+/** Screen readers announce it, as in "the cluster needs attention". */
+function subjectOf({ kind, subject }: ClusterCondition): string {
+  return kind === 'no-quorum' ? 'the cluster' : `${kind.replaceAll('-', ' ')} ${subject}`;
 }
 
 /** Yields one issue for each namespace in which proposals wait for this user's approval. */
@@ -138,21 +153,16 @@ function* ofReviews(proposals: readonly Proposal[]): Generator<DescribedIssue> {
   }
 }
 
-function ofMember(member: Member, known: Cluster): DescribedIssue {
-  const subject = memberName(member);
-  const isUnreachable = member.state === 'silent';
-  const lag = `${slowDiskText(member, known)} ${catchUpText(member, traffic.value.at(-1)?.gains.get(member.id))}`;
-  return {
-    subject,
-    area: 'members',
-    tone: isUnreachable ? 'bad' : 'warn',
-    title: memberHeading(member),
-    text: isUnreachable
+/** Adds what only the console measures, such as how fast the member catches up. */
+function ofMember({ subject }: ClusterCondition, known: Cluster): Placement {
+  const place = { area: 'members', href: href(['members', subject]), action: `View ${subject}` } as const;
+  const member = known.members.find((each) => memberName(each) === subject);
+  if (!member) return place;
+  const text =
+    member.state === 'silent'
       ? `${connectionText(member, known)} ${member.learner ? 'It does not vote.' : faultToleranceText(known)}`
-      : lag,
-    href: href(['members', subject]),
-    action: `View ${subject}`,
-  };
+      : `${slowDiskText(member, known)} ${catchUpText(member, traffic.value.at(-1)?.gains.get(member.id))}`;
+  return text.trim() ? { ...place, text } : place;
 }
 
 function ofService(service: Service): Issue[] {

@@ -3,6 +3,7 @@ import type { Cluster } from '../../wire/http/cluster.js';
 import { FreezeNotices } from '../changes/freezes.js';
 import { Undoable } from '../changes/undo.js';
 import { cluster as clusterStore } from '../data/cluster.js';
+import { conditions } from '../data/conditions.js';
 import { degradations as degradationsStore, nameOf, type Service, services } from '../data/services.js';
 import { useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
@@ -11,13 +12,14 @@ import { overlay } from '../frame/keyboard.js';
 import { href } from '../frame/router.js';
 import { MemberTable } from '../members/member-table.js';
 import { clusterHeading, quorumText } from '../members/status-text.js';
-import { count, number } from '../text/words.js';
+import { EvacuationNotices } from '../services/evacuations.js';
+import { count, number, sentence } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Icon } from '../ui/icon.js';
 import { Head, Section } from '../ui/layout.js';
 import { Loading } from '../ui/loading.js';
 import { Name } from '../ui/name.js';
-import { ReadFailure } from '../ui/notice.js';
+import { Notice, ReadFailure } from '../ui/notice.js';
 import { State } from '../ui/state.js';
 import { Steady } from '../ui/steady.js';
 import { Time } from '../ui/time.js';
@@ -35,6 +37,7 @@ export function Overview() {
   const cluster = useStore(clusterStore);
   const needs = useStore(needsStore);
   const registry = useStore(services);
+  const polled = useStore(conditions);
   const changes = useChanges();
   const degradations = useStore(degradationsStore);
   const groups = useMemo(() => incidentGroups(registry.data ?? []), [registry.data]);
@@ -71,6 +74,7 @@ export function Overview() {
         >
           {cluster.leader} is the leader. Run one of these commands and watch the result appear here.
         </Head>
+        <PlannedNotices />
         <div class="columns">
           <FirstSteps />
           <div>
@@ -88,14 +92,16 @@ export function Overview() {
   const total = needs.length;
   const attention = `${total === 0 ? 'Nothing needs' : count(total, 'issue needs', 'issues need')} attention`;
   const isKnown =
-    registry.data && (total > 0 || (degradations.error ? degradations.error.isUnsupported : degradations.data));
+    registry.data &&
+    (total > 0 || (polled.data && (degradations.error ? degradations.error.isUnsupported : degradations.data)));
   return (
     <Undoable>
       <Head title="Overview" heading={cluster.hasQuorum && isKnown ? attention : clusterHeading(cluster)}>
         {cluster.hasQuorum && quorumText(cluster)}
       </Head>
       {!registry.data && <ReadFailure what="the services" of={registry} />}
-      <FreezeNotices />
+      {!polled.data && <ReadFailure what="the cluster's conditions" of={polled} />}
+      <PlannedNotices />
       {!degradations.data && !degradations.error?.isUnsupported && (
         <ReadFailure what="the incidents" of={degradations} />
       )}
@@ -130,6 +136,18 @@ export function Overview() {
   );
 }
 
+/** Shows the conditions that an operator has asked for. */
+function PlannedNotices() {
+  const drill = useStore(conditions).data?.find(({ kind }) => kind === 'drill');
+  return (
+    <>
+      {drill && <Notice>{sentence(drill.message)}</Notice>}
+      <FreezeNotices />
+      <EvacuationNotices />
+    </>
+  );
+}
+
 function Leadership({ cluster: { leader, members } }: { cluster: Cluster }) {
   const since = members.find(({ name }) => name === leader)?.report?.leadsSinceMs;
   return since === undefined ? (
@@ -146,7 +164,9 @@ function Leadership({ cluster: { leader, members } }: { cluster: Cluster }) {
  * forget.
  */
 function InMaintenance(props: { services: readonly Service[] }) {
-  const resting = props.services.filter(({ states }) => states.outOfService || states.draining);
+  const resting = props.services.filter(
+    ({ states, isEvacuated }) => states.outOfService || (states.draining && !isEvacuated),
+  );
   if (resting.length === 0) return null;
   const more = resting.length > maxIssues && (
     <a class="more" href="/services">

@@ -11,7 +11,7 @@ import { Command } from '../ui/command.js';
 import { Icon, type IconName } from '../ui/icon.js';
 import { Section } from '../ui/layout.js';
 import { Time } from '../ui/time.js';
-import { addressOf } from './states.js';
+import { addressOf, operatorOverride } from './states.js';
 
 interface Condition {
   readonly title: string;
@@ -87,6 +87,14 @@ function up({ instance }: InstanceDetails): Condition {
     };
   const drains = override.status === 'DRAINING';
   const own = ownStatus === 'UP' ? '' : ` The instance itself reports that it is ${ownStatus.toLowerCase()}.`;
+  if (!operatorOverride(instance))
+    return {
+      ...known,
+      broken,
+      text: `its service is ${override.reason}.${own}`,
+      advice:
+        'end the evacuation when this region should receive traffic again. Restarting the instance is not enough.',
+    };
   return {
     ...known,
     broken,

@@ -24,7 +24,8 @@ import { Time } from '../ui/time.js';
 import { useActions } from './actions.js';
 import { Conditions } from './conditions.js';
 import { drainedText, drainText, useDrain } from './drain.js';
-import { addressOf, callersText, eventText, fallbackText, stateStyles } from './states.js';
+import { EvacuationNotices } from './evacuations.js';
+import { addressOf, callersText, eventText, fallbackText, operatorOverride, stateStyles } from './states.js';
 import { useSubscribers } from './subscribers.js';
 import { useTrend } from './use-trend.js';
 
@@ -87,6 +88,7 @@ export function InstanceView({ name, id }: { name: ServiceName; id: string }) {
           </>
         )}
       </Head>
+      <EvacuationNotices service={name} />
       {actions.element}
       {weighing && data && <WeightDialog name={name} instance={data.instance} onClose={() => setWeighing(false)} />}
       {!data &&
@@ -144,7 +146,8 @@ function Situation({
   if (state === 'draining')
     return (
       <>
-        {override?.by ?? 'It'} started the drain at <Time at={sinceMs} as="clock" />
+        {override && !operatorOverride(instance) ? 'The evacuation' : (override?.by ?? 'It')} started the drain at{' '}
+        <Time at={sinceMs} as="clock" />
         {quoted(reason)}. {drain && drainText(drain, subscribers)}
         {drain && drain.missing.length > 0 && ` Waiting for: ${list(drain.missing)}.`}
       </>
@@ -161,7 +164,7 @@ function Situation({
 }
 
 function Buttons({ instance, actions }: { instance: Instance; actions: ReturnType<typeof useActions> }) {
-  const overrideStatus = instance.mark?.status;
+  const overrideStatus = operatorOverride(instance)?.status;
   return (
     <>
       {overrideStatus ? (

@@ -16,7 +16,7 @@ import { manyRows, Table } from '../ui/table.js';
 import { type Column, useOrder } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
 import { useActions } from './actions.js';
-import { addressOf, fallbackText, stateStyles, worstFirst } from './states.js';
+import { addressOf, fallbackText, operatorOverride, stateStyles, worstFirst } from './states.js';
 
 interface Props {
   readonly name: ServiceName;
@@ -41,10 +41,10 @@ export function InstancesTab({ name, service, instances }: Props) {
   const { selected, column } = useSelection(rows ?? []);
   const actions = useActions(name, service, instances ?? []);
   const none = selected.length === 0 && 'Select instances first';
-  const overridden = selected.filter(({ mark: override }) => override);
+  const overridden = selected.filter(operatorOverride);
   // Skip instances with a status override, so that "select all" does not overwrite another operator's status and
   // reason.
-  const notOverridden = selected.filter(({ mark: override }) => !override);
+  const notOverridden = selected.filter((each) => !operatorOverride(each));
   const inService = selected.filter(({ mark: override }) => override?.status !== 'DOWN');
   const empty =
     instances?.length === 0 ? (

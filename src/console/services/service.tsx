@@ -3,7 +3,9 @@ import { parseDuration } from '../../base/text/duration.js';
 import type { ServiceName } from '../../wire/http/services.js';
 import { FreezeNotices } from '../changes/freezes.js';
 import { api } from '../data/api.js';
+import { evacuations, withEvacuation } from '../data/conditions.js';
 import { changesService, nameOf } from '../data/services.js';
+import { useStore } from '../data/store.js';
 import { useLive } from '../data/use-live.js';
 import { SettingsTab } from '../frame/lazy-views.js';
 import { useParameter } from '../ui/filters.js';
@@ -11,6 +13,7 @@ import { Head, Section, Tabs } from '../ui/layout.js';
 import { Name } from '../ui/name.js';
 import { ReadFailure } from '../ui/notice.js';
 import { Time } from '../ui/time.js';
+import { EvacuationNotices } from './evacuations.js';
 import { ServiceHistory } from './history.js';
 import { incidentOf, isRemoved, lossText } from './incident.js';
 import { InstancesTab } from './instances.js';
@@ -31,7 +34,11 @@ export function ServiceView({ name }: { name: ServiceName }) {
   const subscribers = useSubscribers(name);
   const { data } = live;
   const total = subscribers.data?.total;
-  const service = useMemo(() => data && { ...data.summary, subscribers: total }, [data, total]);
+  const evacuated = useStore(evacuations);
+  const service = useMemo(
+    () => data && withEvacuation({ ...data.summary, subscribers: total }, evacuated),
+    [data, total, evacuated],
+  );
   const text = useMemo(() => data && service && serviceText(service, data.instances), [service]);
 
   const trend = useTrend(name, parseDuration(useParameter('period')) || defaultPeriodMs);
@@ -75,6 +82,7 @@ export function ServiceView({ name }: { name: ServiceName }) {
     <>
       {head}
 
+      <EvacuationNotices service={name} />
       <Tabs label="Service" tabs={tabs} />
       {view === 'settings' && <FreezeNotices namespace={name.namespace} />}
       {view === 'subscribers' ? (

@@ -14,6 +14,7 @@ import { State } from '../ui/state.js';
 import { manyRows, Table } from '../ui/table.js';
 import { type Column, useOrder } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
+import { EvacuationNotices } from './evacuations.js';
 import { incidentOf, isRemoved } from './incident.js';
 import { fallbackText, rankOf, regionsText, stateStyles, ticksOf, usableCount, worstState } from './states.js';
 
@@ -105,6 +106,7 @@ export function Services() {
   return (
     <>
       <Head title="Services" />
+      <EvacuationNotices />
       <div class="filters">
         <SelectFilter name="namespace" label="Namespace" all="All namespaces" values={namespaces} />
         <TextFilter label="Filter by name" />
@@ -146,6 +148,12 @@ function ServiceState({ service }: { service: Service }) {
   if (isRemoved(service, service.degradation)) return <State tone="rest">removed</State>;
   if (service.instances === 0) return <State tone="rest">no instances</State>;
   if (service.failover) return <State tone={incident?.tone ?? 'warn'}>failover to {regionsText(service)}</State>;
+  if (service.isEvacuated && service.remote && !incident)
+    return (
+      <State tone="rest" icon="swap">
+        evacuated to {regionsText(service)}
+      </State>
+    );
   const state = worstState(service);
   if (state === 'usable' && incident?.degradation)
     return <State tone={incident.tone}>{number(incident.degradation.usableBefore - service.instances)} lost</State>;

@@ -2,11 +2,9 @@ import { useState } from 'preact/hooks';
 import type { Instance, Routing, ServiceName, Settings } from '../../wire/http/services.js';
 import { useOverride } from '../changes/use-override.js';
 import { api } from '../data/api.js';
-import { inProgress } from '../data/in-progress.js';
-import { now } from '../data/live.js';
+import { useFreezes } from '../data/conditions.js';
 import { changesService, nameOf } from '../data/services.js';
 import { covers, useSession } from '../data/session.js';
-import { useStore } from '../data/store.js';
 import { useLive } from '../data/use-live.js';
 import { useWrite } from '../data/use-write.js';
 import { list } from '../text/words.js';
@@ -59,9 +57,7 @@ function Form({ name, instances, published }: Props & { published: Parts }) {
   const write = useWrite();
   const { force, box, reset, onRejected } = useForce('CHECK_TRIAL_FAILED', 'Force: publish without trying the checks');
   const override = useOverride('Publishes the settings despite the freeze. It is audited.');
-  const isFrozen = useStore(inProgress).freezes.some(
-    (each) => each.namespace === name.namespace && each.untilMs > now.value,
-  );
+  const isFrozen = useFreezes().some((each) => each.namespace === name.namespace);
   const { version, ...shown } = { ...published, ...draft };
   const edit = (change: Partial<Parts>) => {
     setDraft({ ...draft, ...change, version });

@@ -1,4 +1,5 @@
 /** Human-readable descriptions of instance and service states. */
+import { isEvacuationOverride } from '../../base/registry/evacuation-override.js';
 import type { Instance, InstanceEvent, InstanceState, ServiceSummary } from '../../wire/http/services.js';
 import { count, list, number, quoted, sentence } from '../text/words.js';
 
@@ -82,6 +83,11 @@ export function usableCount({ states: { usable = 0, suspect = 0 } }: Pick<Servic
 
 export function isUsable({ state }: Pick<Instance, 'state'>): boolean {
   return state === 'usable' || state === 'suspect';
+}
+
+/** Returns the status override that an operator can clear. That of an evacuation ends only with the evacuation. */
+export function operatorOverride({ mark: override }: Pick<Instance, 'mark'>): Instance['mark'] {
+  return isEvacuationOverride(override) ? undefined : override;
 }
 
 export function worstState({ states }: ServiceSummary): InstanceState {

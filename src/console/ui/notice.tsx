@@ -3,11 +3,13 @@ import type { ApiError } from '../data/api.js';
 import type { Write } from '../data/use-write.js';
 import { sentence } from '../text/words.js';
 import { Button } from './button.js';
-import { Icon } from './icon.js';
+import { Icon, type IconName } from './icon.js';
 import { LoginLink } from './login-link.js';
 
 interface Props {
   readonly tone?: 'calm' | 'freeze' | 'warn' | 'bad';
+  /** Replaces the tone's icon. */
+  readonly icon?: IconName;
   readonly title?: ComponentChildren;
   /** The error reason (see docs/reference/errors.md). */
   readonly reason?: string | undefined;
@@ -16,10 +18,10 @@ interface Props {
 }
 
 /** A message box that should say what happened, whether anything changed, and what to do. */
-export function Notice({ tone = 'calm', title, reason, actions, children }: Props) {
+export function Notice({ tone = 'calm', icon, title, reason, actions, children }: Props) {
   return (
     <div class={`notice ${tone}`} role={tone === 'bad' ? 'alert' : 'status'}>
-      <Icon name={tone === 'calm' ? 'lease' : tone} />
+      <Icon name={icon ?? (tone === 'calm' ? 'lease' : tone)} />
       <div>
         {title && <h2>{title}</h2>}
         {children && <p>{children}</p>}

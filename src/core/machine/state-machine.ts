@@ -71,7 +71,7 @@ import { limitHistory, nextFloor } from './quotas/ceilings.js';
 import type { HistoryFloors, TenantHistory } from './quotas/history-floors.js';
 import { QuotaTable } from './quotas/table.js';
 import type { UsageTable } from './quotas/usage-table.js';
-import { settleEvacuations } from './registry/evacuating.js';
+import { hasSuspendedEvacuation, settleEvacuations } from './registry/evacuating.js';
 import { releaseCopies } from './registry/held-copies.js';
 import { InstanceStates } from './registry/instance-states.js';
 import { continueHealthResets } from './registry/passing.js';
@@ -396,6 +396,7 @@ export class StateMachine {
     this.parts.level = level;
     Object.assign(this.parts.bounds, this.boundsAt(level));
     this.parts.instances.forget();
+    if (level >= since.evacuationFallback) this.parts.services.onLevelRaised();
   }
 
   private applyRun(run: Run, outcomes: { sequence: number; outcome: Outcome }[] | undefined): void {
@@ -665,6 +666,16 @@ export class StateMachine {
   servicesAcrossRegions(): string[] {
     const { services } = this.parts;
     return services.namesWhere(({ name, listed, local }) => listed > local || !!services.regions.covering(name));
+  }
+
+  /** @param service `{namespace}/{service}` */
+  isEvacuated(service: string): boolean {
+    return this.parts.services.regions.covering(service) !== undefined;
+  }
+
+  /** Returns true if a service has healthy local instances in use although an evacuation covers it. */
+  hasSuspendedEvacuation(): boolean {
+    return hasSuspendedEvacuation(this.parts);
   }
 
   leaseIds(): readonly LeaseId[] {

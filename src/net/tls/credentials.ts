@@ -5,6 +5,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import { ExitCode, FatalError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import { errorMessage } from '../../base/thrown.js';
 import { expiryOf, pathToAuthority } from './certificate-path.js';
@@ -28,7 +29,7 @@ export interface CredentialSource {
 const reloadIntervalMs = 5_000;
 const day = 86_400_000;
 /** How long before a certificate expires the member starts to warn. */
-export const warnBeforeMs = 30 * day;
+export const warnBeforeMs = limits.certificateWarningMs;
 
 /** Expiry times, as Unix time in milliseconds. */
 export type CertificateExpiry = Readonly<Record<'member' | 'ca', number>>;

@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { pause } from '../../base/async/timers.js';
+import { activeOf, liveReplicas } from '../../base/registry/replicas.js';
 import { errorMessage } from '../../base/thrown.js';
 import type { Connection } from '../../client/connection/connection.js';
 import type { Instance } from '../../client/registry/instance.js';
@@ -150,18 +151,6 @@ export class Election {
       await pause(timing.probeMs, signal);
     }
   }
-}
-
-/** Returns the replicas whose leases are alive, oldest first. */
-export function liveReplicas(registered: Iterable<Instance>): Instance[] {
-  return [...registered]
-    .filter(({ health }) => health === 'PASSING')
-    .sort((a, b) => a.createRevision - b.createRevision);
-}
-
-/** @param replicas live replicas, oldest first */
-export function activeOf(replicas: readonly Instance[]): Instance | undefined {
-  return replicas.find(({ status }) => status === 'UP');
 }
 
 function conflictOf(own: Instance, replicas: readonly Instance[]): Error | undefined {

@@ -1,4 +1,5 @@
 /** The settings and state that the parts of the region sync share. */
+import { remoteLeaseTtlMs } from '../../base/registry/remote-use.js';
 import type { Connection } from '../../client/connection/connection.js';
 import type { ElectionContext } from '../reconcile/election.js';
 import { replicaTiming } from '../reconcile/timing.js';
@@ -9,7 +10,7 @@ export const defaultTiming = {
   /** How long a service must have had enough healthy local instances before its remote ones are drained. */
   failbackMs: 30_000,
   /** The TTL of the remote instances. It outlasts a takeover that coincides with a leader election. */
-  leaseTtlMs: 60_000,
+  leaseTtlMs: remoteLeaseTtlMs,
   renewMs: 5_000,
   /** A watch of the source is outdated after this long without a confirmation. It outlasts a leader election there. */
   confirmationMs: 15_000,

@@ -4,6 +4,7 @@ import { pause } from '../../base/async/timers.js';
 import { since } from '../../base/levels.js';
 import { capacityOf } from '../../base/registry/capacity.js';
 import { isRemote } from '../../base/registry/origin.js';
+import { activeOf } from '../../base/registry/replicas.js';
 import type { Drained } from '../../client/registry/drain.js';
 import type { Instance } from '../../client/registry/instance.js';
 import { covers, type Evacuation } from '../../core/model/evacuation.js';
@@ -12,7 +13,6 @@ import { matchesText, overlaps, type Pattern, patternText } from '../../core/mod
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { escapeControls } from '../../terminal/output/table.js';
 import type { Session } from '../../terminal/session.js';
-import { activeOf } from '../reconcile/election.js';
 import { untilNone } from '../reconcile/leftovers.js';
 import { instancesOf } from './copies.js';
 import { newestOf } from './drain.js';
@@ -91,6 +91,22 @@ export async function evacuate(
     throw refusal('another command has ended or replaced the evacuation: see "quorate region status"');
   const moved = services.filter((path) => patterns.some((pattern) => covers({ pattern, excluded }, path)));
   return { region, patterns, services: await concurrently(moved, (path) => untilDrained(cluster, path, signal)) };
+}
+
+/** Lists the services that no evacuation covers and that have a local instance that is UP, among those that the caller may read. */
+export async function servedLocally({ client, connection }: Cluster): Promise<string[]> {
+  const { evacuations, services: withRemote = [] } = await getRegion(connection, { withServices: true });
+  const namespaces = (await client.config.namespaces()).filter(
+    ({ name, services }) => services > 0 && name !== syncNamespace,
+  );
+  const listed = await concurrently(namespaces, async ({ name: namespace }) =>
+    (await client.registry.listServices(namespace)).flatMap(({ name, up }) => (up > 0 ? `${namespace}/${name}` : [])),
+  );
+  const left = listed.flat().filter((path) => !evacuations.some((each) => each.started && covers(each, path)));
+  const hasLocal = async (path: string) =>
+    !withRemote.includes(path) ||
+    (await instancesOf(client.registry, path)).some((each) => !isRemote(each) && each.status === 'UP');
+  return (await concurrently(left, async (path) => ((await hasLocal(path)) ? [path] : []))).flat().sort();
 }
 
 async function activeReplica({ client: { registry } }: Cluster, name: string | undefined): Promise<Instance> {

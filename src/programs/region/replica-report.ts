@@ -1,11 +1,11 @@
 /** A replica's status, which it publishes in the metadata of its own registration for `quorate region status`. */
 
 import { regionOriginKind, syncNamespace } from '../../base/registry/origin.js';
+import { liveReplicas, replicaHealthOf } from '../../base/registry/replicas.js';
 import type { CallOptions } from '../../client/options.js';
 import type { Instance } from '../../client/registry/instance.js';
 import type { RegistryClient } from '../../client/registry/registry.js';
 import { type Pattern, parsePattern, patternText } from '../../core/model/service-pattern.js';
-import { liveReplicas } from '../reconcile/election.js';
 
 /** By the revision of a request to evacuate: `ready`, or why the source cannot serve. */
 export type Verdicts = ReadonlyMap<number, string>;
@@ -49,8 +49,7 @@ export function reportMetadata(report: ReplicaReport): Instance['metadata'] {
 }
 
 export function reportOf({ metadata }: Pick<Instance, 'metadata'>): ReplicaReport {
-  const { services = '', excluded = '', unmatched, always, problem = '' } = metadata;
-  const atMs = new Date(Number(metadata.lastContactAtMs)).getTime();
+  const { services = '', excluded = '', unmatched } = metadata;
   const patternsIn = (texts: string) => texts.split(',').flatMap((text) => parsePattern(text) ?? []);
   const verdicts = Object.entries(metadata).filter(([key]) => key.startsWith(verdictPrefix));
   return {
@@ -58,9 +57,7 @@ export function reportOf({ metadata }: Pick<Instance, 'metadata'>): ReplicaRepor
     excluded: patternsIn(excluded),
     unmatched: unmatched ? unmatched.split(',').map(Number) : [],
     verdicts: new Map(verdicts.map(([key, text]) => [Number(key.slice(verdictPrefix.length)), text])),
-    always: always === 'true',
-    lastContactAtMs: atMs > 0 ? atMs : null,
-    problem,
+    ...replicaHealthOf(metadata),
   };
 }
 

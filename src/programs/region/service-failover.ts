@@ -105,6 +105,7 @@ export class ServiceFailover {
   }
 
   get isInFailover(): boolean {
+    if (this.options.evacuation() === 'started') return false;
     return hasUp(this.copies) && needsRemote(capacityOf(this.local.instances(this.options.service).values()));
   }
 

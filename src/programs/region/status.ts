@@ -1,20 +1,18 @@
 /** Collects the state of all region syncs. Services are read from the registry, so they show what callers get. */
 
 import { concurrently } from '../../base/async/concurrently.js';
-import { capacityOf, needsRemote } from '../../base/registry/capacity.js';
 import { isRemote } from '../../base/registry/origin.js';
-import { formatDuration } from '../../base/text/duration.js';
+import { type RemoteUse, remoteUseOf } from '../../base/registry/remote-use.js';
+import { activeOf } from '../../base/registry/replicas.js';
 import type { QuorateClient } from '../../client/quorate-client.js';
-import { type Instance, isUsable } from '../../client/registry/instance.js';
+import type { Instance } from '../../client/registry/instance.js';
 import { covers, type Evacuation } from '../../core/model/evacuation.js';
 import { grantText } from '../../core/model/grant-text.js';
 import { syncNamespace } from '../../core/model/registry-keys.js';
 import { grantFor, patternText, type Selection, selects } from '../../core/model/service-pattern.js';
 import { permissionsOf } from '../../terminal/auth/permissions.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
-import { activeOf } from '../reconcile/election.js';
-import { defaultTiming } from './context.js';
-import { findCopies, instancesOf, isCopy } from './copies.js';
+import { findCopies, instancesOf } from './copies.js';
 import type { RegionState } from './region-client.js';
 import { replicasOf, reportOf } from './replica-report.js';
 
@@ -37,18 +35,7 @@ export interface SyncStatus {
   readonly unmatched: readonly string[];
   readonly evacuations: readonly Evacuation[];
   /** The services that have remote instances, or are evacuated. */
-  readonly services: readonly ServiceStatus[];
-}
-
-export interface ServiceStatus {
-  readonly service: string;
-  readonly state: 'failover' | 'failback' | 'always' | 'evacuated';
-  readonly healthyLocal: number;
-  /** The usable remote instances, including the SUSPECT ones. */
-  readonly remote: number;
-  readonly suspect: number;
-  /** When the sync last vouched for them, in Unix milliseconds. Null if it has stopped, and their lease still lasts. */
-  readonly confirmedAtMs: number | null;
+  readonly services: readonly RemoteUse[];
 }
 
 /** The instances of the services that involve another region, by `namespace/service`. */
@@ -77,12 +64,6 @@ export async function statusOfSyncs(
     if (status.replicas.length + status.services.length + evacuations.length > 0) syncs.push(status);
   }
   return syncs;
-}
-
-/** Returns how long ago a service's remote instances were last confirmed. */
-export function ageText({ confirmedAtMs }: ServiceStatus): string {
-  if (confirmedAtMs === null) return `under ${formatDuration(defaultTiming.leaseTtlMs)}`;
-  return formatDuration(Math.max(1, Math.round((Date.now() - confirmedAtMs) / 1_000)) * 1_000);
 }
 
 async function readServices({ registry }: QuorateClient, paths: readonly string[]): Promise<Services> {
@@ -131,29 +112,9 @@ async function statusOf(
     evacuations,
   };
   const services = listed ?? (await searchServices(client, name, report));
-  return { ...sync, services: [...services].flatMap(([path, all]) => serviceRow(sync, path, all) ?? []) };
-}
-
-function serviceRow(
-  sync: Omit<SyncStatus, 'services'>,
-  service: string,
-  all: readonly Instance[],
-): ServiceStatus | undefined {
-  const copies = all.filter((each) => isCopy(each, sync.name));
-  const isEvacuated = sync.evacuations.some((each) => each.started && covers(each, service));
-  if (copies.length === 0 && !isEvacuated) return undefined;
-  const capacity = capacityOf(all);
-  const usable = copies.filter(isUsable);
-  const suspects = usable.filter(({ health }) => health === 'SUSPECT');
-  const renewedAtMs = suspects[0] && suspects[0].healthChangedAtMs - defaultTiming.leaseTtlMs;
-  const times = [renewedAtMs, sync.lastContactAtMs].flatMap((atMs) => atMs ?? []);
-  const unplanned = needsRemote(capacity) ? 'failover' : sync.always ? 'always' : 'failback';
+  const isEvacuated = (path: string) => evacuations.some((each) => each.started && covers(each, path));
   return {
-    service,
-    state: isEvacuated ? 'evacuated' : unplanned,
-    healthyLocal: capacity.healthy,
-    remote: usable.length,
-    suspect: suspects.length,
-    confirmedAtMs: times.length > 0 ? Math.min(...times) : null,
+    ...sync,
+    services: [...services].flatMap(([path, all]) => remoteUseOf(sync, path, all, isEvacuated(path)) ?? []),
   };
 }

@@ -2,6 +2,7 @@
 
 import { unreachable } from '../../base/assert.js';
 import { SharedWork } from '../../base/async/shared-work.js';
+import type { ClusterCondition } from '../../base/conditions/condition.js';
 import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
@@ -67,7 +68,7 @@ export function serveCluster(table: Handlers, replica: Replica, options: Cluster
   table.unary(clusterService.listConditions, (_request, call) => {
     call.require(need.status);
     call.after(conditions.list(call), (found) =>
-      call.reply({ header: headerOf(replica, call.machine.revision), conditions: found }),
+      call.reply({ header: headerOf(replica, call.machine.revision), conditions: found.map(plainCondition) }),
     );
   });
   table.unary(clusterService.listMembers, (_request, call) => onListMembers(clusterName, call));
@@ -77,6 +78,10 @@ export function serveCluster(table: Handlers, replica: Replica, options: Cluster
   table.unary(clusterService.upgrade, withPermission(need.members, onUpgrade));
   table.unary(clusterService.compact, onCompact);
   table.serverStream(clusterService.snapshot, (_request, call) => streamSnapshot(call));
+}
+
+export function plainCondition({ affected, ...fields }: ClusterCondition) {
+  return { ...fields, ...(affected && { affected: [...affected] }) };
 }
 
 async function statusOf(call: Access, hashed: SharedWork<StateHash> | undefined): Promise<StatusResponseIn> {

@@ -52,7 +52,7 @@ function onGetRegion({ withServices }: GetRegionRequest, call: UnaryCall<GetRegi
   });
 }
 
-function onSetEvacuation(request: SetEvacuationRequest, call: UnaryCall<SetEvacuationResponseIn>): void {
+export function onSetEvacuation(request: SetEvacuationRequest, call: UnaryCall<SetEvacuationResponseIn>): void {
   const { region, reason, requestId } = request;
   const step = evacuationSteps.find((each) => each === request.step);
   if (!step) throw invalidField('step', `must be one of ${evacuationSteps.join(', ')}`);

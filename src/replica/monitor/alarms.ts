@@ -20,6 +20,7 @@ export const alarmKinds = [
   'mount',
   'webhook',
   'issuer',
+  'evacuation',
 ] as const;
 export type AlarmKind = (typeof alarmKinds)[number];
 

@@ -216,7 +216,7 @@ export class Calls {
  * would save the diverged data.
  */
 const managementPaths =
-  /^\/(?:quorate\.v1\.(?:Cluster|Audit)Service|etcdserverpb\.(?:Cluster|Maintenance))\/(?!Snapshot$)|^\/quorate\.v1\.AuthService\/(?:Login|Logout|StartSso|FinishSso)$|^\/etcdserverpb\.Auth\/Authenticate$|^\/api\/v1\/(?:cluster|session|audit)\b/;
+  /^\/(?:quorate\.v1\.(?:Cluster|Audit)Service|etcdserverpb\.(?:Cluster|Maintenance))\/(?!Snapshot$)|^\/quorate\.v1\.AuthService\/(?:Login|Logout|StartSso|FinishSso)$|^\/etcdserverpb\.Auth\/Authenticate$|^\/api\/v1\/(?:cluster|conditions|session|audit)\b/;
 
 /**
  * The error that a member returns when its data has diverged from the majority, so that the client uses another member.

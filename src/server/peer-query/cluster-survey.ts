@@ -1,6 +1,7 @@
 import type { SeenCredentials } from '../../base/conditions/credentials.js';
 import type { MemberInfo, Replica } from '../../replica/types.js';
 import type { Cluster, Member, MemberReport } from '../../wire/http/cluster.js';
+import { memberName } from './local-status.js';
 import { PeerQuerier } from './peer-querier.js';
 import type { PeerQueryResults } from './queries.js';
 
@@ -61,16 +62,15 @@ export class ClusterSurvey {
     const alarms = new Map(
       responses.flatMap((each) => each.alarms).map((each) => [`${each.kind} ${each.member} ${each.message}`, each]),
     );
-    const { revision, compactedRevision, level } = replica.machine;
+    const { revision, compactedRevision } = replica.machine;
     const cluster = {
       name: this.name,
       servedBy: replica.memberName,
       atMs,
       revision,
       compactedRevision,
-      level,
+      ...localClusterState(replica),
       ...quorumOf(members, replica),
-      quotaBytes: replica.space.quotaBytes,
       alarms: [...alarms.values()],
       members,
     };
@@ -108,6 +108,19 @@ export class ClusterSurvey {
       report: before?.report,
     };
   }
+}
+
+/** Returns the state that every member knows without a query. */
+export function localClusterState(replica: Replica) {
+  const { machine, space } = replica;
+  const exposedZnodes = machine.auth.enabled ? 0 : machine.znodes.records.restricted;
+  return {
+    level: machine.level,
+    quotaBytes: space.quotaBytes,
+    quotaMember: memberName(replica, space.member) || undefined,
+    ...(machine.era.isDrill && { drill: true }),
+    ...(exposedZnodes > 0 && { exposedZnodes }),
+  };
 }
 
 function identityOf({ id, name, clientAddress, peerAddress, learner = false, readReplica }: MemberInfo) {

@@ -35,7 +35,7 @@ export class LocalStatus {
   private report(diskBytes: number): PeerQueryResults['status']['report'] {
     const { replica, version, reads } = this.calls;
     const { machine, hub } = replica;
-    const { role, term, commitIndex, appliedIndex, recovering } = replica.status();
+    const { role, term, commitIndex } = replica.status();
     const { keys, leases } = machine.status();
     const { writesApplied, shedCalls, stages } = replica.load();
     const { reads: refusedReads, ...refusedWrites } = shedCalls;
@@ -43,19 +43,14 @@ export class LocalStatus {
       role: role === 'preCandidate' ? 'candidate' : role,
       term,
       commitIndex,
-      appliedIndex,
       revision: machine.revision,
-      recovering,
-      ...(replica.hasSteppedAside() && { steppedAside: true }),
-      ...(replica.hasStalledDisk() && { diskStalled: true }),
+      ...localHealth(this.calls),
       version,
-      knownLevel: KNOWN_LEVEL,
       startedAtMs: Math.round(performance.timeOrigin),
       leadsSinceMs: replica.leadsSinceMs,
       diskBytes,
       diskFreeBytes: replica.disk?.freeBytes,
       memoryBytes: process.memoryUsage.rss(),
-      dataBytes: replica.space.usedBytes,
       syncMs: this.recentSyncMs(stages.sync.bucketCounts),
       keys,
       leases,
@@ -79,6 +74,21 @@ export class LocalStatus {
     if (total > 0) this.syncMs = boundsMs[upTo.findIndex((count) => count >= total * 0.99)] ?? boundsMs.at(-1);
     return this.syncMs;
   }
+}
+
+/** Returns the part of this member's report from which conditions are found. */
+export function localHealth({ replica, tls }: Calls) {
+  const { appliedIndex, recovering } = replica.status();
+  const expiry = tls?.credentials.expiresAt;
+  return {
+    appliedIndex,
+    recovering,
+    ...(replica.hasSteppedAside() && { steppedAside: true }),
+    ...(replica.hasStalledDisk() && { diskStalled: true }),
+    knownLevel: KNOWN_LEVEL,
+    dataBytes: replica.space.usedBytes,
+    ...(expiry && { certificateEndMs: expiry.member, caEndMs: expiry.ca }),
+  };
 }
 
 /** Returns the alarms that this member knows of. */

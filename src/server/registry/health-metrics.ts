@@ -1,5 +1,6 @@
 import { isRemote } from '../../base/registry/origin.js';
 import { type MetricsPage, maxSeries } from '../../net/http/metrics-page.js';
+import type { Replica } from '../../replica/types.js';
 import type { IndexedService } from './indexed-service.js';
 import type { ServiceIndex } from './service-index.js';
 import { remoteTallyOf } from './tally.js';
@@ -8,8 +9,12 @@ import { remoteTallyOf } from './tally.js';
  * Exports the services that have unhealthy or remote instances. Counting needs the service index in memory, so only the leader
  * does, and its first scrape starts loading the index.
  */
-export function addInstanceHealthMetrics(page: MetricsPage, index: ServiceIndex, isLeader: boolean): void {
-  const isKnown = isLeader && index.use().revision > 0;
+export function addInstanceHealthMetrics(
+  page: MetricsPage,
+  index: ServiceIndex,
+  { leadsSinceMs, machine }: Pick<Replica, 'leadsSinceMs' | 'machine'>,
+): void {
+  const isKnown = leadsSinceMs !== undefined && index.use().revision > 0;
   const services = isKnown ? [...index.services.values()] : [];
   const worst = services
     .map((each) => ({ labels: labelsOf(each), ...each.view(countUnhealthy) }))
@@ -27,8 +32,12 @@ export function addInstanceHealthMetrics(page: MetricsPage, index: ServiceIndex,
     worst.map(({ labels, ratio }) => [labels, ratio]),
   );
   const withRemote = services
-    .map((each) => ({ labels: labelsOf(each), ...each.view(remoteTallyOf) }))
+    .map((each) => ({ labels: labelsOf(each), ...each.view(remoteTallyOf), name: each.name }))
     .filter(({ remote }) => remote > 0)
+    .map(({ name, ...each }) => ({
+      ...each,
+      failover: each.failover && !machine.isEvacuated(`${name.namespace}/${name.service}`),
+    }))
     .sort((a, b) => Number(b.failover) - Number(a.failover));
   page.gauges(
     'quorate_service_remote_instances',
@@ -37,7 +46,7 @@ export function addInstanceHealthMetrics(page: MetricsPage, index: ServiceIndex,
   );
   page.gauges(
     'quorate_services_in_failover',
-    'Number of services that have remote instances and too few healthy local ones. Only the leader reports it.',
+    'Number of services that have remote instances and too few healthy local ones, and are not evacuated. Only the leader reports it.',
     isKnown ? [[{}, withRemote.filter(({ failover }) => failover).length]] : [],
   );
 }

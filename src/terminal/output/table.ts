@@ -148,17 +148,7 @@ export function escapeControls(value: string): string {
 
 const layoutEscapes: Readonly<Record<string, string>> = { '\n': '\\n', '\t': '\\t' };
 
-/** 1536 → "1.5 KiB". */
-export function size(bytes: number): string {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
-  let value = bytes;
-  let unit = 0;
-  while (value >= 1024 && unit < units.length - 1) {
-    value /= 1024;
-    unit++;
-  }
-  return `${unit === 0 || value >= 100 ? Math.round(value) : value.toFixed(1)} ${units[unit]}`;
-}
+export { formatSize as size } from '../../base/text/size.js';
 
 /** Formats a Unix time in milliseconds with formatInstant. Returns an empty string for 0. */
 export function time(ms: number): string {

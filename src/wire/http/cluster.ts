@@ -36,6 +36,8 @@ export const MemberReport = z
     memoryBytes: count.describe('Memory used by the process.'),
     dataBytes: count.describe('Data size that counts against the memory quota.'),
     syncMs: z.number().optional().describe('The 99th percentile of recent disk sync times.'),
+    certificateEndMs: time.optional().describe("When the member's certificate expires. Absent without TLS."),
+    caEndMs: time.optional().describe('When its CA expires.'),
     keys: count,
     leases: count,
     watchers: count,
@@ -83,8 +85,34 @@ export const Cluster = z
     majority: count,
     canLose: count.describe('How many more voters can fail before writes stop.'),
     quotaBytes: count.optional(),
+    quotaMember: z.string().optional().describe('The member whose quota that is.'),
+    drill: z.boolean().optional().describe('True if the cluster was restored with `--drill`.'),
+    exposedZnodes: count.optional().describe('Znodes whose ACLs can be bypassed, because authentication is disabled.'),
     alarms: z.array(z.object({ kind: z.string(), member: z.string(), sinceMs: time, message: z.string() })),
     members: z.array(Member),
   })
   .meta({ id: 'Cluster' });
 export type Cluster = z.infer<typeof Cluster>;
+
+export const ClusterCondition = z
+  .object({
+    kind: z.string().describe('Such as `freeze`, `evacuation` or `token`. Later versions may add kinds.'),
+    severity: z.enum(['fault', 'warning', 'planned']),
+    subject: z.string().describe('The affected member, credential, namespace or service.'),
+    title: z.string(),
+    message: z.string(),
+    remedy: z
+      .string()
+      .describe('The command or the steps that end it. Empty for an alarm, whose message includes them.'),
+    namespace: z.string().optional(),
+    id: count.optional().describe('The ID of a release or a proposal.'),
+    author: z.string().optional(),
+    reason: z.string().optional().describe("The author's comment, the obstacle to a change, or the kind of an alarm."),
+    affected: z
+      .array(z.string())
+      .optional()
+      .describe('The members that have an alarm, or the services of an evacuation.'),
+    sinceMs: time.optional(),
+    untilMs: time.optional().describe('The end of a freeze, or the expiry of a credential.'),
+  })
+  .meta({ id: 'ClusterCondition' });

@@ -6,7 +6,7 @@
 import * as z from 'zod';
 import { AuditEntry, grants, Role, Session, Token, User, WorkloadRule } from './access.js';
 import { ChangeEntry, Degradation, ServiceTrend } from './change-log.js';
-import { Cluster } from './cluster.js';
+import { Cluster, ClusterCondition } from './cluster.js';
 import {
   author,
   Bytes,
@@ -110,6 +110,16 @@ const releasing = {
 
 export const routes = {
   'GET /cluster': route('Get the status of all members; works without a quorum', {}, Cluster),
+  'GET /conditions': route(
+    'List the lasting states that an operator must know about, most severe first; works without a quorum',
+    {},
+    z.object({ conditions: z.array(ClusterCondition) }),
+  ),
+  'DELETE /evacuations/{namespace}/{pattern}': route(
+    'End the evacuation of a pattern, such as `pay*`',
+    { author, ...writeParams },
+    z.object({ revision }),
+  ),
   'POST /cluster/leader': route(
     'Transfer leadership',
     { to: text.describe('The new leader. Defaults to the most up-to-date member.') },

@@ -1,6 +1,6 @@
 /**
- * `npm run verify -- console`: takes screenshots of the console with an empty cluster, the demo's broken shop and 10,000
- * instances, and runs axe on each. With `--readme`, it regenerates docs/console.png instead.
+ * `npm run verify -- console`: takes screenshots of the console with an empty cluster, the demo's broken shop, an
+ * evacuation and 10,000 instances, and runs axe on each. With `--readme`, it regenerates docs/console.png instead.
  */
 import { mkdir, mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -12,6 +12,7 @@ import { Shop } from '../../../demo/shop/shop.js';
 import { TestCluster } from '../../support/cluster.js';
 import { launchBrowser, missingBrowser, Visitor } from '../browser.js';
 import { Camera } from './camera.js';
+import { photographEvacuation } from './evacuation.js';
 import { fillCluster, photographEveryPage } from './every-page.js';
 import { photographOverview } from './readme.js';
 import { Tour } from './tour.js';
@@ -20,7 +21,7 @@ const { values } = parseArgs({
   options: {
     to: { type: 'string' },
     only: { type: 'string' },
-    scenes: { type: 'string', default: 'empty,shop,large' },
+    scenes: { type: 'string', default: 'empty,shop,evacuation,large' },
     readme: { type: 'boolean' },
   },
 });
@@ -48,6 +49,7 @@ const scenes: Readonly<Record<string, Scene>> = {
       await shop.close();
     }
   },
+  evacuation: (page, cluster) => photographEvacuation(page, cluster, camera),
   async large(page, cluster) {
     await fillCluster(cluster);
     await photographEveryPage(page, camera, 'large');

@@ -205,6 +205,21 @@ tests:
         eval_time: 6m
         exp_samples: []
 
+  - name: an evacuation, once it is a day old
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_condition_start_timestamp_seconds{job="quorate", instance="n1", kind="evacuation"}', values: -86100x10 }
+      - { series: 'quorate_condition_start_timestamp_seconds{job="quorate", instance="n1", kind="freeze"}', values: -900000x10 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{alertname="QuorateEvacuationOld", severity="warning", job="quorate"}', value: 1 }
+
   - name: an expiring token that two members report, until it is revoked
     interval: 1m
     input_series:

@@ -77,6 +77,7 @@ export const events: Readonly<Record<string, RegionEvent>> = {
 
   evacuation: { stage: 2, service: 'pay-evacuated', run: evacuate },
   'lost sync': { stage: 2, service: 'orphaned', run: loseSync },
+  'stranded evacuation': { stage: 2, service: 'stranded', run: strandEvacuation },
 
   'source drain': {
     stage: 2,
@@ -225,6 +226,54 @@ async function loseSync(scene: Scene): Promise<Judge> {
   await scene.untilRemote();
   await local.observe(refreshedAfter(Date.now()));
   return (caller) => failsNothing(scene.requestsOf(caller), unlessReached(scene.requestsOf(caller), added));
+}
+
+/**
+ * The only sync of an evacuated region dies, and the other region is then deployed to new ports. The local instances must
+ * take over once the copies expire, and give the traffic back when the sync returns.
+ */
+async function strandEvacuation(scene: Scene): Promise<Judge> {
+  const { world, local, remote, service, callers } = scene;
+  const { network, operator, us } = world;
+  const patterns = callers.map(({ namespace }) => `${namespace}/${service}`);
+  const [host, old, sync] = await scene.warmUp(async () => {
+    await scene.configure(intervalMs);
+    const hosts = [await local.start('us', 3), await remote.start('eu', 2)] as const;
+    const own = await Sync.start({ network, operator, site: us.site, name: 'eu-3', patterns });
+    await local.startTraffic();
+    return [...hosts, own] as const;
+  });
+  await operator.type(`${commandsOf('Evacuate a region', 0).trim()} --name eu-3`);
+  await sync.killAll();
+  const killedMs = Date.now();
+  await remote.kill(old);
+  const deployed = await remote.start('eu-new', 2);
+  const takenOverOf = refreshedAfter(killedMs + remoteLeaseMs);
+  await local.observe(takenOverOf);
+  for (const view of ['status', 'doctor']) {
+    const { output } = await operator.run(`quorate ${view} --context us`);
+    assert.match(output, /is evacuated to region eu-3.*quorate region return/s);
+    assert.match(output, /local instances get traffic despite an evacuation/);
+  }
+  const restartMs = Date.now();
+  await sync.startAll();
+  await scene.untilRemote(deployed);
+  const resumedOf = refreshedAfter(Date.now());
+  await local.observe(resumedOf);
+  const returnMs = Date.now();
+  await operator.type(`${commandsOf('Evacuate a region', 1).trim()} --name eu-3`);
+  return (caller) => {
+    // Until the copies expire, nothing in this region can know that their instances are gone.
+    const judged = scene.requestsOf(caller).filter(({ startMs }) => startMs > takenOverOf(caller));
+    const stranded = judged.filter(({ startMs }) => startMs < restartMs);
+    const resumed = judged.filter(({ startMs }) => startMs > resumedOf(caller) && startMs < returnMs);
+    return failsNothing(
+      judged,
+      unlessReached(stranded, host),
+      unlessReached(resumed, deployed),
+      unlessOnlyIn('eu', resumed),
+    );
+  };
 }
 
 /** The local instances fail their checks but keep responding, so that a request to one is seen. */

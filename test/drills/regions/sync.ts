@@ -47,8 +47,7 @@ export class Sync {
   static async start(options: SyncOptions): Promise<Sync> {
     const sync = new Sync(options);
     await sync.prepare();
-    await Promise.all(sync.replicas.map((replica) => sync.startReplica(replica)));
-    await sync.active();
+    await sync.startAll();
     return sync;
   }
 
@@ -64,6 +63,11 @@ export class Sync {
       [...syncs, ...stopped].find((sync) => sync.name === name),
       `the status lists ${name}`,
     );
+  }
+
+  async startAll(): Promise<void> {
+    await Promise.all(this.replicas.map((replica) => this.startReplica(replica)));
+    await this.active();
   }
 
   async killAll(): Promise<void> {

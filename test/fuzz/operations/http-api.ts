@@ -113,6 +113,7 @@ export const httpApiOperations: readonly Operation[] = [
   call('POST /undo/{namespace}', { namespace, body: { key: name.key, ...signed } }, { needs: [native.putAgain] }),
   call('PUT /freezes/{namespace}', { namespace, body: { reason: 'incident', until: '+1h' } }),
   call('DELETE /freezes/{namespace}', { namespace, body: {} }, { needs: [native.freeze] }),
+  call('DELETE /evacuations/{namespace}/{pattern}', { namespace: 'moved', pattern: 'a', body: {} }),
   call('POST /forget/{namespace}/{key}', { ...name, body: { version: 1 } }, { needs: [native.putAgain] }),
   call('GET /usage', { query: { by: 'user', sort: 'leases', limit: 5 } }),
   call('GET /quotas', { query: { stale: true } }),

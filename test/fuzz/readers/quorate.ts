@@ -26,6 +26,7 @@ export async function readQuorate(reader: Reader): Promise<void> {
   for (const name of [
     'GET /changes',
     'GET /change-log',
+    'GET /conditions',
     'GET /degradations',
     'GET /hosts',
     'GET /releases',

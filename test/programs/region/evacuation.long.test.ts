@@ -166,6 +166,23 @@ describe.concurrent('an evacuation', () => {
     expect(await upIn(us)).toEqual(['u']);
   });
 
+  test('gives way while its sync is dead, and resumes with it', async ({ sync, expect }) => {
+    const { us, eu } = sync;
+    await Promise.all([us.add('u'), eu.add('a'), us.add('l', { service: 'ledger' })]);
+    const replica = await sync.start({ timing: { leaseTtlMs: 2_000 } });
+    const { output } = await us.region.quorate(`region evacuate --name ${sync.name} --json`);
+    expect(JSON.parse(output).notEvacuated.filter((path: string) => path.startsWith(`${us.namespace}/`))).toEqual([
+      `${us.namespace}/ledger`,
+    ]);
+    await replica.stop();
+    await expect.poll(() => upIn(us)).toEqual(['u']);
+    await sync.start();
+    await expect.poll(() => upIn(us)).toEqual(['a']);
+    expect((await region(sync, 'evacuate')).output).toContain(
+      'Services that you may not read may still be served here',
+    );
+  });
+
   test('does not restart the wait for caches when a withdrawn instance is gone', async ({ sync, expect }) => {
     const { us, name } = sync;
     await Promise.all([us.add('u'), us.registry.putService(us.namespace, 'pay', { minDrainMs: 600_000 })]);

@@ -102,3 +102,31 @@ function upIn(history: readonly string[]): string[] {
   const last = new Map(history.map((entry) => [entry[0], entry]));
   return [...last.values()].flatMap((entry) => (entry.endsWith('removed') ? [] : entry.replace(' UP', ''))).sort();
 }
+
+test.for(seeds)('an evacuation whose sync comes and goes (seed %i)', async (seed, { sync, expect }) => {
+  const { us, eu } = sync;
+  const random = seededRandom(seed);
+  const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)] as T;
+  const [local, source] = [new Map<string, Status>(), new Map<string, Status>()];
+  await Promise.all([change(us, local, 'u', 'UP'), change(eu, source, 'a', 'UP')]);
+  const start = () => sync.start({ patterns: sync.patterns('pay'), timing: { failbackMs: 0, leaseTtlMs: 2_000 } });
+  let replica: Awaited<ReturnType<typeof start>> | undefined = await start();
+  expect(await us.region.quorate(`region evacuate --name ${sync.name}`)).toMatchObject({ code: 0 });
+  const upOf = (known: Map<string, Status>) => [...known.keys()].filter((id) => known.get(id) === 'UP').sort();
+  const healthy = async () =>
+    (await us.registry.listInstances(us.namespace, 'pay'))
+      .flatMap(({ id, status, health }) => (status === 'UP' && health === 'PASSING' ? id.replace(/^.*\./, '') : []))
+      .sort();
+  const log: string[] = [];
+
+  for (let step = 1; step <= 12; step++) {
+    const isLocal = random() < 0.5;
+    const [id, status] = [pick(isLocal ? ['u', 'v'] : ['a', 'b']), pick(['UP', 'UP', 'DOWN', 'gone'] as const)];
+    if (step % 4 === 2) replica = replica ? void (await replica.stop()) : await start();
+    log.push(`${id} ${status}${replica ? '' : ' without a sync'}`);
+    await (isLocal ? change(us, local, id, status) : change(eu, source, id, status));
+    // Callers leave this region for exactly as long as the other one is known to serve.
+    const remote = replica ? upOf(source) : [];
+    await expect.poll(healthy, { message: log.join(', ') }).toEqual(remote.length > 0 ? remote : upOf(local));
+  }
+});

@@ -82,7 +82,7 @@ it('reports the local outage and the failover in metrics', async () => {
   for (const id of localIds) report(replica, 'down', id, 'FAILING');
   await index.current();
   const page = new MetricsPage();
-  addInstanceHealthMetrics(page, index, true);
+  addInstanceHealthMetrics(page, index, { leadsSinceMs: 0, machine: replica.machine });
   expect(page.toString().split('\n')).toEqual(
     expect.arrayContaining([
       'quorate_service_unhealthy_ratio{quorate_namespace="default",quorate_service="down"} 1',

@@ -1,6 +1,8 @@
 import type { Command } from 'commander';
+import { need } from '../../../core/model/grant.js';
 import { matchesText } from '../../../core/model/service-pattern.js';
-import { type EvacuatedService, evacuate } from '../../../programs/region/evacuate.js';
+import { type EvacuatedService, evacuate, servedLocally } from '../../../programs/region/evacuate.js';
+import { permissionsOf } from '../../../terminal/auth/permissions.js';
 import { callCommand } from '../../../terminal/call.js';
 import { CommandError } from '../../../terminal/exit-codes.js';
 import { drainedText, pendingText, unconfirmedText } from '../../../terminal/output/drained.js';
@@ -17,7 +19,8 @@ export function evacuateCommand(terminal: Terminal): Command {
       `
 The running sync checks that the other region can serve each of its services, and lists the instances there. If it
 cannot, nothing changes and the exit code is 4. Otherwise all local instances become DRAINING, including those that
-register later, and the command waits for their consumers. Run it again to wait again.
+register later, and the command waits for their consumers. Run it again to wait again. It also names the
+services that are still served here, because no sync selects them or they are excluded.
 
 The evacuation is stored until "quorate region return". It needs "service manage", and works during a freeze.
 
@@ -30,17 +33,21 @@ Examples:
         const operatorName = await session.currentUser();
         const result = await evacuate(session, { ...options, reason, operatorName }, terminal.interrupted());
         const { region, patterns, services } = result;
-        session.printResult(result, () =>
-          table(
-            ['SERVICE', 'EVACUATED TO', 'LOCAL', 'REMOTE', 'DRAIN'],
-            services.map(({ service, local, remote, drained }) => [
-              service,
-              region,
-              local,
-              remote,
-              drained ? drainedText(drained) : '',
-            ]),
-          ),
+        const notEvacuated = await servedLocally(session);
+        const seesAll = permissionsOf(await session.client.auth.whoAmI()).allows(need.services('read'));
+        const rows = services.map(({ service, local, remote, drained }) => [
+          service,
+          region,
+          local,
+          remote,
+          drained ? drainedText(drained) : '',
+        ]);
+        session.printResult({ ...result, notEvacuated }, () =>
+          [
+            table(['SERVICE', 'EVACUATED TO', 'LOCAL', 'REMOTE', 'DRAIN'], rows),
+            ...(notEvacuated.length > 0 ? [`Not evacuated, and still served here: ${notEvacuated.join(', ')}`] : []),
+            ...(seesAll ? [] : ['Services that you may not read may still be served here.']),
+          ].join('\n\n'),
         );
         for (const pattern of patterns)
           if (!services.some(({ service }) => matchesText(pattern, service)))
@@ -61,6 +68,6 @@ function warningOf({ service: path, drained }: EvacuatedService): string | undef
 }
 
 function problemOf({ service, remaining, drained }: EvacuatedService): string | undefined {
-  const problem = remaining > 0 ? 'no remote instance is usable' : drained && pendingText(drained);
+  const problem = remaining > 0 ? 'no remote instance is healthy' : drained && pendingText(drained);
   return problem ? `${service}: ${problem}` : undefined;
 }

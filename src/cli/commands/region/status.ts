@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
+import { confirmationAgeText } from '../../../base/registry/remote-use.js';
 import { getRegion } from '../../../programs/region/region-client.js';
-import { ageText, type SyncStatus, statusOfSyncs } from '../../../programs/region/status.js';
+import { type SyncStatus, statusOfSyncs } from '../../../programs/region/status.js';
 import { callCommand } from '../../../terminal/call.js';
 import { escapeControls, table, time } from '../../../terminal/output/table.js';
 import { withClient } from '../../../terminal/session.js';
@@ -42,7 +43,7 @@ function statusText(syncs: readonly SyncStatus[]): string {
   const services = syncs.flatMap(({ name, services }) =>
     services.map((each) => {
       const { service, state, healthyLocal, remote, suspect } = each;
-      return [service, name, state, healthyLocal, remote, suspect, remote > 0 ? ageText(each) : ''];
+      return [service, name, state, healthyLocal, remote, suspect, remote > 0 ? confirmationAgeText(each) : ''];
     }),
   );
   const notes = syncs.flatMap(notesOf).map((each) => escapeControls(each));

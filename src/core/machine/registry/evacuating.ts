@@ -1,9 +1,10 @@
 /**
- * Keeps the local instances of an evacuated service DRAINING for exactly as long as it has a usable remote one, so an
- * evacuation cannot leave callers without instances. To every reader, it looks like a status override.
+ * Keeps the local instances of an evacuated service DRAINING for exactly as long as it has a healthy remote one, so an
+ * evacuation cannot leave callers with only instances that may be gone. To every reader, it looks like a status override.
  */
 import type { Key } from '../../../base/ids.js';
 import { prefixEnd } from '../../../base/ranges.js';
+import { evacuationReason } from '../../../base/registry/evacuation-override.js';
 import { REGISTRY_ROOT } from '../../model/registry-keys.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import { eachKey } from '../kv/range.js';
@@ -20,8 +21,17 @@ export function evacuationStatusOverride({ services }: Parts, service: string): 
   const evacuation = state && services.regions.inEffect(state);
   if (!evacuation) return undefined;
   const { region, operatorName, atMs } = evacuation;
-  // The reason is stored in replicated state and must stay byte for byte.
-  return { status: 'DRAINING', reason: `evacuated to region ${region}`, operatorName, setAtMs: String(atMs) };
+  return { status: 'DRAINING', reason: evacuationReason(region), operatorName, setAtMs: String(atMs) };
+}
+
+export function hasSuspendedEvacuation({ services, instances }: Parts): boolean {
+  const { regions } = services;
+  if (regions.evacuations.size === 0) return false;
+  const suspended = services.namesWhere((state) => !!regions.covering(state.name) && !regions.inEffect(state));
+  return suspended.some((name) => {
+    const [namespace = '', service = ''] = name.split('/');
+    return instances.countsOf(namespace, service).usable > 0;
+  });
 }
 
 /** Withdraws local instances, or puts them back. The work per log entry is bounded. */

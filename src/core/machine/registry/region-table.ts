@@ -2,6 +2,7 @@
 import { asBuffer, decodeJson } from '../../../base/bytes.js';
 import type { Key, LeaseId } from '../../../base/ids.js';
 import { type JsonObject, parseObject } from '../../../base/json/json-object.js';
+import { since } from '../../../base/levels.js';
 import { covers, type Evacuation, type EvacuationRecord } from '../../model/evacuation.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { EVACUATION_ROOT } from '../../model/registry-keys.js';
@@ -32,6 +33,13 @@ export class RegionTable {
   readonly unsettled = new Set<string>();
   /** The services with held copies that the current log entry has changed. */
   readonly touched = new Set<string>();
+
+  /** Not a property, so that the tables of two members compare equal. */
+  readonly #level: () => number;
+
+  constructor(level: () => number) {
+    this.#level = level;
+  }
 
   onEvacuation({ key, value, deleted, modRevision }: KeyVersion): void {
     const pattern = key.slice(EVACUATION_ROOT.length);
@@ -74,10 +82,11 @@ export class RegionTable {
     return found;
   }
 
-  /** Like `covering`, but only while callers have a remote instance to use instead of the local ones. */
+  /** Like `covering`, but only while callers have a healthy remote instance to use instead of the local ones. */
   inEffect({ name, isCoveredRemotely }: ServiceCounts): Evacuation | undefined {
     if (this.evacuations.size === 0) return undefined;
     if (isCoveredRemotely) return this.covering(name);
+    if (this.#level() >= since.evacuationFallback) return undefined;
     for (const { isUsable } of this.heldCopies(name)) if (isUsable) return this.covering(name);
     return undefined;
   }

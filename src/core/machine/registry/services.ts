@@ -110,7 +110,7 @@ export class ServiceTable {
   private readonly passing = new Set<string>();
   /** Services with suspect instances that the current log entry has changed. */
   private readonly touched = new Set<ServiceState>();
-  readonly regions = new RegionTable();
+  readonly regions = new RegionTable(() => this.level());
   /** The number of listed instances across all services. */
   listed = 0;
   private ended = 0;
@@ -261,6 +261,11 @@ export class ServiceTable {
       const lease = this.leases.get(id);
       if (lease !== undefined) this.leases.shorten(lease, clusterTime(deadline));
     }
+  }
+
+  /** Call this when the feature level changes, because it decides whether an evacuation applies. */
+  onLevelRaised(): void {
+    for (const state of this.states.values()) if (this.regions.covering(state.name)) this.regions.onService(state);
   }
 
   /** Ends a snapshot load. Services that were only loaded must not count as changed by the next log entry. */

@@ -1,5 +1,6 @@
 /** `quorate import --from-zookeeper`. */
 
+import { aclBypassAdvice, aclBypassText } from '../../../base/conditions/cluster.js';
 import { keyOfText } from '../../../base/ids.js';
 import { readSecretFile } from '../../../client/auth/secret-file.js';
 import { parseEndpoint, wantTls } from '../../../client/connection/endpoint-list.js';
@@ -12,7 +13,6 @@ import { counted } from '../../../terminal/output/table.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import type { Listing } from '../listing.js';
 import { ProgressBar } from '../progress.js';
-import { aclBypassAdvice, aclBypassText } from './acl-bypass.js';
 import { TreeCopy } from './tree-copy.js';
 import { ZooKeeperServer } from './zookeeper-server.js';
 

@@ -2,6 +2,7 @@
 
 import type { Calls } from '../../../server/call/calls.js';
 import { ChangeReader } from '../../../server/changes/change-reader.js';
+import type { Conditions } from '../../../server/conditions/conditions.js';
 import type { HttpServer } from '../../../server/http/http-server.js';
 import type { Issuers } from '../../../server/issuers/issuers.js';
 import type { ClusterSurvey } from '../../../server/peer-query/cluster-survey.js';
@@ -44,6 +45,7 @@ import { webhookRoutes } from './webhooks.js';
 export interface HttpApiOptions extends SsoOptions {
   readonly clusterName: string;
   readonly survey: ClusterSurvey;
+  readonly conditions: Conditions;
   readonly instances: ServiceIndex;
   readonly checks?: CheckRunner;
   readonly issuers: Issuers;
@@ -56,7 +58,7 @@ export function serveHttpApi(side: HttpServer, calls: Calls, options: HttpApiOpt
   bindRoutes(side, calls, {
     'GET /config/{namespace}/{key...}': { plain: (call) => onDocument(call, side.originCheck) },
     'GET /services/{namespace}/{service}': { plain: onService },
-    ...clusterRoutes(survey),
+    ...clusterRoutes(survey, options.conditions),
     ...overviewRoutes(calls, index),
     ...changeLogRoutes(new ChangeReader(calls.replica)),
     ...searchRoutes(index),

@@ -4,11 +4,12 @@ import { parseInstant } from '../../../base/text/instant.js';
 import { wallNow } from '../../../base/wall-clock.js';
 import type { PutNamespaceCommand } from '../../../core/machine/commands/put-namespace.js';
 import { checkPattern, coveredBy } from '../../../core/model/config-schema.js';
-import { namesBelow, need } from '../../../core/model/grant.js';
+import { need } from '../../../core/model/grant.js';
 import { checkLabel, checkNamespace, checkRequestId, invalidField } from '../../../core/model/validate.js';
 import type { Access } from '../../../server/call/access.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
+import { visibleFreezes } from '../../../server/conditions/change-facts.js';
 import { checkQueries } from '../../../server/releases/metrics/check.js';
 import {
   checkConditions,
@@ -79,16 +80,12 @@ export function onUnfreeze({ namespace, requestId }: wire.UnfreezeRequest, call:
 
 export function onListFreezes({ read }: wire.ListFreezesRequest, call: UnaryCall<wire.ListFreezesResponseIn>): void {
   call.require(need.status);
-  const isVisible = (namespace: string) =>
-    call.permissions.allows(need.some(need.documents('read', namespace, ''))) ||
-    call.permissions.allows(need.some({ kind: 'service', verb: 'read', ...namesBelow(`${namespace}/`) }));
-  call.read(read, ({ revision, rules }) => {
-    const freezes = [...rules.configuredNamespaces()].sort().flatMap((namespace) => freezeOf(call, namespace) ?? []);
+  call.read(read, (machine) =>
     call.reply({
-      header: headerOf(call.replica, revision),
-      freezes: freezes.filter((each) => isVisible(each.namespace)),
-    });
-  });
+      header: headerOf(call.replica, machine.revision),
+      freezes: visibleFreezes(machine, call.permissions),
+    }),
+  );
 }
 
 function authorize({ namespace, pattern, requestId }: wire.DeletePolicyRequest, call: PolicyCall): void {

@@ -275,6 +275,37 @@ describe('an evacuation', () => {
     expect(region.events()).toMatchObject([{ type: 'service.failover' }]);
   });
 
+  it('gives way to the healthy local instances once the copies expire, and resumes with new ones', () => {
+    const region = new Region(since.evacuationFallback);
+    const statuses = () => [...'abc', 'eu.x'].map((id) => region.stored(id)?.status);
+    region.local('abc', day);
+    region.remote('x', {}, 5_000);
+    region.evacuate();
+    region.all(setStatus('b', 'DRAINING', { operatorName: 'ann' }), setStatus('c', 'DOWN', { operatorName: 'ann' }));
+    expect(region.machine.hasSuspendedEvacuation()).toBe(false);
+    region.advance(6_000);
+    expect(statuses().slice(0, 3)).toEqual(['UP', 'DRAINING', 'DOWN']);
+    expect(region.machine.hasSuspendedEvacuation()).toBe(true);
+    region.advance(6_001);
+    expect(region.stored('eu.x')).toBeUndefined();
+    region.remote('x');
+    expect(statuses()).toEqual(['DRAINING', 'DRAINING', 'DOWN', 'UP']);
+    expect(region.machine.hasSuspendedEvacuation()).toBe(false);
+  });
+
+  it('gives way as soon as the feature level allows it, also on a restarted member', () => {
+    const region = new Region(since.evacuations);
+    region.local('a', day);
+    region.remote('x', {}, 5_000);
+    region.evacuate();
+    region.advance(6_000);
+    expect(region.stored('a')?.status).toBe('DRAINING');
+    const batch = { ...batchFor(region.machine, []), level: since.evacuationFallback };
+    const { writes } = region.rebuilt().apply(batch, () => false);
+    expect(region.apply(batch).writes).toEqual(writes);
+    expect(region.stored('a')?.status).toBe('UP');
+  });
+
   it('withdraws a large service in several revisions, and a new instance in its first', () => {
     const region = new Region(since.evacuations);
     const ids = Array.from({ length: 2_500 }, (_, n) => `i${n}`);
@@ -297,25 +328,34 @@ describe('an evacuation', () => {
     expect(region.machine.evacuations.size).toBe(0);
   });
 
-  it.each([1, 2, 3])('applies exactly while a copy is usable, also after a restart (seed %i)', (seed) => {
-    const random = seededRandom(seed);
-    const pick = <T>(items: readonly T[]) => present(items[Math.floor(random() * items.length)], 'there is a choice');
-    const region = new Region(since.evacuations);
-    const ids = [...'abcde'];
-    for (let step = 0; step < 200; step++) {
-      const local = register(pick(ids), { status: 'UP' }, '', pick([5_000, day]));
-      const remote = register(pick(ids), { origin, status: pick(['UP', 'UP', 'DRAINING']) }, '', 5_000);
-      const evacuation = region.step(pick(['request', 'request', 'start', 'start', 'cancel', 'end']));
-      const command = pick([local, local, remote, deregister(pick(ids)), evacuation, evacuation]);
-      const batch = batchFor(region.machine, [{ command, requestId: '' }]);
-      const { writes } = region.rebuilt().apply(batch, () => false);
-      expect(region.apply(batch).writes).toEqual(writes);
-      region.advance(region.machine.clock + (random() < 0.15 ? pick([6_000, 6_000, 700_000]) : 1));
+  const runs = [1, 2, 3].flatMap((seed) =>
+    [since.evacuations, since.evacuationFallback].map((level) => ({ seed, level })),
+  );
+  it.each(runs)(
+    'applies exactly while a copy serves, also after a restart (seed $seed, level $level)',
+    ({ seed, level }) => {
+      const random = seededRandom(seed);
+      const pick = <T>(items: readonly T[]) => present(items[Math.floor(random() * items.length)], 'there is a choice');
+      const region = new Region(level);
+      const ids = [...'abcde'];
+      for (let step = 0; step < 200; step++) {
+        const local = register(pick(ids), { status: 'UP' }, '', pick([5_000, day]));
+        const remote = register(pick(ids), { origin, status: pick(['UP', 'UP', 'DRAINING']) }, '', 5_000);
+        const evacuation = region.step(pick(['request', 'request', 'start', 'start', 'cancel', 'end']));
+        const command = pick([local, local, remote, deregister(pick(ids)), evacuation, evacuation]);
+        const batch = batchFor(region.machine, [{ command, requestId: '' }]);
+        const { writes } = region.rebuilt().apply(batch, () => false);
+        expect(region.apply(batch).writes).toEqual(writes);
+        region.advance(region.machine.clock + (random() < 0.15 ? pick([6_000, 6_000, 700_000]) : 1));
 
-      const all = ids.flatMap((id) => region.stored(id) ?? []);
-      const hasCopy = all.some((each) => each.origin && each.status === 'UP');
-      const wanted = hasCopy && region.machine.evacuations.get('prod/w*')?.started ? 'DRAINING' : 'UP';
-      expect(all.filter((each) => !each.origin && each.status !== wanted)).toEqual([]);
-    }
-  });
+        const all = ids.flatMap((id) => region.stored(id) ?? []);
+        const hasCopy = all.some(
+          (each) =>
+            each.origin && each.status === 'UP' && (each.health !== 'SUSPECT' || level < since.evacuationFallback),
+        );
+        const wanted = hasCopy && region.machine.evacuations.get('prod/w*')?.started ? 'DRAINING' : 'UP';
+        expect(all.filter((each) => !each.origin && each.status !== wanted)).toEqual([]);
+      }
+    },
+  );
 });

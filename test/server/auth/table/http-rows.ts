@@ -31,6 +31,8 @@ const lists = { lists: true } as const;
 
 export const httpRows: readonly Row[] = [
   row('GET /cluster', 'a name', {}),
+  row('GET /conditions', 'a name', {}),
+  row('DELETE /evacuations/{namespace}/{pattern}', ['service manage prod/web'], { namespace: 'prod', pattern: 'web' }),
   row('POST /cluster/leader', ['members'], { to: 'n2' }),
   row('GET /namespaces', 'a name', {}),
   row('GET /changes', 'a name', {}),

@@ -1,6 +1,8 @@
 import type { Command } from 'commander';
 import { omissions } from '../../../../base/change-kinds.js';
 import { parseDuration } from '../../../../base/text/duration.js';
+import { describeInstant, parseInstant } from '../../../../base/text/instant.js';
+import { confirmed } from '../../../../terminal/auth/prompts.js';
 import { callCommand } from '../../../../terminal/call.js';
 import { freezeText } from '../../../../terminal/output/release-text.js';
 import { namespaceName } from '../../../../terminal/parse.js';
@@ -10,6 +12,7 @@ import type { Terminal } from '../../../../terminal/terminal.js';
 interface Options {
   readonly until: string;
   readonly comment: string;
+  readonly yes?: boolean;
 }
 
 export function freezeCommand(terminal: Terminal): Command {
@@ -17,19 +20,30 @@ export function freezeCommand(terminal: Terminal): Command {
     .argument('<namespace>', 'name of the namespace, such as prod', namespaceName)
     .requiredOption('--until <time>', 'when the freeze ends: +2h, or "2027-03-01 09:00 Europe/Paris"')
     .requiredOption('--comment <text>', 'the reason, shown to everyone whose change is rejected')
+    .option('-y, --yes', 'shorten a longer freeze without asking')
     .addHelpText(
       'after',
       `
-Only administrators can freeze a namespace. Freezing it again replaces the end and the reason. Rollbacks, "quorate
-undo", registrations, drains and --override still work. "quorate status" shows the freeze. Raw keys belong to no
-namespace, so etcd, Consul KV and ZooKeeper clients can still write them.
+Only administrators can freeze a namespace. Freezing it again replaces the end and the reason. If that shortens the
+freeze, there is a warning on standard error, and in a terminal you must confirm.
+
+Rollbacks, "quorate undo", registrations, drains and --override still work. "quorate status" shows the freeze. Raw keys
+belong to no namespace, so etcd, Consul KV and ZooKeeper clients can still write them.
 
 Example:
   quorate config freeze prod --until +2h --comment "incident 4711"`,
     )
-    .action((namespace: string, { until, comment: reason }: Options, self: Command) =>
-      withClient(self, terminal, async ({ client, format, currentUser, printResult }) => {
+    .action((namespace: string, { until, comment: reason, yes }: Options, self: Command) =>
+      withClient(self, terminal, async ({ client, format, currentUser, printResult, askAboutCluster }) => {
         const end = parseDuration(until) === undefined ? until : `+${until}`;
+        const endMs = parseInstant(end, 'until', Date.now());
+        const longer = (await client.config.policies.freezes()).find(
+          (each) => each.namespace === namespace && each.untilMs > endMs,
+        );
+        if (longer) {
+          terminal.writeError(`warning: this shortens the current freeze: ${freezeText(longer)}`);
+          if (!yes) await confirmed(`End it at ${describeInstant(endMs, Date.now())} instead?`, { askAboutCluster });
+        }
         const freeze = await client.config.policies.freeze(namespace, {
           reason,
           until: end,
