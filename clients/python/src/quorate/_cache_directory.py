@@ -25,7 +25,8 @@ class CacheDirectory:
         self._unchecked: list[Path] = []
         # Asking about these again would only fill the audit log.
         self._rejected: set[str] = set()
-        self._postpone()
+        # 0 until a member has sent a current response.
+        self._sweep_at = 0.0
 
     def file_of(self, name: str) -> Path:
         return self._path / f"{quote(name, safe='')}.json"

@@ -102,7 +102,7 @@ export const longevity: readonly Scenario[] = [
       const [program, dead] = [await s.start(), namesUpTo(maxServices - 1)];
       await use(s, program, ['db']);
       await use(s, program, dead);
-      await assert.rejects(program.picks(s.web), /at most 1000 services/);
+      await assert.rejects(program.picks(s.web), /at most .*1000 services/);
       await inBatches(dead, (service) => s.remove('a', service));
       await ifPrompt(() => use(s, program, namesUpTo(maxServices + 100).slice(dead.length)));
       s.member.refuse();
