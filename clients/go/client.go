@@ -25,7 +25,7 @@ type Config struct {
 	Endpoints []string     // Every member, as host:port or as a URL. The default is QUORATE_ENDPOINTS.
 	Token     string       // The default is QUORATE_TOKEN.
 	TokenFile string       // Reread for every request. The default is QUORATE_TOKEN_FILE.
-	TLS       *tls.Config  // Enables TLS. The default trusts QUORATE_CACERT, if that is set.
+	TLS       *tls.Config  // Enables TLS. The default uses QUORATE_CACERT, QUORATE_CERT and QUORATE_KEY.
 	Logger    *slog.Logger // The default is slog.Default().
 	// Transport carries the requests to members, with its own TLS settings. The default uses no proxy.
 	Transport http.RoundTripper

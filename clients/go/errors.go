@@ -63,6 +63,9 @@ func (r *retries) err() error {
 func (r *retries) note(err error, pause time.Duration) time.Duration {
 	previous := r.err()
 	if r.last.Store(&err); err == nil {
+		if previous != nil {
+			r.log.Info("quorate: the request has recovered")
+		}
 		return pause
 	}
 	if fmt.Sprint(previous) != err.Error() {

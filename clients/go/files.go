@@ -1,16 +1,9 @@
 package quorate
 
 import (
-	"cmp"
-	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
-	"fmt"
-	"net"
 	"os"
 	"path/filepath"
-	"sync/atomic"
 )
 
 const temporaryPrefix = ".quorate-"
@@ -27,28 +20,4 @@ func replaceFile(path string, content []byte) error {
 		return err
 	}
 	return os.Rename(file.Name(), path)
-}
-
-// A caFile holds the CA certificates to trust. It is reread for each connection, so that it can be rotated.
-type caFile struct {
-	path string
-	pool atomic.Pointer[x509.CertPool]
-}
-
-func (f *caFile) read() error {
-	pool := x509.NewCertPool()
-	if pem, err := os.ReadFile(f.path); !pool.AppendCertsFromPEM(pem) {
-		return cmp.Or(err, fmt.Errorf("no certificate in %s", f.path))
-	}
-	f.pool.Store(pool)
-	return nil
-}
-
-func (f *caFile) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	// The last certificates stay if the file is a pipe, or is unusable in the middle of a rotation.
-	if info, err := os.Stat(f.path); err == nil && info.Mode().IsRegular() {
-		_ = f.read()
-	}
-	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: requestTimeout}, Config: &tls.Config{RootCAs: f.pool.Load()}}
-	return dialer.DialContext(ctx, network, address)
 }

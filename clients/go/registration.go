@@ -13,6 +13,9 @@ import (
 
 const (
 	heartbeat = 3 * time.Second // The cluster's default TTL is 10 s.
+	// With the same request ID, a retry gets the same lease, but also the same error, such as that of a full quota. After
+	// one TTL, that lease would have expired anyway.
+	requestIDLifetime = 10 * time.Second
 	// How long a drain waits for consumers to confirm it, in total and in one request.
 	drainWait, drainRequestWait = 20 * time.Second, 2 * time.Second
 	maxDrain                    = 10 * time.Minute
@@ -26,6 +29,7 @@ type registration struct {
 	retries                retries
 	instance               Instance
 	path, lease, requestID string
+	requestIDUntil         time.Time
 	// stop ends the heartbeats after the request in progress, and abort ends that request too.
 	stop, abort context.CancelFunc
 	stopped     chan struct{}
@@ -81,8 +85,9 @@ func (r *registration) step(running, requests context.Context) error {
 		}
 		r.log.Warn("quorate: the registration was lost; registering again")
 	}
-	// With the same request ID, a retry returns the same lease.
-	r.lease, r.requestID = "", cmp.Or(r.requestID, fmt.Sprintf("go-%x", rand.Uint64()))
+	if r.lease = ""; time.Now().After(r.requestIDUntil) {
+		r.requestID, r.requestIDUntil = fmt.Sprintf("go-%x", rand.Uint64()), time.Now().Add(requestIDLifetime)
+	}
 	body := struct {
 		Instance
 		RequestID string `json:"requestId"`
@@ -92,7 +97,7 @@ func (r *registration) step(running, requests context.Context) error {
 	read := into(&granted, func(g *grant) bool { return g.Lease != "" })
 	err := r.send(requests, request{method: http.MethodPut, path: r.path, body: body, read: read})
 	if err == nil {
-		r.lease, r.requestID = granted.Lease, ""
+		r.lease, r.requestIDUntil = granted.Lease, time.Time{}
 	}
 	return err
 }

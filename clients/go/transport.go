@@ -74,18 +74,18 @@ func newTransport(config Config) (*transport, error) {
 	if config.Token != "" && config.TokenFile != "" {
 		return nil, errors.New("specify a token or a token file, not both")
 	}
-	var ca *caFile
-	if path := os.Getenv("QUORATE_CACERT"); config.TLS == nil && path != "" {
-		ca = &caFile{path: path}
-		if err := ca.read(); err != nil {
+	scheme := "http://"
+	if config.TLS != nil || os.Getenv("QUORATE_CACERT") != "" || strings.Contains(strings.Join(config.Endpoints, ","), "https://") {
+		scheme = "https://"
+	}
+	var files *tlsFiles
+	if scheme == "https://" && config.TLS == nil {
+		var err error
+		if files, err = tlsFilesFromEnv(); err != nil {
 			return nil, err
 		}
 	}
-	t := &transport{polls: newChannel(config, ca), control: newChannel(config, ca), tokenFile: config.TokenFile}
-	scheme := "http://"
-	if config.TLS != nil || ca != nil || strings.Contains(strings.Join(config.Endpoints, ","), "https://") {
-		scheme = "https://"
-	}
+	t := &transport{polls: newChannel(config, files), control: newChannel(config, files), tokenFile: config.TokenFile}
 	for _, endpoint := range config.Endpoints {
 		if endpoint = strings.TrimSpace(endpoint); !strings.Contains(endpoint, "://") {
 			endpoint = scheme + endpoint
@@ -102,7 +102,7 @@ func newTransport(config Config) (*transport, error) {
 	return t, t.readToken()
 }
 
-func newChannel(config Config, ca *caFile) *channel {
+func newChannel(config Config, files *tlsFiles) *channel {
 	c := &channel{http: config.Transport, turn: make(chan struct{}, 1), onFailover: func(int64) {}, stale: map[int64]bool{}}
 	if c.http == nil {
 		// It uses no proxy and follows no redirects, so the token goes only to members.
@@ -112,8 +112,8 @@ func newChannel(config Config, ca *caFile) *channel {
 			TLSHandshakeTimeout: requestTimeout,
 			DisableCompression:  true,
 		}
-		if c.http = direct; ca != nil {
-			direct.DialTLSContext = ca.dial
+		if c.http = direct; files != nil {
+			direct.DialTLSContext = files.dial
 		}
 	}
 	return c

@@ -57,9 +57,9 @@ export class Fixtures {
     return { original, copy };
   });
 
-  /** Requires TLS and authentication. */
+  /** Requires TLS, and authentication with a token or a client certificate. */
   readonly secure = lazily(async (): Promise<Site> => {
-    const site = await this.start({ tls: true });
+    const site = await this.start({ tls: { clients: 'optional' } });
     const root = { user: 'root', password: 'only an example' };
     await site.admin.auth.enable(root.user, root.password);
     return { ...site, admin: this.adminOf(site.cluster, root) };

@@ -8,6 +8,7 @@ import { counts } from './scenarios/counts.js';
 import { discovery } from './scenarios/discovery.js';
 import { documents } from './scenarios/documents.js';
 import { longevity } from './scenarios/longevity.js';
+import { recovery } from './scenarios/recovery.js';
 import { registration } from './scenarios/registration.js';
 import { shutdown } from './scenarios/shutdown.js';
 import { startup } from './scenarios/startup.js';
@@ -19,6 +20,7 @@ export const scenarios = {
   documents,
   caches,
   startup,
+  recovery,
   counts,
   shutdown,
   longevity,

@@ -36,8 +36,9 @@ class Client:
     """A thread-safe client. Close it or use it in a `with` block. Its watches continue in a forked child.
 
     `instance` describes this process; omit it in a program that is not part of a service. The next arguments default
-    to QUORATE_ENDPOINTS, QUORATE_TOKEN or QUORATE_TOKEN_FILE, and QUORATE_CACERT. `cache_dir`, by default
-    QUORATE_CACHE_DIR, keeps the last instances of each service, for a start without the cluster.
+    to QUORATE_ENDPOINTS, QUORATE_TOKEN or QUORATE_TOKEN_FILE, and QUORATE_CACERT with QUORATE_CERT and QUORATE_KEY.
+    `cache_dir`, by default QUORATE_CACHE_DIR, keeps the last instances of each service, for a start without the
+    cluster.
 
     SIGTERM reaches the program only once the instance is drained. If you pass `handle_signals=False`, call `drain`
     before the server stops listening.
@@ -62,7 +63,7 @@ class Client:
             token, token_file = os.environ.get("QUORATE_TOKEN", ""), os.environ.get("QUORATE_TOKEN_FILE", "")
         if token and token_file:
             raise ValueError("specify a token or a token file, not both")
-        members = Members(endpoints, token, os.fspath(token_file), tls or os.environ.get("QUORATE_CACERT", ""))
+        members = Members(endpoints, token, os.fspath(token_file), tls)
         cache_dir = cache_dir or os.environ.get("QUORATE_CACHE_DIR", "")
         zone = instance.zone if instance else os.environ.get("QUORATE_ZONE", "")
         self._process = Process(members, _consumer_of(instance), zone, self._start_in_worker)

@@ -1,5 +1,6 @@
 """The members of the cluster, the one in use, and the credentials for them."""
 
+import os
 import random
 import re
 import socket
@@ -8,12 +9,12 @@ import threading
 import time
 from collections import Counter
 from collections.abc import Sequence
-from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.parse import SplitResult, urlsplit
 
 from ._errors import NoQuorum, QuorateError
+from ._tls import TlsFiles
 
 # The retries of an endpoint before each one that has never responded, and the time in which they must start.
 MAX_RETRIES = 3
@@ -29,21 +30,16 @@ class Target(NamedTuple):
 
 
 class Members:
-    def __init__(self, endpoints: Sequence[str], token: str, token_file: str, tls: ssl.SSLContext | str) -> None:
-        """`tls` is a context, or else the path of a CA file, which may be empty."""
-        is_secure = bool(tls) or any(each.startswith("https://") for each in endpoints)
+    def __init__(self, endpoints: Sequence[str], token: str, token_file: str, tls: ssl.SSLContext | None) -> None:
+        is_secure = bool(tls or os.environ.get("QUORATE_CACERT")) or any(each.startswith("https://") for each in endpoints)
         self._urls = [_parse_endpoint(each, "https" if is_secure else "http") for each in endpoints]
         if not self._urls:
             raise ValueError("at least one endpoint is required")
         self.endpoints = sorted({_authority_of(each) for each in self._urls})
         # The identity that a member has last sent, or "".
         self.cluster = ""
-        self._ca_file = Path(tls).absolute() if tls and isinstance(tls, str) else None
-        self._ca = b""
-        self._owns_tls = isinstance(tls, str)
-        self._tls = None if isinstance(tls, str) else tls
-        self._read_ca()
-        self._tls = self._tls or (ssl.create_default_context() if is_secure else None)
+        self._tls = tls
+        self._tls_files = TlsFiles() if is_secure and not tls else None
         self._token_file = Path(token_file).absolute() if token_file else None
         self.token = _check_token(self._token_file.read_text() if self._token_file else token, bool(token_file))
         self._lock = threading.Lock()
@@ -58,16 +54,15 @@ class Members:
     def reset(self) -> None:
         """Replaces what a fork or monkey-patching has made unusable. The current member stays, since it works."""
         self._lock = threading.Lock()
-        if self._tls and self._owns_tls and self.has_unpatched_tls:
-            # The file may have been a pipe, or be unreadable now that the worker has dropped its privileges.
-            cas = b"".join(self._tls.get_ca_certs(binary_form=True)) if self._ca_file else None
-            self._tls = ssl.create_default_context(cafile=None if cas else self._ca_file, cadata=cas)
+        if self._tls_files and self.has_unpatched_tls:
+            self._tls_files.recreate()
 
     @property
     def has_unpatched_tls(self) -> bool:
         """The sockets of a context from before gevent's patch would block all greenlets."""
         is_patched = ssl.SSLContext.__module__.startswith("gevent")
-        return is_patched and self._tls is not None and not isinstance(self._tls, ssl.SSLContext)
+        context = self._tls_files.context if self._tls_files else self._tls
+        return is_patched and context is not None and not isinstance(context, ssl.SSLContext)
 
     def note_cluster(self, identity: str) -> None:
         if re.fullmatch(r"[0-9a-z-]{1,64}", identity):
@@ -100,10 +95,8 @@ class Members:
         return ""
 
     def tls(self) -> ssl.SSLContext | None:
-        """Returns the context for a new connection. The last CA stays if its file is unusable, as in a rotation."""
-        with suppress(OSError):
-            self._read_ca()
-        return self._tls
+        """Returns the context for a new connection."""
+        return self._tls_files.reread() if self._tls_files else self._tls
 
     @property
     def size(self) -> int:
@@ -112,13 +105,6 @@ class Members:
     @property
     def has_next_address(self) -> bool:
         return len(self._targets) > 1
-
-    def _read_ca(self) -> None:
-        if self._ca_file and (not self._tls or self._ca_file.is_file()):
-            # A pipe can be read only once.
-            ca = self._ca_file.read_bytes() if self._ca_file.is_file() else b""
-            if ca != self._ca or not self._tls:
-                self._tls, self._ca = ssl.create_default_context(cafile=self._ca_file), ca
 
     def _resolve(self, url: SplitResult) -> list[Target]:
         try:

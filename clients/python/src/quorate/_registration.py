@@ -15,6 +15,9 @@ from ._process import RECHECK_SECONDS
 from ._threads import Task
 
 HEARTBEAT_SECONDS = 3  # The cluster's default TTL is 10 s.
+# With the same request ID, a retry gets the same lease, but also the same error, such as that of a full quota. After one
+# TTL, that lease would have expired anyway.
+REQUEST_ID_SECONDS = 10
 # How long an instance stays STARTING while its port does not accept connections.
 LISTEN_SECONDS = 5
 # How long a drain waits for consumers to confirm it, in total and in one request.
@@ -42,7 +45,7 @@ class Registration:
         self._path = f"services/{quote(check_name(instance.service))}/instances/{quote(instance.id, safe='')}"
         self._fields = {name: value for name, value in vars(instance).items() if name not in ("service", "id")}
         self._fields["metadata"] = dict(instance.metadata)
-        self._request_id = str(uuid.uuid4())
+        self._request_id, self._request_id_until = "", -math.inf
         self._lease = ""
         self._retries = Retries(self._name)
         self._is_settled = threading.Event()
@@ -106,10 +109,11 @@ class Registration:
                 log.warning("%s was lost; registering again", self._name)
                 self._lease = ""
         if not self._lease:
-            # With the same request ID, a retry returns the same lease.
+            if (now := time.monotonic()) >= self._request_id_until:
+                self._request_id, self._request_id_until = str(uuid.uuid4()), now + REQUEST_ID_SECONDS
             body = {**self._fields, "status": "UP" if self._is_listening else "STARTING", "requestId": self._request_id}
             self._lease = self._channel.request("PUT", self._path, body, _read_lease)
-            self._request_id = str(uuid.uuid4())
+            self._request_id_until = -math.inf
             self._is_settled.set()
         if not self._is_listening and self._await_listener():
             self._send("PUT", "/status", {"status": "UP"})

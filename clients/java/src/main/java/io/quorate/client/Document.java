@@ -127,10 +127,11 @@ public final class Document<T> extends Subscription {
   void receive(Update update) {
     synchronized (lock) {
       if (!update.tag().equals(tag)) {
+        // The program's code gets its own thread, so that it cannot hold up the poll. If that cannot start, the old tag
+        // makes the member send the update again.
+        applier = applier == null ? Retries.start(name, this::applyAll) : applier;
         tag = update.tag();
         next = update;
-        // The program's code gets its own thread, so that it cannot hold up the poll.
-        applier = applier == null ? Retries.start(name, this::applyAll) : applier;
       }
     }
   }

@@ -6,9 +6,6 @@ import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.CertificateFactory;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
@@ -22,7 +19,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManagerFactory;
 
 /** The members of the cluster, the one in use, and the credentials for them. */
 final class Members {
@@ -56,16 +52,15 @@ final class Members {
   /** The addresses of the current endpoint that have not failed yet. */
   private final Deque<Target> targets = new ArrayDeque<>();
   private int index;
-  private final Path caFile;
-  private volatile SSLSocketFactory tls;
+  private final TlsFiles tlsFiles;
+  private final SSLSocketFactory tls;
   volatile String token;
   /** The cluster's identity, or null until a member has sent it. */
   volatile String cluster;
 
   Members(Map<String, String> settings, SSLContext context) throws IOException {
     String list = settings.getOrDefault("QUORATE_ENDPOINTS", "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103");
-    String ca = settings.get("QUORATE_CACERT");
-    boolean isSecure = context != null || ca != null || list.contains("https://");
+    boolean isSecure = context != null || settings.get("QUORATE_CACERT") != null || list.contains("https://");
     endpoints = Stream.of(list.strip().split("[,\\s]+"))
         .map(each -> parseEndpoint(each.contains("://") ? each : (isSecure ? "https://" : "http://") + each)).toList();
     index = ThreadLocalRandom.current().nextInt(endpoints.size());
@@ -75,12 +70,8 @@ final class Members {
       throw new IllegalArgumentException("specify a token or a token file, not both");
     }
     readToken();
-    caFile = context == null && ca != null ? Path.of(ca) : null;
-    if (context != null || ca != null) {
-      tls = (context == null ? trusting(caFile) : context).getSocketFactory();
-    } else {
-      tls = isSecure ? (SSLSocketFactory) SSLSocketFactory.getDefault() : null;
-    }
+    tls = context == null ? null : context.getSocketFactory();
+    tlsFiles = isSecure && context == null ? new TlsFiles(settings) : null;
   }
 
   int size() {
@@ -127,14 +118,9 @@ final class Members {
     return current();
   }
 
-  /** Returns the factory for a new connection, which trusts the current content of the CA file. */
+  /** Returns the factory for a new connection. */
   SSLSocketFactory tls() {
-    try {
-      tls = caFile != null && Files.isRegularFile(caFile) ? trusting(caFile).getSocketFactory() : tls;
-    } catch (IOException e) {
-      // The file may be unusable in the middle of a rotation.
-    }
-    return tls;
+    return tlsFiles == null ? tls : tlsFiles.reread();
   }
 
   /** Keeps the current token if the file is unusable, as it may be during a rotation. Returns the problem. */
@@ -154,26 +140,6 @@ final class Members {
       throw new IOException("a token must be one word of printable ASCII");
     }
     token = text;
-  }
-
-  private static SSLContext trusting(Path caFile) throws IOException {
-    try (var input = Files.newInputStream(caFile)) {
-      var store = KeyStore.getInstance(KeyStore.getDefaultType());
-      store.load(null, null);
-      for (var certificate : CertificateFactory.getInstance("X.509").generateCertificates(input)) {
-        store.setCertificateEntry("ca-" + store.size(), certificate);
-      }
-      if (store.size() == 0) {
-        throw new IOException("no certificate in " + caFile);
-      }
-      var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      trust.init(store);
-      var context = SSLContext.getInstance("TLS");
-      context.init(null, trust.getTrustManagers(), null);
-      return context;
-    } catch (GeneralSecurityException e) {
-      throw new IOException("cannot use the certificates in " + caFile, e);
-    }
   }
 
   private static URI parseEndpoint(String url) {

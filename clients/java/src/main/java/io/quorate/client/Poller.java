@@ -191,8 +191,16 @@ final class Poller {
 
   private void runPolls() {
     try {
-      for (var request = nextPoll(0); request != null; ) {
-        request = nextPoll(poll(request));
+      for (long pauseMs = 0; ; ) {
+        try {
+          var request = nextPoll(pauseMs);
+          if (request == null) {
+            return;
+          }
+          pauseMs = poll(request);
+        } catch (RuntimeException | VirtualMachineError e) {
+          pauseMs = retries.failedUnexpectedly(e);
+        }
       }
     } catch (InterruptedException e) {
       LOG.log(Level.WARNING, "the poll for documents and services was interrupted");

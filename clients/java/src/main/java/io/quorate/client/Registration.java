@@ -16,6 +16,9 @@ import java.util.concurrent.TimeUnit;
 /** Keeps an instance registered, and registers it again if it is lost. */
 final class Registration {
   private static final int HEARTBEAT_MS = 3_000; // The cluster's default TTL is 10 s.
+  // With the same request ID, a retry gets the same lease, but also the same error, such as that of a full quota. After
+  // one TTL, that lease would have expired anyway.
+  private static final int REQUEST_ID_MS = 10_000;
   // How long a drain waits for consumers to confirm it, in total and in one request.
   private static final int DRAIN_MS = 20_000;
   private static final int DRAIN_REQUEST_MS = 2_000;
@@ -43,7 +46,8 @@ final class Registration {
   private final Outage outage;
   private final CountDownLatch stopped = new CountDownLatch(1);
   private final Thread thread;
-  private String requestId = UUID.randomUUID().toString();
+  private String requestId;
+  private Deadline requestIdEnd;
   private volatile String lease;
   private volatile boolean hasTried;
   private Deadline giveUpAt;
@@ -101,6 +105,8 @@ final class Registration {
           pauseMs = HEARTBEAT_MS;
         } catch (QuorateException e) {
           pauseMs = stopped.getCount() == 0 ? 0 : retries.failed(e);
+        } catch (RuntimeException | VirtualMachineError e) {
+          pauseMs = retries.failedUnexpectedly(e);
         }
         hasTried = true;
         outage.wake();
@@ -124,12 +130,15 @@ final class Registration {
         lease = null;
       }
     }
-    // With the same request ID, a retry returns the same lease.
+    if (requestId == null || requestIdEnd.hasPassed()) {
+      requestId = UUID.randomUUID().toString();
+      requestIdEnd = Deadline.in(REQUEST_ID_MS);
+    }
     var body = Map.of("address", instance.address(), "port", instance.port(), "zone", instance.zone(),
         "version", instance.version(), "weight", instance.weight(), "metadata", instance.metadata(),
         "requestId", requestId);
     lease = channel.send(new Request<>("PUT", path, body, 0, Granted.class), Deadline.NEVER).lease();
-    requestId = UUID.randomUUID().toString();
+    requestId = null;
   }
 
   private void drain(Deadline end) throws QuorateException, InterruptedException {

@@ -24,6 +24,11 @@ final class Retries {
     return ThreadLocalRandom.current().nextLong(500, 1_500);
   }
 
+  /** Like {@link #failed}, for an error such as a lack of memory, which must not end the task for good. */
+  long failedUnexpectedly(Throwable cause) {
+    return failed(QuorateException.unreachable(cause.toString()));
+  }
+
   void succeeded() {
     if (error != null) {
       LOG.log(Level.INFO, what + " has recovered");
