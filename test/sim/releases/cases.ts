@@ -72,8 +72,8 @@ function ordinary(perSecond: number, workload: Partial<Workload>): Partial<Chang
 
 const fiveTimes = harm('slows requests', { factor: 5 });
 const routes = [
-  { medianMs: 8, share: 0.6 },
-  { medianMs: 150, share: 0.3 },
+  { medianMs: 8, share: 0.75 },
+  { medianMs: 150, share: 0.15 },
   { medianMs: 1_500, share: 0.1 },
 ];
 const cache = (halfLifeMs: number) => ({ routes: [{ medianMs: 8, share: 1 }], cache: { missMs: 120, halfLifeMs } });
@@ -111,11 +111,11 @@ const cases: readonly (readonly [string, Change['expected'], Partial<Change & Sc
   ['requests take five times as long', rolledBack(2), harm('slows requests', { factor: 5 })],
   ['requests take half as long again', promoted(0), harm('slows requests', { factor: 1.5 })],
   ['a sole instance gets slow', rolledBack(1), { ...harm('slows requests'), services: [{ ...web, size: 1 }] }],
-  ['a heavy tail gets slower', rolledBack(2, 'slower'), { ...ordinary(6, { sigma: 1.4 }), ...fiveTimes }],
+  ['a heavy tail gets slower', rolledBack(2, 'slower'), { ...ordinary(3, { sigma: 1.5 }), ...fiveTimes }],
   ['mixed routes get slower', rolledBack(2, 'slower'), { ...ordinary(6, { routes }), ...fiveTimes }],
   ['a quiet service gets slower', rolledBack(2, 'slower'), { ...ordinary(1, { sigma: 1.4 }), ...fiveTimes }],
   ['instances fail for 3 s now and then', promoted(0), ordinary(10, { bursts: { forMs: 3_000, everyMs: 300_000 } })],
-  ['instances often fail for 1 s', promoted(0), ordinary(20, { bursts: { forMs: 1_000, everyMs: 100_000 } })],
+  ['instances often fail for 1 s', promoted(0), ordinary(30, { bursts: { forMs: 1_000, everyMs: 100_000 } })],
   ['a change empties a cache', promoted(0), ordinary(9, cache(21_000))],
   ['a change empties a cache that fills slowly', promoted(0), ordinary(9, cache(42_000))],
   ['four callers move', promoted(1), ordinary(6, { callers: { count: 4, moveEveryMs: 180_000 } })],
