@@ -66,7 +66,8 @@ describeInBrowser('incidents in the console', (visit) => {
     await press(card.getByRole('listitem').first(), /^Undo change/);
     for (const id of ['i2', 'i3']) await setStatus(id, 'UP');
     await sees(page, 'Nothing needs attention');
-    await sees(page.getByRole('dialog'), 'Set pay/api/i3 to DOWN');
+    // Which override started the incident depends on whether they share a point of the series.
+    await sees(page.getByRole('dialog'), /Set pay\/api\/i[23] to DOWN/);
   });
 
   it('gives the services that fail after the same change one card', async () => {

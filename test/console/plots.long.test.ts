@@ -46,7 +46,10 @@ describeInBrowser('a plot', (visit) => {
     await page.mouse.move(0, 0);
     await tooltip.waitFor({ state: 'detached' });
 
+    // The start of the period moves, but the first value stays.
     await slider.press('Home');
+    await slider.press('ArrowRight');
+    await sees(tooltip, 'Usable 1');
     const when = await time.innerText();
     await register(2);
     await plot.getByRole('img', { name: /^Usable: (between 1 and )?2/ }).waitFor();
