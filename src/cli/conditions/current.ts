@@ -38,7 +38,10 @@ async function listedByMember(
   const responding = members.filter(({ status }) => status);
   const listing = responding.filter(({ status }) => (status?.knownLevel ?? 0) >= since.conditions);
   const candidates = listing.length > 0 ? listing : responding;
-  const member = candidates.find(({ name }) => name === leader) ?? candidates[0];
+  const member =
+    candidates.find(({ name }) => name === leader) ??
+    candidates.find(({ status }) => status?.appliedIndex) ??
+    candidates[0];
   if (!member?.status) return { conditions: [], wasRead: false };
   const state = { level: member.status.level, hasQuorum: leader !== undefined };
   const only = { ...servers, endpoints: [member.address], timeoutMs };

@@ -6,6 +6,7 @@ import { conditionTypes, type Facts, findConditions, isListedIn } from '../../ba
 import { wallNow } from '../../base/wall-clock.js';
 import { Permissions } from '../../core/model/permissions.js';
 import { type MetricsPage, seconds } from '../../net/http/metrics-page.js';
+import { emptyMemberError } from '../../replica/membership/recovery-watch.js';
 import type { Access } from '../call/access.js';
 import type { Calls } from '../call/calls.js';
 import { type ClusterSurvey, localClusterState } from '../peer-query/cluster-survey.js';
@@ -22,7 +23,9 @@ export class Conditions {
     private readonly index: ServiceIndex,
   ) {}
 
+  /** @throws QuorateError NO_QUORUM if this member has no data, because its list would wrongly be empty */
   async list(call: Access): Promise<ClusterCondition[]> {
+    if (this.calls.replica.isEmpty) throw emptyMemberError();
     // The index takes memory, so a cluster without a region sync does not load it for this.
     const needsIndex = call.machine.servicesAcrossRegions().length > 0;
     const [{ cluster, credentials }] = await Promise.all([this.survey.read(), needsIndex && this.index.current()]);
