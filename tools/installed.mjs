@@ -9,6 +9,7 @@ export const condaPrefix = path.join(cache, 'conda');
 export const envoyPrefix = path.join(cache, 'envoy');
 export const helm3Prefix = path.join(cache, 'helm3');
 export const keycloakPrefix = path.join(cache, 'keycloak');
+export const python314Prefix = path.join(cache, 'python3.14');
 
 /** Under root, Patroni runs as `nobody`, who cannot read root's home directory. */
 export const patroniPrefix = process.getuid?.() === 0 ? '/var/cache/quorate-patroni' : path.join(cache, 'patroni');
@@ -22,4 +23,5 @@ export const programDirectories = [
   path.join(condaPrefix, 'bin'),
   path.join(envoyPrefix, 'bin'),
   path.join(patroniPrefix, 'bin'),
+  path.join(python314Prefix, 'bin'),
 ];

@@ -130,7 +130,7 @@ const tasks = {
       vitest('test/programs/sync/programs/vitest.config.ts'),
     ],
     drills: [
-      'Failed requests of every kind of consumer, including Envoy and Spring, during deployments and crashes, clients after a restore, and the release and discovery drills with the Python, Go and Java libraries; parts: discovery, libraries, outcomes, restore (25 min; needs Linux, Envoy, Prometheus, Python, Go, Java 17, Maven and a full clone)',
+      'Failed requests of every kind of consumer, including Envoy and Spring, during deployments and crashes, clients after a restore, and the release and discovery drills with the Python, Go and Java libraries; parts: discovery, libraries, outcomes, restore, verdicts (38 min; needs Linux, Envoy, Prometheus, Python, Go, Java 17, Maven and a full clone)',
       { needs: ['go', 'java', 'python', 'envoy', 'promtool', 'full-clone'], reads: ['src/protocols', 'clients'] },
       vitest('test/drills/vitest.config.ts'),
     ],
@@ -178,6 +178,20 @@ const tasks = {
       "Linters and the guides' programs for the Python, Go and Java libraries, without and with TLS and authentication; parts: python, go, java (3 min; needs Python 3.10, Go 1.26, a C compiler, Java 17 and Maven)",
       { needs: ['go', 'c-compiler', 'java', 'python'], reads: ['clients'] },
       [...ts('test/clients/main.ts'), '--lint', '--both'],
+    ],
+    'new-python': [
+      "The Python library's own tests on Python 3.14, which starts and ends child processes differently (1 min; needs python3.14)",
+      { needs: ['python3.14'], reads: ['clients/python'] },
+      [
+        'env',
+        'PYTHONPATH=clients/python/src',
+        'python3.14',
+        '-B',
+        '-m',
+        'unittest',
+        'discover',
+        'clients/python/tests',
+      ],
     ],
     spring: [
       "Merged layers against Spring Boot's own loaders; --files FOLDER uses yours (needs Java 17 and Maven)",

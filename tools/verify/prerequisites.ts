@@ -1,6 +1,13 @@
 /** The prerequisites that tasks.mjs can name: how to check for each, and how to install it. */
 import path from 'node:path';
-import { condaPrefix, envoyPrefix, helm3Prefix, keycloakPrefix, patroniPrefix } from '../installed.mjs';
+import {
+  condaPrefix,
+  envoyPrefix,
+  helm3Prefix,
+  keycloakPrefix,
+  patroniPrefix,
+  python314Prefix,
+} from '../installed.mjs';
 import type { Command } from '../tasks.mjs';
 import type { Prerequisite } from './runner.js';
 
@@ -62,6 +69,7 @@ const recipes: Record<string, Recipe> = {
   go: { install: [['bash', '.ci/install-go']] },
   helm: conda('kubernetes-helm=4', onPath('helm')),
   helm3: conda('kubernetes-helm=3', [path.join(helm3Prefix, 'bin/helm'), 'version'], helm3Prefix),
+  'python3.14': conda('python=3.14', ['python3.14', '--version'], python314Prefix),
   rust: conda('rust=1', onPath('cargo')),
   rclone: conda('rclone=1', onPath('rclone')),
   kubernetes: conda(

@@ -50,6 +50,18 @@ class ProcessTest(MemberTest):
                 self.start(code).wait(30)
                 self.assertEqual(self.exits(), [expected])
 
+    def test_the_wrapped_functions_still_behave_like_builtins(self):
+        for code in (
+            "type('Worker', (), {'exit': sys.exit})().exit(3)",
+            "type('Worker', (), {'exit': os._exit})().exit(3)",
+            "import pickle; pickle.loads(pickle.dumps(sys.exit))(3)",
+            "import pickle; pickle.loads(pickle.dumps(os._exit))(3)",
+            "assert sys.exit.__name__ == 'exit'; os._exit(status=3)",
+        ):
+            with self.subTest(code):
+                self.member.requests.clear()
+                self.assertEqual((self.start(code).wait(30), self.exits()), (3, ["crash exit status 3"]))
+
     def test_sigterm_still_ends_a_program_without_a_handler(self):
         child = self.start("client.register(); print(); time.sleep(60)")
         child.stdout.readline()

@@ -5,9 +5,10 @@ import signal
 import sys
 import threading
 from collections.abc import Callable
-from functools import partial
 from types import FrameType
 from typing import Any
+
+from ._wrap import wrap
 
 # A program's own signal handler may end with these statuses, which do not mean that it has failed.
 _SIGNAL_STATUSES = (128 + signal.SIGINT, 128 + signal.SIGTERM)
@@ -15,16 +16,18 @@ _SIGNAL_STATUSES = (128 + signal.SIGINT, 128 + signal.SIGTERM)
 _main_frame: FrameType | None = None
 _requested: SystemExit | None = None
 _has_lost_thread = False
+_is_fork_server = False
 
 
 def add_hooks() -> None:
-    global _main_frame
-    sys.exit = partial(_note_and_exit, sys.exit)  # type: ignore[assignment]
-    threading.excepthook = partial(_note_thread_exception, threading.excepthook)
+    global _main_frame, _is_fork_server
+    wrap(sys, "exit", _note_and_exit)
+    wrap(threading, "excepthook", _note_thread_exception)
     frame = sys._current_frames().get(threading.main_thread().ident or 0)
     while frame:
         if frame.f_code.co_name == "<module>" and frame.f_globals.get("__name__") == "__main__":
             _main_frame = frame
+        _is_fork_server |= frame.f_globals.get("__name__") == "multiprocessing.forkserver"
         frame = frame.f_back
 
 
@@ -32,7 +35,8 @@ def cause() -> BaseException | None:
     """Returns the exception that ended the program, SystemExit(0) after its last line, or None if that is unknown."""
     if isinstance(uncaught := getattr(sys, "last_value", None), BaseException):
         return uncaught
-    ending = SystemExit(0) if _has_returned() else _requested
+    # A fork server that has imported the program ends with `raise SystemExit` once its parent has gone.
+    ending = SystemExit(0) if _has_returned() or _is_fork_server else _requested
     # A program whose worker thread has died also ends with status 0.
     return None if ending and not ending.code and _has_lost_thread else ending
 

@@ -6,6 +6,7 @@ import signal
 import sys
 import threading
 import time
+import traceback
 from collections.abc import Callable
 from contextlib import suppress
 from functools import cache, partial
@@ -15,6 +16,7 @@ from typing import Any, Protocol
 from . import _exit_status, _threads, _uwsgi
 from ._process import ORDERLY, UNKNOWN, Exit, Process
 from ._threads import Task
+from ._wrap import wrap
 
 # A process manager may signal a worker directly and again through its parent. Only a later signal means "do not wait".
 REPEAT_SECONDS = 2
@@ -22,6 +24,8 @@ REPEAT_SECONDS = 2
 EXIT_SECONDS = 5
 # These modules fork in Python in order to run another program. Their child exits if that program is missing.
 _SPAWNERS = ("os", "gevent.subprocess", "ptyprocess.ptyprocess")
+# These modules end a child of multiprocessing with os._exit. In recent versions, they run its exit hooks first.
+_CHILD_RUNNERS = ("multiprocessing.popen_fork", "multiprocessing.forkserver")
 
 
 class OpenClient(Protocol):
@@ -184,13 +188,19 @@ def _exit_with(status: int) -> Exit:
     return Exit("crash", f"exit status {int(status)}")
 
 
+def _caller() -> str:
+    """Returns the module that called the current function, or "" if the interpreter did."""
+    frame = sys._getframe(1).f_back
+    return str(frame.f_globals.get("__name__")) if frame else ""
+
+
 def _report_and_exit(exit_now: Callable[[int], None], status: int) -> None:
     """Replaces os._exit, with which forked children end, and which runs no hook."""
     try:
-        if sys._getframe(1).f_globals.get("__name__") in _SPAWNERS:
+        if (caller := _caller()) in _SPAWNERS:
             return
-        # A drain would take too long. Canary analysis sees that the instance is lost.
-        if clients := [each for each in _clients if not each._is_registered]:
+        # A program that calls this does not want to wait for a drain. Canary analysis sees that the instance is lost.
+        if clients := [each for each in _clients if caller in _CHILD_RUNNERS or not each._is_registered]:
             # A pool may terminate a child that has announced its end.
             _set_handler(signal.SIGTERM, signal.SIG_IGN)
             exit = _known_exit or _exit_with(status)
@@ -201,29 +211,29 @@ def _report_and_exit(exit_now: Callable[[int], None], status: int) -> None:
         exit_now(status)
 
 
+def _note_and_print(print_exc: Callable[..., None], *args: Any, **options: Any) -> None:
+    """Replaces traceback.print_exc, the only place where multiprocessing reveals the exception that ends a child."""
+    if _caller() == "multiprocessing.process":
+        note(exit_after(sys.exc_info()[1], UNKNOWN))
+    print_exc(*args, **options)
+
+
 def _at_exit() -> None:
     if _uwsgi.api:
         # uWSGI runs no hook in a worker that ends during a request.
         close_all(ORDERLY, _uwsgi.load_error())
-    else:
+    elif _caller() not in _CHILD_RUNNERS:
         close_all(UNKNOWN, _exit_status.cause())
 
 
 @cache
 def _add_hooks() -> None:
-    os._exit = partial(_report_and_exit, os._exit)  # type: ignore[assignment]
+    wrap(os, "_exit", _report_and_exit)
+    wrap(traceback, "print_exc", _note_and_print)
     _exit_status.add_hooks()
     if _uwsgi.api:
         _uwsgi.add_hooks(_after_uwsgi_fork, _at_exit)
-        sys.excepthook = partial(_on_uwsgi_exception, sys.excepthook)
-    if (multiprocessing := sys.modules.get("multiprocessing")) and (util := sys.modules.get("multiprocessing.util")):
-
-        def finalize() -> None:
-            # A spawned child ends with sys.exit(), whose status is hidden, but a finalizer sees its exception.
-            if multiprocessing.parent_process():
-                close_all(ORDERLY, sys.exc_info()[1])
-
-        util.Finalize(None, finalize, exitpriority=0)
+        wrap(sys, "excepthook", _on_uwsgi_exception)
 
 
 def _on_gevent_event(event: Any) -> None:
@@ -245,9 +255,9 @@ def _after_uwsgi_fork() -> None:
         client._start_in_worker()
 
 
-def _on_uwsgi_exception(previous: Callable[..., object], kind: type, error: BaseException, traceback: object) -> None:
+def _on_uwsgi_exception(previous: Callable[..., object], kind: type, error: BaseException, frames: object) -> None:
     """A master that cannot load the application runs no exit hook."""
-    previous(kind, error, traceback)
+    previous(kind, error, frames)
     if _uwsgi.is_loader():
         for client in _clients:
             with client._process.polling():
