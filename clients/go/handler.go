@@ -38,7 +38,7 @@ func (c *Client) Handler(next http.Handler) http.Handler {
 			// net/http inspects the original request: the type of its body, and the form whose files it must remove.
 			original := r
 			r = r.WithContext(e.ctx)
-			e.body.ReadCloser, r.Body = r.Body, &e.body
+			e.body.ReadCloser, e.body.unread, r.Body = r.Body, r.ContentLength, &e.body
 			defer func() { original.MultipartForm, original.Pattern = r.MultipartForm, r.Pattern }()
 		}
 		// A handler that hangs may never return.
@@ -100,7 +100,7 @@ func (e *exchange) onContextEnd() {
 	e.contextEnd.Do(func() {
 		if status := e.writer.status.Load(); status != 0 {
 			e.count(outcomeOf(int(status)), untimed)
-		} else if !e.isLongLived && !e.body.isInProgress() && e.hasTimedOut() {
+		} else if !e.isLongLived && e.hasTimedOut() {
 			e.count(hung, untimed)
 		}
 	})
@@ -108,6 +108,12 @@ func (e *exchange) onContextEnd() {
 
 func (e *exchange) hasTimedOut() bool {
 	limit, waited := &e.client.hangLimit, time.Since(e.arrived)
+	if idle, isUnfinished := e.body.sinceLastRead(); isUnfinished {
+		if idle == 0 {
+			return false
+		}
+		waited = idle
+	}
 	// A deadline is the server's own, as with http.TimeoutHandler.
 	return errors.Is(e.ctx.Err(), context.DeadlineExceeded) || waited >= limit.disconnectThreshold() ||
 		limit.short.noteDisconnect(waited)
@@ -118,28 +124,12 @@ func (e *exchange) onOverdue() {
 		return
 	}
 	// While the handler waits for an upload, the slow party is the caller.
-	if e.body.isInProgress() && e.ctx.Err() == nil {
-		time.AfterFunc(e.client.hangLimit.get(), e.onOverdue)
+	idle, isUnfinished := e.body.sinceLastRead()
+	if limit := e.client.hangLimit.get(); isUnfinished && idle < limit && e.ctx.Err() == nil {
+		time.AfterFunc(limit-idle, e.onOverdue)
 	} else {
 		e.count(hung, untimed)
 	}
-}
-
-// An upload records how far the handler has read a request's body.
-type upload struct {
-	io.ReadCloser
-	isStarted, isComplete atomic.Bool
-}
-
-func (u *upload) isInProgress() bool { return u.isStarted.Load() && !u.isComplete.Load() }
-
-func (u *upload) Read(buffer []byte) (int, error) {
-	u.isStarted.Store(true)
-	n, err := u.ReadCloser.Read(buffer)
-	if err == io.EOF {
-		u.isComplete.Store(true)
-	}
-	return n, err
 }
 
 // A statusWriter has the optional methods of net/http's own writer, because handlers assert them.

@@ -11,6 +11,7 @@ const testedElsewhere = {
   'Python delays SIGTERM': 'clients/python/tests/test_process.py',
   'Python wraps `os._exit`': 'clients/python/tests/test_jobs.py',
   'Python also wraps `sys.exit`': 'clients/python/tests/test_process.py',
+  'A child of `multiprocessing`': 'clients/python/tests/test_multiprocessing.py',
   '**Unsupported setups.**': 'test/drills/servers/python/test_setups.py',
   'In Tomcat,': 'test/drills/servers/servers.verify.ts',
   '| `quorate run` |': 'test/drills/releases/releases.long.test.ts',

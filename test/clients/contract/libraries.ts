@@ -11,6 +11,7 @@ import { dependenciesOf, lightJvm } from '../../support/java.js';
 import { installRequirements, pythonOf } from '../../support/virtual-environment.js';
 import type { Launch } from '../languages.js';
 import type { Protocol } from './proxy.js';
+import { http2 } from './request.js';
 
 export const libraryNames = ['TypeScript', 'Python', 'Go', 'Java'] as const;
 export type LibraryName = (typeof libraryNames)[number];
@@ -46,7 +47,7 @@ const programOf = (file: string) => path.join(import.meta.dirname, 'programs', f
 export const libraries: Readonly<Record<LibraryName, Library>> = {
   TypeScript: {
     protocol: 'grpc',
-    servers: ['node:http'],
+    servers: ['node:http', http2],
     callers: ['signal', 'attemptMs'],
     probe: 'exit 0',
     async build({ typescript }, directory) {
@@ -59,7 +60,7 @@ export const libraries: Readonly<Record<LibraryName, Library>> = {
   },
   Python: {
     protocol: 'http',
-    servers: ['built-in', 'werkzeug', 'hidden socket', 'uvicorn'],
+    servers: ['built-in', 'werkzeug', 'hidden socket', 'uvicorn', http2],
     callers: ['urllib', 'requests'],
     probe: 'python3 -c "import sys, ensurepip; sys.exit(sys.version_info < (3, 10))"',
     async build({ clients }, directory) {
@@ -72,7 +73,7 @@ export const libraries: Readonly<Record<LibraryName, Library>> = {
   },
   Go: {
     protocol: 'http',
-    servers: ['built-in'],
+    servers: ['built-in', http2],
     callers: ['Client.Timeout', 'Transport'],
     probe: 'go version',
     async build({ clients }, directory) {
@@ -83,7 +84,7 @@ export const libraries: Readonly<Record<LibraryName, Library>> = {
   },
   Java: {
     protocol: 'http',
-    servers: ['built-in', 'servlet'],
+    servers: ['built-in', 'servlet', http2],
     callers: ['URLConnection', 'HttpClient'],
     probe: 'command -v mvn && command -v javac',
     async build({ clients }, directory) {

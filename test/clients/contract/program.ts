@@ -1,10 +1,10 @@
 /** A running test program. It reads commands from standard input, and prints a reply to each, as lines of JSON. */
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
-import { type OutgoingHttpHeaders, request } from 'node:http';
 import { createInterface } from 'node:readline';
 import { collect, hasEnded, launch } from '../../compat/processes.js';
 import { eventually } from './expectations.js';
+import { type RequestOptions, requestOverHttp1, requestOverHttp2 } from './request.js';
 
 interface Named {
   /** A document or a service, as `namespace/name`. */
@@ -56,6 +56,7 @@ export interface Commands {
    * - `stream` responds at once, and sends a body for `ms`.
    * - `wait` returns without a response when the caller disconnects, in servers that tell a handler so.
    * - `read` reads the request's body in those servers, and then fails.
+   * - `decode` first reads a JSON value from the body, and need not look for the body's end.
    */
   serve(options: { readonly server: string }): void;
   drain(): void;
@@ -75,16 +76,11 @@ export class LibraryError extends Error {
   }
 }
 
-export interface RequestOptions {
-  readonly headers?: OutgoingHttpHeaders;
-  readonly body?: string;
-  readonly signal?: AbortSignal;
-}
-
 export class Program {
   readonly child: ChildProcess;
   readonly log: () => string;
   readonly port: number;
+  isHttp2 = false;
   private readonly replies: AsyncIterator<string>;
 
   constructor(command: readonly string[], cwd: string, env: NodeJS.ProcessEnv) {
@@ -130,14 +126,8 @@ export class Program {
   }
 
   /** Sends a request to the program's server. Returns the status, or 0 without a response. */
-  request(path: string, { body, ...options }: RequestOptions = {}): Promise<number> {
-    return new Promise((resolve) => {
-      request({ host: '127.0.0.1', port: this.port, path, agent: false, ...options }, (response) => {
-        response.resume().on('close', () => resolve(response.statusCode ?? 0));
-      })
-        .on('error', () => resolve(0))
-        .end(body);
-    });
+  request(path: string, options: RequestOptions = {}): Promise<number> {
+    return (this.isHttp2 ? requestOverHttp2 : requestOverHttp1)(this.port, path, options);
   }
 
   untilValue(name: string, expected: string): Promise<void> {

@@ -14,6 +14,7 @@ import { type Fixtures, longLease, type Site } from './fixtures.js';
 import { type LibraryName, libraries } from './libraries.js';
 import { type ClientOptions, Program } from './program.js';
 import { MemberProxy } from './proxy.js';
+import { http2 } from './request.js';
 
 export interface StartOptions extends ClientOptions {
   /** The members in QUORATE_ENDPOINTS. The default is the stage's `member`. */
@@ -108,7 +109,9 @@ export class Stage {
   async serving(options: StartOptions = {}): Promise<Program> {
     const program = await this.start({ service: this.web, ...options });
     const { server, throttle } = this.setup;
-    if (server !== 'built-in') await program.run('register');
+    program.isHttp2 = server === http2;
+    // The built-in servers register the instance themselves, and Go has no other.
+    if (server !== 'built-in' && this.library !== 'Go') await program.run('register');
     await program.run('watch', { name: this.document });
     await throttle(async () => {
       await program.run('serve', { server });

@@ -1,6 +1,7 @@
 /** Runs the libraries' contract (test/clients) across versions. */
 import path from 'node:path';
 import { isInstalled, type LibraryName, libraryNames, type Sources } from '../../clients/contract/libraries.js';
+import { http2 } from '../../clients/contract/request.js';
 import { Runner } from '../../clients/contract/runner.js';
 import type { Scenario } from '../../clients/contract/scenario.js';
 import { type Cell, cells } from '../../clients/contract/table.js';
@@ -66,8 +67,8 @@ async function sourcesOf({ versions: { release, old } }: Play): Promise<Sources>
 
 /** Leaves out the rules that the release's libraries or members did not have yet. */
 function cellsFor({ versions }: Play, installed: LibraryName[], part: 'libraries' | 'members'): Cell[] {
-  return cells.filter(({ library, scenario }) => {
-    const last = scenario.after?.[part];
+  return cells.filter(({ library, scenario, variant }) => {
+    const last = part === 'libraries' && variant === http2 ? '0.6.0' : scenario.after?.[part];
     return installed.includes(library) && (last === undefined || !isAtLeast(releaseOf(last), versions.release.version));
   });
 }

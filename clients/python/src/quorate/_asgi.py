@@ -34,7 +34,7 @@ class ASGIMiddleware:
         target = f"{path}?{scope.get('query_string', b'').decode('latin-1')}"
         # A timer would not fire if the request that hangs blocks the event loop.
         outcome = self._client._disconnects.track(target, header, -1)
-        outcome.is_uploading = has_body(header)
+        outcome.is_uploading = has_body(header, scope.get("method", ""), scope.get("http_version", ""))
         exchange = _Exchange(outcome, receive, send)
         try:
             await self._app(scope, exchange.receive, exchange.send)

@@ -28,8 +28,11 @@ def is_monitor(user_agent: str, path: str) -> bool:
     return bool(_MONITOR.match(user_agent) or _MONITOR_PATH.match(path))
 
 
-def has_body(header: Header) -> bool:
-    return header("content-length") not in ("", "0") or bool(header("transfer-encoding"))
+def has_body(header: Header, method: str, version: str) -> bool:
+    if length := header("content-length"):
+        return length != "0"
+    # From HTTP/2 on, no header announces a body of unknown length.
+    return bool(header("transfer-encoding")) or (version.startswith(("2", "3")) and method in ("POST", "PUT", "PATCH"))
 
 
 class Outcome:

@@ -81,7 +81,7 @@ class _Tracked(BaseHTTPRequestHandler):
         is_valid = super().parse_request()
         if is_valid and not is_monitor(header("user-agent"), self.path):
             self.__outcome = self.server.disconnects.track(self.path, header, self.connection.fileno())
-            if has_body(header):
+            if has_body(header, self.command, self.request_version.removeprefix("HTTP/")):
                 self.rfile = cast(Any, Upload(self.rfile, self.__outcome))
         return is_valid
 

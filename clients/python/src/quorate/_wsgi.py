@@ -31,7 +31,8 @@ class WSGIMiddleware:
 
         target = f"{path}?{environ.get('QUERY_STRING', '')}"
         outcome = self._client._disconnects.track(target, header, _socket_of(environ))
-        if has_body(header) and "wsgi.input" in environ:
+        version = environ.get("SERVER_PROTOCOL", "").removeprefix("HTTP/")
+        if has_body(header, environ.get("REQUEST_METHOD", ""), version) and "wsgi.input" in environ:
             environ["wsgi.input"] = Upload(environ["wsgi.input"], outcome)
         try:
             body = self._app(environ, start)

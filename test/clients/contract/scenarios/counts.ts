@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import type { OutgoingHttpHeaders } from 'node:http';
+import { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { durationBucket } from '../../../../src/base/documents/outcomes.js';
 import { eventually, ifPrompt } from '../expectations.js';
 import type { Program } from '../program.js';
+import { http2, type RequestOptions } from '../request.js';
 import type { Scenario } from '../scenario.js';
 import type { Stage } from '../stage.js';
 
@@ -25,6 +27,9 @@ const longLived: readonly (readonly [path: string, headers?: OutgoingHttpHeaders
   [`/socket.io/?transport=polling&${forever}`],
 ];
 
+/** HTTP/2 has no `Upgrade` header. */
+const longLivedFor = ({ isHttp2 }: Program) => longLived.filter(([, headers]) => !(isHttp2 && headers?.upgrade));
+
 let requests = 0;
 
 /** Sends a request, and disconnects this long after its handler has started. */
@@ -33,10 +38,10 @@ async function abandon(
   afterMs: number,
   path: string,
   headers?: OutgoingHttpHeaders,
-  body = '',
+  upload: Pick<RequestOptions, 'method' | 'body'> = {},
 ): Promise<void> {
   const [caller, mark] = [new AbortController(), `request=${++requests}x`];
-  const response = program.request(`${path}&${mark}`, { headers, body, signal: caller.signal });
+  const response = program.request(`${path}&${mark}`, { headers, ...upload, signal: caller.signal });
   await program.untilLogged(new RegExp(mark));
   await pause(afterMs);
   caller.abort();
@@ -71,7 +76,7 @@ export const counts: readonly Scenario[] = [
       await ifPrompt(() => assert.deepEqual(outcomesOf(s), { calls: 26, refused: 2, hung: 0, timed: 22, slow: 0 }));
 
       void program.request(`/?${forever}`);
-      for (const [path, headers] of longLived) void program.request(path, { headers });
+      for (const [path, headers] of longLivedFor(program)) void program.request(path, { headers });
       const paths = ['/?ms=2000', '/?ms=7000', '/poll?ms=7000', '/?mode=stream&ms=7000'];
       await Promise.all(paths.map((path) => program.request(path)));
       await ifPrompt(() => s.expectCounts(5, 2, 'requests whose callers keep waiting'));
@@ -146,7 +151,7 @@ export const counts: readonly Scenario[] = [
       const hanging = [`/?${forever}`, `/?mode=wait&${forever}`, '/?ms=3000', `/pollution?await=1&${forever}`];
       await Promise.all([
         ...hanging.flatMap((path) => [abandon(program, 1_500, path), program.request('/?ms=3500')]),
-        abandon(program, 1_500, `/?${forever}`, { upgrade: 'h2c' }),
+        abandon(program, 1_500, `/?${forever}`, program.isHttp2 ? {} : { upgrade: 'h2c' }),
       ]);
       await ifPrompt(() => s.expectCounts(9, 5, 'five of nine requests hang'));
     },
@@ -195,7 +200,7 @@ export const counts: readonly Scenario[] = [
       const program = await s.serving();
       await warmUp(program);
       await abandon(program, 0, `/?${forever}`);
-      await abandon(program, 0, `/?${forever}`, { 'content-length': 1 }, '.');
+      await abandon(program, 0, `/?${forever}`, { 'content-length': 1 }, { body: '.' });
       await ifPrompt(() => s.expectCounts(24, 2, 'hung handlers'));
     },
   },
@@ -226,8 +231,46 @@ export const counts: readonly Scenario[] = [
     async run(s) {
       const program = await s.serving();
       for (const size of [10, 50_000])
-        await abandon(program, 1_500, `/?${forever}`, { 'content-length': size }, '.'.repeat(size));
+        await abandon(program, 1_500, `/?${forever}`, { 'content-length': size }, { body: '.'.repeat(size) });
       await ifPrompt(() => s.expectCounts(2, 2, 'hung requests with a body', 45_000));
+    },
+  },
+  {
+    name: 'a request that hangs after its body was decoded is an error',
+    covers: [],
+    after: { libraries: '0.5.0' },
+    each: 'servers',
+    async run(s) {
+      const program = await s.serving();
+      await warmUp(program);
+      const [path, headers, body] = [`/?mode=decode&${forever}`, { 'content-length': 7 }, '{"a":1}'];
+      void program.request(path, { headers, body });
+      await abandon(program, 700, path, headers, { body });
+      await ifPrompt(() => s.expectCounts(24, 2, 'hung requests with a decoded body'));
+    },
+  },
+  {
+    name: 'a slow upload of unknown length is not hung, but its handler can be',
+    covers: ['is reading its upload'],
+    each: 'servers',
+    among: [http2],
+    isSlow: true,
+    async run(s) {
+      const program = await s.serving();
+      await warmUp(program);
+      /** Sends a part, and the rest after the limit. */
+      async function* slowly(first: string, rest: string) {
+        if (first) yield first;
+        yield await pause(6_500, rest);
+      }
+      const uploads = [slowly('{"a"', ':1}'), slowly('', '{"a":1}')].map((parts) =>
+        program.request('/?mode=decode', { method: 'POST', body: Readable.from(parts) }),
+      );
+      const upload = () => ({ method: 'POST', body: Readable.from(['{"a":1}']) });
+      void program.request(`/?mode=decode&${forever}`, upload());
+      await abandon(program, 700, `/?mode=decode&${forever}`, {}, upload());
+      assert.deepEqual(await Promise.all(uploads), [200, 200]);
+      await ifPrompt(() => s.expectCounts(26, 2, 'two slow uploads and two hung handlers', 45_000));
     },
   },
   {
@@ -242,7 +285,7 @@ export const counts: readonly Scenario[] = [
       await Promise.all([...early.map((path) => abandon(program, 0, path)), program.request('/?ms=2000')]);
       await ifPrompt(() => s.expectCounts(1, 0, 'early disconnects and a success'));
       const upload = abandon(program, 1_500, '/?mode=read', { 'content-length': 100 });
-      const polls = longLived.map((request) => abandon(program, 1_500, ...request));
+      const polls = longLivedFor(program).map((request) => abandon(program, 1_500, ...request));
       await Promise.all([...polls, upload, program.request('/poll?ms=3000')]);
       await s.expectCounts(1, 0, 'an abandoned upload, abandoned long polls and a completed one');
     },
@@ -256,7 +299,7 @@ export const counts: readonly Scenario[] = [
     isSlow: true,
     async run(s) {
       const program = await s.serving();
-      await Promise.all(longLived.map((request) => abandon(program, 0, ...request)));
+      await Promise.all(longLivedFor(program).map((request) => abandon(program, 0, ...request)));
       const hanging = [`/?${forever}`, '/?ms=37000'].map((path) => abandon(program, 1_500, path));
       await Promise.all([...hanging, program.request('/?mode=stream&ms=38000')]);
       await ifPrompt(() => s.expectCounts(3, 2, 'two hung requests and a stream'));

@@ -23,6 +23,7 @@ import (
 
 type command struct {
 	Command, Service, ID, Token, CacheDir, Name, File, Path, How string
+	Server                                                       string
 	Endpoints                                                    []string
 	Times, Calls, Errors                                         int
 	GraceMs, TimeoutMs                                           time.Duration
@@ -113,7 +114,7 @@ func run(c command) (result any, err error) {
 	case "count":
 		client.Count(c.Calls, c.Errors)
 	case "serve":
-		go serve()
+		go serve(c.Server)
 	case "drain":
 		err = client.Drain(background)
 	case "close":
@@ -182,8 +183,13 @@ func call(c command) (string, error) {
 	return string(body), err
 }
 
-func serve() {
-	if err := client.ListenAndServe(&http.Server{Handler: http.HandlerFunc(handle)}); err != nil {
+func serve(name string) {
+	server := &http.Server{Handler: http.HandlerFunc(handle)}
+	if name == "HTTP/2" {
+		server.Protocols = new(http.Protocols)
+		server.Protocols.SetUnencryptedHTTP2(true)
+	}
+	if err := client.ListenAndServe(server); err != nil {
 		log.Fatal(err)
 	}
 	os.Exit(0)
@@ -213,6 +219,9 @@ func handle(w http.ResponseWriter, r *http.Request) {
 			send()
 			time.Sleep(200 * time.Millisecond)
 		}
+	case "decode":
+		_ = json.NewDecoder(r.Body).Decode(new(any))
+		fallthrough
 	default:
 		time.Sleep(time.Duration(ms) * time.Millisecond)
 		w.WriteHeader(status)

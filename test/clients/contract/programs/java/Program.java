@@ -95,8 +95,8 @@ public final class Program {
       case "follow" -> held = Map.of(c.name, client.service(c.name));
       case "count" -> client.count(c.calls, c.errors);
       case "serve" -> {
-        if (c.server.equals("servlet")) Servers.startTomcat(client, me);
-        else Servers.startBuiltIn(client);
+        if (c.server.equals("built-in")) Servers.startBuiltIn(client);
+        else Servers.startTomcat(client, me, c.server.equals("HTTP/2"));
       }
       case "drain" -> client.drain();
       case "close" -> {

@@ -28,6 +28,8 @@ def plan_of(query, upload=None):
     plan = dict(parse_qsl(query))
     if plan.get("mode") == "read" and upload:
         raise RuntimeError(f"the body is {upload.read(100)}")
+    if plan.get("mode") == "decode" and upload:
+        json.loads(upload.read(7))
     if plan.get("mode") == "throw":
         raise RuntimeError("the handler failed")
     return plan.get("mode"), int(plan.get("status", 200)), int(plan.get("ms", 0)) / 1000
@@ -84,6 +86,8 @@ async def asgi(scope, receive, send):
         if mode == "read":
             raise RuntimeError("the body is incomplete")
         return
+    while mode == "decode" and (await receive()).get("more_body"):
+        pass
     await asyncio.sleep(0 if mode == "stream" else seconds)
     await send({"type": "http.response.start", "status": status})
     chunks = body_of(mode, seconds)
@@ -185,6 +189,12 @@ class Program:
 
             app = quorate.ASGIMiddleware(asgi, self.client)
             in_background(lambda: uvicorn.run(app, port=self.me.port, lifespan="off", log_config=None))
+        elif server == "HTTP/2":
+            from hypercorn.asyncio import serve
+            from hypercorn.config import Config
+
+            app, config = quorate.ASGIMiddleware(asgi, self.client), Config.from_mapping(bind=self.me.authority)
+            in_background(lambda: asyncio.run(serve(app, config, shutdown_trigger=asyncio.Future, mode="asgi")))
         else:
             # The built-in server needs the main thread.
             print("{}", flush=True)

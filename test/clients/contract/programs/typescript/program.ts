@@ -1,6 +1,9 @@
 /** The contract's test program. ../../program.ts describes its commands and its server. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import * as http2 from 'node:http2';
+import type { Server } from 'node:net';
 import { createInterface } from 'node:readline';
+import { json } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import {
   type ConfigBinding,
@@ -47,6 +50,7 @@ async function handle(request: IncomingMessage, response: ServerResponse): Promi
   const [mode, ms] = [plan.get('mode'), Number(plan.get('ms'))];
   if (mode === 'wait') return new Promise((resolve) => response.once('close', resolve));
   if (mode === 'read') return void request.resume().on('close', () => response.writeHead(500).end());
+  if (mode === 'decode') await json(request);
   if (mode !== 'stream') await pause(ms);
   // node:http does not catch exceptions. These are the responses of Express, before and after the headers.
   response.statusCode = mode === 'throw' ? 500 : Number(plan.get('status') ?? 200);
@@ -106,10 +110,10 @@ const commands: Omit<Handlers, 'resume'> = {
   count(counts) {
     for (const binding of bindings.values()) binding.count(counts);
   },
-  serve() {
-    createServer(client.config.requestCounter())
-      .on('request', (request, response) => void handle(request, response))
-      .listen(me.port, me.address);
+  serve({ server }) {
+    const count = client.config.requestCounter();
+    const listener: Server = server === 'HTTP/2' ? http2.createServer(count) : createServer(count);
+    listener.on('request', (request, response) => void handle(request, response)).listen(me.port, me.address);
   },
   async drain() {
     await registration?.drain();

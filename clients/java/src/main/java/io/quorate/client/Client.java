@@ -92,7 +92,7 @@ public final class Client implements AutoCloseable {
     server.createContext("/", exchange -> {
       URI target = exchange.getRequestURI();
       var request = requests.begin(target.getRawPath(), target.getRawQuery(), exchange.getRequestHeaders()::getFirst,
-          () -> exchange.getResponseCode() > 0);
+          false, () -> exchange.getResponseCode() > 0);
       try (exchange) {
         handler.handle(exchange);
       } catch (Throwable e) {

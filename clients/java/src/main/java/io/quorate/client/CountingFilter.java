@@ -13,12 +13,15 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * Counts the requests of a Jakarta servlet container for canary analysis, with their outcomes and durations.
  * In Tomcat, it also drains the instance before the server or the application stops.
  */
 public final class CountingFilter implements Filter {
+  private static final Set<String> METHODS_WITH_BODY = Set.of("POST", "PUT", "PATCH");
+
   private final Client client;
 
   /** Reports through this client. */
@@ -43,7 +46,9 @@ public final class CountingFilter implements Filter {
     var http = (HttpServletRequest) request;
     var httpResponse = (HttpServletResponse) response;
     String path = http.getServletPath() + Objects.toString(http.getPathInfo(), "");
-    var served = client.requests.begin(path, http.getQueryString(), http::getHeader, response::isCommitted);
+    // From HTTP/2 on, a body of unknown length has no Transfer-Encoding.
+    boolean mayStream = !http.getProtocol().startsWith("HTTP/1") && METHODS_WITH_BODY.contains(http.getMethod());
+    var served = client.requests.begin(path, http.getQueryString(), http::getHeader, mayStream, response::isCommitted);
     try {
       chain.doFilter(request, response);
       if (request.isAsyncStarted()) {

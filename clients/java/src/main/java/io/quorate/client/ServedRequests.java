@@ -37,8 +37,12 @@ final class ServedRequests {
     this.counts = counts;
   }
 
-  /** Starts tracking a request. Another thread calls {@code hasStarted} to learn whether the response has begun. */
-  Served begin(String path, String query, UnaryOperator<String> headers, BooleanSupplier hasStarted) {
+  /**
+   * Starts tracking a request. Another thread calls {@code hasStarted} to learn whether the response has begun.
+   * {@code mayStream} is true if the request can have a body that no header announces.
+   */
+  Served begin(
+      String path, String query, UnaryOperator<String> headers, boolean mayStream, BooleanSupplier hasStarted) {
     UnaryOperator<String> header = name -> Objects.toString(headers.apply(name), "");
     boolean isMonitor = MONITOR.matcher(header.apply("User-Agent")).lookingAt() || MONITOR_PATH.matcher(path).matches();
     String upgrade = header.apply("Upgrade");
@@ -46,7 +50,9 @@ final class ServedRequests {
     boolean asksToWait = !(upgrade.isEmpty() || upgrade.equalsIgnoreCase("h2c"))
         || header.apply("Accept").contains("text/event-stream") || header.apply("Prefer").contains("wait=");
     // A handler that waits for a slow upload looks like one that hangs. Six digits are 100 kB.
-    boolean isUpload = header.apply("Content-Length").length() >= 6 || !header.apply("Transfer-Encoding").isEmpty();
+    String length = header.apply("Content-Length");
+    boolean isUpload =
+        length.length() >= 6 || !header.apply("Transfer-Encoding").isEmpty() || (mayStream && length.isEmpty());
     int limitMs = Math.max(limit.ms(), isUpload ? HangLimit.INITIAL_MS : 0);
     var request = new Served(asksToWait || LONG_POLL.matcher(path + "?" + query).find(), limitMs, hasStarted);
     if (!isMonitor) {
