@@ -1,9 +1,11 @@
 /** Behavior of the Java library in real servers that the drill's table does not show. */
 import { existsSync, readdirSync, readFileSync, rmSync, utimesSync } from 'node:fs';
+import { get } from 'node:http';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { until } from '../../../src/testing/index.js';
+import { MemberProxy } from '../../clients/contract/proxy.js';
 import { TestCluster } from '../../support/cluster.js';
 import { Deployment } from './deployment.js';
 import type { Recipe } from './recipe.js';
@@ -24,9 +26,9 @@ async function deploy(name: string, variables: Record<string, string> = {}) {
     name,
   );
   await recipe.build?.();
-  const env = { QUORATE_ENDPOINTS: cluster.endpoints.join(), ...variables };
+  const env = { QUORATE_ENDPOINTS: cluster.endpoints.join() };
   const around = { admin: cluster.client(), directory: cluster.directory, env, callers: [] };
-  const deployment = new Deployment(around, recipe, `app-${deployed++}`);
+  const deployment = new Deployment(around, { ...recipe, env: { ...recipe.env, ...variables } }, `app-${deployed++}`);
   onTestFinished(() => deployment.stop());
   await deployment.prepare();
   return { deployment, place: present(deployment.places[0], 'an instance') };
@@ -42,6 +44,30 @@ it("the built-in server's responses do not wait for a delayed ACK", async () => 
   }
   expect(delayed).toBeLessThan(50);
 });
+
+it.each(['GlassFish', 'Jetty'])(
+  'in %s, an exception is an error, and a caller that leaves a stream is not',
+  async (name) => {
+    const member = await MemberProxy.start('http', present(cluster.endpoints[0], 'a member'), []);
+    onTestFinished(() => member.close());
+    const { deployment, place } = await deploy(name, { QUORATE_ENDPOINTS: member.endpoint });
+    await new Promise((resolve) =>
+      get(`http://127.0.0.1:${place.port}/stream`, (response) => resolve(response.destroy())),
+    );
+    for (let n = 0; n < 2; n++) await expect(deployment.get(place, 'do/error')).rejects.toThrow();
+    await until('the errors are reported', () => member.counts.errors >= 2, 60_000, 200);
+    // Both instances report twice more.
+    const polls = member.requests.length;
+    await until(
+      'the stream is reported',
+      () => member.requests.filter(({ path }, at) => at >= polls && path.endsWith('/poll')).length >= 4,
+      60_000,
+      200,
+    );
+    expect(member.counts.errors).toBe(2);
+    expect(member.counts.calls).toBeGreaterThan(20);
+  },
+);
 
 it('Tomcat keeps serving while a reload drains', async () => {
   const { deployment, place } = await deploy('Tomcat');

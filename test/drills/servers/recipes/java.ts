@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { installJavaLibrary, lightJvm, maven } from '../../../clients/languages.js';
 import { runOrThrow } from '../../../compat/processes.js';
 import { Page } from '../../../docs/page.js';
+import { dependenciesOf } from '../../../support/java.js';
 import { faults, here, project, type Recipe } from '../recipe.js';
 
 type Step = () => Promise<unknown>;
@@ -48,6 +49,23 @@ function untilLogged(change: string, message: string): string {
   return `before=${count}; ${change}; while [ ${count} = $before ]; do sleep 0.5; done`;
 }
 
+/** GlassFish descends from Tomcat, and must not be taken for it. */
+function glassFish(war: string, packWar: Step): Recipe {
+  const opens = ['base/java.lang', 'base/java.io', 'base/java.util', 'base/sun.nio.fs', 'naming/javax.naming.spi'];
+  const options = opens.map((name) => `--add-opens java.${name}=ALL-UNNAMED`).join(' ');
+  let jars: string[] = [];
+  return {
+    name: 'GlassFish',
+    notApplicable: { restart: 'The library cannot drain before this container stops; `quorate run` does that.' },
+    async build() {
+      await packWar();
+      jars = await dependenciesOf(here('glassfish'));
+    },
+    start: () =>
+      `${java} ${options} -Djava.io.tmpdir="$PWD" -cp '${jars.join(':')}' '${here('glassfish/Launcher.java')}' '${war}'`,
+  };
+}
+
 function serverRecipes(parent: string, installLibrary: Step): Recipe[] {
   const [greeter = ''] = new Page('docs/guides/java.md').blocks('java', 'A complete program');
   const cwd = project(parent, {
@@ -73,23 +91,24 @@ function serverRecipes(parent: string, installLibrary: Step): Recipe[] {
       `cp '${here('servlets/server.xml')}' tomcat/conf`,
     );
   });
-  const tomcat = (name: string, listener: string): Recipe => {
+  const packWar = async (listener: string) => {
     const classes = [listener, 'Routes', 'PathFaults'].map((each) => `classes/example/${each}.class`);
+    await compile();
+    await shell(
+      cwd,
+      `mkdir -p ${listener}/WEB-INF`,
+      `cp --parents lib/quorate-* lib/gson-* ${classes.join(' ')} ${listener}/WEB-INF`,
+      `jar -cf ${listener}.war -C ${listener} .`,
+    );
+  };
+  const tomcat = (name: string, listener: string): Recipe => {
     const deploy = `cp '${cwd}/${listener}.war' next && mv next webapps/ROOT.war`;
     const reload = untilLogged('touch conf/web.xml', 'Reloading .* is completed');
     const replace = untilLogged(deploy, 'Deployment of .* has finished');
     return {
       name,
       env: { CATALINA_HOME: `${cwd}/tomcat` },
-      async build() {
-        await compile();
-        await shell(
-          cwd,
-          `mkdir -p ${listener}/WEB-INF`,
-          `cp --parents lib/quorate-* lib/gson-* ${classes.join(' ')} ${listener}/WEB-INF`,
-          `jar -cf ${listener}.war -C ${listener} .`,
-        );
-      },
+      build: () => packWar(listener),
       start: ({ port }) => `
         mkdir -p webapps logs temp && cp -r "$CATALINA_HOME/conf" . && ${deploy}
         export CATALINA_BASE="$PWD" CATALINA_OPTS='${lightJvm.join(' ')} -Dport=${port}'
@@ -102,6 +121,7 @@ function serverRecipes(parent: string, installLibrary: Step): Recipe[] {
   return [
     tomcat('Tomcat', 'Startup'),
     tomcat('Tomcat, drain in contextDestroyed', 'Manual'),
+    glassFish(`${cwd}/Manual.war`, () => packWar('Manual')),
     { name: 'Jetty', build: compile, start: main('Embedded') },
     { name: 'JDK server, process 1', isProcess1: true, build: compile, start: main('Greeter') },
   ];

@@ -7,6 +7,7 @@ import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.util.concurrent.locks.LockSupport;
 
 /** The reader's own servlet, which the guide leaves out. */
 public class Routes extends HttpServlet {
@@ -29,6 +30,12 @@ public class Routes extends HttpServlet {
     if (path.startsWith("/call/")) {
       try (var body = client.service(path.substring("/call/".length())).pick().uri("/").toURL().openStream()) {
         body.transferTo(response.getOutputStream());
+      }
+    } else if (path.equals("/stream")) {
+      while (true) {
+        response.getOutputStream().write('.');
+        response.flushBuffer();
+        LockSupport.parkNanos(50_000_000);
       }
     } else {
       response.getWriter().print(message.value() + " from " + request.getLocalPort());

@@ -22,6 +22,8 @@ final class Failures {
   private static final Pattern NO_ROUTE = Pattern.compile("(?i)is unreachable|host is down|no route to host");
   private static final Pattern DISCONNECT =
       Pattern.compile("ClientAbortException|AsyncRequestNotUsableException|EofException");
+  private static final Pattern GRIZZLY_BUFFER =
+      Pattern.compile("org\\.glassfish\\.grizzly\\.http\\.io\\.(In|Out)putBuffer");
 
   private Failures() {}
 
@@ -58,12 +60,14 @@ final class Failures {
   /** Returns true if a handler failed because its own caller had disconnected. */
   static boolean isDisconnect(Throwable failure) {
     return causes(failure).anyMatch(each -> DISCONNECT.matcher(each.getClass().getSimpleName()).matches()
-        || (each instanceof IOException && isInJdkServerIo(each)));
+        || (each instanceof IOException && isInServerIo(each)));
   }
 
-  private static boolean isInJdkServerIo(Throwable failure) {
+  /** The JDK's server and GlassFish throw a plain IOException. */
+  private static boolean isInServerIo(Throwable failure) {
     return hasFrame(failure, "sun.net.httpserver.Request$WriteStream", "write")
-        || hasFrame(failure, "sun.net.httpserver.LeftOverInputStream", "read");
+        || hasFrame(failure, "sun.net.httpserver.LeftOverInputStream", "read")
+        || Stream.of(failure.getStackTrace()).anyMatch(frame -> GRIZZLY_BUFFER.matcher(frame.getClassName()).matches());
   }
 
   static boolean isInUpload(Throwable failure) {

@@ -34,7 +34,12 @@ public final class WebApp {
     filter.addMappingForUrlPatterns(null, false, "/*");
   }
 
+  /** GlassFish and Payara descend from an early Tomcat. They set the same attribute, to an object of another type. */
   static boolean isInTomcat(ServletContext context) {
-    return context.getAttribute(TOMCAT_RESOURCES) != null;
+    try {
+      return Class.forName("org.apache.catalina.WebResourceRoot").isInstance(context.getAttribute(TOMCAT_RESOURCES));
+    } catch (ClassNotFoundException e) {
+      return false;
+    }
   }
 }
