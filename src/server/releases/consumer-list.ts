@@ -164,7 +164,7 @@ export interface WatchRow
   readonly ageMs?: number;
   /** True if only the bake time will select it (see bakeOnlyLabel). */
   readonly awaitsBake?: boolean;
-  /** True if it ended before the release was suspended for its consumer. Older members send this name. */
+  /** True if it ended before its consumer's suspension had taken effect. Older members send this name. */
   readonly isBeforeUndo?: boolean;
   readonly leaving: boolean;
   readonly exit?: Exit;
@@ -353,13 +353,18 @@ function rowOf(
   const { reports } = subscription.subject;
   const has = position.lastChange >= entered;
   const heldBack = reports && reports.revision >= entered ? reports.heldBack : [];
+  // A request or a forked job that began with the new version can still crash after the stable one has been sent.
+  const isAftermath =
+    end !== undefined &&
+    release.movedAt === removedAt &&
+    Date.now() - (nowMs - end.atMs) < release.movedAtMs + limits.incidents.attributionMs;
   return {
     has,
     ...identityOf(subscription, consumer, keys),
     isWithheld,
     isFromRelease:
       (!end && (has || isWithheld) && (reports?.firstRevision ?? 0) >= selectedAt(release, consumer)) || undefined,
-    isBeforeUndo: (isWithheld && end && position.lastChange < removedAt) || undefined,
+    isBeforeUndo: (isWithheld && end && (position.lastChange < removedAt || isAftermath)) || undefined,
     ageMs: Date.now() - sinceMs,
     isUnconfirmed: (has && !end && reports && reports.revision < entered) || undefined,
     refusal: heldBack.find((held) => keys.includes(held.key))?.reason,

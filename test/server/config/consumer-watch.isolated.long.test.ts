@@ -166,6 +166,22 @@ describe('the consumer list', () => {
     expect(followers(release({ b: '2' }))).toMatchObject([mover, { name: 'east', brokenMs: undefined }]);
   });
 
+  it('attributes a crash just after a suspension to the release, and a later one to the stable version', async () => {
+    const running = present(replica.machine.releases.get('prod', release({ a: '2' })), 'it is open');
+    const movedAt = put({ b: '2' });
+    const undo = { changedAt: movedAt, suspendedAt: movedAt, withdrawn: [] };
+    await reporting('east', 'parent');
+    const crashAfter = async (ms: number, subscriber: string) => {
+      const child = await reporting('east', subscriber);
+      put({ b: subscriber });
+      child.cancel();
+      const suspended = { ...running, undo, movedAt, movedAtMs: Date.now() - ms };
+      return mergeWatches(localWatches(replica.subscribers.all, suspended)).followers;
+    };
+    expect(await crashAfter(1_000, 'first')).toMatchObject([{ isWithheld: true, live: true, brokenMs: undefined }]);
+    expect(await crashAfter(limits.incidents.attributionMs, 'second')).toMatchObject([{ brokenMs: 0 }]);
+  });
+
   it('attributes only later rejections and errors to a release, and expires old call counts', async () => {
     await reporting('east');
     const subscriber = 'east';
