@@ -127,6 +127,7 @@ async function startCells({ versions }: Play, site: Site<Cluster>): Promise<Cell
     enter(cell, 'stable');
     await cell.shop.open();
     await cell.shop.addServers();
+    for (const port of cell.shop.ports) cell.shop.call(port, '/', 4);
   };
   await concurrently(cells, start, 2);
   return cells;

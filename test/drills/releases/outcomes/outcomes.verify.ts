@@ -72,6 +72,7 @@ function columnsOf(site: Site, token: string): Column<Subject>[] {
     try {
       await shop.open();
       if (!event.withoutServers) await starts.run(() => shop.addServers());
+      for (const port of shop.ports) shop.call(port, '/', 4);
       return [subject, await release(shop, event)] as const;
     } finally {
       await shop.stop();

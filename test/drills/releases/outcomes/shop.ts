@@ -27,13 +27,16 @@ export class Shop {
   /** The programs that have used the new value, and those whose latest query did. */
   readonly reached = new Set<string>();
   readonly holding = new Set<string>();
+  /** The ports of its servers. */
+  ports: readonly string[] = [];
+  private readonly changedAtMs = new Map<string, number>();
   private readonly processes = new Map<string, ChildProcess>();
-  private readonly timers: NodeJS.Timeout[] = [];
   private isStopped = false;
   private readonly backend = createServer({ keepAliveTimeout: 0 }, ({ url = '' }, response) => {
     const [, from = '', value, path = ''] = url.split('/');
     const isNew = value === 'new';
     if (isNew) this.reached.add(from);
+    if (isNew !== this.holding.has(from)) this.changedAtMs.set(from, Date.now());
     this.holding[isNew ? 'add' : 'delete'](from);
     const { status = 200, ms = 50 } = this.behavior({ from, isNew, path }) || {};
     setTimeout(() => response.writeHead(status, { 'content-length': 0 }).end(), ms).unref();
@@ -44,8 +47,9 @@ export class Shop {
     private readonly token: string,
     private readonly program: Program,
     private readonly service: string,
+    readonly namespace = 'default',
   ) {
-    this.document = `default/${service}/value`;
+    this.document = `${namespace}/${service}/value`;
   }
 
   async open(): Promise<void> {
@@ -55,7 +59,7 @@ export class Shop {
 
   async addServers(): Promise<void> {
     const { registry } = this.site.admin;
-    await registry.putService('default', this.service, {
+    await registry.putService(this.namespace, this.service, {
       checks: [{ kind: 'http', path: '/health', intervalMs: 2_000, fall: 2 }],
     });
     const ports = [await freePort(), await freePort(), await freePort()].map(String);
@@ -63,20 +67,37 @@ export class Shop {
     const logs = children.map(({ stderr }) => collect(stderr));
     await this.site.until(`${this.service} has started`, async () => {
       if (children.some(hasEnded)) throw new Error(logs.map((log) => log()).join(''));
-      const instances = await registry.listInstances('default', this.service);
+      const instances = await registry.listInstances(this.namespace, this.service);
       return instances.filter(({ health }) => health === 'PASSING').length === ports.length;
     });
-    for (const port of ports) this.call(port, '/', 4);
+    this.ports = ports;
   }
 
   /** Keeps calling a server. */
   call(port: string, path: string, perSecond: number, leaveAfterMs?: number): void {
-    const send = () => {
-      const ms = leaveAfterMs ?? this.timeoutMs;
-      const options = ms ? { signal: AbortSignal.timeout(ms) } : {};
-      get(`http://127.0.0.1:${port}${path}`, options, (response) => response.resume()).on('error', () => {});
-    };
-    this.timers.push(setInterval(send, 1_000 / perSecond));
+    this.repeat(
+      () => 1_000 / perSecond,
+      () => this.send(port, path, leaveAfterMs),
+    );
+  }
+
+  send(port: string, path: string, leaveAfterMs = this.timeoutMs): void {
+    const options = leaveAfterMs ? { signal: AbortSignal.timeout(leaveAfterMs) } : {};
+    get(`http://127.0.0.1:${port}${path}`, options, (response) => response.resume()).on('error', () => {});
+  }
+
+  /** Runs an action after each pause, until the shop stops. */
+  repeat(pauseMs: () => number, action: () => void): void {
+    setTimeout(() => {
+      if (this.isStopped) return;
+      action();
+      this.repeat(pauseMs, action);
+    }, pauseMs()).unref();
+  }
+
+  /** Returns how long a program has used its current value, or infinity if it has never used another. */
+  msSinceChange(name: string): number {
+    return Date.now() - (this.changedAtMs.get(name) ?? Number.NEGATIVE_INFINITY);
   }
 
   async restart(port: string): Promise<void> {
@@ -101,13 +122,12 @@ export class Shop {
 
   async stop(): Promise<void> {
     this.isStopped = true;
-    for (const timer of this.timers) clearInterval(timer);
     await Promise.all([...this.processes.values()].map((child) => stop(child, 'SIGKILL')));
     this.backend.close().closeAllConnections();
   }
 
   private startServer(port: string): ChildProcess {
-    return this.start(port, { QUORATE_SERVICE: `default/${this.service}`, PORT: port });
+    return this.start(port, { QUORATE_SERVICE: `${this.namespace}/${this.service}`, PORT: port });
   }
 
   private start(name: string, variables: NodeJS.ProcessEnv): ChildProcess {

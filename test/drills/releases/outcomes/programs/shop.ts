@@ -4,7 +4,7 @@ import { connect } from 'quorate';
 import { z } from 'zod';
 
 const { BACKEND, DOCUMENT = '', QUORATE_ENDPOINTS, QUORATE_SERVICE, PORT, UNCOUNTED } = process.env;
-const [namespace, key] = ['default', DOCUMENT.replace('default/', '')];
+const [, namespace = '', key = ''] = /^(.*?)\/(.*)$/.exec(DOCUMENT) ?? [];
 // test/compat also runs this with a released client, which does not read that variable.
 const quorate = connect({ endpoints: QUORATE_ENDPOINTS });
 const query = (value: string, path = '/') =>
