@@ -84,7 +84,9 @@ describe('removing a namespace', () => {
     expect(storedKeys()).toEqual(before);
     expect(await services()).toEqual(['pr-10']);
     expect(await site.client.quotas.list()).toEqual([]);
-    expect(await site.audited.summaries()).toContainEqual(expect.stringMatching(/^root: config namespace pr-1.*removed/));
+    expect(await site.audited.summaries()).toContainEqual(
+      expect.stringMatching(/^root: config namespace pr-1.*removed/),
+    );
     expect((await site.unchanged(`${remove} --yes`)).output).toBe('nothing is stored for namespace pr-1\n');
     await site.converge();
   });

@@ -33,7 +33,7 @@ it('on ordinary services, bad releases are rolled back and good ones are promote
       program: { command: await site.commandOf(programOf('shop.ts')), env: { UNCOUNTED: '1' } },
     };
     const rows = Object.entries(events).flatMap(([name, event]) =>
-      selected.test(name) ? { name, event, program, gaps: gaps[name] ? { result: gaps[name] } : {} } : [],
+      selected.test(name) ? { name, event, program, gaps: gaps[name] ? { result: gaps[name] } : undefined } : [],
     );
     const cell = async (row: Subject, at: number) => {
       // A freeze covers a whole namespace.
