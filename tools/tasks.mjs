@@ -134,6 +134,11 @@ const tasks = {
       { needs: ['go', 'java', 'python', 'envoy', 'promtool', 'full-clone'], reads: ['src/protocols', 'clients'] },
       vitest('test/drills/vitest.config.ts'),
     ],
+    aging: [
+      'A cluster and its programs through expired certificates and tokens, two rounds of ever new names, and a full timeline; --release VERSION, --only certificates,churn,tokens,timeline (12 min; needs Linux, Python, Go, Java 17 and Maven)',
+      { needs: ['go', 'java', 'python'], reads: ['src/protocols', 'clients'] },
+      ts('test/drills/aging/main.ts'),
+    ],
     outage: [
       'Running and starting consumers through lost quorums, partitions, a wrong clock, a CA rotation, restores, missed deployments, a lost disk and restarts; --events NAMES, --without NAMES (11 min; needs root, Envoy, Python, Go, Java 17 and Maven)',
       { needs: ['root', 'iproute2', 'go', 'java', 'python', 'envoy'], reads: ['src/protocols', 'clients'] },

@@ -1,5 +1,5 @@
 /** The core of `quorate/testing`, with what Quorate's own tests add: TLS, joining members and fault injection. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -31,16 +31,23 @@ const wallClock = new URL('wall-clock.mjs', import.meta.url).href;
 const injectedFaults = new URL('injected-faults.mjs', import.meta.url).href;
 const slowSyncs = new URL('slow-syncs.mjs', import.meta.url).href;
 
-let limitsChunk: string | undefined;
+const limitsChunks = new Map<string, string | undefined>();
 
-/** Returns the file that exports the limits. The bundle is preferred, because it starts in half the CPU time. */
-function limitsFile(isBundled: boolean): string {
-  if (!isBundled) return path.join(dist, 'base/limits.js');
-  limitsChunk ??= withImports(['bin/quorate.cjs'])
-    .map((chunk) => path.join(dist, chunk))
-    // The minifier breaks long lines anywhere.
-    .find((chunk) => /module\.exports=\{[^}]*,limits[,}]/.test(readFileSync(chunk, 'utf8').replaceAll('\n', '')));
-  return present(limitsChunk, 'a chunk of the bundle exports the limits');
+/** Returns the file that exports the limits for a `quorate` command. The bundle starts in half the CPU time. */
+function limitsFile(script: string): string {
+  if (script === unbundledMain) return path.join(dist, 'base/limits.js');
+  const built = path.join(script, '../..');
+  // Unlike a release, this checkout may still have the chunks of earlier builds.
+  const chunks = () =>
+    script === main ? withImports(['bin/quorate.cjs']) : readdirSync(`${built}/bin`).map((file) => `bin/${file}`);
+  const file =
+    limitsChunks.get(script) ??
+    chunks()
+      .map((chunk) => path.join(built, chunk))
+      // The minifier breaks long lines anywhere.
+      .find((chunk) => /module\.exports=\{[^}]*,limits[,}]/.test(readFileSync(chunk, 'utf8').replaceAll('\n', '')));
+  limitsChunks.set(script, file);
+  return present(file, 'a chunk of the bundle exports the limits');
 }
 
 export type TestMember = MemberAddresses;
@@ -252,15 +259,8 @@ export class TestCluster {
   boot(name: string, { clockAheadMs, flags = [], preload, script }: BootOptions = {}): void {
     const { client, peer } = this.member(name);
     const joining = this.joins(name) ? ['--join', this.endpoints.join(','), '--client', client, '--peer', peer] : [];
-    const args = [
-      script ?? (this.faults ? unbundledMain : main),
-      'member',
-      '--name',
-      name,
-      '--settings',
-      this.settingsPath,
-      ...joining,
-    ];
+    const command = script ?? (this.faults ? unbundledMain : main);
+    const args = [command, 'member', '--name', name, '--settings', this.settingsPath, ...joining];
     const file = this.detours?.(this.directory, name);
     const detour = file === undefined ? {} : { QUORATE_DETOURS: file };
     const imports = file === undefined ? [] : ['--import', detours];
@@ -278,7 +278,7 @@ export class TestCluster {
       : {};
     const syncs = this.slowSyncs ? { QUORATE_SYNC_MS: this.syncMsPath } : {};
     const bounds = this.limits
-      ? { QUORATE_LIMITS: JSON.stringify({ file: limitsFile(!this.faults), values: this.limits }) }
+      ? { QUORATE_LIMITS: JSON.stringify({ file: limitsFile(command), values: this.limits }) }
       : {};
     const line = [process.execPath, ...imports, ...args, ...flags];
     const limit = this.openFiles === undefined ? [] : ['sh', '-c', `ulimit -n ${this.openFiles}; exec "$@"`, 'sh'];

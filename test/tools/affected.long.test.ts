@@ -53,6 +53,7 @@ describe.skipIf(missingTool('git', 'git'))('a change', () => {
       'install',
       'release',
       'drills',
+      'aging',
       'outage',
       'regions',
       'servers',
@@ -61,6 +62,7 @@ describe.skipIf(missingTool('git', 'git'))('a change', () => {
     expect(affectedBy({ 'src/protocols/apollo/old.ts': null })).toEqual([
       'compat',
       'drills',
+      'aging',
       'outage',
       'regions',
       'apollo',

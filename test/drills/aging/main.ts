@@ -1,0 +1,129 @@
+/** `npm run verify -- aging [--release VERSION] [--only certificates,churn,tokens,timeline]` */
+import path from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { packageFile } from '../../../src/base/package.js';
+import { table } from '../../../src/terminal/output/table.js';
+import { checkout } from '../../clients/contract/libraries.js';
+import { releasedCommand, releasedLibraries } from '../../compat/built-release.js';
+import { releaseOf } from '../../compat/releases.js';
+import type { TestClusterOptions } from '../../support/cluster.js';
+import { allowAnonymous, churnCalledServices, churnPreviews, fillTimeline } from './churn.js';
+import { AgingCluster, retentionMs, shortRetentions } from './cluster.js';
+import * as expiries from './expiries.js';
+import { buildPrograms, Fleet } from './fleet.js';
+import { type Footprint, grown, MiB, measure, restartSeconds, unaccountedBytes } from './footprint.js';
+
+/** The bound in docs/reference/memory-and-disk.md for a member whose value cache is almost empty. */
+const maxUnaccountedMiB = 128;
+const previews = 200;
+/** Two rounds exceed the 1,000 services that a library follows at once. */
+const calledServices = 550;
+
+const text = { type: 'string' } as const;
+const { values } = parseArgs({ options: { release: text, only: text } });
+const parts = values.only?.split(',') ?? ['certificates', 'churn', 'tokens', 'timeline'];
+const script = values.release ? await releasedCommand(values.release) : packageFile('dist/cli/main.js');
+const sources = values.release
+  ? {
+      clients: await releasedLibraries(releaseOf(values.release)),
+      typescript: path.join(script, '../../client/index.js'),
+    }
+  : checkout;
+
+const problems: string[] = [];
+function expectNone(problem: string, names: readonly string[]): void {
+  if (names.length === 0) return;
+  problems.push(`${problem}: ${names.join(', ')}`);
+  console.error(`  ${problems.at(-1)}`);
+}
+
+function report(text: string): void {
+  console.log(`${String(Math.round(process.uptime())).padStart(4)} s  ${text}`);
+}
+
+function step<T>(title: string, work: () => Promise<T>): Promise<T> {
+  report(title);
+  return work();
+}
+
+async function churn(scene: expiries.Scene): Promise<void> {
+  const { cluster } = scene;
+  await allowAnonymous(cluster);
+  const rounds: Footprint[] = [];
+  for (const round of [1, 2]) {
+    await step(`round ${round}: previews`, () => churnPreviews(scene, round, previews));
+    await step(`round ${round}: called services`, () => churnCalledServices(scene, round, calledServices));
+    await cluster.setDay(10 * round);
+    await cluster.admin.cluster.compact(0);
+    // The libraries clean up between polls, which last 20 s.
+    await step(`round ${round}: the retentions pass`, () => pause(retentionMs + 20_000));
+    rounds.push(await measure(scene));
+  }
+  const [first = new Map(), second = new Map()] = rounds;
+  const rows = [...first].map(([name, { value, margin }]) => [name, value, second.get(name)?.value, margin]);
+  console.log(`\n${table(['', 'ROUND 1', 'ROUND 2', 'MARGIN'], rounded(rows))}\n`);
+  expectNone('the second round has left more behind', grown(first, second));
+}
+
+/** Credentials expire and names come and go, while the programs keep running. */
+async function ageCluster(cluster: AgingCluster): Promise<void> {
+  const fleet = new Fleet(cluster, await step('building the programs', () => buildPrograms(sources, cluster)));
+  const scene = { cluster, fleet, expectNone };
+  try {
+    await cluster.start(parts.includes('certificates') ? expiries.certificateLifeMs + 20_000 : undefined);
+    await fleet.start();
+    expectNone('does not follow its configuration on the first day', await fleet.stragglersAfter('started'));
+    if (parts.includes('certificates')) {
+      await step('the CA expires', () => expiries.authorityExpires(scene));
+      await step("the members' certificates expire", () => expiries.memberCertificatesExpire(scene));
+      await step("the programs' certificates expire", () => expiries.clientCertificatesExpire(scene));
+    }
+    if (parts.includes('churn')) await churn(scene);
+    if (parts.includes('tokens')) await step("the programs' tokens expire", () => expiries.tokensExpire(scene));
+  } finally {
+    if (problems.length > 0)
+      for (const name of fleet.names) console.error(`--- ${name}\n${fleet.logOf(name).slice(-1_000)}`);
+    await fleet.stop();
+  }
+}
+
+/** A member with the default retentions fills its timeline. */
+async function ageMember(cluster: AgingCluster): Promise<void> {
+  const [name = ''] = cluster.names;
+  await cluster.start();
+  const figures = async () =>
+    [(await unaccountedBytes(cluster, name)) / MiB, await restartSeconds(cluster, name)] as const;
+  const young = await figures();
+  await step('60,000 namespaces fill the timeline', () => fillTimeline(cluster));
+  await cluster.admin.cluster.compact(0);
+  const aged = await figures();
+  const rows = [
+    ['young', ...young],
+    ['aged', ...aged],
+  ];
+  console.log(`\n${table(['', 'HEAP BEYOND THE QUOTA, MiB', 'RESTART, CPU SECONDS'], rounded(rows))}\n`);
+  expectNone(`the heap beyond the quota exceeds ${maxUnaccountedMiB} MiB`, aged[0] <= maxUnaccountedMiB ? [] : [name]);
+}
+
+async function withCluster(options: TestClusterOptions, use: (cluster: AgingCluster) => Promise<void>): Promise<void> {
+  const cluster = await AgingCluster.prepare(script, options);
+  try {
+    await use(cluster);
+  } catch (error) {
+    console.error(error);
+    problems.push(`${use.name} did not finish`);
+  } finally {
+    await cluster.stop();
+  }
+}
+
+function rounded(rows: (string | number | undefined)[][]) {
+  return rows.map((row) => row.map((cell) => (typeof cell === 'number' ? Math.round(cell * 10) / 10 : cell)));
+}
+
+if (parts.some((part) => part !== 'timeline')) await withCluster({ limits: shortRetentions }, ageCluster);
+if (parts.includes('timeline'))
+  await withCluster({ members: 1, limits: { requestRetentionMs: retentionMs } }, ageMember);
+report(problems.length > 0 ? `failed:\n${problems.join('\n')}` : 'passed');
+process.exit(problems.length > 0 ? 1 : 0);
