@@ -140,7 +140,7 @@ export const httpApiOperations: readonly Operation[] = [
   call('DELETE /webhooks/{name}', native.webhook, native.ofWebhook),
   call('POST /webhooks/{name}/skip', { ...native.webhook, body: { all: false } }, native.ofWebhook),
   call('POST /webhooks/{name}/test', native.webhook, native.ofWebhook),
-  call('DELETE /namespaces/{namespace}', { namespace, query: { dryRun: true } }, ofDocument),
+  call('DELETE /namespaces/{namespace}', { namespace: 'unused', body: { dryRun: true } }),
   call('POST /purge/{namespace}', { namespace, body: { prefix: 'a', olderThanMs: 1, dryRun: false } }, ofDocument),
   call('GET /documents/{namespace}/{key}', { ...name, query: { version: 1, reveal: true } }, ofDocument),
   call('GET /config/{namespace}/{key}', name, ofDocument),

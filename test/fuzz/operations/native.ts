@@ -212,7 +212,7 @@ export const nativeOperations: readonly Operation[] = [
   rpc('ConfigService/Delete', name, ofDocument),
   rpc('ConfigService/Rollback', { ...name, toVersion: 1 }, { needs: [putAgain] }),
   rpc('ConfigService/Forget', { ...name, version: 1 }, { needs: [putAgain] }),
-  rpc('ConfigService/RemoveNamespace', { namespace, dryRun: true }, ofDocument),
+  rpc('ConfigService/RemoveNamespace', { namespace: 'unused', dryRun: true }),
   rpc('ConfigService/Purge', { ...name, olderThanMs: 1 }, ofDocument),
   rpc('ConfigService/Get', { ...name, consumer }, { needs: [begin] }),
   rpc('ConfigService/GetSource', { namespace, key: 'top.yaml', origins: true }, { needs: [putLayered] }),
