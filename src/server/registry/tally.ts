@@ -1,7 +1,5 @@
 import { capacityOf, needsRemote } from '../../base/registry/capacity.js';
-import { isEvacuationOverride } from '../../base/registry/evacuation-override.js';
 import { isRemote } from '../../base/registry/origin.js';
-import { statusName } from '../../core/model/instance-status.js';
 import type { InstanceRow } from './instance-row.js';
 
 /** Counts a service's instances by status and by health. Zero counts are omitted. */
@@ -28,11 +26,5 @@ export function remoteTallyOf({ instances }: { readonly instances: { values(): I
       regions.add(row.origin.name);
     }
   }
-  const failover = remote > 0 && needsRemote(capacityOf([...instances.values()].map(withoutEvacuation)));
-  return { remote, regions: [...regions].sort(), failover };
-}
-
-/** An instance that only an evacuation drains is healthy. */
-function withoutEvacuation(row: InstanceRow): InstanceRow {
-  return isEvacuationOverride(row.mark) ? { ...row, mark: null, status: statusName(row.ownStatus) ?? 'UP' } : row;
+  return { remote, regions: [...regions].sort(), failover: remote > 0 && needsRemote(capacityOf(instances.values())) };
 }
