@@ -22,14 +22,17 @@ export async function measure({ cluster, fleet }: Scene): Promise<Footprint> {
   add('backup, MiB', statSync(cluster.path('aged.snapshot')).size / MiB, 2);
   for (const name of cluster.names) {
     const series = await seriesOf(cluster, name);
-    add(`${name}: heap, MiB`, (await cluster.liveBytes(cluster.members.pid(name))) / MiB, 2);
+    // The Raft log's tail and several caches have a fixed size, but take more than one round to fill.
+    const heap = (await cluster.liveBytes(cluster.members.pid(name))) / MiB;
+    add(`${name}: heap, MiB`, heap, heap * 0.15);
     // LevelDB reclaims space only now and then.
     const disk = sizeOf(cluster.members.dataDirectory(name)) / MiB;
     add(`${name}: disk, MiB`, disk, disk / 2);
     add(`${name}: keys`, series.get('quorate_keys') ?? Number.NaN, 0);
     add(`${name}: leases`, series.get('quorate_leases') ?? Number.NaN, 0);
-    // A histogram appears with the first request of its kind, or when a member first leads.
-    add(`${name}: metric series`, series.size, 50);
+    // A histogram appears with the first request of its kind, or when a member first leads. A series for each preview
+    // would exceed the margin.
+    add(`${name}: metric series`, series.size, 150);
     add(`${name}: open files`, readdirSync(`/proc/${cluster.members.pid(name)}/fd`).length, 30);
   }
   for (const name of fleet.names) add(`${name}: files`, fleet.cacheFilesOf(name), 0);
