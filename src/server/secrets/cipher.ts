@@ -43,11 +43,13 @@ export class MasterKey {
 }
 
 export class DataKey {
-  private readonly head = Buffer.concat([ENCRYPTED_PREFIX], headBytes);
+  /** Not from the buffer pool, because a cached key would keep a whole slab alive. */
+  private readonly head = Buffer.alloc(headBytes);
   readonly #sealing: Buffer;
   readonly #hashing: Buffer;
 
   constructor(number: number, key: Buffer) {
+    this.head.set(ENCRYPTED_PREFIX);
     this.head.writeUInt32BE(number, ENCRYPTED_PREFIX.length);
     this.#sealing = derive(key, 'seal');
     this.#hashing = derive(key, 'hash');
