@@ -1,6 +1,7 @@
 /** Creates, uses and removes everything that has a name. No name is used twice. */
 import assert from 'node:assert/strict';
 import { Resolver } from 'node:dns/promises';
+import { concurrently } from '../../../src/base/async/concurrently.js';
 import { connect, type InstanceData, type QuorateClient } from '../../../src/client/index.js';
 import type { MemberAddresses } from '../../../src/testing/index.js';
 import { ApolloClient } from '../../protocols/apollo/client.js';
@@ -34,53 +35,53 @@ export async function allowAnonymous({ admin: { auth } }: AgingCluster): Promise
   await auth.grant('dns', ['service read *']);
 }
 
-export async function concurrently(count: number, workers: number, work: (at: number) => Promise<unknown>) {
-  let next = 0;
-  const worker = async () => {
-    while (next < count) await work(next++);
-  };
-  await Promise.all(Array.from({ length: workers }, worker));
-}
-
 /** Fills the timeline in the way that costs the most memory, with a namespace for each service. */
-export function fillTimeline({ admin: { registry }, webhook }: AgingCluster): Promise<void> {
-  return concurrently(60_000, 200, async (at) => {
-    const instance = { namespace: `pr-${at}`, service: 'web', id: 'a', version: `v${at}`, ...unused };
-    const { lease } = await registry.grant(instance, longLease);
-    await registry.deregister(instance, { lease });
-    webhook.requests.length = 0;
-  });
+export async function fillTimeline({ admin: { registry }, webhook }: AgingCluster): Promise<void> {
+  await concurrently(
+    Array(60_000).keys(),
+    async (at) => {
+      const instance = { namespace: `pr-${at}`, service: 'web', id: 'a', version: `v${at}`, ...unused };
+      const { lease } = await registry.grant(instance, longLease);
+      await registry.deregister(instance, { lease });
+      webhook.requests.length = 0;
+    },
+    200,
+  );
 }
 
 export async function churnPreviews({ cluster, expectNone }: Scene, round: number, count: number): Promise<void> {
   const { admin, members } = cluster;
   const left: string[] = [];
-  await concurrently(count, 8, async (at) => {
-    const name = `r${round}-${at}`;
-    const grants = [`config write ${name}`, `config secrets ${name}`, 'service manage *', 'key readwrite *'];
-    grants.push('session', `node write ${name}`);
-    // Hashing a password takes longer than all the rest.
-    const password = at % 20 === 0 ? `password of ${name}` : undefined;
-    await admin.auth.addRole(name, grants);
-    await admin.auth.addUser(name, { roles: [name], password });
-    const { secret: token } = await admin.auth.createToken(name, { user: name, grants });
-    const member = members.members[at % members.members.length] ?? assert.fail();
-    const login = password ? { user: name, password } : { token };
-    const client = connect({
-      endpoints: [member.client],
-      tls: members.tls,
-      ...login,
-      consumer: { name: `${name}-view` },
-      timeoutMs: 60_000,
-    });
-    const preview = { name, member, token, client, admin, http: httpAs(token, member) };
-    for (const use of uses) await use(preview);
-    await client.close();
-    await admin.auth.deleteUser(name);
-    await admin.auth.deleteRole(name);
-    await until(`${name} is unused`, () => tryToRemove(admin, name), 60_000, 250).catch(() => left.push(name));
-    cluster.webhook.requests.length = 0;
-  });
+  await concurrently(
+    Array(count).keys(),
+    async (at) => {
+      const name = `r${round}-${at}`;
+      const grants = [`config write ${name}`, `config secrets ${name}`, 'service manage *', 'key readwrite *'];
+      grants.push('session', `node write ${name}`);
+      // Hashing a password takes longer than all the rest.
+      const password = at % 20 === 0 ? `password of ${name}` : undefined;
+      await admin.auth.addRole(name, grants);
+      await admin.auth.addUser(name, { roles: [name], password });
+      const { secret: token } = await admin.auth.createToken(name, { user: name, grants });
+      const member = members.members[at % members.members.length] ?? assert.fail();
+      const login = password ? { user: name, password } : { token };
+      const client = connect({
+        endpoints: [member.client],
+        tls: members.tls,
+        ...login,
+        consumer: { name: `${name}-view` },
+        timeoutMs: 60_000,
+      });
+      const preview = { name, member, token, client, admin, http: httpAs(token, member) };
+      for (const use of uses) await use(preview);
+      await client.close();
+      await admin.auth.deleteUser(name);
+      await admin.auth.deleteRole(name);
+      await until(`${name} is unused`, () => tryToRemove(admin, name), 60_000, 250).catch(() => left.push(name));
+      cluster.webhook.requests.length = 0;
+    },
+    8,
+  );
   expectNone('cannot remove the namespace', left.slice(0, 1));
   await admin.config.purge(lasting);
 }
