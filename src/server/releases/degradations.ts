@@ -110,7 +110,9 @@ function silenceOf(
   // The service as a whole has kept its traffic, apart from chance.
   const lost = baseline.calls - calls.service - 3 * Math.sqrt(baseline.calls);
   const haveCallersMoved = (hasServed || !own) && lost < before.calls / 2;
-  if (haveCallersLeft || (haveCallersMoved && hasSubstitutes)) return undefined;
+  // Few callers with long-lived connections leave instances idle on the stable version too.
+  const isIdlingNormal = !own || cohort.control.some((peer) => 10 * peer.calls < average);
+  if (haveCallersLeft || (hasSubstitutes && haveCallersMoved && isIdlingNormal)) return undefined;
   const why = `${canary.name}: only ${canary.calls} requests were completed, against ${before.calls} before`;
   const reference = { counts: before, isOwnPast: true };
   return { consumer: canary, why, isCertain: false, seenIn: 'degradation', outcome: 'silence', reference };

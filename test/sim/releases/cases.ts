@@ -118,7 +118,11 @@ const cases: readonly (readonly [string, Change['expected'], Partial<Change & Sc
   ['instances often fail for 1 s', promoted(0), ordinary(30, { bursts: { forMs: 1_000, everyMs: 100_000 } })],
   ['a change empties a cache', promoted(0), ordinary(9, cache(21_000))],
   ['a change empties a cache that fills slowly', promoted(0), ordinary(9, cache(42_000))],
-  ['four callers move', promoted(1), ordinary(6, { callers: { count: 4, moveEveryMs: 180_000 } })],
+  [
+    'four callers move, and leave the first canary',
+    promoted(1),
+    { ...ordinary(6, { callers: { count: 4, moveEveryMs: 180_000 } }), seed: 4 },
+  ],
   ['traffic ends during the first step', promoted(0, 'requests served'), ordinary(6, { endsAtMs: 140_000 })],
   ['traffic ends too early', paused(1, ' of 20 requests'), ordinary(0.3, { endsAtMs: 120_000 })],
   [
@@ -258,9 +262,13 @@ const cases: readonly (readonly [string, Change['expected'], Partial<Change & Sc
 /** Includes the rare scenarios that long runs have found. To add one, give a title to the line that `--seed` prints. */
 export function storedScenarios(): Stored[] {
   const written = cases.map(
-    ([title, expected, { services = [web], noise = [], changes: others = [], upgradeAtMs, ...given }]): Stored => {
+    ([
+      title,
+      expected,
+      { services = [web], noise = [], changes: others = [], upgradeAtMs, seed = 1, ...given },
+    ]): Stored => {
       const changes = [{ ...plain, expected, ...given }, ...others];
-      return { title, services, changes, noise, upgradeAtMs, scrapeMs: 15_000, versions: 1, seed: 1 };
+      return { title, services, changes, noise, upgradeAtMs, scrapeMs: 15_000, versions: 1, seed };
     },
   );
   const found = readFileSync('test/sim/releases/regressions.jsonl', 'utf8').trim().split('\n');

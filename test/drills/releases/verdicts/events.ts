@@ -159,8 +159,3 @@ export const events: Readonly<Record<string, Event>> = {
   freeze: freezeWhileSuspended,
   'outage in bake time': outageInBakeTime,
 };
-
-/** Known limits of the analysis, by event. */
-export const gaps: Readonly<Record<string, string>> = {
-  'callers flee': 'Callers that leave a second canary for other instances look like callers that move by chance.',
-};

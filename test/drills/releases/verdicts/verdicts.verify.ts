@@ -9,7 +9,7 @@ import { buildProgram, type Program } from '../../../compat/languages.js';
 import { type Row, runDrill } from '../../drill.js';
 import { Site } from '../../site.js';
 import { Shop } from '../outcomes/shop.js';
-import { type Event, events, gaps } from './events.js';
+import { type Event, events } from './events.js';
 
 /** There are many events and one program, so the events are the table's rows. */
 interface Subject extends Row {
@@ -33,7 +33,7 @@ it('on ordinary services, bad releases are rolled back and good ones are promote
       program: { command: await site.commandOf(programOf('shop.ts')), env: { UNCOUNTED: '1' } },
     };
     const rows = Object.entries(events).flatMap(([name, event]) =>
-      selected.test(name) ? { name, event, program, gaps: gaps[name] ? { result: gaps[name] } : undefined } : [],
+      selected.test(name) ? { name, event, program } : [],
     );
     const cell = async (row: Subject, at: number) => {
       // A freeze covers a whole namespace.
