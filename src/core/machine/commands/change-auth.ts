@@ -107,10 +107,11 @@ export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
     resources: ({ auth }, { change }) => resourcesOfChange(auth, change),
     omits: ['housekeeping'],
   },
-  undo: ({ kind }) =>
-    kind === 'issuer'
-      ? 'an undo never grants access; use "quorate issuer"'
-      : 'an undo never grants access; use "quorate grant", "quorate revoke", "quorate user" or "quorate token"',
+  undo: {
+    access: () =>
+      'an undo never grants access; use "quorate grant", "quorate revoke", "quorate user" or "quorate token"',
+    issuer: () => 'an undo never grants access; use "quorate issuer"',
+  },
   apply(parts, { change }) {
     if (parts.level < since.users) return levelTooLow('users need all members to know them');
     const checksLockout = change.preventsLockout && parts.level >= since.lockoutCheck;

@@ -32,7 +32,7 @@ export const changeWebhook: CommandType<'changeWebhook', ChangeWebhookCommand> =
   missingPermission: () => need.admin,
   scope: scopes.noNamespace,
   timeline: { entries: ['webhook'], resources: (parts, { name }) => [stateOf(parts, name)], omits: ['housekeeping'] },
-  undo: () => 'the timeline keeps no URLs or secrets; use "quorate webhook set"',
+  undo: { webhook: () => 'the timeline keeps no URLs or secrets; use "quorate webhook set"' },
   apply: (parts, command) => applyChange(parts, command) ?? { kind: 'ok' },
   // The number of webhooks is bounded, and a full cluster is when an operator needs them most.
   growth: () => 'none',

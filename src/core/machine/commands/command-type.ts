@@ -32,9 +32,12 @@ export type TimelineRule<C> =
 /** Says why an entry cannot be undone and what to do instead, or returns undefined if `quorate undo` reverts it. */
 export type UndoRule = (entry: ChangeEntry) => string | undefined;
 
+/** A rule for each kind of entry. An entry does not record its command, so all commands must share a kind's rule. */
+export type UndoRules = Readonly<Partial<Record<ChangeKind, UndoRule>>>;
+
 /** The entry names the earlier state, which src/server/undo writes again. */
 export const restoresEarlier: UndoRule = () => undefined;
-export const hasNoEntry: UndoRule = () => 'the timeline does not keep the earlier state';
+export const hasNoEntry: UndoRules = {};
 
 /** The encoding, authorization, safeguards and state transition of one kind of command. */
 export interface CommandType<K extends Kind, C> {
@@ -63,8 +66,8 @@ export interface CommandType<K extends Kind, C> {
   /** The scope of a valid command. From it, gate.ts decides whether a freeze or a release policy stops it. */
   readonly scope: Scope | ((parts: Parts, command: C) => Scope);
   readonly timeline: TimelineRule<C>;
-  /** Applies to the entries of the kinds that `timeline` names. */
-  readonly undo: UndoRule;
+  /** Covers the kinds that `timeline` names. The rules that several commands share are in changes/undo-rules.ts. */
+  readonly undo: UndoRules;
   /**
    * Applies a command that has passed `validate` and the gate. A failed command leaves the state unchanged.
    * @param detail true if the full result is needed, including previous values and range results

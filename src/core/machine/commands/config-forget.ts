@@ -1,9 +1,11 @@
 /** The command that redacts an old version of a document by erasing its value. */
+
 import { NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { historyKey, historyRecord } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
+import { undoOfHistory } from '../changes/undo-rules.js';
 import { configVersion } from '../config/config-view.js';
 import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
@@ -32,7 +34,7 @@ export const configForget: CommandType<'configForget', ConfigForgetCommand> = {
       return [{ resource: { kind: 'history', namespace, name: '', key, version }, fields }];
     },
   },
-  undo: () => 'the values are erased, and only a backup has them',
+  undo: undoOfHistory,
   apply(parts, command) {
     if (parts.level < since.secrets) return levelTooLow('forgetting needs all members to know it');
     const { namespace, key, version } = command;

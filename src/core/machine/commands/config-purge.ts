@@ -1,8 +1,10 @@
 /** The command that removes the history of deleted documents. */
+
 import { since } from '../../../base/levels.js';
 import type { DocumentName } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
 import type { ResourceState } from '../changes/resource-entries.js';
+import { undoOfHistory } from '../changes/undo-rules.js';
 import { prune } from '../config/publishing.js';
 import { levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
@@ -28,7 +30,7 @@ export const configPurge: CommandType<'configPurge', ConfigPurgeCommand> = {
     entries: ['history'],
     resources: (parts, { namespace, documents }) => documents.map(({ key }) => historyState(parts, namespace, key)),
   },
-  undo: () => 'the values are erased, and only a backup has them',
+  undo: undoOfHistory,
   /** The result has the number of versions removed from each document. */
   apply(parts, command) {
     if (parts.level < since.stableHistory) return levelTooLow('purging needs feature level 10');

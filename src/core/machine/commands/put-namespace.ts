@@ -4,6 +4,7 @@ import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import { type NamespaceSettings, namespaceKey } from '../../model/namespace-settings.js';
 import type { Freeze, ReleasePolicy, ReleaseRules } from '../../model/releases/policy.js';
+import { undoOfPolicy } from '../changes/undo-rules.js';
 import { callingUser } from '../config/attribution.js';
 import { checkApprovals } from '../config/review.js';
 import { checkUnchanged } from '../config/staleness.js';
@@ -35,7 +36,7 @@ export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
   validate: (parts, { namespace, ifRevision }) => checkUnchanged(parts, namespaceKey(namespace), ifRevision),
   scope: scopes.exempt('administrators set the rules, including the freeze'),
   timeline: { entries: ['policy', 'freeze'] },
-  undo: ({ kind }) => (kind === 'freeze' ? 'use "quorate config freeze" or "quorate config unfreeze"' : undefined),
+  undo: { ...undoOfPolicy, freeze: () => 'use "quorate config freeze" or "quorate config unfreeze"' },
   apply(parts, command) {
     const { namespace, change, policy, freeze } = command;
     const { keys, rules, level } = parts;

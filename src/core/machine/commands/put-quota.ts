@@ -33,7 +33,7 @@ export const putQuota: CommandType<'putQuota', PutQuotaCommand> = {
       return [{ resource: { kind: 'quota', namespace, scope, name }, fields: quotas.get({ scope, name })?.limits }];
     },
   },
-  undo: () => 'set the earlier limits with "quorate quota set", or use "quorate quota remove"',
+  undo: { quota: () => 'set the earlier limits with "quorate quota set", or use "quorate quota remove"' },
   apply: (parts, command) => applyChange(parts, command) ?? { kind: 'ok' },
   // An operator must be able to stop the tenant that has filled the cluster.
   growth: () => 'none',

@@ -6,6 +6,7 @@ import { coveredBy, coveredKeys, type SchemaName, schemaKey } from '../../model/
 import { message } from '../../model/messages/message.js';
 import { PROPOSAL_ROOT } from '../../model/proposal.js';
 import { releasePrefix } from '../../model/releases/release.js';
+import { undoOfPolicy } from '../changes/undo-rules.js';
 import { checkUnchanged, stale } from '../config/staleness.js';
 import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
@@ -40,10 +41,7 @@ export const putSchema: CommandType<'putSchema', PutSchemaCommand> = {
     checkSchema(parts, command),
   scope: (_parts, command) => (command.rollback ? scopes.rollback : scopes.ordinary([command])),
   timeline: { entries: ['policy'] },
-  undo: (entry) =>
-    'pattern' in entry && entry.before === undefined && entry.after === undefined
-      ? 'the earlier schema was not kept below feature level 20; use "quorate config schema put"'
-      : undefined,
+  undo: undoOfPolicy,
   apply(parts, command) {
     const { namespace, pattern, text } = command;
     const key = schemaKey(namespace, pattern);

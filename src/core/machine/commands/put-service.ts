@@ -66,7 +66,7 @@ export const putService: CommandType<'putService', PutServiceCommand> = {
     return isRollback(parts, command) ? scopes.rollback : scopes.ordinary([command]);
   },
   timeline: { entries: ['settings'] },
-  undo: restoresEarlier,
+  undo: { settings: restoresEarlier },
   apply: putSettings,
   missingPermission: (permissions, { namespace, service, override }) =>
     permissions.missing(need.service('manage', namespace, service)) ??

@@ -2,6 +2,7 @@
  * The command that removes a namespace. Each one does a bounded amount of work, so a large namespace takes several:
  * first for its documents, and then for everything else.
  */
+
 import type { Key } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
@@ -11,6 +12,13 @@ import { type Message, message } from '../../model/messages/message.js';
 import { DIRECTORY_LOCK_ROOT, DIRECTORY_ROOT } from '../../model/ownership.js';
 import { instanceOverrideRoots, SERVICE_ROOT } from '../../model/registry-keys.js';
 import type { ResourceState } from '../changes/resource-entries.js';
+import {
+  undoOfFailover,
+  undoOfHistory,
+  undoOfInstance,
+  undoOfPolicy,
+  undoOfPublication,
+} from '../changes/undo-rules.js';
 import { attributeToCaller } from '../config/attribution.js';
 import { prune, publish } from '../config/publishing.js';
 import { failure } from '../failure.js';
@@ -19,7 +27,7 @@ import type { KeyEntry } from '../kv/key-index.js';
 import { adminOwnerKeys, hasRecords, keysOfNamespace, quotasOfNamespace } from '../namespaces/contents.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
-import { asJson, type CommandType, isLive } from './command-type.js';
+import { asJson, type CommandType, isLive, restoresEarlier } from './command-type.js';
 import { historyState } from './config-purge.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
@@ -52,7 +60,15 @@ export const removeNamespace: CommandType<'removeNamespace', RemoveNamespaceComm
     resources: (parts, { namespace, documents, finish }) =>
       finish ? [namespaceState(parts, namespace)] : documents.map((key) => historyState(parts, namespace, key)),
   },
-  undo: ({ kind }) => (kind === 'namespace' ? 'its data is erased, and only a backup has it' : undefined),
+  undo: {
+    namespace: () => 'its data is erased, and only a backup has it',
+    settings: restoresEarlier,
+    ...undoOfHistory,
+    ...undoOfPublication,
+    ...undoOfPolicy,
+    ...undoOfInstance,
+    ...undoOfFailover,
+  },
   apply(parts, command) {
     removeDocuments(parts, command);
     if (command.finish) removeRecords(parts, command.namespace, command.finish);

@@ -42,7 +42,7 @@ export const secretKeys: CommandType<'secretKeys', SecretKeysCommand> = {
     ],
     omits: ['housekeeping'],
   },
-  undo: () => 'every member must have the earlier key; use "quorate secrets use"',
+  undo: { encryption: () => 'every member must have the earlier key; use "quorate secrets use"' },
   apply(parts, command) {
     if (parts.level < since.secrets) return levelTooLow('secrets need all members to know them');
     if (command.action === 'use') return write(parts, [[MASTER_KEY_RECORD, command.master]]);

@@ -5,6 +5,7 @@ import { since } from '../../../base/levels.js';
 import { type EvacuationRecord, type EvacuationStep, evacuationKey } from '../../model/evacuation.js';
 import { need } from '../../model/grant.js';
 import { grantFor, overlaps, parsePattern } from '../../model/service-pattern.js';
+import { undoOfFailover } from '../changes/undo-rules.js';
 import { scopes } from '../gate.js';
 import { grant } from '../leases/grant.js';
 import type { Parts } from '../parts.js';
@@ -31,11 +32,7 @@ export const setEvacuation: CommandType<'setEvacuation', SetEvacuationCommand> =
   level: since.evacuations,
   scope: scopes.exempt('an evacuation or a return may be what ends an incident'),
   timeline: { entries: ['failover'], omits: ['housekeeping'] },
-  undo({ action }) {
-    if (action === 'evacuated') return 'an evacuation ends with "quorate region return"';
-    if (action === 'returned') return 'the other region must be checked first; run "quorate region evacuate"';
-    return 'the region sync starts and ends a failover; see "quorate region status"';
-  },
+  undo: undoOfFailover,
   /** Changes only the records. The instances follow at the end of the log entry (registry/evacuating.ts). */
   apply(parts, command) {
     if (command.step === 'request') request(parts, command);

@@ -46,9 +46,10 @@ export const txn: CommandType<'txn', TxnCommand> = {
     resources: resourcesOfTxn,
     omits: ['rawKeys', 'registrations', 'housekeeping'],
   },
-  undo(entry) {
-    if (entry.kind === 'nacos') return 'set the earlier values through the Nacos API';
-    return entry.kind === 'maintenance' ? 'use "consul maint" on that node' : undoOfInstance(entry);
+  undo: {
+    ...undoOfInstance,
+    nacos: () => 'set the earlier values through the Nacos API',
+    maintenance: () => 'use "consul maint" on that node',
   },
   apply(parts, command, detail) {
     if (isForbidden(parts, command)) return reservedKey();

@@ -19,7 +19,7 @@ export function* undeclaredIn({ command, writes, entries }: Commit): Generator<s
   if (!command) return;
   const declaration = declarations[command.kind === 'bulk' ? 'configPublish' : command.kind];
   for (const { kind } of entries)
-    if (![declaration, ...clusterEvents].some(({ timeline }) => timeline.entries?.includes(kind)))
+    if (![declaration, clusterEvents].some(({ timeline }) => timeline.entries?.includes(kind)))
       yield `undeclared: ${command.kind} caused an entry of kind ${kind}`;
   for (const write of writes) {
     if (write.kind !== 'version' && write.kind !== 'named') continue;
