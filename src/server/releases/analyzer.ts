@@ -8,13 +8,12 @@ import type { Outcome } from '../../core/machine/types.js';
 import { currentStep, type Release } from '../../core/model/releases/release.js';
 import type { Replica } from '../../replica/types.js';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
-import { clusterWideName } from './cohort.js';
 import type { ConsumerSource } from './consumer-list.js';
 import { memoryOf } from './measure.js';
 import type { MetricSource } from './metrics/prometheus.js';
 import { type AnalysisMove, moveOf } from './notice.js';
 import { type AnalysisContext, hasCurrentRules, ReleaseAnalysis } from './release-analysis.js';
-import { Rivals } from './rivals.js';
+import { type Retry, Rivals } from './rivals.js';
 
 export interface CanaryAnalyzerOptions {
   readonly replica: Pick<Replica, 'machine' | 'submit' | 'leadsSinceMs' | 'faults'>;
@@ -73,7 +72,8 @@ export class CanaryAnalyzer {
     if (this.leadsSinceMs !== replica.leadsSinceMs) this.analyses.clear();
     this.leadsSinceMs = replica.leadsSinceMs;
     this.analyses = new Map(open.map(({ id }) => [id, this.analyses.get(id) ?? new ReleaseAnalysis(this.context)]));
-    this.context.rivals.startRound(replica.machine.clock, new Map(open.map((each) => [each.id, this.retriesOf(each)])));
+    const retryOf = (release: Release): Retry => ({ namespace: release.namespace, cohorts: this.retriedIn(release) });
+    this.context.rivals.startRound(replica.machine.clock, new Map(open.map((each) => [each.id, retryOf(each)])));
     const waiting = open.values();
     const work = async (): Promise<void> => {
       for (const release of waiting)
@@ -86,16 +86,14 @@ export class CanaryAnalyzer {
   }
 
   /** Returns the services on which the release is being tried again after a failure. */
-  private retriesOf(release: Release): readonly string[] {
+  private retriedIn(release: Release): readonly string[] {
     const memory = memoryOf(this.options.replica.machine.releases.analysisResultOf(release));
     const { step, incident, services = [] } = memory ?? {};
     if (release.state !== 'RUNNING' || step !== currentStep(release) || !incident || incident.suspension) return [];
     // The retry of a step reaches every service, including those in which no harm has shown yet.
-    const names =
-      incident.retried.length > 0
-        ? [...incident.retried, ...services.map(({ name }) => name)]
-        : incident.suspects.flatMap(({ service, isRetried }) => (isRetried ? service : []));
-    return names.map((name) => clusterWideName(release.namespace, name));
+    return incident.retried.length > 0
+      ? [...incident.retried, ...services.map(({ name }) => name)]
+      : incident.suspects.flatMap(({ service, isRetried }) => (isRetried ? service : []));
   }
 
   /**

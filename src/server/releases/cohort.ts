@@ -26,11 +26,6 @@ export function cohortNameOf(consumer: Identity): string {
   return service || (servicesOf(consumer)[0] ?? kind ?? 'other consumers');
 }
 
-/** A service's name is unique in the cluster. A description, such as "readers of app.json", is so only in its namespace. */
-export function clusterWideName(namespace: string, cohort: string): string {
-  return cohort.includes(' ') ? `${cohort} in ${namespace}` : cohort;
-}
-
 export function cohortsOf(consumers: readonly ExaminedConsumer[]): Cohort[] {
   const byName = new Map<string, ExaminedConsumer[]>();
   for (const consumer of consumers) {

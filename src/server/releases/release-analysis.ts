@@ -14,7 +14,7 @@ import {
   type Selection,
   slotsOf,
 } from '../../core/model/releases/release.js';
-import { clusterWideName, isAFifth } from './cohort.js';
+import { isAFifth } from './cohort.js';
 import { type ExaminedConsumer, examineAll } from './consumer-health.js';
 import type { ConsumerList, ConsumerSource } from './consumer-list.js';
 import { decide, isOverdue, legacyEvidence, obstaclesOf } from './decision.js';
@@ -136,11 +136,10 @@ export class ReleaseAnalysis {
       rivalOf: (names, onlyUnproven) => rivals.rivalOf(release.id, names, onlyUnproven),
       rivalIn: (names, onlyUnproven) => rivals.rivalIn(release.id, names, onlyUnproven),
       sharedUntil: (name) => rivals.sharedUntil(release.id, name),
-      claimRetry: (names) =>
-        rivals.claimRetry(
-          release.id,
-          names.map((name) => clusterWideName(release.namespace, name)),
-        ),
+      claimRetry(cohorts) {
+        const registered = services.flatMap(({ cohort }) => cohort.consumers.flatMap((each) => each.services));
+        return rivals.claimRetry(release.id, { namespace: release.namespace, cohorts }, new Set(registered));
+      },
     };
   }
 

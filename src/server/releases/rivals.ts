@@ -11,13 +11,18 @@ interface Holders {
   readonly isPast?: true;
 }
 
+/** The cohorts on which a release is being retried. */
+export interface Retry {
+  readonly namespace: string;
+  readonly cohorts: readonly string[];
+}
+
 export class Rivals {
   /** By release ID. A release stays for a while after it has lost its canaries, because their failures show late. */
   private readonly holders = new Map<number, Holders>();
-  /** The services on which each release is being retried. */
-  private retries = new Map<number, readonly string[]>();
+  private retries = new Map<number, Retry>();
 
-  startRound(clock: number, retries: Map<number, readonly string[]>): void {
+  startRound(clock: number, retries: Map<number, Retry>): void {
     for (const [id, each] of this.holders)
       if (clock - each.clock > limits.incidents.concurrentFailureMs) this.holders.delete(id);
     this.retries = retries;
@@ -51,11 +56,18 @@ export class Rivals {
     return Math.max(...others.map(({ clock }) => clock));
   }
 
-  /** Releases are retried one at a time, or their failures would coincide again. Returns the one whose turn it is. */
-  claimRetry(own: number, services: readonly string[]): number | undefined {
-    for (const [id, claimed] of this.retries)
-      if (id !== own && claimed.some((service) => services.includes(service))) return id;
-    this.retries.set(own, services);
+  /**
+   * Releases are retried one at a time, or their failures would coincide again. Returns the one whose turn it is.
+   * @param services the services that consume the release
+   */
+  claimRetry(own: number, retry: Retry, services: ReadonlySet<string>): number | undefined {
+    for (const [id, { namespace, cohorts }] of this.retries) {
+      // A service's name is unique in the cluster. A description, such as "readers of app.json", is so only in its namespace.
+      const isShared = (name: string) =>
+        cohorts.includes(name) && (namespace === retry.namespace || services.has(name));
+      if (id !== own && retry.cohorts.some(isShared)) return id;
+    }
+    this.retries.set(own, retry);
     return undefined;
   }
 }
