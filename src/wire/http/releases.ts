@@ -240,6 +240,10 @@ export const ReleasePreview = z
       .array(z.string())
       .readonly()
       .describe('What those consumers lack and how to add it, and any metric condition that does not hold now.'),
+    signalAdvice: z
+      .array(z.string())
+      .readonly()
+      .describe('The entries of `missingSignals` that explain how to add a health signal.'),
     unmonitored: count.describe('Number of `unverified` consumers that use Nacos, Apollo or Consul.'),
     withheld: count.describe(
       'Number of consumers left out of the steps that use labels, because the caller cannot read their service.',

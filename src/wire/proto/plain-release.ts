@@ -243,6 +243,8 @@ export interface ReleasePreview {
   readonly unverified: number;
   /** What those consumers lack and how to add it, and any metric condition that does not hold now. */
   readonly missingSignals: readonly string[];
+  /** The entries of `missingSignals` that explain how to add a health signal. */
+  readonly signalAdvice: readonly string[];
   /** The number of `unverified` consumers that use Nacos, Apollo or Consul, and so cannot reject a release either. */
   readonly unmonitored: number;
   /**
@@ -255,7 +257,7 @@ export interface ReleasePreview {
 }
 
 export function plainPreview(response: PreviewReleaseResponse): ReleasePreview {
-  const { rollout, steps, shared, silent, unverified, missingSignals, unmonitored, withheld } = response;
+  const { rollout, steps, shared, silent, unverified, missingSignals, signalAdvice, unmonitored, withheld } = response;
   const plain = ({ name, processes, instances }: PreviewedConsumer) => ({ name, processes, instances });
   const asked = plainRollout(rollout).steps;
   return {
@@ -270,6 +272,7 @@ export function plainPreview(response: PreviewReleaseResponse): ReleasePreview {
     silent,
     unverified,
     missingSignals,
+    signalAdvice,
     unmonitored,
     withheld,
     unwatched: response.unwatched.map(({ kind, count, names }) => ({ kind, count, names })),

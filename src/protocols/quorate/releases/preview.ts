@@ -58,16 +58,18 @@ export function onPreviewRelease(
     ]);
     const mayRead = mayReadAll(call, namespace, planned);
     const unverified = unverifiedOf(planned);
+    const signalAdvice = adviceFor(unverified, mayRead);
     call.reply({
       header: headerOf(call.replica, call.revision),
       rollout: rolloutMessage({ ...planned.plan, steps: planned.steps.map(({ step }) => step) }),
       ...previewOf(planned, mayRead),
       unverified: unverified.length,
       missingSignals: [
-        ...adviceFor(unverified, mayRead),
+        ...signalAdvice,
         ...trafficWarnings(call.machine, namespace, planned, mayRead),
         ...(await conditionWarnings(call.prometheus, planned)),
       ],
+      signalAdvice,
       unmonitored: unverified.filter(({ isPassive }) => isPassive).length,
       withheld,
       unwatched: byKind(unwatched, mayRead),

@@ -5,8 +5,6 @@ import { formatStepTarget } from '../../../../terminal/output/release-text.js';
 import { counted, escapeControls } from '../../../../terminal/output/table.js';
 
 const maxWarnings = 5;
-/** Tells the advice for unverified consumers from the other `missingSignals`, which concern conditions and policies. */
-const signalAdvice = /^\d+ (?:consumer has|consumers have) /;
 
 export function previewText({ steps }: ReleasePreview): string {
   return [...steps.flatMap(stepLines), 'then promoted to the stable version', 'Dry run: nothing was released.'].join(
@@ -46,7 +44,7 @@ export function warningsOf(preview: ReleasePreview, { dryRun = false }: { readon
 
 /** A dry run explains how to add each missing signal. For a release that starts now, one line is enough. */
 function signalWarnings(
-  { missingSignals, unverified, unmonitored }: ReleasePreview,
+  { missingSignals, signalAdvice, unverified, unmonitored }: ReleasePreview,
   dryRun: boolean,
 ): readonly string[] {
   // A member that runs 0.3.0 reports only `unmonitored`.
@@ -56,7 +54,7 @@ function signalWarnings(
   if (!dryRun)
     return [
       `${summary} (docs/guides/canary-releases.md)`,
-      ...missingSignals.filter((text) => !signalAdvice.test(text)),
+      ...missingSignals.filter((text) => !signalAdvice.includes(text)),
     ];
   return [
     `${summary}: it advances on time, unless one rejects it, crashes or reports DOWN. Add a signal or a --condition`,
