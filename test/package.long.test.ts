@@ -62,7 +62,7 @@ const dependencies = Object.keys(read<Manifest>('package.json').dependencies);
 
 test('the server is published only in the bundle, in one format', () => {
   const files = published();
-  expect(files).toEqual(expect.arrayContaining(['bin/quorate.cjs', 'cli/main.js', 'client/index.js']));
+  expect(files).toEqual(expect.arrayContaining(['bin/quorate.cjs', 'cli/main.js', 'lib/index.js']));
   expect(files.filter((file) => !/^(?:base|bin|cjs|client|console|lib|net|testing|wire)\//.test(file))).toEqual([
     'LICENSES.txt',
     'cli/main.js',
@@ -70,6 +70,11 @@ test('the server is published only in the bundle, in one format', () => {
   ]);
   expect(files.filter((file) => file.endsWith('.map'))).toEqual([]);
   expect(files.filter((file) => /\bLevelStore ?= ?class\b/.test(text(`dist/${file}`)))).toHaveLength(1);
+});
+
+test('the client is published only in its bundles', () => {
+  const unbundled = published().filter((file) => file.endsWith('.js') && !/^(?:bin|cjs|lib)\//.test(file));
+  expect(unbundled).toEqual(['cli/main.js', 'testing/reaper.js']);
 });
 
 test('the licenses of the packages in the console are shipped', () => {

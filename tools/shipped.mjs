@@ -1,5 +1,5 @@
-/** Decides which files of `dist` are published. The others are the unbundled server and CLI, which only tests use. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+/** Decides which files of `dist` are published. The others are unbundled modules, which only tests use. */
+import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { manifest, root } from './project.mjs';
 
@@ -34,12 +34,10 @@ function libraryModules() {
 
 /** Returns the published files, relative to `dist`. */
 export function shippedFiles() {
-  // The build leaves the output of deleted sources behind.
-  const hasSource = (file) => existsSync(path.join(root, 'src', file.replace(/\.(?:js|d\.ts)$/, '.ts')));
-  const client = filesIn('client').filter((file) => /\.(?:js|d\.ts)$/.test(file) && hasSource(file));
-  const testing = ['testing/index.js', 'testing/index.d.ts', 'testing/reaper.js'];
+  const declarations = Object.values(manifest.exports).map(({ types }) => path.posix.relative('dist', types));
+  const programs = ['bin/quorate.cjs', 'bin/reading-thread.js', 'bin/content-thread.js', 'testing/reaper.js'];
   return [
-    ...withImports([...client, ...testing, 'bin/quorate.cjs', 'bin/reading-thread.js', 'bin/content-thread.js']),
+    ...withImports([...declarations, ...programs]),
     ...libraryModules(),
     ...[...libraryModules(), 'package.json'].map((file) => `cjs/${file}`),
     'LICENSES.txt',

@@ -87,7 +87,7 @@ test('the CLI and the client put and get a large value over a slow link', async 
     quorate config put prod/far --file large --timeout 90s > /dev/null
     md5sum < large; quorate config get prod/far --timeout 90s | md5sum`);
   expect(sums).toMatch(/^(.+\n)\1$/);
-  const program = `const { connect } = await import('./checkout/dist/client/index.js');
+  const program = `const { connect } = await import('./checkout/dist/lib/index.js');
     const client = connect({ endpoints: process.env.QUORATE_ENDPOINTS, timeoutMs: 90000 });
     await client.config.put('prod/far', 'x'.repeat(1e6));
     console.log((await client.config.get('prod/far')).text().length);
