@@ -1,4 +1,5 @@
 /** Measures how long `quorate agent` takes to start, and what it uses while idle. Exits with 1 if it misses a target. */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -6,6 +7,7 @@ import { parseArgs } from 'node:util';
 import { table } from '../src/terminal/output/table.js';
 import { TestAgent } from '../test/support/agent.js';
 import { TestCluster } from '../test/support/cluster.js';
+import { median } from '../test/support/median.js';
 import { usage } from './usage.js';
 
 const { values } = parseArgs({
@@ -13,8 +15,6 @@ const { values } = parseArgs({
 });
 const targets = { startMs: 1_500, residentMiB: 100, cpuPercent: 1 };
 const warmUpMs = 10_000;
-
-const median = (all: readonly number[]) => all.toSorted((a, b) => a - b)[all.length >> 1] ?? Number.NaN;
 
 /** @param services the number of services in definition files, each with an HTTP check every 10 s */
 async function measure(cluster: TestCluster, services: number) {

@@ -1,4 +1,5 @@
 /** Measures what the change log adds to a write, and how long a member takes to page through a full one. */
+
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { KNOWN_LEVEL, since } from '../src/base/levels.js';
@@ -13,13 +14,13 @@ import { compact, deregister, document, publish, put, register } from '../test/c
 import { batchFor } from '../test/core/machine/driver.js';
 import { MemoryReader } from '../test/core/machine/memory-reader.js';
 import { TestCluster } from '../test/support/cluster.js';
+import { median } from '../test/support/median.js';
 import { usage } from './usage.js';
 
 setFlagsFromString('--expose-gc');
 const collectGarbage: () => void = runInNewContext('gc');
 const entries = limits.changeLogEntries;
 const perBatch = 100;
-const median = (all: readonly number[]) => all.toSorted((a, b) => a - b)[all.length >> 1] ?? Number.NaN;
 const nameOf = (n: number) => `team${n % 10}/app${n % 100}/${n % 1_000}.txt`;
 
 const writes: Record<string, (n: number) => Command> = {

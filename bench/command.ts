@@ -2,12 +2,14 @@
  * Compares the CPU time of CLI commands with that of `node -e 0`. Runs are interleaved, so that host noise affects all
  * alike.
  */
+
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { packageFile } from '../src/base/package.js';
 import { table } from '../src/terminal/output/table.js';
 import { TestCluster } from '../test/support/cluster.js';
+import { median } from '../test/support/median.js';
 
 const { values } = parseArgs({ options: { runs: { type: 'string', default: '41' } } });
 const maxRatio = 2.5;
@@ -26,8 +28,6 @@ function cpuMs(line: readonly string[], cwd: string): number {
   const [user = Number.NaN, system = Number.NaN] = printed.trim().split(/\s/).slice(-2).map(Number);
   return 1_000 * (user + system);
 }
-
-const median = (all: readonly number[]) => all.toSorted((a, b) => a - b)[all.length >> 1] ?? Number.NaN;
 
 const cluster = await TestCluster.start({ timers: 'default' });
 try {

@@ -1,4 +1,5 @@
 /** Compares a member's CPU time per request with a cached JWT and with a token. */
+
 import { randomBytes } from 'node:crypto';
 import { Agent, get } from 'node:http';
 import { parseArgs } from 'node:util';
@@ -9,6 +10,7 @@ import { authService } from '../src/wire/proto/gen/quorate.js';
 import { ApiClient } from '../test/server/api-client.js';
 import { TestCluster } from '../test/support/cluster.js';
 import { audience, SigningKey } from '../test/support/issuer.js';
+import { median } from '../test/support/median.js';
 import { usage } from './usage.js';
 
 const { values } = parseArgs({
@@ -17,7 +19,6 @@ const { values } = parseArgs({
 const [rounds, requests] = [Number(values.rounds), Number(values.requests)];
 const concurrency = 50;
 const document = { namespace: 'prod', key: 'a' };
-const median = (all: readonly number[]) => all.toSorted((a, b) => a - b)[all.length >> 1] ?? Number.NaN;
 
 interface Load {
   send(): Promise<unknown>;

@@ -4,12 +4,13 @@
  *
  *    npm run bench -- links [--seconds 2] [--rounds 1] [--election 1s] [--only '5 % loss']
  */
+
 import { randomBytes } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import type { Quality } from '../test/deploy/line.js';
 import type { Members } from '../test/deploy/members.js';
 import { hosts, Site } from '../test/deploy/site.js';
-import { median } from './loads/samples.js';
+import { median } from '../test/support/median.js';
 import { aligned } from './table.js';
 
 const { values } = parseArgs({

@@ -4,13 +4,14 @@
  *
  *    npm run bench -- plan [--documents 1000,10000] [--rounds 3]
  */
+
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { startCluster, type TemporaryCluster } from '../src/testing/index.js';
-import { median } from './loads/samples.js';
+import { median } from '../test/support/median.js';
 import { aligned } from './table.js';
 
 const { values } = parseArgs({

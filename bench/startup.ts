@@ -1,4 +1,5 @@
 /** What a new user waits for: the start, the import and, with --clone, the installation and the first tests. */
+
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
@@ -9,7 +10,7 @@ import { packageFile } from '../src/base/package.js';
 import { table } from '../src/terminal/output/table.js';
 import { removeDirectory, temporaryDirectory } from '../src/testing/cleanup.js';
 import { membersOnFreePorts, settingsFileIn, writeSettingsFile } from '../src/testing/layout.js';
-import { median } from './loads/samples.js';
+import { median } from '../test/support/median.js';
 
 const { values } = parseArgs({
   options: { against: { type: 'string' }, runs: { type: 'string', default: '9' }, clone: { type: 'boolean' } },

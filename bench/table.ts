@@ -1,5 +1,5 @@
 /** The summary table printed at the end of a run. */
-import { median } from './loads/samples.js';
+import { median } from '../test/support/median.js';
 import type { Unit } from './rows/row.js';
 
 /** A row's samples, one per run. */

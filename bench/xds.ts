@@ -2,6 +2,7 @@
  * Measures how long one change to a service takes to reach all of its xDS streams, and the CPU time that it costs. Every
  * stream has its own connection to the same member. Exits with 1 if the median misses the target.
  */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { until } from 'quorate/testing';
@@ -10,6 +11,7 @@ import { table } from '../src/terminal/output/table.js';
 import { DiscoveryRequest, DiscoveryResponse } from '../src/wire/proto/gen/xds.js';
 import { adsMethod, nodeOf } from '../test/protocols/xds/ads-client.js';
 import { TestCluster } from '../test/support/cluster.js';
+import { median } from '../test/support/median.js';
 import { Connection } from './driver/connection.js';
 import { prefixed } from './driver/frames.js';
 import { usage } from './usage.js';
@@ -29,8 +31,6 @@ const targetMs = 1_000;
 const burst = 50;
 /** Lets the member process the ACKs, and ends its pause between rounds. */
 const settleMs = 1_200;
-
-const median = (all: readonly number[]) => all.toSorted((a, b) => a - b)[all.length >> 1] ?? Number.NaN;
 
 /** The address that the streams are waiting for, and those that have received it. */
 let awaited = { address: '', by: new Set<number>(), lastAtMs: 0 };

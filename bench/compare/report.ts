@@ -1,6 +1,6 @@
 /** Formats the results of a comparison. */
 
-import { median } from '../loads/samples.js';
+import { median } from '../../test/support/median.js';
 import { aligned, quantity } from '../table.js';
 import type { Comparison, Measure, Ratio } from './comparison.js';
 import { minSamples } from './statistics.js';

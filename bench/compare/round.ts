@@ -1,8 +1,8 @@
 /** One round: starts a fresh cluster from each checkout and alternates the same loads between them. */
 
+import { median } from '../../test/support/median.js';
 import { Cluster, type StoreKind } from '../cluster/cluster.js';
 import { runOnce } from '../loads/closed-loop.js';
-import { median } from '../loads/samples.js';
 import { puts } from '../rows/calls.js';
 import type { Comparison, Side } from './comparison.js';
 import type { Load, Session, Slice } from './loads.js';

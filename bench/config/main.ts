@@ -2,15 +2,16 @@
  * `npm run bench -- config --against DIR`: compares the cost of document operations with another checkout. Both
  * clusters run, and alternate short slices of each load.
  */
+
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
+import { median } from '../../test/support/median.js';
 import { parseInteger } from '../arguments.js';
 import { Cluster } from '../cluster/cluster.js';
 import { quorate, quorateWith } from '../cluster/quorate.js';
 import { estimate } from '../compare/statistics.js';
 import { inParallel } from '../in-parallel.js';
-import { median } from '../loads/samples.js';
 import { aligned } from '../table.js';
 import { usage } from '../usage.js';
 import { type Load, loadsFor, type Work } from './loads.js';

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
+import { median } from '../../test/support/median.js';
 import { inParallel } from '../in-parallel.js';
-import { median } from '../loads/samples.js';
 import { callsAtOnce, type Figures, instanceOf, type World, whenPainted } from './world.js';
 
 /** A page updates at most once per second. */

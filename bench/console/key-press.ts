@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { median } from '../loads/samples.js';
+import { median } from '../../test/support/median.js';
 import { type Figures, instanceOf, type World } from './world.js';
 
 /** Times are in microseconds. `tts` and `tdur` are thread CPU time. */

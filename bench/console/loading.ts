@@ -1,6 +1,6 @@
 import { readdirSync, statSync } from 'node:fs';
 import { packageFile } from '../../src/base/package.js';
-import { median } from '../loads/samples.js';
+import { median } from '../../test/support/median.js';
 import { type Figures, type World, whenPainted } from './world.js';
 
 const loads = 7;

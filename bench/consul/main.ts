@@ -7,8 +7,10 @@
  *    npm run bench -- consul [--parts waiting,ttl] [--waiting 1000] [--ask-at-once] [--services 10000]
  *      [--seconds 20] [--rounds 3] [--consul /path/to/consul]
  */
+
 import { parseArgs } from 'node:util';
 import { TestCluster } from '../../test/support/cluster.js';
+import { median } from '../../test/support/median.js';
 import { Api } from './api.js';
 import { ConsulAgent } from './consul-agent.js';
 import { reportCost } from './reports.js';
@@ -34,7 +36,7 @@ try {
   if (parts.includes('waiting')) {
     const own = await ownResponseTimes(new Api(first), new Api(second), Number(values.waiting));
     console.log(
-      `${values.waiting} blocking queries, each for its own service: median ${own[own.length >> 1]?.toFixed(1)} ms, maximum ${own.at(-1)?.toFixed(1)} ms`,
+      `${values.waiting} blocking queries, each for its own service: median ${median(own).toFixed(1)} ms, maximum ${own.at(-1)?.toFixed(1)} ms`,
     );
     const count = Number(values.waiting);
     // Warm up the client code on another member, so that the first changes measure a cold member and not cold clients.

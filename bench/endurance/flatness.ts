@@ -1,4 +1,4 @@
-import { median } from '../loads/samples.js';
+import { median } from '../../test/support/median.js';
 
 /** The measurements of one interval. */
 export interface Sample {

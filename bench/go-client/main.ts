@@ -1,14 +1,15 @@
 /** Compares Quorate with etcd as etcd's official Go client sees them. bench/README.md describes the method. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { buildGoLoad } from '../../test/support/etcd-programs.js';
+import { median } from '../../test/support/median.js';
 import { parseInteger } from '../arguments.js';
 import type { StoreKind } from '../cluster/cluster.js';
 import { etcdWith } from '../cluster/etcd.js';
 import { quorate, quorateWith } from '../cluster/quorate.js';
-import { median } from '../loads/samples.js';
 import { Profiler, profiledIn } from '../profile/profiler.js';
 import { type Sample, Side } from './side.js';
 

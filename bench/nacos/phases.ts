@@ -1,9 +1,10 @@
 /** Takes the clients of one server through a start, an idle phase and changes, and measures the server. */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import { until } from 'quorate/testing';
 import { present } from '../../src/base/assert.js';
+import { median } from '../../test/support/median.js';
 import { inParallel } from '../in-parallel.js';
-import { median } from '../loads/samples.js';
 import { usage } from '../usage.js';
 import { Application } from './application.js';
 import type { Server } from './servers.js';

@@ -1,12 +1,13 @@
 /** Kills the leader and measures the time until the next acknowledged write. */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import { until } from 'quorate/testing';
+import { median } from '../../test/support/median.js';
 import type { Cluster, MemberPlan } from '../cluster/cluster.js';
 import { type Connection, openAll } from '../driver/connection.js';
 import { Status } from '../driver/status.js';
 import { runOnce } from '../loads/closed-loop.js';
 import { Pairs } from '../loads/requests.js';
-import { median } from '../loads/samples.js';
 import type { Measured, Row, Setting, Stage } from './row.js';
 
 const pairs = new Pairs(1_000, 256);

@@ -1,15 +1,16 @@
 /** Memory, disk size and restart time with a million keys. */
+
 import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { until } from 'quorate/testing';
 import { kvService, type TxnRequestIn } from '../../src/wire/proto/gen/etcd.js';
+import { median } from '../../test/support/median.js';
 import type { Cluster, MemberPlan } from '../cluster/cluster.js';
 import { ask } from '../driver/ask.js';
 import { prefixed } from '../driver/frames.js';
 import { runOnce } from '../loads/closed-loop.js';
 import type { Request } from '../loads/requests.js';
 import { checkWrite } from '../loads/responses.js';
-import { median } from '../loads/samples.js';
 import { bytesOnDisk } from './disk.js';
 import type { Measured, Row, Setting, Stage } from './row.js';
 

@@ -4,6 +4,7 @@
  *
  *    npm run bench -- zookeeper [--runs 3] [--seconds 3] [--warm-up 15] [--tries 600] [--only setData|stale] [--profile]
  */
+
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { until } from 'quorate/testing';
@@ -14,7 +15,7 @@ import { Mode } from '../../test/protocols/zookeeper/calls.js';
 import { Client } from '../../test/protocols/zookeeper/client.js';
 import { missingZooKeeper, RealZooKeeper } from '../../test/protocols/zookeeper/real-zookeeper.js';
 import { TestCluster } from '../../test/support/cluster.js';
-import { median } from '../loads/samples.js';
+import { median } from '../../test/support/median.js';
 import { summarize } from '../profile/cpu-profile.js';
 import { report } from '../profile/report.js';
 import { aligned, quantity } from '../table.js';

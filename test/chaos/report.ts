@@ -1,4 +1,5 @@
 /** Summary statistics of a run. */
+import { median } from '../support/median.js';
 import type { Fault, History, Watched } from './history.js';
 
 export function reportOf(history: History): string[] {
@@ -74,7 +75,7 @@ function faultLines(history: History): string[] {
   const line = (name: string, chosen: typeof rows) => {
     const windows = chosen.map(({ window }) => window);
     const recoveries = chosen.map(({ recovery }) => recovery);
-    const times = [median(windows), Math.max(0, ...windows), median(recoveries), Math.max(0, ...recoveries)];
+    const times = [median(windows) || 0, Math.max(0, ...windows), median(recoveries) || 0, Math.max(0, ...recoveries)];
     return row(name, String(chosen.length), ...times.map((time) => String(Math.round(time))));
   };
   return [
@@ -101,18 +102,13 @@ export function longestGap(acknowledged: readonly number[], { begin }: Pick<Faul
   return longest;
 }
 
-export function median(numbers: readonly number[]): number {
-  const sorted = [...numbers].sort((a, b) => a - b);
-  return sorted[sorted.length >> 1] ?? 0;
-}
-
 function row(name: string, ...cells: readonly string[]): string {
   const widths = [6, 8, 8, 15, 8];
   return `  ${name.padEnd(12)}${cells.map((cell, i) => cell.padStart(widths[i] ?? 0)).join('')}`;
 }
 
 function spread(times: readonly number[]): string {
-  return `median ${ms(median(times))}, worst ${ms(Math.max(0, ...times))}`;
+  return `median ${ms(median(times) || 0)}, worst ${ms(Math.max(0, ...times))}`;
 }
 
 function ms(time: number): string {

@@ -1,11 +1,11 @@
 /** The commands that create certificates and join files. */
+
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { run } from '../../src/cli/program.js';
 import { readJoinFile } from '../../src/member/settings/join-file.js';
-import { FakeTerminal } from './fake-terminal.js';
+import { runCli } from './run-cli.js';
 
 let directory: string;
 beforeEach(async () => {
@@ -13,11 +13,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(directory, { recursive: true }));
 
-async function quorate(...line: string[]): Promise<{ code: number; output: string; errors: string }> {
-  const terminal = new FakeTerminal();
-  const code = await run([...line, '--dir', path.join(directory, 'certs')], terminal);
-  return { code, output: terminal.output, errors: terminal.errors.join('\n') };
-}
+const quorate = (...line: string[]) => runCli([...line, '--dir', path.join(directory, 'certs')]);
 
 const invite = (name: string, ...more: string[]) =>
   quorate('invite', name, `10.0.0.${name.slice(1)}`, '--out', path.join(directory, `${name}.join`), ...more);

@@ -8,19 +8,13 @@ import { TestCluster } from '../support/cluster.js';
 import { savedAs } from '../support/saved-as.js';
 import { until } from '../support/until.js';
 import { FakeTerminal } from './fake-terminal.js';
+import { runCli } from './run-cli.js';
 
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await TestCluster.start({ members: 1 });
 });
 afterAll(() => cluster?.stop());
-
-interface Outcome {
-  readonly code: number;
-  readonly output: string;
-  readonly bytes: Buffer;
-  readonly errors: string;
-}
 
 function terminalOf(input: string | Uint8Array = ''): FakeTerminal {
   const terminal = new FakeTerminal();
@@ -29,10 +23,9 @@ function terminalOf(input: string | Uint8Array = ''): FakeTerminal {
   return terminal;
 }
 
-async function quorate(line: string | readonly string[], input: string | Uint8Array = ''): Promise<Outcome> {
+async function quorate(line: string | readonly string[], input: string | Uint8Array = '') {
   const terminal = terminalOf(input);
-  const code = await run(typeof line === 'string' ? line.split(' ') : line, terminal);
-  return { code, output: terminal.output, bytes: terminal.bytes, errors: terminal.errors.join('\n') };
+  return { ...(await runCli(line, { terminal })), bytes: terminal.bytes };
 }
 
 /** Runs a command that must succeed and returns its JSON output. */

@@ -1,12 +1,13 @@
 /** `quorate login` and `logout`, with oidc-provider. */
+
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { beforeEach, expect, it, vi } from 'vitest';
-import { run } from '../../src/cli/program.js';
 import { SsoSite } from '../server/issuers/sso-site.js';
 import { pod, trustPods } from '../server/issuers/workloads.js';
 import { until } from '../support/until.js';
 import { FakeTerminal } from './fake-terminal.js';
+import { runCli } from './run-cli.js';
 
 const site = new SsoSite();
 const at = (...names: string[]) => path.join(site.folder, ...names);
@@ -21,12 +22,13 @@ const whoHas = (token: string) =>
       ({ reason }) => reason,
     );
 
-function start(line: string, environment = {}) {
+function start(line: string, more = {}) {
   const terminal = new FakeTerminal();
-  Object.assign(terminal.environment, { QUORATE_CONTEXTS_FILE: at('contexts.json'), ...environment });
-  const ended = run(line.split(' '), terminal).then((code) => {
-    return { code, output: terminal.output, errors: terminal.errors.join('\n'), questions: terminal.questions };
-  });
+  const environment = { QUORATE_CONTEXTS_FILE: at('contexts.json'), ...more };
+  const ended = runCli(line, { environment, terminal }).then((result) => ({
+    ...result,
+    questions: terminal.questions,
+  }));
   const url = () => until('it prints a URL', () => /http:\S+/.exec(terminal.errors.join('\n'))?.[0]);
   return { terminal, ended, url };
 }

@@ -115,7 +115,14 @@ web/motd    only in staging  -
 
   it('reject ambiguous command lines', async () => {
     const { command } = await startMember();
-    for (const line of ['diff prod', 'diff a/x a/y', 'diff a/x b/y', 'diff a b --from 1', 'copy a/x b y', 'copy a b '])
+    for (const line of [
+      'diff prod',
+      'diff a/x a/y',
+      'diff a/x b/y',
+      'diff a b --from 1',
+      'copy a/x b y',
+      "copy a b ''",
+    ])
       expect((await command(`config ${line}`)).code, line).toBe(2);
   });
 });
@@ -167,7 +174,7 @@ it('config list and service list without an argument show everything that the us
       code: 6,
       output: expect.not.stringMatching(/documents|DOCUMENT/),
     });
-  for (const group of ['config', 'service']) expect((await command(`${group} list `)).code).toBe(2);
+  for (const group of ['config', 'service']) expect((await command(`${group} list ''`)).code).toBe(2);
 });
 
 describe('a misspelled name', () => {

@@ -4,16 +4,11 @@ import { program, run } from '../../src/cli/program.js';
 import { tree } from '../../src/cli/subcommands.js';
 import { callSettings } from '../../src/terminal/call.js';
 import { FakeTerminal } from './fake-terminal.js';
-
-async function command(...line: string[]) {
-  const terminal = new FakeTerminal();
-  const code = await run(line, terminal);
-  return { code, output: terminal.output, errors: terminal.errors.join('\n') };
-}
+import { runCli } from './run-cli.js';
 
 describe('an unreachable cluster', () => {
   it('is reported with its addresses, the cause and a remedy', async () => {
-    const { code, errors } = await command('config', 'get', 'a/b', '--endpoints', '127.0.0.1:9', '--timeout', '2s');
+    const { code, errors } = await runCli(['config', 'get', 'a/b', '--endpoints', '127.0.0.1:9', '--timeout', '2s']);
     expect(code).toBe(5);
     expect(errors).toBe(
       'error: no member responds at 127.0.0.1:9 (connect ECONNREFUSED 127.0.0.1:9): start the cluster, or specify its members with --endpoints  (UNREACHABLE)',
@@ -44,7 +39,7 @@ describe('usage errors', () => {
     [['completion', 'tcsh'], 'Allowed choices are bash'],
     [['member'], "required option '--name <name>'"],
   ])('%j exits with 2 and explains the error', async (line, text) => {
-    const { code, errors, output } = await command(...line);
+    const { code, errors, output } = await runCli([...line]);
     expect(code).toBe(2);
     expect(errors).toContain('error: ');
     expect(errors).toContain(text);
@@ -52,7 +47,7 @@ describe('usage errors', () => {
   });
 
   it('shows the help when no command is given', async () => {
-    const { code, errors } = await command();
+    const { code, errors } = await runCli([]);
     expect(code).toBe(2);
     expect(errors).toContain('Usage: quorate');
   });
@@ -78,15 +73,15 @@ describe('help', () => {
   });
 
   it('explains the exit codes', async () => {
-    const { code, output } = await command('exit-codes');
+    const { code, output } = await runCli(['exit-codes']);
     expect(code).toBe(0);
     expect(output).toMatch(/^ +4 {2}a precondition failed/m);
-    expect((await command('help', 'exit-codes')).output).toMatch(/^ +3 {2}/m);
+    expect((await runCli(['help', 'exit-codes'])).output).toMatch(/^ +3 {2}/m);
   });
 
   it("prints the version, without conflicting with a subcommand's --version option", async () => {
-    expect((await command('--version')).output).toMatch(/^\d+\.\d+\.\d+\n$/);
-    expect((await command('config', 'get', '--help')).output).toContain('--version <n>');
+    expect((await runCli(['--version'])).output).toMatch(/^\d+\.\d+\.\d+\n$/);
+    expect((await runCli(['config', 'get', '--help'])).output).toContain('--version <n>');
   });
 });
 
@@ -162,13 +157,13 @@ describe('an unknown command or option', () => {
     ['config get', 'Usage: quorate config get [options] <document>'],
     ['constructor', '"quorate help" lists'],
   ])('%s suggests %s', async (line, text) => {
-    expect(await command(...line.split(' '))).toEqual({ code: 2, output: '', errors: expect.stringContaining(text) });
+    expect(await runCli([...line.split(' ')])).toEqual({ code: 2, output: '', errors: expect.stringContaining(text) });
   });
 });
 
 describe('the command tree', () => {
   it.each(['help config put', 'config help put', '-o json help config put a/b'])('has help at "%s"', async (line) => {
-    expect(await command(...line.split(' '))).toEqual(await command('config', 'put', '--help'));
+    expect(await runCli([...line.split(' ')])).toEqual(await runCli(['config', 'put', '--help']));
   });
 
   it('loads only the commands that the command line needs', async () => {

@@ -1,15 +1,15 @@
 /** The trial of changed health checks and the minimum of usable instances, through every interface of a real member. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { run } from '../../src/cli/program.js';
 import type { QuorateClient } from '../../src/client/index.js';
 import { listen } from '../probes/targets.js';
 import { TestCluster } from '../support/cluster.js';
 import { freePorts } from '../support/ports.js';
-import { FakeTerminal } from './fake-terminal.js';
+import { runCli } from './run-cli.js';
 
 let cluster: TestCluster;
 let registry: QuorateClient['registry'];
@@ -19,12 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-async function quorate(line: string) {
-  const terminal = new FakeTerminal();
-  terminal.environment.QUORATE_ENDPOINTS = cluster.endpoints.join(',');
-  const code = await run(line.split(' '), terminal);
-  return { code, output: terminal.output, errors: terminal.errors.join('\n') };
-}
+const quorate = (line: string) => runCli(line, { endpoints: cluster.endpoints });
 
 async function http(method: string, route: string, body?: object) {
   const response = await fetch(`http://${cluster.endpoints[0]}${route}`, {

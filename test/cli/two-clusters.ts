@@ -4,23 +4,20 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { run } from '../../src/cli/program.js';
 import { withNewKey } from '../../src/server/secrets/key-file.js';
-import { wordsOf } from '../compat/cli/command-line.js';
 import { startApi } from '../server/api-client.js';
 import { Users } from '../support/users.js';
 import { FakeTerminal } from './fake-terminal.js';
+import { runCli } from './run-cli.js';
 
 export async function twoClusters() {
   const home = mkdtempSync(path.join(tmpdir(), 'quorate-'));
   onTestFinished(() => rmSync(home, { recursive: true }));
 
-  async function quorate(line: string, environment: Record<string, string> = {}, ...typed: string[]) {
+  async function quorate(line: string, more: Record<string, string> = {}, ...typed: string[]) {
     const terminal = new FakeTerminal();
-    Object.assign(terminal.environment, { HOME: home, PATH: process.env.PATH }, environment);
-    terminal.typed.push(...typed);
-    const code = await run(wordsOf(line), terminal);
-    return { code, output: terminal.output, errors: terminal.errors.join('\n'), questions: terminal.questions };
+    const environment = { HOME: home, PATH: process.env.PATH, ...more };
+    return { ...(await runCli(line, { environment, typed, terminal })), questions: terminal.questions };
   }
   async function done(line: string, environment?: Record<string, string>): Promise<string> {
     const { code, output, errors } = await quorate(line, environment);

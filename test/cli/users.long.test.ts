@@ -1,4 +1,5 @@
 /** The user management commands, and other commands with authentication enabled. */
+
 import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -6,7 +7,6 @@ import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { silentLog } from '../../src/base/log.js';
 import { joinCluster } from '../../src/cli/join.js';
-import { run } from '../../src/cli/program.js';
 import { ResetListener } from '../../src/member/reset-listener.js';
 import { readMessage } from '../../src/member/reset-socket.js';
 import { inheritedCredentials } from '../../src/programs/run/inherited.js';
@@ -15,6 +15,7 @@ import { type Api, startApi } from '../server/api-client.js';
 import { until } from '../support/until.js';
 import { Users } from '../support/users.js';
 import { FakeTerminal } from './fake-terminal.js';
+import { runCli } from './run-cli.js';
 
 let api: Api;
 let users: Users;
@@ -49,14 +50,9 @@ afterEach(async () => {
 /** @param line the command line; `+` stands for a space within an argument */
 async function quorate(line: string, ...typed: string[]) {
   const terminal = new FakeTerminal();
-  Object.assign(terminal.environment, { QUORATE_ENDPOINTS: addressOf(api), QUORATE_TOKEN: token });
-  terminal.typed.push(...typed);
-  terminal.input = 'piped\r\n';
-  const code = await run(
-    line.split(' ').map((word) => word.replaceAll('+', ' ')),
-    terminal,
-  );
-  return { code, output: terminal.output, errors: terminal.errors.join('\n'), questions: terminal.questions };
+  const words = line.split(' ').map((word) => word.replaceAll('+', ' '));
+  const result = await runCli(words, { endpoints: addressOf(api), token, typed, input: 'piped\r\n', terminal });
+  return { ...result, questions: terminal.questions };
 }
 
 async function done(line: string, ...typed: string[]): Promise<string> {

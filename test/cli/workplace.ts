@@ -1,12 +1,12 @@
 /** Gives each test an empty working directory and an in-process member. */
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach } from 'vitest';
-import { run } from '../../src/cli/program.js';
-import { wordsOf } from '../compat/cli/command-line.js';
 import { type Api, startApi } from '../server/api-client.js';
 import { FakeTerminal } from './fake-terminal.js';
+import { runCli } from './run-cli.js';
 
 export function workplace() {
   const home = process.cwd();
@@ -24,12 +24,12 @@ export function workplace() {
     await api.stop();
     rmSync(folder, { recursive: true });
   });
-  async function quorate(line: string, like: Partial<FakeTerminal> = {}) {
-    const terminal = Object.assign(new FakeTerminal(), like);
-    Object.assign(terminal.environment, { PATH: process.env.PATH, QUORATE_ENDPOINTS: address() });
-    const code = await run(wordsOf(line), terminal);
-    return { code, output: terminal.output, errors: terminal.errors.join('\n') };
-  }
+  const quorate = (line: string, like: Partial<FakeTerminal> = {}) =>
+    runCli(line, {
+      endpoints: address(),
+      environment: { PATH: process.env.PATH },
+      terminal: Object.assign(new FakeTerminal(), like),
+    });
   return { quorate, address, api: () => api };
 }
 

@@ -1,10 +1,7 @@
 /** Counts checks and prints the ones that fail. */
 import { isDeepStrictEqual } from 'node:util';
-import { until } from '../support/until.js';
 import { short } from './difference.js';
 
-/** Generous, so that a busy host does not cause failures. */
-const eventuallyMs = 300_000;
 const maxReasonLength = 400;
 
 export interface Count {
@@ -55,27 +52,6 @@ export class Checks {
 
 export function expectEqual(actual: unknown, expected: unknown, what = 'value'): void {
   if (!isDeepStrictEqual(actual, expected)) throw new Error(`${what} is ${short(actual)}, not ${short(expected)}`);
-}
-
-/** Like until(), but with a long timeout, and an exception from the probe counts as "not yet". */
-export async function eventually<Found>(
-  what: string,
-  probe: () => Found | undefined | false | Promise<Found | undefined | false>,
-): Promise<Found> {
-  let last: unknown;
-  const safeProbe = async () => {
-    try {
-      return await probe();
-    } catch (error) {
-      last = error;
-      return undefined;
-    }
-  };
-  try {
-    return await until(what, safeProbe, eventuallyMs, 150);
-  } catch (error) {
-    throw last === undefined ? error : new Error(`${messageOf(error)} (${messageOf(last)})`, { cause: last });
-  }
 }
 
 export function messageOf(error: unknown): string {

@@ -1,10 +1,12 @@
 /** Runs members as separate processes that can be restarted with either version on the same data. */
+
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { type MemberAddresses, settingsFileIn } from '../../src/testing/layout.js';
 import { MemberProcesses } from '../../src/testing/member-processes.js';
-import { eventually, expectEqual } from './checks.js';
+import { untilSucceeds } from '../support/until.js';
+import { expectEqual } from './checks.js';
 import { stop, track } from './processes.js';
 import { Raw } from './raw.js';
 import type { Version, Versions } from './versions.js';
@@ -92,7 +94,7 @@ export class MixedCluster {
   /** Waits until a member is ready. Throws with its last log lines if it exits instead. */
   async ready(name: string): Promise<void> {
     const member = this.processes.get(name);
-    await eventually(
+    await untilSucceeds(
       `${name} is ready`,
       async () => !member.alive || (await fetch(`http://${this.address(name)}/readyz`)).ok,
     );
@@ -124,15 +126,15 @@ export class MixedCluster {
   /** Waits until every member has reached the highest applied index at the time of the call. */
   async caughtUp(): Promise<void> {
     const applied = async () => (await this.statuses()).map((each) => Number(each.applied_index));
-    const goal = await eventually('all members respond', async () => Math.max(...(await applied())));
-    await eventually(`all members have applied index ${goal}`, async () =>
+    const goal = await untilSucceeds('all members respond', async () => Math.max(...(await applied())));
+    await untilSucceeds(`all members have applied index ${goal}`, async () =>
       (await applied()).every((index) => index >= goal),
     );
   }
 
   /** Compares the members' state hashes. Requires an idle cluster, so that all members are at the same index. */
   async expectSameState(): Promise<void> {
-    const states = await eventually('all members are at the same index', async () => {
+    const states = await untilSucceeds('all members are at the same index', async () => {
       const found = await this.statuses(true);
       return new Set(found.map((each) => each.state_hash_index)).size === 1 && found;
     });

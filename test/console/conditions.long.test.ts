@@ -1,4 +1,5 @@
 /** Puts a cluster in each condition, and looks for it in every view. A view with an exception must not list it. */
+
 import { once } from 'node:events';
 import { connect as connectTls } from 'node:tls';
 import { expect, it, onTestFinished } from 'vitest';
@@ -6,12 +7,10 @@ import { present } from '../../src/base/assert.js';
 import { type ConditionKind, conditionTypes, type View } from '../../src/base/conditions/table.js';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import type { Finding } from '../../src/cli/doctor/findings.js';
-import { run } from '../../src/cli/program.js';
 import type { ClusterCondition } from '../../src/client/index.js';
 import { parseGrant } from '../../src/core/model/grant-text.js';
 import { ClientCertificates } from '../../src/net/tls/client-certificates.js';
-import { FakeTerminal } from '../cli/fake-terminal.js';
-import { wordsOf } from '../compat/cli/command-line.js';
+import { runCli } from '../cli/run-cli.js';
 import { put, register, setStatus } from '../core/machine/builders.js';
 import { WALL } from '../core/machine/driver.js';
 import { begin, evidence, move } from '../core/machine/release-builders.js';
@@ -46,11 +45,7 @@ async function startMember({ level = KNOWN_LEVEL, certificateDays }: Options = {
   const { port } = api.server;
   const address = `127.0.0.1:${port}`;
   Object.assign(replica, { members: [{ ...replica.members[0], clientAddress: address }] });
-  const quorate = async (line: string, typed: string[] = []) => {
-    const terminal = Object.assign(new FakeTerminal(), { typed });
-    const code = await run([...wordsOf(line), '--endpoints', address], terminal);
-    return { code, output: terminal.output, errors: terminal.errors.join('\n') };
-  };
+  const quorate = (line: string, typed: string[] = []) => runCli(line, { endpoints: address, typed });
   await quorate('config put prod/motd hello');
   const add = (id: string, fields = {}, ttlMs = dayMs, name = { namespace: 'prod', service: 'web' }) => {
     const json = { ...name, id, address: '127.0.0.1', port: id.length, ...fields };

@@ -1,10 +1,12 @@
 /** Runs the examples in docs/operations verbatim. test/deploy runs those that install a cluster. */
+
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { run } from '../../src/cli/program.js';
 import { FakeTerminal } from '../cli/fake-terminal.js';
+import { runCli } from '../cli/run-cli.js';
 import { startApi } from '../server/api-client.js';
 import { TestCluster } from '../support/cluster.js';
 import { Users } from '../support/users.js';
@@ -35,14 +37,9 @@ it('each access control example grants its own permissions and no others', async
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-recipes-'));
   onTestFinished(() => rm(directory, { recursive: true }));
   const address = `127.0.0.1:${api.server.port}`;
-  const quorate = (words: readonly string[], environment = {}) => {
-    const terminal = new FakeTerminal();
-    Object.assign(terminal.environment, { QUORATE_ENDPOINTS: address }, environment);
-    terminal.typed.push('typed', 'typed');
-    return run(
-      words.map((word) => (word.endsWith('.token') ? path.join(directory, word) : word)),
-      terminal,
-    );
+  const quorate = async (line: readonly string[], environment = {}) => {
+    const words = line.map((word) => (word.endsWith('.token') ? path.join(directory, word) : word));
+    return (await runCli(words, { endpoints: address, environment, typed: ['typed', 'typed'] })).code;
   };
   const root = { QUORATE_TOKEN: new Users(api.replica).enable().session('root') };
   const recipes = new Page('docs/operations/security.md')

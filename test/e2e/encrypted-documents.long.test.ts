@@ -10,8 +10,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import path from 'node:path';
 import { pipeline } from 'node:stream';
 import { expect, it, onTestFinished } from 'vitest';
-import { run } from '../../src/cli/program.js';
-import { FakeTerminal } from '../cli/fake-terminal.js';
+import { runCli } from '../cli/run-cli.js';
 import { TestCluster } from '../support/cluster.js';
 
 const [sealed, open] = [`sealed-${process.pid}-text`, `open-${process.pid}-text`];
@@ -49,14 +48,11 @@ it('the plain text of a secret appears nowhere, even after a master key rotation
   writeFileSync(file('detours'), JSON.stringify(Object.fromEntries(taps)));
   for (const { name } of cluster.members) cluster.boot(name);
   const seen: [where: string, text: string][] = [];
-  const quorate = async (line: string, code = 0, { settingsPath } = cluster) => {
-    const terminal = new FakeTerminal();
-    expect(await run([...line.split(' '), '--settings', settingsPath], terminal), `${line}: ${terminal.errors}`).toBe(
-      code,
-    );
-    const said = terminal.output + terminal.errors.join();
-    seen.push([line, said]);
-    return said;
+  const quorate = async (line: string, expected = 0, { settingsPath } = cluster) => {
+    const { code, output, errors } = await runCli([...line.split(' '), '--settings', settingsPath]);
+    expect(code, `${line}: ${errors}`).toBe(expected);
+    seen.push([line, output + errors]);
+    return output + errors;
   };
 
   await cluster.leader();

@@ -1,7 +1,8 @@
 /** `quorate kv watch` and logouts while members fail. */
+
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { run } from '../../src/cli/program.js';
 import { FakeTerminal } from '../cli/fake-terminal.js';
+import { runCli } from '../cli/run-cli.js';
 import { TestCluster } from '../support/cluster.js';
 import { HttpApi } from '../support/http-api.js';
 import { until } from '../support/until.js';
@@ -23,12 +24,8 @@ async function logIn(name: string): Promise<string> {
 
 function quorate(line: string, endpoints = cluster.endpoints) {
   const terminal = new FakeTerminal();
-  Object.assign(terminal.environment, {
-    QUORATE_ENDPOINTS: endpoints.join(),
-    QUORATE_USER: 'root',
-    QUORATE_PASSWORD: 'a password',
-  });
-  return { terminal, ended: run(line.split(' '), terminal) };
+  const environment = { QUORATE_USER: 'root', QUORATE_PASSWORD: 'a password' };
+  return { terminal, ended: runCli(line, { endpoints, environment, terminal }).then(({ code }) => code) };
 }
 
 it('resumes a watch and completes a logout after the leader and then the quorum are lost', async () => {

@@ -1,10 +1,10 @@
 /** Sends marked credentials through every path, in valid and invalid requests, then searches everywhere for leaks. */
+
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { run } from '../../src/cli/program.js';
-import { FakeTerminal } from '../cli/fake-terminal.js';
+import { runCli } from '../cli/run-cli.js';
 import { TestCluster } from '../support/cluster.js';
 import { start } from '../support/command.js';
 import { until } from '../support/until.js';
@@ -17,13 +17,15 @@ it('no password or token leaks', async () => {
   const [address] = cluster.endpoints;
   const seen: [where: string, text: string][] = [];
   const root = { QUORATE_USER: 'root', QUORATE_PASSWORD: `${mark}-root` };
-  const quorate = async (code: number, environment: object, line: string, ...typed: string[]) => {
-    const terminal = new FakeTerminal();
-    Object.assign(terminal.environment, { QUORATE_ENDPOINTS: address }, environment);
-    terminal.typed.push(...typed, ...typed);
-    expect(await run(line.split(' '), terminal), `${line}: ${terminal.errors}`).toBe(code);
-    seen.push([line, terminal.output + terminal.errors.join()]);
-    return terminal.output;
+  const quorate = async (expected: number, environment: object, line: string, ...typed: string[]) => {
+    const { code, output, errors } = await runCli(line, {
+      endpoints: address,
+      environment,
+      typed: [...typed, ...typed],
+    });
+    expect(code, `${line}: ${errors}`).toBe(expected);
+    seen.push([line, output + errors]);
+    return output;
   };
   const http = async (method: string, url: string, headers = {}, body?: string) => {
     const response = await fetch(`http://${address}${url}`, { method, headers, body, redirect: 'manual' });

@@ -1,21 +1,16 @@
 /** Authentication with real members. The CLI runs in this process to save startup time. */
+
 import path from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { run } from '../../src/cli/program.js';
 import { readPem } from '../../src/client/connection/tls.js';
 import { connect } from '../../src/client/index.js';
-import { FakeTerminal } from '../cli/fake-terminal.js';
+import { runCli } from '../cli/run-cli.js';
 import { UpProcess } from '../cli/up/up-process.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
 
-async function attempt(environment: object, line: string, ...typed: string[]) {
-  const terminal = new FakeTerminal();
-  Object.assign(terminal.environment, environment);
-  terminal.typed.push(...typed);
-  const code = await run([...line.split(' '), '--json'], terminal);
-  return { code, output: terminal.output, errors: terminal.errors.join() };
-}
+const attempt = (environment: object, line: string, ...typed: string[]) =>
+  runCli([...line.split(' '), '--json'], { environment, typed });
 
 async function quorate(...given: Parameters<typeof attempt>) {
   const { code, output, errors } = await attempt(...given);

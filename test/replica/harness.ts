@@ -90,7 +90,7 @@ export class TestMember {
   private starts = 0;
 
   constructor(
-    private readonly cluster: TestCluster,
+    private readonly cluster: MemoryCluster,
     readonly id: MemberId,
   ) {
     this.disk = this.emptyDisk();
@@ -278,7 +278,7 @@ const wholeRange: RangeQuery = {
   maxCreateRevision: 0 as Revision,
 };
 
-export class TestCluster {
+export class MemoryCluster {
   now = 0;
   readonly network: MemoryNetwork;
   readonly members: readonly TestMember[];
@@ -301,8 +301,8 @@ export class TestCluster {
   }
 
   /** Starts all members and waits until a leader has applied an entry in its term. */
-  static async start(options?: Options): Promise<TestCluster> {
-    const cluster = new TestCluster(options);
+  static async start(options?: Options): Promise<MemoryCluster> {
+    const cluster = new MemoryCluster(options);
     for (const member of cluster.members) await member.start();
     await cluster.elected();
     return cluster;

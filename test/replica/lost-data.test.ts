@@ -3,9 +3,9 @@
  * the loss.
  */
 import { afterEach, expect, it } from 'vitest';
-import { TestCluster, type TestMember } from './harness.js';
+import { MemoryCluster, type TestMember } from './harness.js';
 
-let cluster: TestCluster;
+let cluster: MemoryCluster;
 afterEach(() => cluster.stop());
 
 /** Writes `count` keys, each in its own log entry. */
@@ -17,7 +17,7 @@ async function write(member: TestMember, count: number): Promise<void> {
 }
 
 it('a member that lost data serves no reads until it has recovered from the others', async () => {
-  cluster = await TestCluster.start();
+  cluster = await MemoryCluster.start();
   const [lost, other] = cluster.followers as [TestMember, TestMember];
   await write(other, 12);
   await cluster.converged();
@@ -38,7 +38,7 @@ it('a member that lost data serves no reads until it has recovered from the othe
 });
 
 it('if all members lose data they halt, and continue from the longest log once the loss is accepted', async () => {
-  cluster = await TestCluster.start();
+  cluster = await MemoryCluster.start();
   await write(cluster.member(1), 30);
   await cluster.converged();
   const { members } = cluster;

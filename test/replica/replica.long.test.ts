@@ -2,9 +2,9 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { present } from '../../src/base/assert.js';
 import type { MemberId } from '../../src/base/ids.js';
 import type { PeerMessage } from '../../src/replica/transport/transport.js';
-import { electionMs, electionTicks, type Options, put, TestCluster, type TestMember } from './harness.js';
+import { electionMs, electionTicks, MemoryCluster, type Options, put, type TestMember } from './harness.js';
 
-let cluster: TestCluster;
+let cluster: MemoryCluster;
 afterEach(async () => {
   const failures = cluster.members.map(({ fatal }) => fatal);
   await cluster.stop();
@@ -25,7 +25,7 @@ function roles(): Roles {
 }
 
 async function start(options?: Options): Promise<Roles> {
-  cluster = await TestCluster.start(options);
+  cluster = await MemoryCluster.start(options);
   return roles();
 }
 
@@ -441,7 +441,7 @@ describe('a member', () => {
   });
 
   it('of a new cluster takes part in the election even if an earlier candidate crashed', async () => {
-    cluster = new TestCluster();
+    cluster = new MemoryCluster();
     for (const member of cluster.members) await member.start();
     for (const member of cluster.members) member.stuckAt = (synced) => synced;
     await cluster.until('somebody campaigns', () => cluster.members.some(({ isStuck }) => isStuck));

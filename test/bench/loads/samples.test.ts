@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { median, Samples } from '../../../bench/loads/samples.js';
+import { Samples } from '../../../bench/loads/samples.js';
+import { median } from '../../support/median.js';
 
 describe('Samples', () => {
   it('returns exact percentiles for any insertion order', () => {

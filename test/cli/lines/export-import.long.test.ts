@@ -1,15 +1,15 @@
 /** Exports from one cluster and imports into another. */
+
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { run } from '../../../src/cli/program.js';
 import { kvService, leaseService } from '../../../src/wire/proto/gen/etcd.js';
 import { Wire } from '../../protocols/etcd/wire.js';
 import { TestCluster } from '../../support/cluster.js';
 import { SigningKey } from '../../support/issuer.js';
 import { WebhookReceiver } from '../../support/webhook-receiver.js';
-import { FakeTerminal } from '../fake-terminal.js';
+import { runCli } from '../run-cli.js';
 
 let source: TestCluster;
 let target: TestCluster;
@@ -25,13 +25,7 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-async function quorate(cluster: TestCluster, line: string, input = '') {
-  const terminal = new FakeTerminal();
-  terminal.environment.QUORATE_ENDPOINTS = cluster.endpoints.join(',');
-  terminal.input = input;
-  const code = await run(line.split(' '), terminal);
-  return { code, output: terminal.output, errors: terminal.errors.join('\n') };
-}
+const quorate = ({ endpoints }: TestCluster, line: string, input = '') => runCli(line, { endpoints, input });
 
 test('an export survives a round trip through import', async () => {
   const bulk = source.client().bulk({ author: 'ann' });

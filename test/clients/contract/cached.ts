@@ -1,7 +1,7 @@
 /** Steps that the scenarios with cache files share. */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
-import { eventually } from './expectations.js';
+import { expectSoon } from './expectations.js';
 import type { Program } from './program.js';
 import type { Stage, StartOptions } from './stage.js';
 
@@ -27,7 +27,7 @@ export async function fillCache(s: Stage, options: StartOptions = {}, admin = s.
   const job = await startWithCache(s, options);
   assert.deepEqual(await load(s, job), ['one', 'a']);
   // A release's client may write its files after it is closed.
-  await eventually(() =>
+  await expectSoon(() =>
     assert.ok(existsSync(s.path(cacheFile)) && serviceFiles(s).length > 0, 'the files are not written'),
   );
   await job.end('orderly');

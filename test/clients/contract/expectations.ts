@@ -1,5 +1,7 @@
 /** Assertions about time. */
+
 import { setTimeout as pause } from 'node:timers/promises';
+import { untilSucceeds } from '../../support/until.js';
 
 const patienceMs = 40_000;
 
@@ -10,16 +12,9 @@ export class TimingError extends Error {}
  * Repeats an assertion until it passes. Always give `assert.ok` a message: without one, a failure makes Node.js parse the
  * source file for the expression, which can block the event loop for a minute in transpiled code.
  */
-export async function eventually<T>(check: () => T | Promise<T>): Promise<T> {
-  for (const startedMs = performance.now(); ; ) {
-    try {
-      return await check();
-    } catch (error) {
-      const waitedMs = performance.now() - startedMs;
-      if (waitedMs > patienceMs) throw error;
-      await pause(Math.min(50 + waitedMs / 5, 400));
-    }
-  }
+export async function expectSoon<T>(check: () => T | Promise<T>): Promise<T> {
+  const { result } = await untilSucceeds('an assertion passes', async () => ({ result: await check() }), patienceMs);
+  return result;
 }
 
 /** Checks that an assertion stays true. */

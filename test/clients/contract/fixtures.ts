@@ -11,7 +11,7 @@ import { runOrThrow } from '../../compat/processes.js';
 import { TestCluster, type TestClusterOptions } from '../../support/cluster.js';
 import { freePort } from '../../support/ports.js';
 import { saveBackup } from '../../support/restore.js';
-import { eventually } from './expectations.js';
+import { expectSoon } from './expectations.js';
 
 export interface Site {
   readonly cluster: TestCluster;
@@ -89,7 +89,7 @@ export class Fixtures {
         network.block(other, name);
       }
       await registry.deregister({ ...instance, id }, { timeoutMs });
-      await eventually(async () => assert.equal((await member.cluster.status()).leaderName, ''));
+      await expectSoon(async () => assert.equal((await member.cluster.status()).leaderName, ''));
       return cluster.member(name).client;
     };
     const [oldest, old] = [await cutOff(first, 'oldest'), await cutOff(second, 'old')];

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { collect, hasEnded, launch } from '../../compat/processes.js';
-import { eventually } from './expectations.js';
+import { expectSoon } from './expectations.js';
 import { type RequestOptions, requestOverHttp1, requestOverHttp2 } from './request.js';
 
 interface Named {
@@ -131,15 +131,15 @@ export class Program {
   }
 
   untilValue(name: string, expected: string): Promise<void> {
-    return eventually(async () => assert.equal(await this.run('value', { name }), expected));
+    return expectSoon(async () => assert.equal(await this.run('value', { name }), expected));
   }
 
   untilPicks(name: string, expected: readonly string[]): Promise<void> {
-    return eventually(async () => assert.deepEqual(await this.picks(name), expected));
+    return expectSoon(async () => assert.deepEqual(await this.picks(name), expected));
   }
 
   untilLogged(pattern: RegExp): Promise<void> {
-    return eventually(() => assert.ok(pattern.test(this.log()), `the program has not logged ${pattern}`));
+    return expectSoon(() => assert.ok(pattern.test(this.log()), `the program has not logged ${pattern}`));
   }
 
   /** Waits for the exit, and returns its code. */

@@ -9,7 +9,7 @@ import { replaceFile } from '../../../src/base/system/replace-file.js';
 import type { Instance, InstanceData, QuorateClient } from '../../../src/client/index.js';
 import { freePort } from '../../support/ports.js';
 import type { Launch } from '../languages.js';
-import { eventually } from './expectations.js';
+import { expectSoon } from './expectations.js';
 import { type Fixtures, longLease, type Site } from './fixtures.js';
 import { type LibraryName, libraries } from './libraries.js';
 import { type ClientOptions, Program } from './program.js';
@@ -115,7 +115,7 @@ export class Stage {
     await program.run('watch', { name: this.document });
     await throttle(async () => {
       await program.run('serve', { server });
-      await eventually(async () => assert.equal(await program.request('/health'), 200));
+      await expectSoon(async () => assert.equal(await program.request('/health'), 200));
     });
     await this.untilRegistered(program);
     await this.untilConfirmed();
@@ -182,7 +182,7 @@ export class Stage {
   }
 
   untilRegistered({ port }: Program): Promise<Instance> {
-    return eventually(async () => {
+    return expectSoon(async () => {
       const instance = (await this.instances()).find((each) => each.port === port);
       assert.ok(instance, 'the instance is not registered');
       return instance;
@@ -195,7 +195,7 @@ export class Stage {
 
   /** Waits until there are consumers, and all have confirmed their version. */
   untilConfirmed(): Promise<void> {
-    return eventually(async () => {
+    return expectSoon(async () => {
       const all = await this.consumers();
       assert.ok(all.length > 0 && all.every(({ current }) => current), `not confirmed: ${JSON.stringify(all)}`);
     });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { TestCluster } from '../../support/cluster.js';
 import type { Launch } from '../languages.js';
 import { fillCache, load, startWithCache } from './cached.js';
-import { eventually, ifPrompt } from './expectations.js';
+import { expectSoon, ifPrompt } from './expectations.js';
 import type { Scenario } from './scenario.js';
 
 /** @param old the test program with the release's library */
@@ -62,7 +62,7 @@ export const rollingUpgrade = (launches: readonly Launch[], script: string): Sce
         await program.untilPicks(s.db, added.toSorted());
         assert.doesNotMatch(program.log(), /ignoring the cache file/);
       }
-      await eventually(async () => assert.equal((await admin.config.consumers(s.document)).current, ids.length));
+      await expectSoon(async () => assert.equal((await admin.config.consumers(s.document)).current, ids.length));
       await ifPrompt(async () => assert.deepEqual(await revisions(), before, 'an instance has registered again'));
     };
     for (const { name } of cluster.members) {
@@ -72,7 +72,7 @@ export const rollingUpgrade = (launches: readonly Launch[], script: string): Sce
       await cluster.leader();
       await expectUnharmed(`upgraded-${name}`);
     }
-    await eventually(() => admin.cluster.upgrade());
+    await expectSoon(() => admin.cluster.upgrade());
     await expectUnharmed('finalized');
     await Promise.all(programs.map((program) => program.end('close')));
     await ifPrompt(async () => assert.deepEqual(await revisions(), []));

@@ -3,7 +3,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { reportRepeat } from '../../support/repeats.js';
-import { eventually, messageOf } from '../checks.js';
+import { untilSucceeds } from '../../support/until.js';
+import { messageOf } from '../checks.js';
 import { collect, hasEnded, launch, type Ran, run, stop } from '../processes.js';
 import { type CommandLine, wordsOf } from './command-line.js';
 import { promisedOutput } from './output.js';
@@ -94,7 +95,7 @@ export class Lane {
 
   private async waitForLeader(): Promise<void> {
     const status = [...this.command, 'status', '--json', '--endpoints', this.addresses.E ?? ''];
-    await eventually('the cluster has a leader', async () => (await run(status)).code === 0);
+    await untilSucceeds('the cluster has a leader', async () => (await run(status)).code === 0);
   }
 
   private commandOf({ line, force, env = {}, cluster = 'E' }: CommandLine) {
@@ -127,9 +128,9 @@ export class Lane {
     const begun = () => (ready ? ready.test(output() + errors()) : whole().length > 0);
     let late = '';
     try {
-      await eventually('the command prints something', () => hasEnded(child) || begun());
+      await untilSucceeds('the command prints something', () => hasEnded(child) || begun());
       for (const each of meanwhile) await this.step(each);
-      await eventually(`it prints ${stopAfter} lines`, () => hasEnded(child) || whole().length >= stopAfter);
+      await untilSucceeds(`it prints ${stopAfter} lines`, () => hasEnded(child) || whole().length >= stopAfter);
     } catch (error) {
       late = messageOf(error);
     }

@@ -1,7 +1,8 @@
 /** Replays the command lines recorded with 0.1.0, and compares exit codes and machine-readable output. */
+
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { eventually } from '../checks.js';
+import { untilSucceeds } from '../../support/until.js';
 import { Lane, type Played } from '../cli/lane.js';
 import { lanes } from '../cli/lanes.js';
 import type { Play } from '../group.js';
@@ -50,7 +51,7 @@ export async function playCommandLines(
   const source = new MixedCluster(versions, path.join(directory, 'source'), [memberAt('s1', sourcePort)]);
   const { command } = versions[version];
   await Promise.all([cluster.up(version), source.up(version)]);
-  await eventually('all members know the leader', async () => {
+  await untilSucceeds('all members know the leader', async () => {
     const { code } = await run([...command, 'status', '--json', '--endpoints', cluster.endpoints]);
     return code === 0;
   });

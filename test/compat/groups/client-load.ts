@@ -1,7 +1,9 @@
 /** Runs a light load with one version of the client in a separate process, and checks its results. */
+
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { type Checks, eventually, expectEqual } from '../checks.js';
+import { untilSucceeds } from '../../support/until.js';
+import { type Checks, expectEqual } from '../checks.js';
 import { collect, hasEnded, launch } from '../processes.js';
 import type { Raw } from '../raw.js';
 import type { Version, Versions } from '../versions.js';
@@ -38,7 +40,7 @@ export class ClientLoad {
     const command = [process.execPath, 'programs/load.mjs', endpoints, `by-${version}`];
     const child = launch(command, { cwd: versions[version].directory });
     const load = new ClientLoad(child, collect(child.stdout), collect(child.stderr));
-    await eventually('the load has started', () => hasEnded(child) || load.output().includes('begun'));
+    await untilSucceeds('the load has started', () => hasEnded(child) || load.output().includes('begun'));
     return load;
   }
 

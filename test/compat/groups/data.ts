@@ -1,8 +1,10 @@
 /** Opens data written by 0.1.0 with this version: data directories, backups and an export. */
+
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Checks, eventually, expectEqual } from '../checks.js';
+import { untilSucceeds } from '../../support/until.js';
+import { type Checks, expectEqual } from '../checks.js';
 import { differenceOf } from '../difference.js';
 import { type Dump, dump, type Event } from '../dump.js';
 import type { Play } from '../group.js';
@@ -73,7 +75,7 @@ async function wholeDirectories(play: Play, expected: Whole): Promise<void> {
     await expectResumable(checks, expected, cluster.raw('n1'));
     await checks.check('a removed member cannot rejoin', async () => {
       const removed = cluster.start('n2', 'new');
-      await eventually('n2 exits', () => hasEnded(removed));
+      await untilSucceeds('n2 exits', () => hasEnded(removed));
     });
   }
   await cluster.down();

@@ -1,8 +1,9 @@
 /** A member of 0.2.0 does not check its own key file, so upgraded members raise the alarm for it. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { withNewKey } from '../../../src/server/secrets/key-file.js';
-import { eventually } from '../checks.js';
+import { untilSucceeds } from '../../support/until.js';
 import type { Play } from '../group.js';
 import { MixedCluster, membersOnFreePorts } from '../mixed-cluster.js';
 
@@ -16,7 +17,7 @@ export async function masterKey({ versions, checks }: Play): Promise<void> {
   const file = (name: string) => path.join(directory, name);
   const keys = withNewKey('', 'k1');
   const untilAlarms = (expected: string) =>
-    eventually(`n1 reports "${expected}"`, async () => {
+    untilSucceeds(`n1 reports "${expected}"`, async () => {
       const { alarms } = await cluster.raw('n1').callWithRetry<Status>('quorate.v1.ClusterService/Status');
       return alarms.map(({ kind, member }) => `${kind} ${member}`).join() === expected;
     });

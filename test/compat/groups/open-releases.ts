@@ -1,4 +1,5 @@
 /** Canary releases that are open during a rolling upgrade end as they would without it. */
+
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -8,7 +9,8 @@ import type { Release } from '../../../src/client/index.js';
 import { baselineMs } from '../../drills/releases/outcomes/events.js';
 import { type Behavior, Shop } from '../../drills/releases/outcomes/shop.js';
 import { type Cluster, Site } from '../../drills/site.js';
-import { eventually, messageOf } from '../checks.js';
+import { untilSucceeds } from '../../support/until.js';
+import { messageOf } from '../checks.js';
 import type { Play } from '../group.js';
 import type { Program } from '../languages.js';
 import { MixedCluster, membersOnFreePorts } from '../mixed-cluster.js';
@@ -93,7 +95,7 @@ async function run(play: Play, site: Site<Cluster>, cluster: MixedCluster): Prom
     await cluster.ready(name);
   };
   const analyzeOn = async (name: string) => {
-    await eventually(`${name} leads`, () => site.admin.cluster.transferLeadership(name));
+    await untilSucceeds(`${name} leads`, () => site.admin.cluster.transferLeadership(name));
     const sinceMs = Date.now();
     await site.until(`${name} has found a release healthy`, async () =>
       (await Promise.all(begun.map(latestOf))).some(

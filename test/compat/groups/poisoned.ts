@@ -1,11 +1,13 @@
 /** A data directory in which 0.2.0 stored invalid Consul records starts, serves and can be cleaned up. */
+
 import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import path from 'node:path';
 import { poisonedNode, poisonedServices } from '../../protocols/consul/poison.js';
 import { freePort } from '../../support/ports.js';
-import { eventually, expectEqual } from '../checks.js';
+import { untilSucceeds } from '../../support/until.js';
+import { expectEqual } from '../checks.js';
 import type { Group } from '../group.js';
 import { MixedCluster } from '../mixed-cluster.js';
 import { otherPorts } from '../ports.js';
@@ -51,14 +53,14 @@ export const poisoned: Group = async ({ versions, checks }) => {
     await put(register, { Name: 'good', Address: '10.0.0.1', Check: { TTL: '1h', Status: 'passing' } });
     await put(register, { Name: 'large', Tags: ['x'.repeat(450_000)], Check: { TTL: '1h' } });
     await put(register, { Name: 'redirected', Check: { HTTP: `http://127.0.0.1:${targetPort}/`, Interval: '1s' } });
-    await eventually('the HTTP check passes', () => passes('redirected'));
+    await untilSucceeds('the HTTP check passes', () => passes('redirected'));
     for (const { path: route, body } of [poisonedNode, ...poisonedServices]) await put(route, body);
     await cluster.stop(member.name);
     redirects = true;
     await cluster.up('new');
 
     await checks.check('a check that is redirected to an invalid URL is critical', () =>
-      eventually('it is critical', async () => !(await passes('redirected'))),
+      untilSucceeds('it is critical', async () => !(await passes('redirected'))),
     );
     await checks.check('only the services that cannot work are critical', async () => {
       for (const { name, isCritical } of poisonedServices) expectEqual(await passes(name), !isCritical, name);

@@ -1,6 +1,8 @@
 /** Upgrades three members of a release to this version one at a time under load, and then downgrades them. */
+
 import path from 'node:path';
-import { type Checks, eventually, expectEqual } from '../checks.js';
+import { untilSucceeds } from '../../support/until.js';
+import { type Checks, expectEqual } from '../checks.js';
 import type { Play } from '../group.js';
 import { MixedCluster } from '../mixed-cluster.js';
 import { Raw } from '../raw.js';
@@ -96,7 +98,7 @@ class Upgrade {
 
   async lead(name: string, what: string): Promise<void> {
     await this.checks.check(what, () =>
-      eventually(`${name} leads`, async () => {
+      untilSucceeds(`${name} leads`, async () => {
         const transfer = 'quorate.v1.ClusterService/TransferLeadership';
         const response = await this.cluster.raw('n1').call<{ leader_name: string }>(transfer, { to: name });
         return response.leader_name === name;
@@ -133,7 +135,7 @@ class Upgrade {
         const [kept] = await other.stream<{ ttl_ms: string }>(keepAlive, { lease }, (all) => all.length === 1);
         expectEqual(kept?.ttl_ms, '60000', 'ttl');
         // A follower may not have reconnected yet to a member that was just restarted.
-        await eventually('a drain reaches every member', async () => {
+        await untilSucceeds('a drain reaches every member', async () => {
           const drained = await other.callWithRetry<{ silent_members: string[] }>('quorate.v1.RegistryService/Drain', {
             ...instance,
             wait_ms: 20_000,

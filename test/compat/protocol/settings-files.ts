@@ -1,9 +1,11 @@
 /** Starts a member with cluster.yml files that use every key and value format of each release. */
+
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { freeNacosPort } from '../../support/ports.js';
+import { untilSucceeds } from '../../support/until.js';
 import { certify } from '../certify.js';
-import { eventually, expectEqual } from '../checks.js';
+import { expectEqual } from '../checks.js';
 import type { Play } from '../group.js';
 import { otherPorts } from '../ports.js';
 import { collect, hasEnded, launch, run, stop } from '../processes.js';
@@ -163,7 +165,7 @@ export async function settingsFiles({ versions, checks }: Play): Promise<void> {
     await checks.check(`cluster.yml: ${title}`, async () => {
       const child = launch([...versions.new.command, 'member', '--name', member], { cwd: directory });
       const output = collect(child.stdout);
-      await eventually(
+      await untilSucceeds(
         'the member is ready',
         async () => hasEnded(child) || (await fetch(`http://${host}:${ports[0]}/readyz`)).ok,
       );

@@ -1,10 +1,10 @@
 /** Tests the text and JSON output of `quorate data check` and `quorate data rescue`. */
+
 import { readdir, rm, stat, truncate } from 'node:fs/promises';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { ExitCode } from '../../../src/base/errors.js';
-import { run } from '../../../src/cli/program.js';
-import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { runCli } from '../../cli/run-cli.js';
 import { put } from '../../core/machine/builders.js';
 import { Directories } from '../../storage/directories.js';
 import { SingleMember } from './single-member.js';
@@ -20,19 +20,13 @@ async function filled(): Promise<string> {
   return directory;
 }
 
-async function quorate(...line: string[]) {
-  const terminal = new FakeTerminal();
-  const code = await run(line, terminal);
-  return { code, output: terminal.output, errors: terminal.errors.join('\n') };
-}
-
 test('reports an intact directory as intact', async () => {
   const directory = await filled();
-  const { code, output } = await quorate('data', 'check', directory);
+  const { code, output } = await runCli(['data', 'check', directory]);
   expect(code).toBe(0);
   expect(output).toMatch(/^member +n1$/m);
   expect(output).toMatch(/the data is intact: a member can start with it\n$/);
-  const json = JSON.parse((await quorate('data', 'check', directory, '--json')).output);
+  const json = JSON.parse((await runCli(['data', 'check', directory, '--json'])).output);
   expect(json).toMatchObject({ whole: true, member: 'n1', clusterId: 77, problems: [] });
   expect(json).toMatchObject({ log: { first: 1, last: 3, missing: 0 }, state: { revision: 4, keys: 3 } });
 });
@@ -42,21 +36,21 @@ test("points from a sole member's corrupt directory to rescue, and from there to
   await rm(path.join(directory, 'links'), { recursive: true });
   const log = path.join(directory, (await readdir(directory)).find((name) => name.endsWith('.log')) ?? '');
   await truncate(log, Math.round((await stat(log)).size * 0.8));
-  const { code, output, errors } = await quorate('data', 'check', directory);
+  const { code, output, errors } = await runCli(['data', 'check', directory]);
   expect(code).toBe(ExitCode.DATA);
   expect(output).toMatch(/^- the newest writes: .* bytes of it were synced$/m);
   expect(errors).toContain(`save the readable data with "quorate data rescue ${directory} FILE"`);
   const file = path.join(path.dirname(directory), 'rescued.snapshot');
-  const saved = await quorate('data', 'rescue', directory, file);
+  const saved = await runCli(['data', 'rescue', directory, file]);
   expect(saved.code).toBe(0);
   expect(saved.output).toMatch(/[123] keys/);
   expect(saved.output).toContain(`quorate snapshot restore ${file}`);
-  expect((await quorate('snapshot', 'inspect', file)).code).toBe(0);
+  expect((await runCli(['snapshot', 'inspect', file])).code).toBe(0);
 });
 
 test('does not write the backup into the directory being rescued', async () => {
   const directory = await filled();
-  const { code } = await quorate('data', 'rescue', directory, path.join(directory, 'x'));
+  const { code } = await runCli(['data', 'rescue', directory, path.join(directory, 'x')]);
   expect(code).toBe(2);
   expect(await readdir(directory)).not.toContain('x');
 });

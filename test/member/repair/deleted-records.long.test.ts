@@ -1,25 +1,19 @@
 /** Recovers directories and backups in which LevelDB has brought deleted records back, and never brings one back itself. */
+
 import { cp, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { ExitCode } from '../../../src/base/errors.js';
-import { run } from '../../../src/cli/program.js';
 import { writeSnapshot } from '../../../src/member/backup/write.js';
 import { loadSettings } from '../../../src/member/settings/settings.js';
 import { GENERATION_BYTES, Kind, machineRange } from '../../../src/storage/schema.js';
-import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { runCli } from '../../cli/run-cli.js';
 import { compact, del, grant, leaseId, put, revoke } from '../../core/machine/builders.js';
 import { Directories, levelStore, withRaw } from '../../storage/directories.js';
 import { identity, SingleMember, stateOf } from './single-member.js';
 
 const directories = new Directories();
 afterAll(() => directories.remove());
-
-async function quorate(...line: string[]) {
-  const terminal = new FakeTerminal();
-  const code = await run(line, terminal);
-  return { code, output: terminal.output, errors: terminal.errors.join('\n') };
-}
 
 async function withKeys(directory: string): Promise<void> {
   const member = await SingleMember.open(directory);
@@ -54,7 +48,7 @@ async function hit(isLogTrimmed: boolean): Promise<string> {
 async function restore(file: string) {
   const settings = path.join(path.dirname(file), 'new.yml');
   await writeFile(settings, 'cluster: new\nmembers: [{ name: n1, client: 127.0.0.1:1, peer: 127.0.0.1:2 }]\n');
-  const { code, errors } = await quorate('snapshot', 'restore', file, '--settings', settings);
+  const { code, errors } = await runCli(['snapshot', 'restore', file, '--settings', settings]);
   expect(code, errors).toBe(0);
   const { clusterId, members } = loadSettings(settings);
   const [{ id, dataDirectory } = expect.fail('there is a member')] = members;
@@ -74,12 +68,12 @@ test('startup and data check name the cause, and a rescue recovers the directory
     exitCode: ExitCode.DATA,
     message: expect.stringMatching(`${cause}.*; otherwise keep the directory.*quorate data rescue`),
   });
-  expect(await quorate('data', 'check', directory)).toMatchObject({
+  expect(await runCli(['data', 'check', directory])).toMatchObject({
     code: ExitCode.DATA,
     output: expect.stringContaining(cause),
     errors: expect.stringContaining('quorate data rescue'),
   });
-  const rescued = await quorate('data', 'rescue', directory, fileBeside(directory));
+  const rescued = await runCli(['data', 'rescue', directory, fileBeside(directory)]);
   expect(rescued).toMatchObject({ code: 0, errors: expect.stringContaining(cause) });
   // Nothing tells the deleted key from one that has existed all along.
   expect((await restore(fileBeside(directory))).values).toEqual({ updated: 'new', last: 'new', deleted: 'old' });
@@ -87,7 +81,7 @@ test('startup and data check name the cause, and a rescue recovers the directory
 
 test('a rescue is exact if the Raft log still has its first entry', async () => {
   const directory = await hit(false);
-  expect(await quorate('data', 'rescue', directory, fileBeside(directory))).toMatchObject({ code: 0, errors: '' });
+  expect(await runCli(['data', 'rescue', directory, fileBeside(directory)])).toMatchObject({ code: 0, errors: '' });
   expect((await restore(fileBeside(directory))).values).toEqual({ updated: 'new', last: 'new' });
 });
 
@@ -103,7 +97,10 @@ test('a backup of such a member is restored with a warning', async () => {
   const file = fileBeside(directory);
   await writeSnapshot(file, chunks(), { clusterId: 1, savedAt: '2020-01-01T00:00:00Z', version: '0.6.0' });
   await store.close();
-  expect(await quorate('snapshot', 'inspect', file)).toMatchObject({ code: 0, errors: expect.stringContaining(cause) });
+  expect(await runCli(['snapshot', 'inspect', file])).toMatchObject({
+    code: 0,
+    errors: expect.stringContaining(cause),
+  });
   expect(await restore(file)).toEqual({
     errors: expect.stringContaining(cause),
     values: { updated: 'new', last: 'new', deleted: 'old' },
@@ -125,7 +122,7 @@ test('a rescue ignores the obsolete tables that a backup was holding when the me
   await cp(directory, killed, { recursive: true });
   await member.close();
 
-  expect(await quorate('data', 'check', killed)).toMatchObject({ code: 0, errors: '' });
-  expect(await quorate('data', 'rescue', killed, fileBeside(killed))).toMatchObject({ code: 0, errors: '' });
+  expect(await runCli(['data', 'check', killed])).toMatchObject({ code: 0, errors: '' });
+  expect(await runCli(['data', 'rescue', killed, fileBeside(killed)])).toMatchObject({ code: 0, errors: '' });
   expect((await restore(fileBeside(killed))).values).toEqual({ updated: 'new', last: 'new' });
 });

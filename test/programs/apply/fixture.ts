@@ -1,13 +1,13 @@
 /** A member with authentication and secrets, and a directory to apply to it. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { run } from '../../../src/cli/program.js';
 import type { Release } from '../../../src/client/index.js';
 import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { runCli } from '../../cli/run-cli.js';
 import { save } from '../../cli/workplace.js';
-import { wordsOf } from '../../compat/cli/command-line.js';
 import { evidence } from '../../core/machine/release-builders.js';
 import { startMember } from '../../server/secrets/fixture.js';
 
@@ -47,11 +47,8 @@ export async function startSite() {
     QUORATE_ENDPOINTS: member.endpoint,
     QUORATE_TOKEN: member.users.session('root'),
   };
-  const quorate = async (line: string, more: Record<string, string> = {}, terminal = new FakeTerminal()) => {
-    Object.assign(terminal.environment, environment, more);
-    const code = await run(wordsOf(line), terminal);
-    return { code, output: terminal.output, errors: terminal.errors.join('\n') };
-  };
+  const quorate = (line: string, more: Record<string, string> = {}, terminal = new FakeTerminal()) =>
+    runCli(line, { environment: { ...environment, ...more }, terminal });
   return {
     ...member,
     environment,

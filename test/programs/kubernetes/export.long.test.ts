@@ -1,8 +1,8 @@
 /** Pods become instances. */
+
 import { writeFileSync } from 'node:fs';
 import { describe } from 'vitest';
-import { run } from '../../../src/cli/program.js';
-import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { runCli } from '../../cli/run-cli.js';
 import { freePort } from '../../support/ports.js';
 import { until } from '../../support/until.js';
 import { FakeApiServer, reject } from './fake-api-server.js';
@@ -402,9 +402,9 @@ describe.concurrent('the sync', () => {
 
   test('names the cause if it cannot start', async ({ site, expect }) => {
     const quorate = async (line: string) => {
-      const terminal = new FakeTerminal();
-      Object.assign(terminal.environment, { QUORATE_ENDPOINTS: site.endpoints.join(), QUORATE_TOKEN: site.token });
-      return [await run(`kubernetes sync --log-level error ${line}`.split(' '), terminal), terminal.errors.join('\n')];
+      const { endpoints, token } = site;
+      const { code, errors } = await runCli(`kubernetes sync --log-level error ${line}`, { endpoints, token });
+      return [code, errors];
     };
     const valid = `--name ${site.name} --namespace prod --api-server ${site.url}`;
     const cases: [string, number, string][] = [

@@ -2,10 +2,9 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import path from 'node:path';
 import { describe, vi } from 'vitest';
-import { run } from '../../../src/cli/program.js';
 import { ConsumerIdentity } from '../../../src/client/config/consumer.js';
 import { cleanUp } from '../../../src/programs/region/cleanup.js';
-import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { runCli } from '../../cli/run-cli.js';
 import { freePort } from '../../support/ports.js';
 import { until } from '../../support/until.js';
 import { never, Sync, test, useRegions } from './fixture.js';
@@ -269,9 +268,7 @@ describe.concurrent('the commands', () => {
     const { endpoints, token = '' } = await us.region.account(user, grants);
     const tokenFile = path.join(us.region.cluster.directory, user);
     writeFileSync(tokenFile, token, { mode: 0o600 });
-    const terminal = new FakeTerminal();
-    const code = await run(['region', ...line, '--endpoints', endpoints.join(), '--token-file', tokenFile], terminal);
-    return { code, output: terminal.output, errors: terminal.errors.join('\n') };
+    return runCli(['region', ...line, '--token-file', tokenFile], { endpoints });
   }
 
   test('status shows the active replica, the last contact and the services in failover', async ({ sync, expect }) => {

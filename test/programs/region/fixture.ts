@@ -1,12 +1,12 @@
 /** Two real clusters with their own users, and for each test a namespace and replicas in this process. */
+
 import { afterAll, test as base, beforeAll } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { silentLog } from '../../../src/base/log.js';
-import { run } from '../../../src/cli/program.js';
 import { connect, type Instance, type InstanceData, type QuorateClient } from '../../../src/client/index.js';
 import { parsePattern } from '../../../src/core/model/service-pattern.js';
 import { runSync, type SyncOptions } from '../../../src/programs/region/sync.js';
-import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { runCli } from '../../cli/run-cli.js';
 import { TestCluster, type TestClusterOptions } from '../../support/cluster.js';
 import { freePort } from '../../support/ports.js';
 import { until } from '../../support/until.js';
@@ -48,10 +48,7 @@ export class Region {
   /** Runs the CLI as a new user. */
   async quorate(line: string, grants = ['admin']) {
     const { endpoints, token } = await this.account(`operator-${++this.operators}`, grants);
-    const terminal = new FakeTerminal();
-    Object.assign(terminal.environment, { QUORATE_ENDPOINTS: endpoints.join(), QUORATE_TOKEN: token });
-    const code = await run(line.split(' '), terminal);
-    return { code, output: terminal.output, errors: terminal.errors.join('\n') };
+    return runCli(line, { endpoints, token });
   }
 
   async stop(): Promise<void> {

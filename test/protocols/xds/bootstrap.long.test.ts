@@ -1,12 +1,12 @@
 /** `quorate xds bootstrap`, and the TLS settings of the xDS port. */
+
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { credentials, status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { run } from '../../../src/cli/program.js';
 import { findXdsServers } from '../../../src/cli/xds/servers.js';
-import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { runCli } from '../../cli/run-cli.js';
 import { TestCluster } from '../../support/cluster.js';
 import { until } from '../../support/until.js';
 import { AdsClient, channelTo } from './ads-client.js';
@@ -19,11 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-async function quorate(on: TestCluster, ...line: string[]) {
-  const terminal = new FakeTerminal();
-  const code = await run(['--settings', on.settingsPath, ...line], terminal);
-  return { code, output: terminal.output, errors: terminal.errors.join('\n') };
-}
+const quorate = (on: TestCluster, ...line: string[]) => runCli(['--settings', on.settingsPath, ...line]);
 
 async function bootstrap(...options: string[]) {
   const { code, output, errors } = await quorate(cluster, 'xds', 'bootstrap', ...options);

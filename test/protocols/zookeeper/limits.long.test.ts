@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
-import { run } from '../../../src/cli/program.js';
-import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { runCli } from '../../cli/run-cli.js';
 import { put } from '../../core/machine/builders.js';
 import { startMember } from './fixture.js';
 
@@ -11,8 +10,8 @@ const raised = { limits: { zookeeperRequestBytes: limits.zookeeperMaxRequestByte
 const setDataBytes = 20;
 
 async function quorate(...line: string[]) {
-  const terminal = new FakeTerminal();
-  return { code: await run(line, terminal), said: terminal.output + terminal.errors.join('\n') };
+  const { code, output, errors } = await runCli(line);
+  return { code, said: output + errors };
 }
 
 test.each([

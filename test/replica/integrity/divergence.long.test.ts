@@ -6,9 +6,9 @@ import { RecordBuffer } from '../../../src/storage/record-buffer.js';
 import { begin, versionKey } from '../../../src/storage/schema.js';
 import { writeVersion } from '../../../src/storage/version-record.js';
 import { version } from '../../storage/samples.js';
-import { TestCluster, type TestMember, tickMs } from '../harness.js';
+import { MemoryCluster, type TestMember, tickMs } from '../harness.js';
 
-let cluster: TestCluster;
+let cluster: MemoryCluster;
 afterEach(() => cluster.stop());
 
 /** Makes the member write a wrong value for every key version from now on. */
@@ -30,7 +30,7 @@ const alarms = (): string[] =>
 const soonTicks = (3 * limits.compareMs) / tickMs;
 
 test('all members report a diverged follower until it is wiped and has caught up', async () => {
-  cluster = await TestCluster.start({ keepLogBytes: 0 });
+  cluster = await MemoryCluster.start({ keepLogBytes: 0 });
   const [diverged] = cluster.followers;
   if (!diverged) throw new Error('there are followers');
   cluster.leader?.put('a');
@@ -57,7 +57,7 @@ test('all members report a diverged follower until it is wiped and has caught up
 });
 
 test('without an agreeing majority, the operator picks a member and the others resync from it one by one', async () => {
-  cluster = await TestCluster.start();
+  cluster = await MemoryCluster.start();
   const [right, ...wrong] = cluster.members;
   if (!right) throw new Error('there are members');
   for (const member of wrong) misapply(member, `of ${member.id}`);
@@ -102,7 +102,7 @@ describe('the disk comparison', () => {
     ],
     ['removed', (batch: DiskBatch) => batch.del(versionKey(1, 5, 0))],
   ])('detects a record that was %s, and clears the alarm after a resync', async (_what, change) => {
-    cluster = await TestCluster.start({ keepLogBytes: 0, bounds });
+    cluster = await MemoryCluster.start({ keepLogBytes: 0, bounds });
     for (let i = 0; i < 30; i++) cluster.leader?.put(`key ${i}`);
     await cluster.converged();
     await cluster.tick((bounds.comparePauseMs + 20 * limits.compareMs) / tickMs);
@@ -118,7 +118,7 @@ describe('the disk comparison', () => {
   });
 
   test('compares all disks at the same log index under load', async () => {
-    cluster = await TestCluster.start({ bounds: { ...bounds, comparePauseMs: 0 } });
+    cluster = await MemoryCluster.start({ bounds: { ...bounds, comparePauseMs: 0 } });
     for (let i = 0; i < 300; i++) {
       for (const member of cluster.members) member.put(`key ${i % 40}`, `${i}`);
       await cluster.tick();
@@ -130,7 +130,7 @@ describe('the disk comparison', () => {
 });
 
 test('a diverged leader transfers leadership', async () => {
-  cluster = await TestCluster.start();
+  cluster = await MemoryCluster.start();
   const diverged = await cluster.elected();
   misapply(diverged);
   diverged.put('a');

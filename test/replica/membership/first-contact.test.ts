@@ -1,8 +1,8 @@
 /** The early campaign at startup. These tests let no election timer expire, unless they say so. */
 import { afterEach, expect, it } from 'vitest';
-import { electionTicks, TestCluster, type TestMember } from '../harness.js';
+import { electionTicks, MemoryCluster, type TestMember } from '../harness.js';
 
-let cluster: TestCluster;
+let cluster: MemoryCluster;
 afterEach(() => cluster.stop());
 
 const beforeAnyTimeout = () => cluster.tick(electionTicks - 1);
@@ -15,7 +15,7 @@ async function write(member: TestMember): Promise<void> {
 it.each(['123', '132', '213', '231', '312', '321'])(
   'members that start and restart in the order %s elect a leader at once, in one term',
   async (order) => {
-    cluster = new TestCluster();
+    cluster = new MemoryCluster();
     for (const term of [1, 2]) {
       // The leader goes last, or the others would replace it.
       for (const member of cluster.followers) await member.crash();
@@ -28,7 +28,7 @@ it.each(['123', '132', '213', '231', '312', '321'])(
 );
 
 it('the longest log wins at once after a restart', async () => {
-  cluster = await TestCluster.start();
+  cluster = await MemoryCluster.start();
   await cluster.member(1).crash();
   await write(await cluster.elected());
   for (const member of cluster.running) await member.crash();
@@ -38,7 +38,7 @@ it('the longest log wins at once after a restart', async () => {
 });
 
 it('a majority waits for its timers while a member is missing', async () => {
-  cluster = new TestCluster();
+  cluster = new MemoryCluster();
   for (const id of [1, 2]) await cluster.member(id).start();
   await beforeAnyTimeout();
   expect(cluster.running.map(({ running }) => running.status().role)).toEqual(['follower', 'follower']);
@@ -46,7 +46,7 @@ it('a majority waits for its timers while a member is missing', async () => {
 });
 
 it('two empty members do not found a new cluster before the third reaches them', async () => {
-  cluster = await TestCluster.start();
+  cluster = await MemoryCluster.start();
   await write(cluster.member(3));
   for (const member of cluster.members) await member.crash();
   const empty = [cluster.member(1), cluster.member(2)];
@@ -62,7 +62,7 @@ it('two empty members do not found a new cluster before the third reaches them',
 });
 
 it('followers that restart together keep their leader', async () => {
-  cluster = await TestCluster.start();
+  cluster = await MemoryCluster.start();
   await cluster.converged();
   const { followers } = cluster;
   const { leader, term } = (await cluster.elected()).running.status();

@@ -2,9 +2,9 @@ import { afterEach, expect, it } from 'vitest';
 import { QuorateError, type Reason } from '../../../src/base/errors.js';
 import type { MemberId } from '../../../src/base/ids.js';
 import type { MemberChange, MemberInfo } from '../../../src/replica/types.js';
-import { TestCluster, type TestMember } from '../harness.js';
+import { MemoryCluster, type TestMember } from '../harness.js';
 
-let cluster: TestCluster;
+let cluster: MemoryCluster;
 afterEach(() => cluster.stop());
 
 const newcomer = {
@@ -45,7 +45,7 @@ function infoAt({ running }: TestMember, member: MemberId | Reason): MemberInfo 
 }
 
 it('adding a member right after the first election keeps the initial members, which are not yet in the log', async () => {
-  cluster = new TestCluster();
+  cluster = new MemoryCluster();
   for (const member of cluster.members) await member.start();
   const leader = await cluster.elected();
   const added = leader.running.changeMembership(newcomer, cluster.now + 60_000);
@@ -60,7 +60,7 @@ it('adding a member right after the first election keeps the initial members, wh
 });
 
 it('a member added by peer address alone keeps its ID and gets its name when it joins', async () => {
-  cluster = await TestCluster.start();
+  cluster = await MemoryCluster.start();
   const [asked] = cluster.followers as [TestMember];
   const id = await changed(asked, bare);
   await cluster.converged();
@@ -91,7 +91,7 @@ it('a member added by peer address alone keeps its ID and gets its name when it 
 });
 
 it("a joining member cannot claim an entry with another member's name or address, or to replace a third member", async () => {
-  cluster = await TestCluster.start();
+  cluster = await MemoryCluster.start();
   const { leader = cluster.member(1) } = cluster;
   const id = await changed(leader, bare);
   const first = infoAt(leader, 1 as MemberId) as MemberInfo;
@@ -110,7 +110,7 @@ it("a joining member cannot claim an entry with another member's name or address
 });
 
 it('updating a peer address takes effect on all members and changes nothing else', async () => {
-  cluster = await TestCluster.start();
+  cluster = await MemoryCluster.start();
   const [asked] = cluster.followers as [TestMember];
   const id = (await changed(asked, newcomer)) as MemberId;
   const describe = { kind: 'describe', id, peerAddress: '127.0.0.1:7999' } as const;

@@ -1,9 +1,9 @@
 /** Tests how the cluster's feature level increases during a rolling upgrade. */
 import { afterEach, expect, it } from 'vitest';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
-import { electionMs, type Options, TestCluster, type TestMember } from '../harness.js';
+import { electionMs, MemoryCluster, type Options, type TestMember } from '../harness.js';
 
-let cluster: TestCluster;
+let cluster: MemoryCluster;
 afterEach(async () => {
   const failures = cluster.members.map(({ fatal }) => fatal);
   await cluster.stop();
@@ -15,7 +15,7 @@ const formats = () => cluster.members.map(({ store }) => store?.format);
 
 /** Starts a cluster at feature level 1, like version 0.1.0. */
 async function startOld(options: Options = {}): Promise<void> {
-  cluster = await TestCluster.start({ knownLevel: 1, ...options });
+  cluster = await MemoryCluster.start({ knownLevel: 1, ...options });
 }
 
 async function update(member: TestMember, knownLevel = KNOWN_LEVEL): Promise<void> {
@@ -46,7 +46,7 @@ async function write(): Promise<void> {
 }
 
 it('a new cluster starts at the highest feature level', async () => {
-  cluster = await TestCluster.start();
+  cluster = await MemoryCluster.start();
   await cluster.converged();
   expect(levels()).toEqual([KNOWN_LEVEL, KNOWN_LEVEL, KNOWN_LEVEL]);
   await cluster.member(2).crash();
@@ -101,7 +101,7 @@ it('the feature level is raised automatically once all members have supported it
 });
 
 it('an older version cannot rejoin, with its old data directory or an empty one', async () => {
-  cluster = await TestCluster.start();
+  cluster = await MemoryCluster.start();
   await cluster.converged();
   const [old] = cluster.followers as [TestMember];
   await old.stop();
@@ -121,7 +121,7 @@ it('an older version cannot rejoin, with its old data directory or an empty one'
 it('a leader with an uncommitted level increase does not block members that were downgraded', async () => {
   await startOld();
   for (const member of cluster.members) await update(member);
-  const { leader, followers } = cluster as TestCluster & { leader: TestMember };
+  const { leader, followers } = cluster as MemoryCluster & { leader: TestMember };
   cluster.passes = ({ message }) => message?.kind !== 'appendRequest';
   leader.running.raiseLevel(cluster.now + electionMs).catch(() => {});
   await cluster.settle();

@@ -6,7 +6,7 @@ import { thresholdsOf } from '../../../src/replica/monitor/disk-thresholds.js';
 import type { DiskUse } from '../../../src/replica/monitor/disk-use.js';
 import type { Snapshot } from '../../../src/storage/store.js';
 import { bulk, del, deregister, document, publish, put, register, txn } from '../../core/machine/builders.js';
-import { type Options, TestCluster, type TestMember } from '../harness.js';
+import { MemoryCluster, type Options, type TestMember } from '../harness.js';
 
 const MiB = 2 ** 20;
 const GiB = 2 ** 30;
@@ -23,7 +23,7 @@ test.each([
 });
 
 describe('when the disk of a follower that the quorum needs runs low', () => {
-  let cluster: TestCluster;
+  let cluster: MemoryCluster;
   let low: TestMember;
   /** The leader, which receives the writes. */
   let writer: TestMember;
@@ -36,7 +36,7 @@ describe('when the disk of a follower that the quorum needs runs low', () => {
   });
 
   async function start(options: Options = { retentionMs: 3_600_000 }): Promise<void> {
-    cluster = await TestCluster.start(options);
+    cluster = await MemoryCluster.start(options);
     writer = await cluster.elected();
     const [first, second] = cluster.followers;
     if (!first || !second) throw new Error('there are two followers');

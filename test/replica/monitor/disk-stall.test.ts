@@ -1,11 +1,11 @@
 /** A member whose disk completes no writes is reported, and nothing counts on it until the disk responds again. */
 import { afterEach, describe, expect, test } from 'vitest';
 import type { MemberChange } from '../../../src/replica/types.js';
-import { electionTicks, TestCluster, type TestMember, tickMs } from '../harness.js';
+import { electionTicks, MemoryCluster, type TestMember, tickMs } from '../harness.js';
 
 const ticksIn = (seconds: number): number => (1_000 * seconds) / tickMs;
 
-let cluster: TestCluster;
+let cluster: MemoryCluster;
 let leader: TestMember;
 let healthy: TestMember;
 let sick: TestMember;
@@ -17,7 +17,7 @@ afterEach(async () => {
 });
 
 async function start(): Promise<void> {
-  cluster = await TestCluster.start();
+  cluster = await MemoryCluster.start();
   leader = await cluster.elected();
   [sick, healthy] = cluster.followers as [TestMember, TestMember];
   await cluster.converged();

@@ -3,12 +3,12 @@ import { afterEach, expect, test } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import type { LeaseId } from '../../../src/base/ids.js';
 import { since } from '../../../src/base/levels.js';
-import { type Options, TestCluster, type TestMember, tickMs } from '../harness.js';
+import { MemoryCluster, type Options, type TestMember, tickMs } from '../harness.js';
 
 const ttlMs = 3_000;
 const id = 'a1' as LeaseId;
 
-let cluster: TestCluster;
+let cluster: MemoryCluster;
 let leader: TestMember;
 let healthy: TestMember;
 let busy: TestMember;
@@ -16,7 +16,7 @@ let busy: TestMember;
 afterEach(() => cluster.stop());
 
 async function start(options?: Options): Promise<void> {
-  cluster = await TestCluster.start(options);
+  cluster = await MemoryCluster.start(options);
   leader = await cluster.elected();
   [healthy, busy] = cluster.followers as [TestMember, TestMember];
   await cluster.tick(5);

@@ -5,11 +5,11 @@
 import { afterEach, expect, test } from 'vitest';
 import { NO_LEASE } from '../../../src/base/ids.js';
 import { del, text } from '../../core/machine/builders.js';
-import { type Options, TestCluster, type TestMember } from '../harness.js';
+import { MemoryCluster, type Options, type TestMember } from '../harness.js';
 
 const quota = 20_000;
 
-let cluster: TestCluster;
+let cluster: MemoryCluster;
 afterEach(async () => {
   const failures = cluster.members.map(({ fatal }) => fatal);
   await cluster.stop();
@@ -17,7 +17,7 @@ afterEach(async () => {
 });
 
 async function start(options: Options): Promise<readonly [TestMember, TestMember, TestMember]> {
-  cluster = await TestCluster.start({ retentionMs: 3_600_000, ...options });
+  cluster = await MemoryCluster.start({ retentionMs: 3_600_000, ...options });
   return cluster.members as [TestMember, TestMember, TestMember];
 }
 

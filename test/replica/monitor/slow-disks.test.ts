@@ -4,13 +4,13 @@
  */
 import { afterEach, describe, expect, it } from 'vitest';
 import { present } from '../../../src/base/assert.js';
-import { electionTicks, TestCluster, type TestMember } from '../harness.js';
+import { electionTicks, MemoryCluster, type TestMember } from '../harness.js';
 
-let cluster: TestCluster;
+let cluster: MemoryCluster;
 afterEach(() => cluster.stop());
 
 async function start(): Promise<TestMember> {
-  cluster = await TestCluster.start();
+  cluster = await MemoryCluster.start();
   return present(cluster.leader, 'a leader');
 }
 

@@ -2,13 +2,13 @@
 import { afterEach, expect, test } from 'vitest';
 import { since } from '../../../src/base/levels.js';
 import { del } from '../../core/machine/builders.js';
-import { type Options, type RecordedResponse, TestCluster, type TestMember } from '../harness.js';
+import { MemoryCluster, type Options, type RecordedResponse, type TestMember } from '../harness.js';
 
 const MiB = 2 ** 20;
 /** The reserve is 256 MiB. */
 const [full, low, roomy] = [200 * MiB, 500 * MiB, 2_048 * MiB];
 
-let cluster: TestCluster;
+let cluster: MemoryCluster;
 let leader: TestMember;
 let healthy: TestMember;
 let sick: TestMember;
@@ -20,7 +20,7 @@ afterEach(async () => {
 });
 
 async function start(options: Options = {}): Promise<void> {
-  cluster = await TestCluster.start({ retentionMs: 3_600_000, ...options });
+  cluster = await MemoryCluster.start({ retentionMs: 3_600_000, ...options });
   leader = await cluster.elected();
   [healthy, sick] = cluster.followers as [TestMember, TestMember];
   for (const value of ['old', 'new']) expect(await statusOf(healthy.put('a', value))).toBe('OK');

@@ -1,16 +1,16 @@
 /** A wrong wall clock costs only the member that has it. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
-import { TestCluster, type TestMember, tickMs } from '../harness.js';
+import { MemoryCluster, type TestMember, tickMs } from '../harness.js';
 
 const dayMs = 86_400_000;
-let cluster: TestCluster;
+let cluster: MemoryCluster;
 let leader: TestMember;
 let follower: TestMember;
 let third: TestMember;
 
 beforeEach(async () => {
-  cluster = await TestCluster.start({ comparesClocks: true });
+  cluster = await MemoryCluster.start({ comparesClocks: true });
   leader = await cluster.elected();
   [follower, third] = cluster.followers as [TestMember, TestMember];
   await addToken(leader, 'old');

@@ -2,7 +2,7 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { limits } from '../../../src/base/limits.js';
-import { TestCluster, type TestMember, tickMs } from '../harness.js';
+import { MemoryCluster, type TestMember, tickMs } from '../harness.js';
 
 const value = Buffer.alloc(64 * 1024);
 const stallTicks = 100;
@@ -14,7 +14,7 @@ const bounds = {
   snapshotLogBytes: 20 * value.length,
 };
 const chunkEntries = limits.snapshotChunkBytes / value.length;
-let cluster: TestCluster;
+let cluster: MemoryCluster;
 
 afterEach(() => {
   for (const member of cluster.members) expect(member.fatal).toBeUndefined();
@@ -52,7 +52,7 @@ class Gate {
 
 /** Starts a transfer of about eight chunks, which one of its ends reads or stages only as the gate allows. */
 async function heldTransfer(held: 'sender' | 'receiver', snapshotLogBytes = bounds.snapshotLogBytes) {
-  cluster = await TestCluster.start({ keepLogBytes: 2 * value.length, bounds: { ...bounds, snapshotLogBytes } });
+  cluster = await MemoryCluster.start({ keepLogBytes: 2 * value.length, bounds: { ...bounds, snapshotLogBytes } });
   const leader = present(cluster.leader, 'there is a leader');
   const follower = present(cluster.followers[0], 'there is a follower');
   cluster.isolate(follower);

@@ -1,19 +1,19 @@
 /** Tests Raft log retention. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
-import { TestCluster, type TestMember } from '../harness.js';
+import { MemoryCluster, type TestMember } from '../harness.js';
 
 const value = Buffer.alloc(1_000);
 const keptEntries = 40;
 const bounds = { trimBytes: 2 * value.length, trimPoints: 4, untruncatedLogBytes: 20 * value.length };
-let cluster: TestCluster;
+let cluster: MemoryCluster;
 
 afterEach(() => {
   for (const member of cluster.members) expect(member.fatal).toBeUndefined();
 });
 
 async function start(): Promise<TestMember> {
-  cluster = await TestCluster.start({ keepLogBytes: keptEntries * value.length, bounds });
+  cluster = await MemoryCluster.start({ keepLogBytes: keptEntries * value.length, bounds });
   return present(cluster.leader, 'there is a leader');
 }
 

@@ -12,11 +12,11 @@ import {
   register,
   txn,
 } from '../../core/machine/builders.js';
-import { type RecordedResponse, TestCluster, type TestMember } from '../harness.js';
+import { MemoryCluster, type RecordedResponse, type TestMember } from '../harness.js';
 
 const quota = 400_000;
 
-let cluster: TestCluster;
+let cluster: MemoryCluster;
 afterEach(async () => {
   const failures = cluster.members.map(({ fatal }) => fatal);
   await cluster.stop();
@@ -24,7 +24,7 @@ afterEach(async () => {
 });
 
 async function start(quotas: readonly number[] = [quota, quota, quota]): Promise<TestMember> {
-  cluster = await TestCluster.start({ quotas });
+  cluster = await MemoryCluster.start({ quotas });
   await cluster.tick();
   return cluster.member(1);
 }

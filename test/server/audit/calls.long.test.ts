@@ -1,15 +1,15 @@
 /** The audit records that requests produce, and how the client and the CLI read them. */
+
 import { existsSync, rmSync } from 'node:fs';
 import { Metadata } from '@grpc/grpc-js';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
-import { run } from '../../../src/cli/program.js';
 import { connectWith } from '../../../src/client/client.js';
 import type { AuditSettings } from '../../../src/server/audit/audit.js';
 import { watchService } from '../../../src/wire/proto/gen/etcd.js';
 import { registryService } from '../../../src/wire/proto/gen/quorate.js';
-import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { runCli } from '../../cli/run-cli.js';
 import { authority, clientTexts, credentialsOf, memberTexts } from '../../support/certificates.js';
 import { freePorts } from '../../support/ports.js';
 import { until } from '../../support/until.js';
@@ -225,11 +225,7 @@ it('the CLI merges records by time, reports unreachable members and fails on a f
     const now = Date.now();
     await until('the clock has moved', () => Date.now() > now);
   }
-  const quorate = async (line: string, token = secret) => {
-    const terminal = new FakeTerminal();
-    Object.assign(terminal.environment, { QUORATE_ENDPOINTS: one.address, QUORATE_TOKEN: token });
-    return { code: await run(line.split(' '), terminal), output: terminal.output, errors: terminal.errors.join('\n') };
-  };
+  const quorate = (line: string, token = secret) => runCli(line, { endpoints: one.address, token });
   const listed = await quorate('audit --who user1 --what prod/web/* --since 2d --limit 3 --json');
   expect(listed).toMatchObject({ code: 5, errors: expect.stringContaining('n3 did not respond') });
   expect(JSON.parse(listed.output)).toMatchObject({

@@ -2,10 +2,9 @@ import { expect, it, onTestFinished } from 'vitest';
 import { type Key, NO_LEASE } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
-import { run } from '../../../src/cli/program.js';
 import { current } from '../../../src/core/machine/kv/range-query.js';
 import { RecordTxn } from '../../../src/server/call/record-txn.js';
-import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { runCli } from '../../cli/run-cli.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { register } from '../../support/registered.js';
 import { until } from '../../support/until.js';
@@ -31,10 +30,8 @@ async function poisoned(...names: string[]) {
   const endpoint = `127.0.0.1:${api.server.port}`;
   Object.assign(replica, { members: [{ ...replica.members[0], clientAddress: endpoint }] });
   const quorate = async (...words: string[]) => {
-    const terminal = new FakeTerminal();
-    terminal.environment.QUORATE_ENDPOINTS = endpoint;
-    const code = await run(words, terminal);
-    return { code, output: terminal.output + terminal.errors.join('\n') };
+    const { code, output, errors } = await runCli(words, { endpoints: endpoint });
+    return { code, output: output + errors };
   };
   const listed = async () => JSON.parse((await quorate('cluster', 'invalid-records', '-o', 'json')).output);
   return { replica, storeNode, quorate, listed };

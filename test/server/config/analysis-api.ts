@@ -1,8 +1,8 @@
 /** An in-process member whose canary analysis runs only when the test triggers it. */
+
 import { onTestFinished } from 'vitest';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
-import { run } from '../../../src/cli/program.js';
 import { type ConnectOptions, connect } from '../../../src/client/index.js';
 import type { ApiOptions } from '../../../src/member/api.js';
 import { clusterConsumers } from '../../../src/server/peer-query/cluster-consumers.js';
@@ -10,7 +10,7 @@ import { CanaryAnalyzer } from '../../../src/server/releases/analyzer.js';
 import { localWatches } from '../../../src/server/releases/consumer-list.js';
 import { Prometheus } from '../../../src/server/releases/metrics/prometheus.js';
 import { noteMove } from '../../../src/server/releases/notice.js';
-import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { runCli } from '../../cli/run-cli.js';
 import { until } from '../../support/until.js';
 import { startApi } from '../api-client.js';
 
@@ -53,10 +53,8 @@ export async function startAnalysisApi(level: number = KNOWN_LEVEL, options: Par
       return client;
     },
     async quorate(...words: string[]) {
-      const terminal = new FakeTerminal();
-      terminal.environment.QUORATE_ENDPOINTS = endpoint;
-      const code = await run(words, terminal);
-      return { code, output: terminal.output + terminal.errors.join('\n') };
+      const { code, output, errors } = await runCli(words, { endpoints: endpoint });
+      return { code, output: output + errors };
     },
   };
 }

@@ -1,4 +1,5 @@
 /** Administrators add, change and remove issuers. */
+
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -6,19 +7,14 @@ import path from 'node:path';
 import Provider from 'oidc-provider';
 import { clientCredentialsGrant } from 'openid-client';
 import { expect, it, onTestFinished } from 'vitest';
-import { run } from '../../../src/cli/program.js';
 import type { IssuerOptions } from '../../../src/client/index.js';
-import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { runCli } from '../../cli/run-cli.js';
 import { audience, SigningKey } from '../../support/issuer.js';
 import { Site } from './fixture.js';
 
 const site = new Site((folder) => ({ keyFile: path.join(folder, 'secrets.keys') }));
 
-async function quorate(...line: string[]) {
-  const terminal = new FakeTerminal();
-  Object.assign(terminal.environment, { QUORATE_ENDPOINTS: site.address, QUORATE_TOKEN: site.users.session('root') });
-  return { code: await run(line, terminal), output: terminal.output, errors: terminal.errors.join('\n') };
-}
+const quorate = (...line: string[]) => runCli(line, { endpoints: site.address, token: site.users.session('root') });
 
 it('adds, changes and removes an issuer with the CLI', async () => {
   const { name: role } = site.users.with();

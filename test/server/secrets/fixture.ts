@@ -2,11 +2,11 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { onTestFinished } from 'vitest';
 import { silentLog } from '../../../src/base/log.js';
-import { run } from '../../../src/cli/program.js';
 import { connect } from '../../../src/client/index.js';
 import type { ApiOptions } from '../../../src/member/api.js';
 import { withNewKey } from '../../../src/server/secrets/key-file.js';
 import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { runCli } from '../../cli/run-cli.js';
 import { HttpApi } from '../../support/http-api.js';
 import { startApi } from '../api-client.js';
 import { AuditFixture } from '../audit/fixture.js';
@@ -34,15 +34,14 @@ export async function startMember({ inUse = true } = {}) {
   function callerOf(token: string, endpoints: string) {
     const client = connect({ endpoints, token });
     onTestFinished(() => client.close());
-    const command = async (line: string, input = '', interactive = false) => {
-      const terminal = new FakeTerminal();
-      Object.assign(terminal.environment, { QUORATE_ENDPOINTS: endpoints, QUORATE_TOKEN: token });
-      terminal.input = input;
-      terminal.interactive = interactive;
-      terminal.typed.push(input, input);
-      const code = await run(line.split(' '), terminal);
-      return { code, output: terminal.output, errors: terminal.errors.join('\n') };
-    };
+    const command = (line: string, input = '', interactive = false) =>
+      runCli(line, {
+        endpoints,
+        token,
+        input,
+        typed: [input, input],
+        terminal: Object.assign(new FakeTerminal(), { interactive }),
+      });
     return { client, config: client.config, http: new HttpApi(endpoints).as(token), command };
   }
 

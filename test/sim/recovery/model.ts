@@ -3,7 +3,7 @@ import { unreachable } from '../../../src/base/assert.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { shouldList } from '../../../src/programs/region/failover-rule.js';
 import { putService } from '../../core/machine/builders.js';
-import { TestCluster, tickMs } from '../../replica/harness.js';
+import { MemoryCluster, tickMs } from '../../replica/harness.js';
 import { Callers, detectionMs, Violation } from './callers.js';
 import { Fleet, guard, serves } from './fleet.js';
 import type { Event, Scenario } from './scenario.js';
@@ -40,7 +40,7 @@ export async function play(scenario: Scenario, { level = KNOWN_LEVEL, failsOver 
 }
 
 async function startFleet(name: 'home' | 'far', { instances, hasChecks }: Scenario, level: number): Promise<Fleet> {
-  const cluster = await TestCluster.start({ knownLevel: level });
+  const cluster = await MemoryCluster.start({ knownLevel: level });
   await cluster.until('the feature level is known', () => cluster.leader?.running.machine.level === level);
   const fleet = new Fleet(name, new Site(cluster), hasChecks);
   fleet.site.send(1, putService({ guard }));

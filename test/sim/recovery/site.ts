@@ -12,7 +12,7 @@ import { snapshotRecords } from '../../../src/member/backup/snapshot-records.js'
 import { decodeStoredMeta, type StoredMeta } from '../../../src/storage/records.js';
 import { Kind } from '../../../src/storage/schema.js';
 import { range, text } from '../../core/machine/builders.js';
-import type { TestCluster, TestMember } from '../../replica/harness.js';
+import type { MemoryCluster, TestMember } from '../../replica/harness.js';
 import { MemoryStore } from '../../support/memory-store.js';
 
 export interface Listed extends Vitals, HasOrigin {
@@ -39,7 +39,7 @@ export class Site {
   restores = 0;
   private backup: Backup | undefined;
 
-  constructor(readonly cluster: TestCluster) {}
+  constructor(readonly cluster: MemoryCluster) {}
 
   get now(): number {
     return this.cluster.now;

@@ -1,5 +1,7 @@
 /** Measures how often and how soon the analysis is right, by kind of service and of change, with the default steps. */
+
 import { seededRandom } from '../../../src/base/random.js';
+import { median } from '../../support/median.js';
 import { Dice, type Harm, type Scenario, type Service, tickMs, type Workload } from './scenario.js';
 import { FleetSimulation } from './simulation.js';
 
@@ -135,12 +137,12 @@ export async function scorecard({ from, seeds, only, isVerbose }: ScorecardOptio
       cells.push(only.test(title) ? `${Number((100 - (100 * wrong.length) / seeds).toFixed(1))}%` : '');
       if (wrong.length > 0) misses.push(`${title}: seeds ${wrong.slice(0, 8).join(', ')}`);
     }
-    if (cells.some(Boolean)) print([row.title, `${row.minRate} to ${maxRate}`, ...cells, median(stops), median(ends)]);
+    if (cells.some(Boolean))
+      print([row.title, `${row.minRate} to ${maxRate}`, ...cells, medianText(stops), medianText(ends)]);
   }
   console.log(misses.join('\n'));
 }
 
-function median(ms: readonly number[]): string {
-  const middle = ms.toSorted((a, b) => a - b)[ms.length >> 1];
-  return middle === undefined ? '' : `${middle / 1_000} s`;
+function medianText(ms: readonly number[]): string {
+  return ms.length > 0 ? `${median(ms) / 1_000} s` : '';
 }

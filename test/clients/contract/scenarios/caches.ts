@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { cacheFile, fillCache, load, serviceFiles, startWithCache, unreachable, watchWithCache } from '../cached.js';
-import { eventually, ifPrompt, throughout } from '../expectations.js';
+import { expectSoon, ifPrompt, throughout } from '../expectations.js';
 import { revertedDocument } from '../fixtures.js';
 import type { Program } from '../program.js';
 import type { Scenario } from '../scenario.js';
@@ -10,7 +10,7 @@ import type { Stage } from '../stage.js';
 
 /** Waits for a warning about the document's file, and one about the service's. */
 function untilBothWarn({ log }: Program, ...patterns: RegExp[]): Promise<void> {
-  return eventually(() => {
+  return expectSoon(() => {
     const lines = log().match(/WARN.*/g) ?? [];
     const { length } = lines.filter((line) => patterns.every((pattern) => pattern.test(line)));
     assert.equal(length, 2, `${length} warnings match ${patterns.join(' and ')}, expected 2`);
@@ -26,7 +26,7 @@ async function expectIgnored(watch: Promise<string>, { log }: Program, why: stri
       result = value;
     });
   const warning = new RegExp(`WARN(?=.*${cacheFile})(?=.*ignoring the cache file).*${why}`);
-  await eventually(() => assert.ok(result === 'one' || warning.test(log()), `the program has not logged ${warning}`));
+  await expectSoon(() => assert.ok(result === 'one' || warning.test(log()), `the program has not logged ${warning}`));
   await throughout(3_500, () => assert.notEqual(result, 'one', 'the watch has used the cache file'));
   await provide();
   await ended;
@@ -169,7 +169,7 @@ export const caches: readonly Scenario[] = [
         await member.recover(copy.endpoint);
         if (state === 'stopped') await program.run('connect', {}).then(watch);
         await program.untilValue(revertedDocument, 'older');
-        await eventually(() => assert.match(program.log(), /WARN.*has lost version 2.*app\.cache\.lost-\d+/));
+        await expectSoon(() => assert.match(program.log(), /WARN.*has lost version 2.*app\.cache\.lost-\d+/));
         await program.run('close', {});
         const [file = '', ...more] = lostCopies(s);
         assert.match(readFileSync(file, 'utf8'), /newer/);
@@ -249,7 +249,7 @@ export const caches: readonly Scenario[] = [
       assert.deepEqual(await load(s, program), ['one', 'a']);
       await untilBothWarn(program, /cache/);
       for (const file of files)
-        await eventually(() => assert.doesNotMatch(readFileSync(s.path(file), 'utf8'), /^invalid/));
+        await expectSoon(() => assert.doesNotMatch(readFileSync(s.path(file), 'utf8'), /^invalid/));
     },
   },
   {
@@ -289,7 +289,7 @@ export const caches: readonly Scenario[] = [
       await s.untilConfirmed();
       await throughout(500, () => assert.ok(!isCached(), 'the canary version is in the file'));
       await s.admin.config.releases.promote(release);
-      await eventually(() => assert.ok(isCached(), 'the promoted version is not in the file'));
+      await expectSoon(() => assert.ok(isCached(), 'the promoted version is not in the file'));
     },
   },
 ];

@@ -5,7 +5,7 @@ import { connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
 import { authority } from '../../../support/certificates.js';
 import { freePort } from '../../../support/ports.js';
-import { eventually, ifPrompt, takes, throughout } from '../expectations.js';
+import { expectSoon, ifPrompt, takes, throughout } from '../expectations.js';
 import type { Fault, MemberProxy } from '../proxy.js';
 import type { Scenario } from '../scenario.js';
 import type { Stage } from '../stage.js';
@@ -179,12 +179,12 @@ export const connecting: readonly Scenario[] = [
         const before = via.map(({ requests }) => requests.length);
         for (const member of via) member.inject(fault);
         const isTried = ({ requests }: MemberProxy, at: number) => requests.length > (before[at] ?? 0);
-        await eventually(() => assert.ok(via.every(isTried), `no failover after ${name}`));
+        await expectSoon(() => assert.ok(via.every(isTried), `no failover after ${name}`));
         assert.deepEqual(await program.picks(s.db), ['a'], `picks changed after ${name}`);
       }
       await s.member.recover();
       await s.put('two');
-      await eventually(async () => assert.deepEqual(await program.run('heard'), ['two']));
+      await expectSoon(async () => assert.deepEqual(await program.run('heard'), ['two']));
     },
   },
   {
@@ -197,7 +197,7 @@ export const connecting: readonly Scenario[] = [
       await program.run('register');
       await new Promise((resolve) => s.member.inject((response) => pipeline(endless(), response, resolve)));
       await s.member.recover();
-      await eventually(() => assert.match(s.member.requests.at(-1)?.path ?? '', /renew$/));
+      await expectSoon(() => assert.match(s.member.requests.at(-1)?.path ?? '', /renew$/));
       s.member.inject(responding(200, '{"remainingMs": 1e12, "missing": [], "done": false}'));
       await takes(0, 15_000, () => program.run('close', {}));
       assert.doesNotMatch(program.log(), /Traceback|Exception in thread/);
@@ -213,7 +213,7 @@ export const connecting: readonly Scenario[] = [
       await program.untilLogged(/WARN.*(503|no quorum)/);
       const { requests } = s.member;
       const goal = requests.length + 5;
-      await takes(1_500, 9_000, () => eventually(() => assert.ok(requests.length >= goal, 'too few retries')));
+      await takes(1_500, 9_000, () => expectSoon(() => assert.ok(requests.length >= goal, 'too few retries')));
     },
   },
   {
@@ -244,7 +244,7 @@ export const connecting: readonly Scenario[] = [
       await s.member.recover(endpoint);
       await program.untilValue(s.document, 'rebuilt');
       await program.untilPicks(s.db, ['b']);
-      await eventually(async () => assert.equal((await admin.registry.listInstances(s.namespace, 'web')).length, 1));
+      await expectSoon(async () => assert.equal((await admin.registry.listInstances(s.namespace, 'web')).length, 1));
     },
   },
   {
@@ -256,7 +256,7 @@ export const connecting: readonly Scenario[] = [
       for (const member of via) member.freeze();
       const program = await s.start({ via });
       await program.run('follow', { name: s.db });
-      await eventually(() =>
+      await expectSoon(() =>
         assert.ok(
           via.some(({ requests }) => requests.length > 0),
           'no member has a request',
@@ -264,7 +264,7 @@ export const connecting: readonly Scenario[] = [
       );
       await program.run('follow', { name: s.web });
       const firstPolls = () => via.map(({ requests }) => requests.find(({ path }) => path.endsWith('/poll'))?.body);
-      await eventually(() => assert.ok(firstPolls().every(Boolean), 'not every member has a poll'));
+      await expectSoon(() => assert.ok(firstPolls().every(Boolean), 'not every member has a poll'));
       await ifPrompt(() => assert.ok(firstPolls().join().includes(s.web), 'the poll lacks the new service'));
     },
   },

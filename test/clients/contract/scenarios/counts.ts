@@ -3,7 +3,7 @@ import type { OutgoingHttpHeaders } from 'node:http';
 import { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { durationBucket } from '../../../../src/base/documents/outcomes.js';
-import { eventually, ifPrompt } from '../expectations.js';
+import { expectSoon, ifPrompt } from '../expectations.js';
 import type { Program } from '../program.js';
 import { http2, type RequestOptions } from '../request.js';
 import type { Scenario } from '../scenario.js';
@@ -106,9 +106,9 @@ export const counts: readonly Scenario[] = [
         response.writeHead(200, { 'content-type': 'application/json' });
         response.end('{"documents":[],"services":[]}');
       });
-      await eventually(() => assert(polls > 2));
+      await expectSoon(() => assert(polls > 2));
       await program.call(s.db);
-      await eventually(() => assert.equal(s.member.counts.calls, 1));
+      await expectSoon(() => assert.equal(s.member.counts.calls, 1));
       assert.equal(s.member.takeOutcomes(), undefined);
     },
   },
@@ -322,7 +322,7 @@ export const counts: readonly Scenario[] = [
         await abandon(program, 300, `${path}?mode=stream&${forever}`);
       }
       await s.expectCounts(6, 2, 'bodies that end, fail and are abandoned');
-      await eventually(() => assert.equal(program.log().match(/closed the body of mode/g)?.length, 6));
+      await expectSoon(() => assert.equal(program.log().match(/closed the body of mode/g)?.length, 6));
     },
   },
   {
@@ -349,7 +349,7 @@ export const counts: readonly Scenario[] = [
       await s.expectCounts(5, 2, 'counts');
       await program.run('count', { calls: 7, errors: 1 });
       await program.end('orderly');
-      await eventually(() => assert.deepEqual(s.member.counts, { calls: 7, errors: 1 }));
+      await expectSoon(() => assert.deepEqual(s.member.counts, { calls: 7, errors: 1 }));
     },
   },
 ];

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { eventually, ifPrompt, takes, throughout } from '../expectations.js';
+import { expectSoon, ifPrompt, takes, throughout } from '../expectations.js';
 import type { Program } from '../program.js';
 import { firstTried } from '../proxy.js';
 import type { Scenario } from '../scenario.js';
@@ -12,7 +12,7 @@ async function eject(s: Stage, dead: { port?: number } = {}): Promise<Program> {
   assert.equal(await program.call(s.db), 'live');
   await s.add('dead', dead);
   await program.untilPicks(s.db, ['dead', 'live']);
-  await eventually(async () => assert.equal(await program.call(s.db, '/', 1_500), 'failed'));
+  await expectSoon(async () => assert.equal(await program.call(s.db, '/', 1_500), 'failed'));
   await ifPrompt(async () => assert.deepEqual(await program.picks(s.db), ['live']));
   return program;
 }
@@ -69,7 +69,7 @@ export const discovery: readonly Scenario[] = [
       const [a, b] = [await s.addServer('a', { checks }), await s.addServer('b', { checks })];
       await s.addServer('c', { checks });
       s.defer(() => Promise.all(['a', 'b', 'c'].map((id) => s.remove(id))));
-      await eventually(async () =>
+      await expectSoon(async () =>
         assert.ok(
           (await s.instances('db')).every(({ health }) => health === 'PASSING'),
           'not all instances pass',
@@ -90,11 +90,11 @@ export const discovery: readonly Scenario[] = [
       await Promise.all([s.add('a'), s.add('b')]);
       const program = await s.start();
       await program.run('follow', { name: s.db });
-      await eventually(async () => assert.equal((await registry.listSubscribers(s.namespace, 'db')).current, 1));
+      await expectSoon(async () => assert.equal((await registry.listSubscribers(s.namespace, 'db')).current, 1));
       const { acknowledged, missing } = await registry.drain({ namespace: s.namespace, service: 'db', id: 'a' });
       assert.deepEqual([acknowledged, missing, await program.picks(s.db)], [1, [], ['b']]);
       await s.remove('b');
-      await takes(0, 8_000, () => eventually(() => assert.rejects(program.picks(s.db), { reason: 'NO_INSTANCE' })));
+      await takes(0, 8_000, () => expectSoon(() => assert.rejects(program.picks(s.db), { reason: 'NO_INSTANCE' })));
     },
   },
   {
@@ -110,7 +110,7 @@ export const discovery: readonly Scenario[] = [
       await throughout(8_000, () => program.picks(s.db));
       await s.member.recover();
       await takes(13_000, 22_000, () =>
-        eventually(() => assert.rejects(program.picks(s.db), { reason: 'NO_INSTANCE' })),
+        expectSoon(() => assert.rejects(program.picks(s.db), { reason: 'NO_INSTANCE' })),
       );
     },
   },

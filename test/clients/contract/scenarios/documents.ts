@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { eventually, takes, throughout } from '../expectations.js';
+import { expectSoon, takes, throughout } from '../expectations.js';
 import type { Scenario } from '../scenario.js';
 import type { Stage } from '../stage.js';
 
 const untilRejected = (s: Stage, reason: RegExp) =>
-  eventually(async () => assert.match((await s.consumers())[0]?.refusal ?? '', reason));
+  expectSoon(async () => assert.match((await s.consumers())[0]?.refusal ?? '', reason));
 
 const names = async (s: Stage) => (await s.consumers()).map(({ name }) => name).sort();
 
@@ -57,13 +57,13 @@ export const documents: readonly Scenario[] = [
     async run(s) {
       const { config } = s.admin;
       const all = [await s.watching({ service: s.web }), await s.watching()];
-      await eventually(async () => assert.deepEqual(await names(s), [`${s.web}/${all[0]?.id}`, 'worker-2']));
+      await expectSoon(async () => assert.deepEqual(await names(s), [`${s.web}/${all[0]?.id}`, 'worker-2']));
       const bad = await config.release(s.document, 'invalid', { steps: [{ count: 1 }] });
       const { state, why } = await bad.ended();
       assert.match(`${state}: ${why}`, /^TAKEN_BACK: .*the value is invalid/);
       await s.untilConfirmed();
       const good = await config.release(s.document, 'two', { steps: [{ count: 1 }], manual: true });
-      await eventually(async () =>
+      await expectSoon(async () =>
         assert.ok(
           (await s.consumers()).some(({ release }) => release === good.id),
           'no consumer has the canary version',
@@ -79,7 +79,7 @@ export const documents: readonly Scenario[] = [
     except: ['No default consumer'],
     async run(s) {
       await Promise.all([1, 2].map(() => s.watching({ env: { QUORATE_CONSUMER: undefined } })));
-      await eventually(async () => assert.equal(new Set(await names(s)).size, 2));
+      await expectSoon(async () => assert.equal(new Set(await names(s)).size, 2));
     },
   },
   {
@@ -95,7 +95,7 @@ export const documents: readonly Scenario[] = [
       await s.untilConfirmed();
       assert.deepEqual(await program.run('heard'), ['two']);
       await program.run('unwatch', document);
-      await eventually(async () => assert.deepEqual(await names(s), []));
+      await expectSoon(async () => assert.deepEqual(await names(s), []));
       await s.put('four');
       await throughout(500, async () => assert.equal(await program.run('value', document), 'three'));
       for (const _ of ['again', 'twice at a time']) assert.equal(await program.run('watch', document), 'four');
@@ -125,7 +125,7 @@ export const documents: readonly Scenario[] = [
         assert.deepEqual([await program.run('heard'), (await s.consumers())[0]?.current], [['slow'], false]);
       await program.run('listen', { name: s.document });
       await s.put('slow');
-      await eventually(expectBlocked);
+      await expectSoon(expectBlocked);
       await s.add('a');
       assert.deepEqual(await program.picks(s.db), ['a']);
       await throughout(1_000, expectBlocked);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { utimesSync } from 'node:fs';
 import { cacheDir, serviceFiles, startWithCache } from '../cached.js';
-import { eventually, ifPrompt, throughout } from '../expectations.js';
+import { expectSoon, ifPrompt, throughout } from '../expectations.js';
 import type { Program } from '../program.js';
 import type { MemberProxy } from '../proxy.js';
 import type { Scenario } from '../scenario.js';
@@ -62,7 +62,7 @@ export const longevity: readonly Scenario[] = [
       const program = await startWithCache(s, soonIdle);
       await use(s, program, ['quiet', 'wanted', 'removed']);
       await Promise.all([s.remove('a', 'wanted'), s.remove('a', 'removed')]);
-      await eventually(async () => {
+      await expectSoon(async () => {
         await program.picks(nameOf(s, 'wanted')).catch(() => {});
         assert.deepEqual(cachedServices(s), ['quiet', 'wanted']);
         assert.equal(await consumersOf(s, 'removed'), 0);
@@ -84,7 +84,7 @@ export const longevity: readonly Scenario[] = [
       const program = await startWithCache(s, { env: { QUORATE_TEST_IDLE_MS: '8000' } });
       await use(s, program, ['db']);
       await assert.rejects(program.picks(s.web), noInstance);
-      await eventually(() => assert.deepEqual(cachedServices(s), ['db', 'web']));
+      await expectSoon(() => assert.deepEqual(cachedServices(s), ['db', 'web']));
       s.member.refuse();
       await s.remove('a');
       await throughout(18_000, () => ifPrompt(() => assert.deepEqual(cachedServices(s), ['db', 'web'])));
@@ -119,13 +119,13 @@ export const longevity: readonly Scenario[] = [
       const [earlier, foreign] = [await startWithCache(s), await startWithCache(s, { via: [other] })];
       await use(s, earlier, ['alive', 'removed']);
       await use(s, foreign, ['foreign'], other.admin);
-      await eventually(() => assert.deepEqual(cachedServices(s), ['alive', 'foreign', 'removed']));
+      await expectSoon(() => assert.deepEqual(cachedServices(s), ['alive', 'foreign', 'removed']));
       await Promise.all([earlier.end('orderly'), foreign.end('orderly')]);
       await s.remove('a', 'removed');
       await s.write(`${cacheDir}/${s.namespace}%2Fnotes.json`, '{}');
       for (const file of serviceFiles(s)) utimesSync(s.path(file), 0, 0);
       await use(s, await startWithCache(s, soonIdle), ['db']);
-      await eventually(() => assert.ok(!cachedServices(s).includes('removed'), 'the file is still there'));
+      await expectSoon(() => assert.ok(!cachedServices(s).includes('removed'), 'the file is still there'));
       await throughout(1_000, () => assert.deepEqual(cachedServices(s), ['alive', 'db', 'foreign', 'notes']));
       assert.equal(await consumersOf(s, 'alive'), 0);
     },

@@ -7,7 +7,7 @@ import type { QuorateClient } from '../../../../src/client/index.js';
 import { Link } from '../../../chaos/link.js';
 import { authority } from '../../../support/certificates.js';
 import { freePort } from '../../../support/ports.js';
-import { eventually, ifPrompt, throughout } from '../expectations.js';
+import { expectSoon, ifPrompt, throughout } from '../expectations.js';
 import type { Program } from '../program.js';
 import type { Scenario } from '../scenario.js';
 import type { Stage, StartOptions } from '../stage.js';
@@ -19,7 +19,7 @@ const grantsOf = ({ document, db, web }: Stage) => [
 ];
 
 function untilRegistered({ namespace }: Stage, { registry }: QuorateClient): Promise<void> {
-  return eventually(async () => assert.equal((await registry.listInstances(namespace, 'web')).length, 1));
+  return expectSoon(async () => assert.equal((await registry.listInstances(namespace, 'web')).length, 1));
 }
 
 /** Starts a program that is registered, has the value "one", and picks the instance "a". */
@@ -141,7 +141,7 @@ export const recovery: readonly Scenario[] = [
           response.writeHead(status);
           response.end('{"reason": "FROM_A_PROXY", "message": "not now"}');
         });
-        await eventually(() => assert.ok(s.member.requests.length > before + 2, `no retry after ${status}`));
+        await expectSoon(() => assert.ok(s.member.requests.length > before + 2, `no retry after ${status}`));
       }
       await program.untilLogged(/(WARN|ERROR).*40\d/);
       await checkRecovery(s, s.admin, program, () => s.member.recover());

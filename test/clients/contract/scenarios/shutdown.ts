@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { eventually, ifPrompt, takes, throughout } from '../expectations.js';
+import { expectSoon, ifPrompt, takes, throughout } from '../expectations.js';
 import type { LibraryName } from '../libraries.js';
 import type { Program } from '../program.js';
 import type { Scenario } from '../scenario.js';
@@ -35,7 +35,7 @@ async function closeInOutage(s: Stage, options: { timeoutMs?: number }, maxMs: n
   }
   for (const member of via) member.freeze();
   await takes(0, maxMs, () => program.run('close', options));
-  await takes(0, 5_000, () => eventually(async () => assert.deepEqual(await program.run('threads'), [])));
+  await takes(0, 5_000, () => expectSoon(async () => assert.deepEqual(await program.run('threads'), [])));
 }
 
 export const shutdown: readonly Scenario[] = [
@@ -48,7 +48,7 @@ export const shutdown: readonly Scenario[] = [
       assert.notDeepEqual(await program.run('threads'), []);
       await program.run('close', {});
       await ifPrompt(async () => assert.deepEqual([await s.instances(), await s.consumers()], [[], []]));
-      await eventually(async () =>
+      await expectSoon(async () =>
         assert.deepEqual([await program.run('threads'), s.member.connections.open], [[], 0]),
       );
     },
@@ -60,7 +60,7 @@ export const shutdown: readonly Scenario[] = [
     async run(s) {
       await s.admin.registry.putService(s.namespace, 'web', { minDrainMs: 23_000 });
       const program = await s.watching({ service: s.web });
-      const listed = eventually(() => expectDraining(s)).then(() => throughout(14_000, () => expectDraining(s)));
+      const listed = expectSoon(() => expectDraining(s)).then(() => throughout(14_000, () => expectDraining(s)));
       await Promise.all([takes(22_500, 35_000, () => program.run('drain')), listed]);
       assert.deepEqual(await s.instances(), []);
       await s.put('two');
@@ -97,7 +97,7 @@ export const shutdown: readonly Scenario[] = [
     async run(s) {
       const [program, release] = [await s.serving(), await holdDrains(s)];
       const ended = program.end('SIGTERM');
-      await eventually(() => expectDraining(s));
+      await expectSoon(() => expectDraining(s));
       await throughout(1_000, async () => assert.equal(await program.request('/'), 200));
       const last = program.request('/?ms=5000');
       await program.untilLogged(/handling ms=5000/);
@@ -127,7 +127,7 @@ export const shutdown: readonly Scenario[] = [
       const program = await s.start();
       await program.run('watch', { name: s.document });
       await program.end(s.library === 'Python' ? 'return' : 'orderly');
-      await eventually(() => assert.equal(s.member.connections.open, 0));
+      await expectSoon(() => assert.equal(s.member.connections.open, 0));
       await ifPrompt(() => assert.equal(s.member.exit?.cause, 'orderly'));
     },
   },
@@ -146,7 +146,7 @@ export const shutdown: readonly Scenario[] = [
       for (const how of Object.keys(expected) as (keyof Causes)[]) {
         const member = await s.proxy();
         await (await s.watching({ via: [member] })).end(how);
-        await eventually(() => assert.equal(member.connections.open, 0));
+        await expectSoon(() => assert.equal(member.connections.open, 0));
         await ifPrompt(() => assert.equal(`${how}: ${member.exit?.cause}`, `${how}: ${expected[how]}`));
         assert.doesNotMatch(member.exit?.reason ?? '', /secret/);
       }

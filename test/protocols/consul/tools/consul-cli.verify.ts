@@ -1,7 +1,8 @@
 /** Consul's own CLI, as judge/build.mjs builds it. */
+
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { until } from '../../../support/until.js';
+import { untilSucceeds } from '../../../support/until.js';
 import { missingConsul, program } from '../judge/agent.js';
 import { ToolFixture } from './fixture.js';
 
@@ -9,7 +10,6 @@ const missing = missingConsul();
 if (missing) console.warn(missing);
 
 /** Polls slowly, because each probe starts the CLI. */
-const eventually = (what: string, probe: () => boolean) => until(what, probe, 60_000, 500);
 
 describe.skipIf(missing)("Consul's CLI", () => {
   let stage: ToolFixture;
@@ -31,7 +31,7 @@ describe.skipIf(missing)("Consul's CLI", () => {
     ['info', /^raft:\n\tapplied_index = \d+$/m],
     ['members', /^localhost +127\.0\.0\.1:\d+ +alive +client +1\.16\.2 /m],
   ])('consul %s', async (command, printed) => {
-    await eventually(`it prints ${printed}`, () => {
+    await untilSucceeds(`it prints ${printed}`, () => {
       const { code, output } = consul(command);
       expect(code, output).toBe(0);
       return printed.test(output);
@@ -50,7 +50,7 @@ describe.skipIf(missing)("Consul's CLI", () => {
 
   test('shows a killed member as failed', async () => {
     await stage.loseLeader();
-    await eventually('autopilot is unhealthy', () =>
+    await untilSucceeds('autopilot is unhealthy', () =>
       /^Healthy: +false\nFailure Tolerance: +0$/m.test(consul('operator autopilot state').output),
     );
     expect(consul('members').output).toMatch(/^n\d .* failed +server /m);

@@ -1,3 +1,4 @@
+import { wordsOf } from '../../../compat/cli/command-line.js';
 /** Parses the etcdctl script. script.txt describes the syntax. */
 
 export interface Command {
@@ -49,9 +50,4 @@ function parseCommand(text: string, line: number): Command {
     rest = rest.slice(all.length);
   }
   return { line, words: wordsOf(rest), stdin: '', slow, captures, mode };
-}
-
-/** Splits a line into arguments. Single quotes enclose empty arguments and those with spaces. */
-function wordsOf(text: string): string[] {
-  return [...text.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, plain]) => quoted ?? plain ?? '');
 }

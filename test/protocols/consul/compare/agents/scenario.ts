@@ -1,4 +1,5 @@
 /** What programs on two hosts observe through localhost:8500 and localhost:8600. */
+
 import type { ChildProcess } from 'node:child_process';
 import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
@@ -9,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { consulRequest } from '../../../../support/agent.js';
 import type { Hosts } from '../../../../support/hosts.js';
 import { httpGet } from '../../../../support/http-get.js';
-import { until } from '../../../../support/until.js';
+import { untilSucceeds } from '../../../../support/until.js';
 import { kill, type System } from './systems.js';
 
 export const hostAddresses = { 'host-a': '10.0.0.1', 'host-b': '10.0.0.2' } as const;
@@ -56,14 +57,16 @@ class Host {
     const line = await this.system.agentLine(this.node, this.address, this.definitions);
     this.agent = this.network.start(this.address, line, { stdio: ['ignore', 'ignore', 'inherit'] });
     // Until then the relay closes connections at once, which can hang a process's first fetch() on Node.js 20.
-    await eventually(`${this.node} listens`, () => httpGet(`http://${this.address}:8500/v1/agent/self`).then(Boolean));
-    await eventually(`${this.node} has joined`, async () => (await this.get(`health/node/${this.node}`)).length > 1);
+    await untilSucceeds(`${this.node} listens`, () =>
+      httpGet(`http://${this.address}:8500/v1/agent/self`).then(Boolean),
+    );
+    await untilSucceeds(`${this.node} has joined`, async () => (await this.get(`health/node/${this.node}`)).length > 1);
   }
 
   /** Waits for fresh results, because Consul's agent restarts its checks as critical. */
   async untilChecked(): Promise<void> {
     for (const target of ['agent/checks', `health/node/${this.node}`])
-      await eventually(
+      await untilSucceeds(
         'its checks have run',
         async () => !(await this.checks(target)).join().includes('critical'),
       ).catch(async (cause) => {
@@ -102,10 +105,6 @@ class Host {
   }
 }
 
-function eventually(what: string, probe: () => Promise<boolean>): Promise<boolean> {
-  return until(what, () => probe().catch(() => false), 90_000, 100);
-}
-
 export interface Outcome {
   readonly observed: ReadonlyMap<string, unknown>;
   readonly secondsToNoticeLostHost: number;
@@ -130,7 +129,7 @@ export async function runScenario(system: System, network: Hosts): Promise<Outco
   }
   const failing = { HTTP: 'http://localhost:8080/broken', Interval: '1s', Status: 'passing' };
   await a.request('PUT agent/service/register', { Name: 'broken', Check: failing });
-  await eventually('all checks have run', async () => {
+  await untilSucceeds('all checks have run', async () => {
     const checks: Item[] = await a.get('health/state/any');
     return checks.filter(({ ServiceID, Output }) => ServiceID && Output).length === 7;
   });
@@ -167,10 +166,10 @@ export async function runScenario(system: System, network: Hosts): Promise<Outco
   const blocked = a.request(`GET kv/watched?raw&index=${index}`);
   await a.get('agent/self');
   await system.killLeader();
-  await eventually('a write succeeds', async () => (await b.request('PUT kv/watched', 'after')).status === 200);
+  await untilSucceeds('a write succeeds', async () => (await b.request('PUT kv/watched', 'after')).status === 200);
   // Either system may fail a query that was in flight, which a client then repeats.
   let response = await blocked;
-  await eventually('the query succeeds', async () => {
+  await untilSucceeds('the query succeeds', async () => {
     if (response.status !== 200) response = await a.request(`GET kv/watched?raw&index=${index}`);
     return response.status === 200;
   });
@@ -187,7 +186,7 @@ export async function runScenario(system: System, network: Hosts): Promise<Outco
 
   const killedAt = performance.now();
   await b.killAgent();
-  await eventually('the host is lost', async () =>
+  await untilSucceeds('the host is lost', async () =>
     (await a.checks('health/node/host-b')).includes('host-b serfHealth critical'),
   );
   const secondsToNoticeLostHost = (performance.now() - killedAt) / 1_000;
@@ -195,12 +194,12 @@ export async function runScenario(system: System, network: Hosts): Promise<Outco
   observed.set('a killed host: services and DNS', [await a.passing('web'), await a.resolve('web.service.consul')]);
   observed.set('a killed host: its node in DNS', await a.resolve('host-b.node.consul'));
   observed.set('a killed host: its lock', await lock());
-  await eventually('the agent has noticed', async () => (await members()).at(-1).endsWith(' 4'));
+  await untilSucceeds('the agent has noticed', async () => (await members()).at(-1).endsWith(' 4'));
   observed.set('a killed host: agent/members', await members());
 
   await b.restartAgent();
   await b.untilChecked();
-  await eventually('the host has returned', async () => (await a.passing('web')).length === 2);
+  await untilSucceeds('the host has returned', async () => (await a.passing('web')).length === 2);
   observed.set('a returned host', [await a.checks('health/node/host-b'), await lock()]);
   return { observed, secondsToNoticeLostHost };
 }
