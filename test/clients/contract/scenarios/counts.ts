@@ -49,8 +49,8 @@ async function abandon(
 }
 
 /** Durations from 128 to 256 ms give a disconnect threshold of 512 ms, which leaves a busy host room on both sides. */
-async function warmUp(program: Program): Promise<void> {
-  for (let n = 0; n < 11; n++) await Promise.all([program.request('/?ms=135'), program.request('/?ms=135')]);
+async function warmUp(program: Program, ms = 135): Promise<void> {
+  for (let n = 0; n < 11; n++) await Promise.all([program.request(`/?ms=${ms}`), program.request(`/?ms=${ms}`)]);
 }
 
 /** Returns the outcomes since the last time. `slow` is the number of requests that took over a second. */
@@ -212,12 +212,13 @@ export const counts: readonly Scenario[] = [
     each: 'servers',
     async run(s) {
       const program = await s.serving();
-      await warmUp(program);
-      for (let n = 0; n < 12; n++) await program.request('/?mode=wait&ms=135', { signal: AbortSignal.timeout(30) });
-      await program.request('/?ms=135');
+      // A short timeout then lies between 325 ms and the highest threshold, 900 ms. A busy host delays the disconnect.
+      await warmUp(program, 260);
+      for (let n = 0; n < 12; n++) await program.request('/?mode=wait&ms=260', { signal: AbortSignal.timeout(30) });
+      await program.request('/?ms=260');
       await ifPrompt(() => s.expectCounts(23, 0, 'closed tabs'));
       for (let n = 0; n < 3; n++)
-        await Promise.all([1, 2, 3, 4].map(() => abandon(program, 280, '/?mode=wait&ms=1000')));
+        await Promise.all([1, 2, 3, 4].map(() => abandon(program, 420, '/?mode=wait&ms=1500')));
       await ifPrompt(() => s.expectCounts(3, 3, 'short timeouts, from the tenth on'));
     },
   },
