@@ -5,7 +5,10 @@
  */
 
 const ts = (file) => ['node', '--import', 'tsx', file];
-const vitest = (config) => ['node', 'node_modules/vitest/vitest.mjs', 'run', '--config', config];
+const vitest = (...projects) => [
+  ...['node', 'node_modules/vitest/vitest.mjs', 'run', '--config', 'tools/verify/vitest.config.ts'],
+  ...projects.flatMap((project) => ['--project', project]),
+];
 const withoutNetwork = (command) => ['unshare', '--net', ...command];
 const deploymentImages = [['npm', 'run', 'archive', '--silent'], ts('test/deploy/prepare.ts')];
 const adapters = (...protocols) => protocols.map((protocol) => `src/protocols/${protocol}`);
@@ -19,7 +22,7 @@ const languageExample = (name, needs) => [
 const tasks = {
   verify: {
     all: [
-      'Runs the tasks below, except those of soak, on HEAD in a worktree, and prints one table; --affected RANGE selects tasks (2.5 h; needs root, Debian and micromamba)',
+      'For a release candidate: runs the tasks below, except those of soak, on HEAD in a worktree, and prints one table; --affected RANGE selects tasks (2.5 h; needs root, Debian and micromamba)',
       { isRunner: true },
       [...ts('tools/verify/main.ts'), 'all'],
     ],
@@ -59,7 +62,7 @@ const tasks = {
         needs: ['go', 'java', 'protoc', 'bsdtar'],
         reads: ['src/console', 'clients', 'demo', 'deploy', ...adapters('etcd')],
       },
-      vitest('test/install/vitest.config.ts'),
+      vitest('test/install'),
     ],
     release: [
       'Builds a release, installs each of its files as the manual says and uses it with a member; parts: files, chart, workflows (3 min; needs root, a registry, Python, Go, Java 17, Maven, helm, Kubernetes and actionlint)',
@@ -67,7 +70,7 @@ const tasks = {
         needs: ['root', 'iproute2', 'python', 'go', 'java', 'helm', 'kubernetes', 'actionlint'],
         reads: ['tools/release', '.github', 'clients', 'deploy', 'examples/go', 'examples/java', 'examples/python'],
       },
-      vitest('test/release/vitest.config.ts'),
+      vitest('test/release', 'test/release/chart.verify.ts'),
     ],
     deploy: [
       'The procedures of docs/operations on hosts in network namespaces; parts: production, systemd, agent-shutdown, operations, slow-links, container, compose, kubernetes (11 min; needs root and Prometheus)',
@@ -76,7 +79,7 @@ const tasks = {
         reads: ['src/console', 'deploy', ...adapters('dns', 'etcd', 'nacos', 'xds')],
       },
       ...deploymentImages,
-      vitest('test/deploy/vitest.config.ts'),
+      vitest('test/deploy'),
     ],
     manifests: [
       'The Helm chart and the sidecar on a real control plane, and the alert rules; parts: chart, rollout, pods, procedures, region-sync, alerts; --update regenerates deploy/kubernetes (10 min; needs root, Helm 3 and 4, promtool and Kubernetes)',
@@ -84,12 +87,12 @@ const tasks = {
         needs: ['root', 'iproute2', 'kubernetes', 'helm', 'helm3', 'promtool'],
         reads: ['deploy', 'src/programs/kubernetes', ...adapters('consul', 'dns', 'etcd', 'nacos', 'xds')],
       },
-      vitest('test/deploy/manifests/vitest.config.ts'),
+      vitest('test/deploy/manifests'),
     ],
     identity: [
       'Logins with real issuers, through a killed leader; parts: kubernetes, keycloak (1.5 min; needs root, Kubernetes, Keycloak and Chromium)',
       { needs: ['root', 'iproute2', 'kubernetes', 'java', 'keycloak', 'chromium'], reads: ['src/console'] },
-      vitest('test/identity/vitest.config.ts'),
+      vitest('test/identity'),
     ],
     'kubernetes-sync': [
       '`quorate kubernetes sync` on a real control plane with kube-proxy and CoreDNS; parts: objects, traffic, lifecycle (3 min; needs root, helm, Kubernetes, CoreDNS and nftables)',
@@ -97,17 +100,17 @@ const tasks = {
         needs: ['root', 'iproute2', 'nftables', 'kubernetes', 'helm', 'coredns'],
         reads: ['deploy/helm', 'src/programs/kubernetes', ...adapters('consul', 'dns', 'eureka', 'nacos')],
       },
-      vitest('test/kubernetes/vitest.config.ts'),
+      vitest('test/kubernetes'),
     ],
     offsite: [
       'Encrypted off-site backups with rclone, as docs/operations/backup-and-repair.md describes them (needs rclone)',
       { needs: ['rclone'] },
-      vitest('test/member/backup/vitest.config.ts'),
+      vitest('test/member/backup'),
     ],
     git: [
       "The Git drill, and the guide's workflow against actionlint (2 min; needs actionlint)",
       { needs: ['actionlint'] },
-      vitest('test/drills/git/vitest.config.ts'),
+      vitest('test/drills/git'),
     ],
     console: [
       'Screenshots and accessibility checks of every view; --to DIR, --scenes empty,shop,evacuation,large, --only NAMES, --readme (5 min; needs Chromium)',
@@ -117,25 +120,25 @@ const tasks = {
     disk: [
       'Members on small, full, frozen and read-only file systems, and stalled backups (12 min; needs root)',
       { needs: ['root'], reads: adapters('consul', 'etcd', 'eureka', 'zookeeper') },
-      ['unshare', '--mount', ...vitest('test/disk/vitest.config.ts')],
+      ['unshare', '--mount', ...vitest('test/disk')],
     ],
     dns: [
       'HAProxy, nginx and BIND find instances by DNS (40 s)',
       { needs: ['dns-programs'], reads: suiteOf('dns') },
-      vitest('test/protocols/dns/programs/vitest.config.ts'),
+      vitest('test/protocols/dns/programs'),
     ],
     files: [
       "Synced directories with Go's Viper, and directories that 0.3.0 wrote (1 min; needs Go and a full clone)",
       { needs: ['go', 'full-clone'] },
-      vitest('test/programs/sync/programs/vitest.config.ts'),
+      vitest('test/programs/sync/programs'),
     ],
     drills: [
       'Failed requests of every kind of consumer, including Envoy and Spring, during deployments and crashes, clients after a restore, and the release and discovery drills with the Python, Go and Java libraries; parts: discovery, libraries, outcomes, restore, verdicts (38 min; needs Linux, Envoy, Prometheus, Python, Go, Java 17, Maven and a full clone)',
       { needs: ['go', 'java', 'python', 'envoy', 'promtool', 'full-clone'], reads: ['src/protocols', 'clients'] },
-      vitest('test/drills/vitest.config.ts'),
+      vitest('test/drills'),
     ],
     aging: [
-      'A cluster and its programs through expired certificates and tokens, two rounds of ever new names, and a full timeline; --release VERSION, --only certificates,churn,tokens,timeline (12 min; needs Linux, Python, Go, Java 17 and Maven)',
+      'A cluster and its programs through expired certificates and tokens, two rounds of ever new names, and a full timeline; --release VERSION, --only certificates,churn,tokens,timeline (10 min; needs Linux, Python, Go, Java 17 and Maven)',
       { needs: ['go', 'java', 'python'], reads: ['src/protocols', 'clients'] },
       ts('test/drills/aging/main.ts'),
     ],
@@ -153,7 +156,7 @@ const tasks = {
       ts('test/drills/regions/main.ts'),
     ],
     servers: [
-      "The guides' recipes for servers and job runners through bad releases and restarts (18 min; needs Linux, Python, Go, Java 17, Maven, a C compiler, nginx and Redis)",
+      "The guides' recipes for servers and job runners through bad releases and restarts; the patterns RECIPES and EVENTS select cells, and AT_ONCE recipes run at a time (18 min; needs Linux, Python, Go, Java 17, Maven, a C compiler, nginx and Redis)",
       {
         needs: ['go', 'java', 'nginx', 'python', 'python-headers', 'c-compiler', 'redis'],
         reads: [
@@ -163,13 +166,13 @@ const tasks = {
           ),
         ],
       },
-      vitest('test/drills/servers/vitest.config.ts'),
+      vitest('test/drills/servers'),
     ],
     envoy: [
       "Requests through a real Envoy, and every xDS resource against Envoy's API definitions (2 min; needs Go and Envoy)",
       { needs: ['go', 'python', 'envoy'], reads: suiteOf('xds') },
       ts('test/protocols/xds/envoy/main.ts'),
-      vitest('test/protocols/xds/envoy/vitest.config.ts'),
+      vitest('test/protocols/xds/envoy'),
     ],
     xds: [
       'Load balancing, drains and failover with unmodified gRPC xDS clients, without and with authentication and TLS; parts: go, java, python, node; -t PATTERN selects tests (3 min; needs Linux, Go 1.26, Java 17, Maven and Python 3.10)',
@@ -210,7 +213,7 @@ const tasks = {
         reads: suiteOf('consul'),
       },
       ts('test/protocols/consul/clients/main.ts'),
-      vitest('test/protocols/consul/tools/vitest.config.ts'),
+      vitest('test/protocols/consul/tools'),
     ],
     'consul-compare': [
       'The same requests to Quorate and to a real Consul, which test/protocols/consul/judge/build.mjs builds with Go; two hosts need root',
@@ -255,12 +258,12 @@ const tasks = {
     eureka: [
       "Netflix's and Spring Cloud's clients, and a real Eureka (2 min; needs Java 17 and Maven)",
       { needs: ['java'], reads: suiteOf('eureka') },
-      vitest('test/protocols/eureka/vitest.config.ts'),
+      vitest('test/protocols/eureka'),
     ],
     apollo: [
       "Apollo's Java, Go and Rust clients through an import, a canary release, killed members and a restore (2 min; needs Java 17, Maven, Go 1.24 and Rust)",
       { needs: ['go', 'java', 'rust'], reads: suiteOf('apollo') },
-      vitest('test/protocols/apollo/vitest.config.ts'),
+      vitest('test/protocols/apollo'),
     ],
     nacos: [
       "Nacos' SDKs and frameworks, with authentication off and on; parts: java32, java25, java20, java14, go, python, rust08, rust05, node, spring, dubbo, tls; --auth off|on (5 min; needs Java 17, Maven, Go 1.24, Python 3.10 and Rust)",
@@ -270,7 +273,7 @@ const tasks = {
     zookeeper: [
       "kazoo, zkCli, Curator, Kafka, Spring Cloud, Dubbo, and a real ZooKeeper (4.5 min; needs Maven and Debian's zookeeper and python3-{kazoo,pure-sasl,pytest,mock,objgraph,gevent})",
       { needs: ['java', 'zookeeper'], reads: suiteOf('zookeeper', 'apollo', 'consul', 'etcd', 'nacos') },
-      vitest('test/protocols/zookeeper/vitest.config.ts'),
+      vitest('test/protocols/zookeeper'),
     ],
   },
 

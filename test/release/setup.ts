@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { TestProject } from 'vitest/node';
 import { removeDirectory, temporaryDirectory } from '../../src/testing/cleanup.js';
 import { runOrThrow } from '../compat/processes.js';
-import { root } from '../docs/page.js';
+import { root as checkout } from '../docs/page.js';
 
 declare module 'vitest' {
   interface ProvidedContext {
@@ -13,11 +13,14 @@ declare module 'vitest' {
 }
 
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
+  // The task has two projects, which share the release.
+  const root = project.vitest.getRootProject();
+  if (root.getProvidedContext().release) return async () => {};
   const work = temporaryDirectory('quorate-');
   const release = path.join(work, 'release');
-  await runOrThrow(['npm', 'run', 'release', '--', '--out', release], { cwd: root });
+  await runOrThrow(['npm', 'run', 'release', '--', '--out', release], { cwd: checkout });
   // `npm run` exports its settings, which would point the installations at the checkout.
   delete process.env.npm_config_local_prefix;
-  project.provide('release', release);
+  root.provide('release', release);
   return () => removeDirectory(work);
 }

@@ -1,7 +1,10 @@
 /** Tests `npm run verify`, `npm run bench` and `npm run example`. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
 import { expect, it } from 'vitest';
+import { tasksOf } from '../../tools/tasks.mjs';
+import config from '../../tools/verify/vitest.config.js';
 
 /** Does not wait for a heavy job that may be running on this host. */
 const env = { ...process.env, QUORATE_LOCK_HELD: '1' };
@@ -35,4 +38,19 @@ it('names only files that exist', () => {
   const files = readFileSync('tools/tasks.mjs', 'utf8').match(/\b(?:test|bench|examples|docs)\/[\w./-]+\.\w+/g) ?? [];
   expect(files.length).toBeGreaterThan(20);
   expect(files.filter((file) => !existsSync(file))).toEqual([]);
+});
+
+it('has a Vitest project for every .verify.ts file, and a task for every project', () => {
+  const projects = config.test?.projects as { test: { name: string; include: string[] } }[];
+  const patterns = projects.flatMap(({ test }) => test.include);
+  const isIncluded = (file: string) =>
+    patterns.some(
+      (each) => each === `${path.dirname(file)}/*.verify.ts` || file.startsWith(each.split('**')[0] ?? each),
+    );
+  const files = readdirSync('test', { recursive: true, encoding: 'utf8' }).map((file) => `test/${file}`);
+  expect(files.filter((file) => file.endsWith('.verify.ts') && !isIncluded(file))).toEqual([]);
+  const words = tasksOf('verify').flatMap(({ commands }) => commands.flat());
+  // The other projects are selected by a task's own script.
+  const names = projects.map(({ test }) => test.name).filter((name) => name.startsWith('test/'));
+  expect(new Set(words.filter((_, at) => words[at - 1] === '--project'))).toEqual(new Set(names));
 });

@@ -6,13 +6,12 @@ import path from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { tasksOf } from '../../tools/tasks.mjs';
 import { execute } from '../../tools/verify/execute.js';
-import { Inputs } from '../../tools/verify/inputs.js';
 import { prerequisite } from '../../tools/verify/prerequisites.js';
 import { Repository } from '../../tools/verify/repository.js';
 import { Results } from '../../tools/verify/results.js';
 import { type Job, type Prerequisite, runJobs } from '../../tools/verify/runner.js';
 import { findSkip } from '../../tools/verify/skips.js';
-import { rowOf, tableOf } from '../../tools/verify/table.js';
+import { hasPassedOn, rowOf, tableOf } from '../../tools/verify/table.js';
 import { missingTool } from '../support/tool.js';
 import { until } from '../support/until.js';
 import { ScratchRepository } from './scratch-repository.js';
@@ -50,8 +49,7 @@ describe.skipIf(missingTool('git', 'git') ?? missingTool('ps', 'procps'))('the r
   const head = () => repository.resolve('HEAD');
   const run = (...jobs: Job[]) =>
     runJobs(jobs, { repository, commit: head(), results, signal: interrupt.signal, report() {}, timeoutMs: 120_000 });
-  const row = (name: string) =>
-    rowOf({ name, commands: [] }, head(), { repository, inputs: new Inputs(repository), results });
+  const row = (name: string) => rowOf(name, results);
   const outside = (file: string) => path.join(repository.outside, file);
   const read = (file: string) => readFileSync(outside(file), 'utf8');
   const worktrees = () =>
@@ -74,7 +72,7 @@ describe.skipIf(missingTool('git', 'git') ?? missingTool('ps', 'procps'))('the r
     expect(text).toMatch(new RegExp(`bad +\\| failed +\\| ${head().slice(0, 8)} .* exit code 3`));
     expect(text).toMatch(/partial +\| skipped .* SKIPPED: a part/);
     expect(text).toMatch(/good +\| passed /);
-    expect(text).toContain('1 passed, 1 failed, 1 skipped, 0 stale, 1 not run');
+    expect(text).toContain('1 passed, 1 failed, 1 skipped, 1 not run; 1 passed on');
   });
 
   it('verifies the pinned commit while the checkout is edited and moves on', async () => {
@@ -88,7 +86,6 @@ describe.skipIf(missingTool('git', 'git') ?? missingTool('ps', 'procps'))('the r
     await running;
     expect(read('seen')).toBe('oneone');
     expect(results.get('b')).toMatchObject({ status: 'passed', commit: pinned });
-    expect(row('b')).toMatchObject({ status: 'stale', note: 'code has changed' });
   });
 
   it('removes its worktree, unless a task failed', async () => {
@@ -99,21 +96,17 @@ describe.skipIf(missingTool('git', 'git') ?? missingTool('ps', 'procps'))('the r
     expect(worktrees()).toHaveLength(1);
   });
 
-  it.each([
-    ['code', 'stale'],
-    ['added', 'stale'],
-    ['docs/guide.md', 'passed'],
-  ])('after a change to the file "%s", a pass counts as %s', async (file, status) => {
+  it('reports a pass with its commit, and does not count it for a later one', async () => {
     await run(job('a', 'true'));
-    const commit = head();
-    repository.commit({ [file]: 'two' });
-    expect(row('a')).toMatchObject({ status, commit });
+    const passed = head();
+    const later = repository.commit({ code: 'two' });
+    expect(tableOf([row('a')], later)).toMatch(new RegExp(`a +\\| passed \\| ${passed.slice(0, 8)}[^]*; 0 passed on`));
+    expect([passed, later].map((commit) => hasPassedOn(commit, row('a')))).toEqual([true, false]);
   });
 
-  it('does not count a result that is unreadable, or whose commit is unknown', () => {
+  it('does not count a result that is unreadable', () => {
     writeFileSync(path.join(results.directory, 'a.json'), '{"status":"passed"');
-    results.set('b', { status: 'passed', note: '', seconds: 1, commit: 'f'.repeat(40) });
-    expect([row('a').status, row('b').status]).toEqual(['not run', 'stale']);
+    expect(row('a').status).toBe('not run');
   });
 
   it('fails a task that changes its worktree, and restores that for the next one', async () => {

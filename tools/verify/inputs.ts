@@ -7,7 +7,7 @@ import path from 'node:path';
 import type { Task } from '../tasks.mjs';
 import type { Range, Repository } from './repository.js';
 
-export type Reader = Pick<Task, 'commands' | 'reads'>;
+type Reader = Pick<Task, 'commands' | 'reads'>;
 
 /** The code whose string literals are followed. */
 const testCode = ['test', 'bench', 'demo', 'examples'];
@@ -85,7 +85,9 @@ class Tree {
 
   filesReadBy({ commands, reads = [] }: Reader): Set<string> {
     const scripts = commands.flat().filter((word) => testCode.some((area) => word.startsWith(`${area}/`)));
-    const files = new Set([...scripts.map(path.posix.dirname), ...reads].flatMap((place) => this.filesIn(place)));
+    // A Vitest project is named after its directory.
+    const directories = scripts.map((place) => (path.posix.extname(place) ? path.posix.dirname(place) : place));
+    const files = new Set([...directories, ...reads].flatMap((place) => this.filesIn(place)));
     // The loop also visits the files that it adds.
     for (const file of files) for (const named of this.filesNamedIn(file)) files.add(named);
     return files;

@@ -8,14 +8,14 @@ import { prerequisite } from './prerequisites.js';
 import { type Range, Repository } from './repository.js';
 import { Results } from './results.js';
 import { type Job, runJobs } from './runner.js';
-import { rowOf, tableOf } from './table.js';
+import { hasPassedOn, rowOf, tableOf } from './table.js';
 
 const [tier = 'all', ...words] = process.argv.slice(2);
 const tasks = tasksOf('verify').filter((task) => !task.isRunner && (task.tier ?? 'all') === tier);
 
 const program: Command = new Command(`npm run verify -- ${tier}`)
   .description(
-    'Checks out HEAD in a worktree, and runs the tasks that have not passed on it. Exits with 0 only if every task in the table has passed.',
+    'Checks out HEAD in a worktree, and runs the tasks that have not passed on it. Exits with 0 only if every task in the table has passed, on the commit that its row names.',
   )
   .addArgument(
     new Argument('[tasks...]', 'run only these tasks, even if they have passed').choices(tasks.map(({ name }) => name)),
@@ -29,13 +29,13 @@ const options = program.opts<{ affected?: string; results: string; report?: true
 
 const repository = new Repository(path.join(import.meta.dirname, '../..'));
 const { commit, range } = pin();
-const records = { repository, inputs: new Inputs(repository), results: new Results(path.resolve(options.results)) };
+const results = new Results(path.resolve(options.results));
 const named = [...new Set(program.args)].flatMap((wanted) => tasks.filter(({ name }) => name === wanted));
 const listed = range ? [...new Set([...affectedBy(range), ...named])] : tasks;
 const uncommitted = repository.hasUncommittedChanges;
 
 if (!options.report) await run();
-const rows = listed.map((task) => rowOf(task, commit, records));
+const rows = listed.map(({ name }) => rowOf(name, results));
 console.log(rows.length > 0 ? tableOf(rows, commit) : `${options.affected} affects no task.`);
 if (uncommitted) console.log('Uncommitted changes were not verified.');
 process.exitCode = rows.every(({ status }) => status === 'passed') ? 0 : 1;
@@ -50,15 +50,16 @@ function pin(): { commit: string; range?: Range } {
 }
 
 function affectedBy(range: Range): Task[] {
+  const inputs = new Inputs(repository);
   return tasks.filter((task) => {
-    const change = records.inputs.changeAffecting(task, range);
+    const change = inputs.changeAffecting(task, range);
     if (change !== undefined) console.error(`${task.name} is affected by ${change}`);
     return change !== undefined;
   });
 }
 
 function due(): Task[] {
-  return named.length > 0 ? named : listed.filter((task) => rowOf(task, commit, records).status !== 'passed');
+  return named.length > 0 ? named : listed.filter(({ name }) => !hasPassedOn(commit, rowOf(name, results)));
 }
 
 async function run(): Promise<void> {
@@ -67,7 +68,6 @@ async function run(): Promise<void> {
   const started = performance.now();
   const interrupt = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interrupt.abort());
-  const { results } = records;
   const report = (line: string) => console.error(`${new Date().toTimeString().slice(0, 8)} ${line}`);
   report(`verifying ${commit.slice(0, 8)}${uncommitted ? ', without the uncommitted changes' : ''}`);
   report(`the logs are in ${results.directory}`);

@@ -1,9 +1,7 @@
-/** Relates stored results to a commit, and formats them as a Markdown table that is also readable in a terminal. */
-import type { Inputs, Reader } from './inputs.js';
-import type { Repository } from './repository.js';
+/** Formats stored results as a Markdown table that is also readable in a terminal. */
 import type { Result, Results } from './results.js';
 
-const statuses = ['passed', 'failed', 'skipped', 'stale', 'not run'] as const;
+const statuses = ['passed', 'failed', 'skipped', 'not run'] as const;
 
 export interface Row extends Partial<Pick<Result, 'commit' | 'seconds'>> {
   readonly task: string;
@@ -11,22 +9,12 @@ export interface Row extends Partial<Pick<Result, 'commit' | 'seconds'>> {
   readonly note: string;
 }
 
-export interface Records {
-  readonly repository: Repository;
-  readonly inputs: Inputs;
-  readonly results: Results;
+export function rowOf(task: string, results: Results): Row {
+  return { task, ...(results.get(task) ?? { status: 'not run', note: '' }) };
 }
 
-/** A pass stands until a change affects the task. A failure or skip stands until the task runs again. */
-export function rowOf(task: Reader & { readonly name: string }, commit: string, records: Records): Row {
-  const result = records.results.get(task.name);
-  if (result === undefined) return { task: task.name, status: 'not run', note: '' };
-  const row = { task: task.name, ...result };
-  if (result.status !== 'passed') return row;
-  if (records.repository.find(result.commit) === undefined)
-    return { ...row, status: 'stale', note: 'its commit is not in this repository' };
-  const change = records.inputs.changeAffecting(task, { from: result.commit, to: commit });
-  return change === undefined ? row : { ...row, status: 'stale', note: `${change} has changed` };
+export function hasPassedOn(commit: string, row: Row): boolean {
+  return row.status === 'passed' && row.commit === commit;
 }
 
 export function tableOf(rows: readonly Row[], commit: string): string {
@@ -43,5 +31,6 @@ export function tableOf(rows: readonly Row[], commit: string): string {
     (row) => `| ${row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join(' | ')} |`,
   );
   const totals = statuses.map((wanted) => `${rows.filter(({ status }) => status === wanted).length} ${wanted}`);
-  return [...lines, '', `At ${commit.slice(0, 8)}: ${totals.join(', ')}`].join('\n');
+  const current = rows.filter((row) => hasPassedOn(commit, row)).length;
+  return [...lines, '', `${totals.join(', ')}; ${current} passed on ${commit.slice(0, 8)}`].join('\n');
 }

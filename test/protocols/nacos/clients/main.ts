@@ -23,9 +23,9 @@ try {
   console.log('building the programs; the first run downloads the SDKs');
   for (const [, { toolchain }] of selected) await toolchain.build();
   const vitest = await startVitest('test', [...new Set(selected.map(([, { file }]) => `${file}.verify.ts`))], {
-    config: path.join(import.meta.dirname, 'vitest.config.ts'),
+    config: 'tools/verify/vitest.config.ts',
     run: true,
-    project: auth,
+    project: auth.map((mode) => `nacos-auth-${mode}`),
     provide: { parts: selected.map(([name]) => name) },
   });
   await vitest.close();

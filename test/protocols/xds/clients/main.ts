@@ -25,7 +25,8 @@ try {
   }
   const setup = 'ip link set lo up && mount --bind "$0" /etc/hosts && exec "$@"';
   const isolated = ['unshare', '--map-root-user', '--net', '--mount', 'sh', '-c', setup, here('hosts')];
-  const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', here('vitest.config.ts'), '-t', values.tests];
+  const config = ['--config', 'tools/verify/vitest.config.ts', '--project', 'xds-*', '--hideSkippedTests'];
+  const vitest = ['node_modules/vitest/vitest.mjs', 'run', ...config, '-t', values.tests];
   const tests = launch([...isolated, process.execPath, ...vitest], {
     stdio: 'inherit',
     env: { ...process.env, XDS_CLIENTS: positionals.join(' ') },
