@@ -4,7 +4,9 @@ import path from 'node:path';
 import axe from 'axe-core';
 import { type Browser, type BrowserContext, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 
-const executablePath = process.env.CHROMIUM_PROGRAM ?? onPath(['chromium', 'chromium-browser', 'google-chrome']);
+// The headless shell needs a third less CPU time than the whole browser.
+const executablePath =
+  process.env.CHROMIUM_PROGRAM ?? onPath(['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome']);
 
 /** The reason for skipping browser tests, or undefined if a browser is available. */
 export const missingBrowser =
