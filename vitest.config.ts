@@ -6,9 +6,14 @@ import { compiledModules } from './test/support/compiled-modules.js';
 const all = 'test/**/*.test.ts';
 /** Slow, or in need of a program other than Node.js. `npm test` leaves these out. */
 const long = 'test/**/*.long.test.ts';
-/** Fakes timers, mocks a module, or measures its process, and so needs a process of its own. */
+/** Fakes timers or measures its process, and so needs a process of its own. */
 const isolated = 'test/**/*.isolated.test.ts';
 const isolatedLong = 'test/**/*.isolated.long.test.ts';
+/** Mocks a module. It has a process of its own too. */
+const mocked = 'test/**/*.mocked.test.ts';
+const mockedLong = 'test/**/*.mocked.long.test.ts';
+/** Models and simulations have no deadlines, so the pipeline can run them at a low priority. */
+const models = ['core', 'fuzz', 'sim', 'storage'].map((folder) => `test/${folder}/**/*.long.test.ts`);
 /** A drill's programs lose their leases if other tests starve them, so drills run last and alone. */
 const drills = ['test/drills/**/*.long.test.ts', 'test/clients/contract.long.test.ts'];
 
@@ -19,7 +24,7 @@ const project = (name: string, include: string[], exclude: string[], options: Te
   ({
     extends: true,
     // Vitest can mock only the imports of modules that it has compiled itself.
-    plugins: needsSources || options.isolate ? [] : [compiledModules()],
+    plugins: needsSources || name.endsWith('-mocked') ? [] : [compiledModules()],
     test: { name, include, exclude: [...configDefaults.exclude, ...exclude], ...options },
   }) as const;
 
@@ -49,10 +54,13 @@ export default defineConfig({
       reporter: ['text-summary', 'html', 'lcovonly'],
     },
     projects: [
-      project('quick', [all], [long, isolated]),
+      project('quick', [all], [long, isolated, mocked]),
       project('quick-isolated', [isolated], [], { isolate: true }),
-      project('long', [long], [isolatedLong, ...drills]),
-      project('long-isolated', [isolatedLong], [], { isolate: true }),
+      project('quick-mocked', [mocked], [], { isolate: true }),
+      project('long', [long], [isolatedLong, mockedLong, ...models, ...drills]),
+      project('long-isolated', [isolatedLong], models, { isolate: true }),
+      project('long-mocked', [mockedLong], [], { isolate: true }),
+      project('long-models', models, [mockedLong], { isolate: true, testTimeout: 900_000, hookTimeout: 900_000 }),
       project('long-drills', drills, [], { maxWorkers: 1, sequence: { groupOrder: 1 } }),
     ],
   },

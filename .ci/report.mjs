@@ -1,11 +1,13 @@
 /**
- * Summarizes a run of the pipeline: `node .ci/report.mjs DIRECTORY STEP…`. Each named step must have left STEP.json in
- * the directory, as a Vitest report or as `{ passed, failed }`. Any step that failed has left STEP.failed.
+ * Summarizes a run of the pipeline: `node .ci/report.mjs [--every-file] DIRECTORY STEP…`. Each named step must have left
+ * STEP.json in the directory, as a Vitest report or as `{ passed, failed }`. Any step that failed has left STEP.failed.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { parseArgs } from 'node:util';
 
-const [directory, ...names] = process.argv.slice(2);
+const { values, positionals } = parseArgs({ options: { 'every-file': { type: 'boolean' } }, allowPositionals: true });
+const [directory, ...names] = positionals;
 
 function readStep(name) {
   try {
@@ -59,7 +61,7 @@ if (failures.length > 0) printList('failed tests:', failures);
 
 // A file that no Vitest project matches would otherwise go unnoticed.
 const ran = new Set(files.map(({ name }) => name));
-const missed = readdirSync('test', { recursive: true })
+const missed = (values['every-file'] ? readdirSync('test', { recursive: true }) : [])
   .map((file) => path.join('test', file))
   .filter((file) => file.endsWith('.test.ts') && !file.includes('node_modules') && !ran.has(file));
 if (missed.length > 0) printList('test files that did not run:', missed);

@@ -14,13 +14,20 @@ test.each([...foldersOf(''), 'e2e'])('npm test covers %s', (folder) => {
   expect(files.filter((file) => /(?<!\.long)\.test\.ts$/.test(file))).not.toEqual([]);
 });
 
-// In a shared process, a mock misses modules that are already loaded, and a shared timer can be left on a fake clock.
-test('files that mock a module, fake timers or load the simulator are isolated', () => {
-  const shared = readdirSync('test', { recursive: true, encoding: 'utf8' }).filter(
-    (file) => file.endsWith('.test.ts') && !/\.isolated\.|node_modules/.test(file),
-  );
-  const fakes = /vi\.(mock|doMock|useFakeTimers|setSystemTime)\(|\bfreezeClock\b|\/simulation\.js/;
-  expect(shared.filter((file) => fakes.test(readFileSync(path.join('test', file), 'utf8')))).toEqual([]);
+const testFiles = (pattern: RegExp, except: RegExp) =>
+  readdirSync('test', { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.test.ts') && !file.includes('node_modules') && !except.test(file))
+    .filter((file) => pattern.test(readFileSync(path.join('test', file), 'utf8')));
+
+// In a shared process, a timer can be left on a fake clock.
+test('files that fake timers or load the simulator are isolated', () => {
+  const fakes = /vi\.(useFakeTimers|setSystemTime)\(|\bfreezeClock\b|\/simulation\.js/;
+  expect(testFiles(fakes, /\.(isolated|mocked)\./)).toEqual([]);
+});
+
+// A mock would miss the imports of the compiled modules.
+test('files that mock a module are named so', () => {
+  expect(testFiles(/vi\.(mock|doMock)\(/, /\.mocked\./)).toEqual([]);
 });
 
 const quick = JSON.stringify({
@@ -42,7 +49,7 @@ test.each([
   mkdirSync(path.join(cwd, 'test'));
   const files = { 'test/a.test.ts': '', 'quick.json': quick, 'compat.json': '{"passed":3,"failed":0}', ...changes };
   for (const [name, text] of Object.entries(files)) writeFileSync(path.join(cwd, name), text);
-  const args = [path.resolve('.ci/report.mjs'), '.', 'quick', 'compat'];
+  const args = [path.resolve('.ci/report.mjs'), '--every-file', '.', 'quick', 'compat'];
   const { stdout, status } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
   expect(stdout.trim().split('\n').at(-1)).toBe(lastLine);
   expect(stdout).toContain('repeats.jsonl' in changes ? 'repeated checks: 2\n  2 x a: slow' : 'repeated checks: 0');

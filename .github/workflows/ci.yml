@@ -4,6 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -12,6 +13,7 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
+# Each version of Node.js runs the quick tests once. The short pipeline covers 24, and the full one 20, 24 and 26.
 jobs:
   test:
     name: Node ${{ matrix.node }}
@@ -20,7 +22,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 22, 24, 26]
+        node: ${{ fromJSON(github.event_name == 'pull_request' && '[20, 22, 26]' || '[22]') }}
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
@@ -28,27 +30,33 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       - run: npm ci
-      - run: npm run check
-      - run: npm test
+      - run: npm test -- ${{ matrix.node == 22 && '--coverage' || '' }}
+      - if: ${{ matrix.node == 22 }}
+        uses: actions/upload-artifact@v7
+        with:
+          name: coverage
+          path: coverage
 
-  coverage:
+  short:
+    name: The ten-minute check
+    if: ${{ github.event_name == 'pull_request' }}
     runs-on: ubuntu-latest
-    timeout-minutes: 20
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v7
+        with:
+          # The compatibility checks build the last release from history.
+          fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
           node-version: 24
           cache: npm
       - run: npm ci
-      - run: npm test -- --coverage
-      - uses: actions/upload-artifact@v7
-        with:
-          name: coverage
-          path: coverage
+      - run: npm run ci:short
 
   full:
     name: All tests, compatibility, chaos and fuzzing
+    if: ${{ github.event_name != 'pull_request' }}
     runs-on: ubuntu-latest
     timeout-minutes: 90
     # .ci/run installs Debian's packages as root, and some tests mount a small file system.

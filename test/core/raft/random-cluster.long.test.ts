@@ -18,7 +18,7 @@ const found = only ? [] : [1007, 1189, 1210, 2559, 2683];
 describe('random clusters', () => {
   for (let from = first; from < first + count; from += chunk) {
     const to = Math.min(from + chunk, first + count);
-    it(`seeds ${from} to ${to - 1}`, { timeout: 120_000 }, () => {
+    it(`seeds ${from} to ${to - 1}`, () => {
       for (let seed = from; seed < to; seed++) run(seed);
       expect.assertions(0);
     });

@@ -8,7 +8,7 @@ import { Copy, planted } from './plant.js';
 /** Other type errors are expected, because mutants leave dead code and the copies duplicate classes. */
 const unknownName = /error TS(?:2304|2305|2307|2339|2551|2552|2724):(?!.*type 'never')/;
 
-it('mutants and planted bugs use only names that exist', { timeout: 600_000 }, async () => {
+it('mutants and planted bugs use only names that exist', async () => {
   const copy = new Copy(['src', 'test', 'tsconfig.json']);
   onTestFinished(() => copy.remove());
   const files = ['src/control.ts'];
