@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
 import { processFaults } from './faults/processes.js';
 import { plan } from './faults/schedule.js';
-import { longestGap, reportOf } from './report.js';
+import { longestGap } from './gaps.js';
+import { reportOf } from './report.js';
 import { sampleHistory } from './validators/sample.js';
 
 it('an outage lasts from one acknowledgment to the next, or until the next fault', () => {

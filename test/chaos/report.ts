@@ -1,6 +1,8 @@
 /** Summary statistics of a run. */
+
 import { median } from '../support/median.js';
-import type { Fault, History, Watched } from './history.js';
+import { acknowledgedWrites, longestGap } from './gaps.js';
+import type { History, Watched } from './history.js';
 
 export function reportOf(history: History): string[] {
   return [
@@ -59,12 +61,7 @@ function watchLines({ watched, watchedRegistry, sightings }: History): string[] 
 }
 
 function faultLines(history: History): string[] {
-  const acknowledged = history.calls
-    .filter(
-      ({ request, outcome }) => outcome === 'ok' && ['put', 'delete', 'rollback', 'publish'].includes(request.kind),
-    )
-    .map(({ end }) => end)
-    .sort((a, b) => a - b);
+  const acknowledged = acknowledgedWrites(history);
   const faults = [...history.faults].sort((a, b) => a.begin - b.begin);
   const rows = faults.map((fault, i) => ({
     kind: fault.kind,
@@ -87,19 +84,6 @@ function faultLines(history: History): string[] {
     ),
     line('all', rows),
   ];
-}
-
-/** Returns the longest time without an acknowledgment between the start of a fault and the start of the next. */
-export function longestGap(acknowledged: readonly number[], { begin }: Pick<Fault, 'begin'>, next: number): number {
-  let longest = 0;
-  let last = begin;
-  for (const at of acknowledged) {
-    if (at < begin) continue;
-    longest = Math.max(longest, Math.min(at, next) - last);
-    last = at;
-    if (at > next) break;
-  }
-  return longest;
 }
 
 function row(name: string, ...cells: readonly string[]): string {

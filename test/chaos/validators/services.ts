@@ -2,12 +2,15 @@
  * Validates self-preservation and drains as consumers see them ("Leases and registrations" in
  * docs/internals/guarantees.md).
  */
+import { acknowledgedWrites, longestGap } from '../gaps.js';
 import type { Call, History, Look } from '../history.js';
-import { fleet, fleetTtlMs, flock, flockSize } from '../traffic/services.js';
+import { fleet, fleetTtlMs, flock, flockSize, flockTtlMs } from '../traffic/services.js';
 import type { Finding } from './finding.js';
 
 /** The allowance for delivery to a consumer, on a host that also runs the load. */
 const deliveryMs = 1_000;
+/** After a longer outage, the cluster takes the instances that do not renew for a deployment that it has missed. */
+const outageMs = 2_000;
 
 export function validateServices(history: History): Finding {
   const violations: string[] = [];
@@ -51,16 +54,20 @@ function checkDrain(
 }
 
 /**
- * Checks that `flock` never loses most of its instances, and that no `fleet` instance is suspect while the cluster is
- * healthy. Returns the number of suspects seen.
+ * Checks that `flock` loses most of its instances only right after an outage, and that no `fleet` instance is suspect
+ * while the cluster is healthy. Returns the number of suspects seen.
  */
-function checkSelfPreservation(list: readonly Look[], { faults }: History, violations: string[]): number {
+function checkSelfPreservation(list: readonly Look[], history: History, violations: string[]): number {
+  const { faults } = history;
+  const acknowledged = acknowledgedWrites(history);
+  const outages = faults.filter((fault) => longestGap(acknowledged, fault, fault.end) > outageMs);
   let suspects = 0;
   let complete = false;
   for (const { consumer, service, at, instances } of list) {
     const held = instances.filter(({ health }) => health === 'SUSPECT');
     suspects += held.length;
-    complete ||= instances.length >= flockSize;
+    const isAfterOutage = outages.some(({ begin, end }) => at > begin && at < end + flockTtlMs + deliveryMs);
+    complete = instances.length >= flockSize || (complete && !isAfterOutage);
     if (service === flock && complete && instances.length * 2 < flockSize)
       violations.push(`${consumer} saw ${instances.length} of ${flockSize} left`);
     const since = at - fleetTtlMs - deliveryMs;

@@ -469,6 +469,23 @@ it('a lease may expire late, or be lost, while the cluster is unhealthy', () => 
   expect(validators.leases?.(history).violations).toEqual([]);
 });
 
+it.each([
+  [1_500, true],
+  [3_000, false],
+])('after %i ms without writes, losing most instances is a violation: %s', (gapMs, isViolation) => {
+  const history = sampleHistory();
+  const end = 1_000 + gapMs;
+  history.faults.push({ kind: 'pause', victim: 'n1', begin: 1_000, healed: 1_400, end });
+  const put = history.calls.find(({ request, outcome }) => request.kind === 'put' && outcome === 'ok') ?? fail();
+  history.calls.push({ ...put, end });
+  change(
+    history.looks,
+    ({ at }) => at === 5_000,
+    (line) => ({ ...line, instances: line.instances.slice(4) }),
+  );
+  expect(validators.services?.(history).violations).toHaveLength(Number(isViolation));
+});
+
 it('a watch that is closed early need not reach the last revision', () => {
   const history = sampleHistory();
   drop(history.watched, seen('w2', 4));
