@@ -41,6 +41,8 @@ export interface Findings {
 
 /** A degradation of this share of the requests is unmistakable. */
 const certainExtent = 0.7;
+/** One request a second. A quieter instance can be idle for a whole window by chance. */
+const minBusyCalls = 30;
 
 export function degradedCanaries(comparison: Comparison): Findings {
   const { cohort, canaries, stable, unwanted, observations } = comparison;
@@ -90,7 +92,7 @@ function inCanary(canary: ExaminedConsumer, { memory, unwanted, observations }: 
 
 /** Silence is how an older library shows that requests hang. */
 export function isSilent({ calls }: CallCounts, before: CallCounts): boolean {
-  return before.calls >= 2 * minCalls && 10 * calls < before.calls;
+  return before.calls >= minBusyCalls && 10 * calls < before.calls;
 }
 
 function silenceOf(

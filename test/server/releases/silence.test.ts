@@ -36,6 +36,10 @@ it('takes the release from a first canary that loses its callers', () => {
   expect(isHarm([300, 0])).toBe(true);
 });
 
+it('needs about one request a second before the release', () => {
+  expect([35, 25].map((before) => isHarm([150, 150], { before }))).toEqual([true, false]);
+});
+
 it('excuses a canary whose whole service has lost its callers', () => {
   expect(isHarm([5, 5])).toBe(false);
 });
