@@ -39,7 +39,7 @@ describe('usage errors', () => {
     [['completion', 'tcsh'], 'Allowed choices are bash'],
     [['member'], "required option '--name <name>'"],
   ])('%j exits with 2 and explains the error', async (line, text) => {
-    const { code, errors, output } = await runCli([...line]);
+    const { code, errors, output } = await runCli(line);
     expect(code).toBe(2);
     expect(errors).toContain('error: ');
     expect(errors).toContain(text);
@@ -157,13 +157,13 @@ describe('an unknown command or option', () => {
     ['config get', 'Usage: quorate config get [options] <document>'],
     ['constructor', '"quorate help" lists'],
   ])('%s suggests %s', async (line, text) => {
-    expect(await runCli([...line.split(' ')])).toEqual({ code: 2, output: '', errors: expect.stringContaining(text) });
+    expect(await runCli(line.split(' '))).toEqual({ code: 2, output: '', errors: expect.stringContaining(text) });
   });
 });
 
 describe('the command tree', () => {
   it.each(['help config put', 'config help put', '-o json help config put a/b'])('has help at "%s"', async (line) => {
-    expect(await runCli([...line.split(' ')])).toEqual(await runCli(['config', 'put', '--help']));
+    expect(await runCli(line.split(' '))).toEqual(await runCli(['config', 'put', '--help']));
   });
 
   it('loads only the commands that the command line needs', async () => {

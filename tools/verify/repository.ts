@@ -16,19 +16,13 @@ export class Repository {
     return execFileSync('git', args, { cwd: this.directory, encoding: 'utf8', stdio: 'pipe', maxBuffer: 2 ** 28 });
   }
 
-  /** Returns the full hash, or undefined if the repository has no such commit. */
-  find(revision: string): string | undefined {
+  /** Returns a commit's full hash. */
+  resolve(revision: string): string {
     try {
       return this.git('rev-parse', '--verify', '--end-of-options', `${revision}^{commit}`).trim();
     } catch {
-      return undefined;
+      throw new Error(`${JSON.stringify(revision)} is not a commit in ${this.directory}`);
     }
-  }
-
-  resolve(revision: string): string {
-    const commit = this.find(revision);
-    if (commit === undefined) throw new Error(`${JSON.stringify(revision)} is not a commit in ${this.directory}`);
-    return commit;
   }
 
   /** Resolves `A..B` or `A...B` to the commits that are in B but not in A. B defaults to HEAD, also after a lone A. */

@@ -3,7 +3,7 @@
  * docs/internals/guarantees.md).
  */
 import { acknowledgedWrites, longestGap } from '../gaps.js';
-import type { Call, History, Look } from '../history.js';
+import type { Call, Fault, History, Look } from '../history.js';
 import { fleet, fleetTtlMs, flock, flockSize, flockTtlMs } from '../traffic/services.js';
 import type { Finding } from './finding.js';
 
@@ -22,7 +22,9 @@ export function validateServices(history: History): Finding {
   }
   const checked = { consumers: looks.size, looks: history.looks.length, drains: 0, suspects: 0, cuts: 0 };
   for (const call of history.calls) if (isComplete(call)) checked.drains += checkDrain(call, looks, violations);
-  for (const list of looks.values()) checked.suspects += checkSelfPreservation(list, history, violations);
+  const acknowledged = acknowledgedWrites(history);
+  const outages = history.faults.filter((fault) => longestGap(acknowledged, fault, fault.end) > outageMs);
+  for (const list of looks.values()) checked.suspects += checkSelfPreservation(list, history, outages, violations);
   checked.cuts = history.cuts.filter(({ held }) => held).length;
   return { violations, checked };
 }
@@ -57,10 +59,12 @@ function checkDrain(
  * Checks that `flock` loses most of its instances only right after an outage, and that no `fleet` instance is suspect
  * while the cluster is healthy. Returns the number of suspects seen.
  */
-function checkSelfPreservation(list: readonly Look[], history: History, violations: string[]): number {
-  const { faults } = history;
-  const acknowledged = acknowledgedWrites(history);
-  const outages = faults.filter((fault) => longestGap(acknowledged, fault, fault.end) > outageMs);
+function checkSelfPreservation(
+  list: readonly Look[],
+  { faults }: History,
+  outages: readonly Fault[],
+  violations: string[],
+): number {
   let suspects = 0;
   let complete = false;
   for (const { consumer, service, at, instances } of list) {
