@@ -1,5 +1,6 @@
 /** A learner that is marked as a read replica shares the clients and the health checks (docs/operations/deploy.md). */
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { limits } from '../../src/base/limits.js';
 import { connectWith, type QuorateClient } from '../../src/client/client.js';
 import { InstanceDetails } from '../../src/wire/http/services.js';
 import { TestCluster } from '../support/cluster.js';
@@ -84,13 +85,8 @@ async function checkers(): Promise<string | undefined> {
 }
 
 const untilCheckers = (names: string) => until(`${names} run the checks`, async () => (await checkers()) === names);
-const untilShared = () =>
-  until(
-    'the replica has half of the clients',
-    async () => (await subscribersOnLearner()) >= programs / 2 - 1,
-    60_000,
-    50,
-  );
+const untilShared = (atLeast = programs / 2 - 1) =>
+  until(`the replica has ${atLeast} clients`, async () => (await subscribersOnLearner()) >= atLeast, 60_000, 50);
 
 async function expectNothingLost(): Promise<void> {
   const all = Array.from({ length: published }, (_, i) => i + 1);
@@ -135,7 +131,8 @@ it('a replica that is cut off ends its streams and rejects even stale reads', as
   await until('it has ended its watches', async () => (await replica.cluster.status()).watchers < programs / 2);
   await cluster.signal('n1', 'SIGCONT');
   await until('it serves again', read);
-  await untilShared();
+  // Some clients may reconnect to the replica by themselves, and a small gap starts no rebalancing.
+  await untilShared((programs - limits.rebalanceMinClients) / 2 + 1);
   await expectNothingLost();
 });
 

@@ -15,6 +15,8 @@ const stopGap = { clients: 2, share: 0.05 };
 export class Excess {
   /** True while clients should ask whether to move. */
   isShedding = false;
+  /** Outlasts rounds in which no member can take clients, so that a brief fault does not end rebalancing halfway. */
+  private isUneven = false;
   /** The moves that may still be offered in this round. */
   private allowance = 0;
   /** How many clients each other member lacks. */
@@ -31,9 +33,10 @@ export class Excess {
     const counts = [...others.values()];
     const mean = counts.reduce((sum, count) => sum + count, own) / (counts.length + Number(takesShare));
     const excess = takesShare ? Math.round(own - mean) : own;
-    const { clients, share } = this.isShedding ? stopGap : startGap;
-    const isUneven = !takesShare || own - Math.min(...counts) >= Math.max(clients, share * mean);
-    this.isShedding = counts.length > 0 && excess > 0 && isUneven;
+    const { clients, share } = this.isUneven ? stopGap : startGap;
+    const hasGap = !takesShare || own - Math.min(...counts) >= Math.max(clients, share * mean);
+    if (counts.length > 0) this.isUneven = excess > 0 && hasGap;
+    this.isShedding = counts.length > 0 && this.isUneven;
     this.allowance = this.isShedding ? Math.min(excess - leaving, limits.rebalanceMovesPerRound) : 0;
     this.deficits = [...others].map(([id, count]) => ({ id, clients: mean - count }));
   }

@@ -45,6 +45,15 @@ test.each([[[9, 0, 0]], [[1_050, 1_000, 950]], [[500]]])('leaves %j alone', (cou
   expect(settle(counts).moves).toBe(0);
 });
 
+test('resumes a half-finished move after a round without a healthy target', () => {
+  const excess = new Excess();
+  excess.update(24, 0, loadsOf([0]), true);
+  excess.update(15, 0, loadsOf([]), true);
+  expect(excess.isShedding).toBe(false);
+  excess.update(15, 0, loadsOf([9]), true);
+  expect(excess.takeTarget([])).toBe(0);
+});
+
 test('offers no member that the client avoids', () => {
   const excess = new Excess();
   excess.update(100, 0, loadsOf([0, 0]), true);
