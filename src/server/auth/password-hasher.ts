@@ -12,9 +12,10 @@ const idleMs = 120_000;
 /** The worker's source is inlined, so that the bundle does not have to locate a separate file. */
 const program = `
   const { scryptSync } = require('node:crypto');
+  const os = require('node:os');
   const { parentPort } = require('node:worker_threads');
-  // Yield CPU to request handling.
-  if (${platform.hasThreadPriorities}) try { require('node:os').setPriority(10); } catch {}
+  // Requests get twice as much of a contended core. At a much lower priority, logins time out on a busy host.
+  if (${platform.hasThreadPriorities}) try { os.setPriority(Math.min(os.getPriority() + 3, 19)); } catch {}
   parentPort.on('message', ({ password, salt, N }) =>
     parentPort.postMessage(scryptSync(password, salt, 32, { N, r: 8, p: 1, maxmem: 2048 * N })));
 `;

@@ -1,3 +1,5 @@
+import { readdirSync } from 'node:fs';
+import { getPriority } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import type { Principal } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
@@ -23,6 +25,14 @@ const times = <T>(count: number, make: (n: number) => Promise<T>) =>
   Promise.all(Array.from({ length: count }, (_, n) => make(n)));
 
 describe('passwords', () => {
+  it.runIf(process.platform === 'linux')('are hashed at a priority that a busy host does not starve', async () => {
+    const threads = () => readdirSync('/proc/self/task').map(Number);
+    const before = threads();
+    await setUp();
+    const started = threads().filter((thread) => !before.includes(thread));
+    expect(started.map((thread) => getPriority(thread))).toContain(Math.min(getPriority() + 3, 19));
+  });
+
   it('are salted and Unicode-normalized', async () => {
     const { hasher } = await setUp();
     const hash = await hasher.hash('\u00e4');
