@@ -1,5 +1,5 @@
 /** Builds a released version from git history, with the dependencies in its own lock file, and caches the result. */
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { npm, unpackInto } from './npm.js';
@@ -15,6 +15,13 @@ export const cache = path.join(process.env.XDG_CACHE_HOME || path.join(homedir()
  */
 export async function releasedCommand(version: string): Promise<string> {
   return path.join(await releasedModules(releaseOf(version)), 'quorate/dist/cli/main.js');
+}
+
+/** Returns the ES module that the release exports as its client library. */
+export async function releasedClient(release: Release): Promise<string> {
+  const directory = path.join(await releasedModules(release), 'quorate');
+  const { exports } = JSON.parse(readFileSync(path.join(directory, 'package.json'), 'utf8'));
+  return path.join(directory, exports['.'].default);
 }
 
 /** Returns a `node_modules` directory that contains the release as `quorate`, and its dependencies. Do not modify it. */

@@ -1,12 +1,11 @@
 /** Runs the libraries' contract (test/clients) across versions. */
-import path from 'node:path';
 import { isInstalled, type LibraryName, libraryNames, type Sources } from '../../clients/contract/libraries.js';
 import { http2 } from '../../clients/contract/request.js';
 import { Runner } from '../../clients/contract/runner.js';
 import type { Scenario } from '../../clients/contract/scenario.js';
 import { type Cell, cells } from '../../clients/contract/table.js';
 import { cacheExchange, rollingUpgrade } from '../../clients/contract/upgrades.js';
-import { releasedCommand, releasedLibraries } from '../built-release.js';
+import { releasedClient, releasedCommand, releasedLibraries } from '../built-release.js';
 import type { Group, Play } from '../group.js';
 import { isAtLeast, releaseOf } from '../releases.js';
 
@@ -58,10 +57,10 @@ export const libraryUpgrade = group(async (play, installed) => {
   }
 });
 
-async function sourcesOf({ versions: { release, old } }: Play): Promise<Sources> {
+async function sourcesOf({ versions: { release } }: Play): Promise<Sources> {
   return {
     clients: await releasedLibraries(release),
-    typescript: path.join(old.packageDirectory, 'dist/client/index.js'),
+    typescript: await releasedClient(release),
   };
 }
 

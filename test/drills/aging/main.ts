@@ -1,11 +1,10 @@
 /** `npm run verify -- aging [--release VERSION] [--only certificates,churn,tokens,timeline]` */
-import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { packageFile } from '../../../src/base/package.js';
 import { table } from '../../../src/terminal/output/table.js';
 import { checkout } from '../../clients/contract/libraries.js';
-import { releasedCommand, releasedLibraries } from '../../compat/built-release.js';
+import { releasedClient, releasedCommand, releasedLibraries } from '../../compat/built-release.js';
 import { releaseOf } from '../../compat/releases.js';
 import type { TestClusterOptions } from '../../support/cluster.js';
 import { allowAnonymous, churnCalledServices, churnPreviews, fillTimeline } from './churn.js';
@@ -27,7 +26,7 @@ const script = values.release ? await releasedCommand(values.release) : packageF
 const sources = values.release
   ? {
       clients: await releasedLibraries(releaseOf(values.release)),
-      typescript: path.join(script, '../../client/index.js'),
+      typescript: await releasedClient(releaseOf(values.release)),
     }
   : checkout;
 

@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { packageFile } from '../../../src/base/package.js';
-import { releasedModules } from '../../compat/built-release.js';
+import { releasedClient } from '../../compat/built-release.js';
 import { collect, launch } from '../../compat/processes.js';
 import { releaseOf } from '../../compat/releases.js';
 import { freePort } from '../../support/ports.js';
@@ -31,8 +31,7 @@ export interface Consumer extends Row {
 function program(file: string, name: string, release?: string): Consumer['start'] {
   return async (site, login) => {
     const service = `owner-${release?.replaceAll('.', '') ?? 'current'}`;
-    const library =
-      release && `${pathToFileURL(await releasedModules(releaseOf(release)))}/quorate/dist/client/index.js`;
+    const library = release && pathToFileURL(await releasedClient(releaseOf(release))).href;
     const input = { ...login, members: site.cluster.members, program: name, service, library };
     let held: string | undefined;
     const child = await site.run<ProgramInput, ModeMessage>(
