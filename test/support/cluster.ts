@@ -22,7 +22,7 @@ import { dist, withImports } from '../../tools/shipped.mjs';
 import { freePorts } from './ports.js';
 import { until } from './until.js';
 
-const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
+const main = fileURLToPath(new URL('../../dist/bin/quorate.cjs', import.meta.url));
 /** The unbundled entry point, which lets a preload script patch a module before the member starts. */
 const unbundledMain = fileURLToPath(new URL('../../dist/cli/start.js', import.meta.url));
 const detours = new URL('detours.mjs', import.meta.url).href;

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import type { TestCluster } from './cluster.js';
 
-const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
+const main = fileURLToPath(new URL('../../dist/bin/quorate.cjs', import.meta.url));
 
 export interface CommandResult {
   /** Null if the process was terminated by a signal. */

@@ -6,7 +6,7 @@ import type { ExitCode } from '../../src/base/errors.js';
 import type { TestCluster } from './cluster.js';
 import { errorLines } from './undisturbed.js';
 
-const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
+const main = fileURLToPath(new URL('../../dist/bin/quorate.cjs', import.meta.url));
 const deadlineMs = 30_000;
 
 export interface EndedRun {
