@@ -38,7 +38,7 @@ const pipelines = {
     await tests('long', projects('long', 'long-isolated', 'long-mocked'), { isLive: true });
     // The lowest priority could starve a test until it times out.
     const models = tests('models', withPriority(10, projects('long-models')));
-    await Promise.all([tests('drills', projects('long-drills'), { isLive: true }), models]);
+    await tests('drills', projects('long-drills'), { isLive: true });
     const faults = async () => {
       await Promise.all([
         step('chaos', chaos),
@@ -47,7 +47,7 @@ const pipelines = {
       // The fuzzer is CPU-bound and has deadlines.
       await step('fuzz', ts('test/fuzz/main.ts', '--seed 3 --rounds 1'));
     };
-    await Promise.all([compat('--short'), faults(), background]);
+    await Promise.all([compat('--short'), faults(), models, background]);
     // These run last, because the build depends on the Node.js version and so rewrites dist. LevelDB's binding uses
     // Node-API, so node_modules works with every version.
     for (const [major, directory] of otherNodes.map((each) => each.split(/=(.*)/))) {
@@ -83,8 +83,10 @@ function tests(name, command, options) {
 
 /** Fixed seeds make the result depend only on the change under test. */
 async function simulate(clusters, fleets) {
-  await step('sim', withPriority(19, ts('test/sim/main.ts', `--from 1 --seeds ${clusters}`)));
-  await step('fleet', withPriority(19, ts('test/sim/main.ts', `--fleet --from 1 --seeds ${fleets}`)));
+  await Promise.all([
+    step('sim', withPriority(19, ts('test/sim/main.ts', `--from 1 --seeds ${clusters}`))),
+    step('fleet', withPriority(19, ts('test/sim/main.ts', `--fleet --from 1 --seeds ${fleets}`))),
+  ]);
 }
 
 function compat(options) {
