@@ -31,7 +31,8 @@ class Target(NamedTuple):
 
 class Members:
     def __init__(self, endpoints: Sequence[str], token: str, token_file: str, tls: ssl.SSLContext | None) -> None:
-        is_secure = bool(tls or os.environ.get("QUORATE_CACERT")) or any(each.startswith("https://") for each in endpoints)
+        has_https = any(each.startswith("https://") for each in endpoints)
+        is_secure = bool(tls or os.environ.get("QUORATE_CACERT")) or has_https
         self._urls = [_parse_endpoint(each, "https" if is_secure else "http") for each in endpoints]
         if not self._urls:
             raise ValueError("at least one endpoint is required")

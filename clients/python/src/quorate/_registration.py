@@ -15,8 +15,8 @@ from ._process import RECHECK_SECONDS
 from ._threads import Task
 
 HEARTBEAT_SECONDS = 3  # The cluster's default TTL is 10 s.
-# With the same request ID, a retry gets the same lease, but also the same error, such as that of a full quota. After one
-# TTL, that lease would have expired anyway.
+# With the same request ID, a retry gets the same lease, but also the same error, such as that of a full quota. After
+# one TTL, that lease would have expired anyway.
 REQUEST_ID_SECONDS = 10
 # How long an instance stays STARTING while its port does not accept connections.
 LISTEN_SECONDS = 5

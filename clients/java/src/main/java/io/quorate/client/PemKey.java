@@ -44,11 +44,12 @@ final class PemKey {
   }
 
   private static void checkPair(PrivateKey key, PublicKey publicKey) throws GeneralSecurityException {
-    var signature = Signature.getInstance(switch (key.getAlgorithm()) {
+    String algorithm = switch (key.getAlgorithm()) {
       case "RSA" -> "SHA256withRSA";
       case "EC" -> "SHA256withECDSA";
       default -> key.getAlgorithm();
-    });
+    };
+    var signature = Signature.getInstance(algorithm);
     signature.initSign(key);
     signature.update(VERSION_ZERO);
     byte[] signed = signature.sign();
@@ -59,7 +60,7 @@ final class PemKey {
     }
   }
 
-  /** Returns the first element of the key's SubjectPublicKeyInfo. For RSA and named curves, its length takes one byte. */
+  /** Returns the first element of the SubjectPublicKeyInfo. For RSA and named curves, its length takes one byte. */
   private static byte[] algorithmOf(PublicKey key) {
     byte[] info = key.getEncoded();
     int start = 2 + (info[1] < 0 ? info[1] & 0x7f : 0);

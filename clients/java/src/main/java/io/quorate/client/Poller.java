@@ -228,7 +228,8 @@ final class Poller {
     hasNewService = false;
     int waitMs = isHeld ? POLL_MS : 0;
     var body = new HashMap<String, Object>(identity);
-    body.putAll(Map.of("documents", documentReports, "services", serviceReports, "leaving", isLeaving, "waitMs", waitMs));
+    body.putAll(
+        Map.of("documents", documentReports, "services", serviceReports, "leaving", isLeaving, "waitMs", waitMs));
     body.put("exit", exit);
     // An exit must reach a member that has a quorum. For a new document, a member without one says so at once.
     boolean allowsStale = !services.isEmpty() || documentReports.stream().anyMatch(each -> each.tag() == null);
