@@ -2,6 +2,7 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 import { killOnExit } from '../../src/testing/cleanup.js';
 
 /** The grace period before a process is killed. */
@@ -83,9 +84,9 @@ export async function runOrThrow(command: readonly string[], options: RunOptions
   const { code, output, errors } = await run(command, options);
   if (code === 0) return output;
   const end = code === null ? 'was killed or timed out' : `exited with code ${code}`;
-  throw new Error(
-    `${command.map((word) => path.basename(word)).join(' ')} ${end}: ${(errors || output).trim().slice(-600)}`,
-  );
+  // Maven reports errors on stdout, and writes only color codes to stderr.
+  const reason = stripVTControlCharacters(errors).trim() || output.trim();
+  throw new Error(`${command.map((word) => path.basename(word)).join(' ')} ${end}: ${reason.slice(-600)}`);
 }
 
 /** Collects a stream and returns a function that gives the text so far. */
