@@ -59,6 +59,7 @@ def add(client: OpenClient) -> None:
     _clients.append(client)
     _add_hooks()
     _threads.subscribe_to_gevent(_on_gevent_event)
+    _threads.unblock_gunicorn_master()
     if client._handles_signals:
         intercept(signal.SIGTERM)
 

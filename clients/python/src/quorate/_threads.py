@@ -2,9 +2,11 @@
 
 import importlib
 import os
+import queue
 import sys
 import threading
 import time
+import traceback
 from collections import deque
 from collections.abc import Callable
 from typing import Any
@@ -71,6 +73,19 @@ def is_green() -> bool:
 def unpatched(module: str, name: str) -> Any:
     monkey = sys.modules.get("gevent.monkey")
     return monkey.get_original(module, name) if monkey else getattr(sys.modules[module], name)
+
+
+def unblock_gunicorn_master() -> None:
+    """Replaces the queue on which Gunicorn's master waits for signals, if a preloaded application has patched since.
+
+    The native queue never yields to a greenlet, so the master would neither follow changes nor renew its lease.
+    """
+    for frame, _ in traceback.walk_stack(sys._getframe()) if is_green() else ():
+        master: Any = frame.f_globals.get("__name__") == "gunicorn.arbiter" and frame.f_locals.get("self")
+        if isinstance(signals := getattr(master, "SIG_QUEUE", None), unpatched("queue", "SimpleQueue")):
+            master.SIG_QUEUE = queue.SimpleQueue()
+            while not signals.empty():
+                master.SIG_QUEUE.put(signals.get())
 
 
 def subscribe_to_gevent(listener: Callable[[Any], None]) -> None:

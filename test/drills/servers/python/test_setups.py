@@ -149,6 +149,12 @@ class SetupTest(MemberTest):
 
     def test_gunicorn_forks_a_patched_master(self):
         self.follows(GUNICORN + "-k gevent --preload", PATCH + APP)
+        # The master yields for a moment after each fork, which could deliver one change but not all of these.
+        for version in range(3, 8):
+            self.member.put("demo/app", str(version), version)
+            until(lambda: self.confirmations() == 2)
+        self.server.terminate()
+        self.assertEqual(self.server.wait(30), 0)
 
     def test_gevent_drains_on_sigterm(self):
         self.follows("python3 app.py", PATCH + APP + "import subprocess; subprocess.run('true')" + SERVE, processes=1)
