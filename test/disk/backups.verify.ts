@@ -1,10 +1,12 @@
 /** Backups whose client stops reading, on a real member. With RELEASE=0.6.0, that release runs instead. */
 import { execFile } from 'node:child_process';
-import { mkdir } from 'node:fs/promises';
+import { mkdir, statfs, writeFile } from 'node:fs/promises';
+import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { expect, type TestContext, test } from 'vitest';
 import { limits } from '../../src/base/limits.js';
+import { thresholdsOf } from '../../src/replica/monitor/disk-thresholds.js';
 import { findSplitKeys } from '../../src/storage/leveldb-files/split-keys.js';
 import { kvService } from '../../src/wire/proto/gen/etcd.js';
 import { releasedCommand } from '../compat/built-release.js';
@@ -59,6 +61,12 @@ async function finish(backup: AsyncIterable<Uint8Array>): Promise<void> {
   for await (const _ of backup);
 }
 
+/** Leaves at most this much of a disk free. */
+async function takeSpace(directory: string, freeBytes: number): Promise<void> {
+  const { bavail, bsize } = await statfs(directory);
+  await writeFile(path.join(directory, 'filler'), Buffer.alloc(Math.max(0, bavail * bsize - freeBytes)));
+}
+
 type Member = Awaited<ReturnType<typeof start>>;
 
 /** Deletes a role whose edits fill more than one table, and writes until LevelDB has compacted them. */
@@ -100,13 +108,16 @@ test('a role whose key 0.6.0 has split stays deleted after the upgrade', async (
 });
 
 test('a stalled backup is canceled when the disk runs low, and writes go on', async (context) => {
-  const { client, write } = await start(context, { diskMiB: 320 });
+  const { cluster, client, write } = await start(context, { diskMiB: 320 });
   await write(50e6, 500);
   const backup = client.cluster.snapshot();
   await backup.next();
+  const { reserveBytes } = thresholdsOf({}, 320 * MiB);
   let rejected = 0;
   for (let round = 0; round < 6; round++) {
     rejected += await write(50e6, 500);
+    // The member's cleanup can keep up with these writes, so another file takes the space.
+    if (round === 3) await takeSpace(cluster.dataDirectory('n1'), reserveBytes + 16 * MiB);
     await until('writes are accepted', async () => (await write(1, 500)) === 0, 20_000, 100);
   }
   console.log(`${rejected} of 3000 puts were rejected`);
