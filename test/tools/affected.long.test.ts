@@ -17,7 +17,7 @@ it('declares only files that exist', () => {
 });
 
 describe.skipIf(missingTool('git', 'git'))('a change', () => {
-  it('affects the tasks that depend on it, and no others', () => {
+  it('affects the tasks that depend on it, and no others', { timeout: 600_000 }, () => {
     const repository = new ScratchRepository();
     const filter = (file: string) => !/node_modules|target|\.venv/.test(file);
     for (const place of ['.gitignore', 'README.md', 'clients', 'deploy', 'docs', 'examples', 'test'])

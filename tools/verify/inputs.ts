@@ -25,18 +25,20 @@ const isVitestFile = (file: string) => file.endsWith('.test.ts');
 
 export class Inputs {
   private readonly trees = new Map<string, Tree>();
+  private readonly changes = new Map<string, string[]>();
+  /** By the page's version. Many tasks read the same pages. */
+  private readonly examples = new Map<string, string>();
 
   constructor(private readonly repository: Repository) {}
 
   /** Returns a file that differs between two commits and affects the task, or undefined if there is none. */
   changeAffecting(task: Reader, range: Range): string | undefined {
-    const changed = this.changedIn(range);
-    if (changed.length === 0) return undefined;
+    const { from, to } = range;
     // A file that was deleted is an input only of the earlier commit.
-    const read = new Set([range.from, range.to].flatMap((commit) => [...this.treeOf(commit).filesReadBy(task)]));
-    return changed.find((file) => {
-      if (isPage(file)) return read.has(file) && this.examplesIn(file, range.from) !== this.examplesIn(file, range.to);
-      return read.has(file) || !areas.some((area) => isWithin(file, area));
+    const isRead = (file: string) => [from, to].some((commit) => this.treeOf(commit).filesReadBy(task).has(file));
+    return remembered(this.changes, `${from}..${to}`, () => this.changedIn(range)).find((file) => {
+      if (isPage(file)) return isRead(file) && this.examplesIn(file, from) !== this.examplesIn(file, to);
+      return !areas.some((area) => isWithin(file, area)) || isRead(file);
     });
   }
 
@@ -45,23 +47,25 @@ export class Inputs {
     return [...new Set([...before.keys(), ...after.keys()])].filter((file) => before.get(file) !== after.get(file));
   }
 
-  /** Tasks run a page's code blocks and npm commands, and find them by their headings. The prose does not matter. */
   private examplesIn(page: string, commit: string): string {
-    if (!this.treeOf(commit).versions.has(page)) return '';
-    const text = this.repository.git('show', `${commit}:${page}`);
-    let heading = '';
-    let examples = '';
-    for (const [part] of text.matchAll(/^ *```[\s\S]*?^ *```$|`npm .+?`|^#+ .*/gm))
-      if (part.startsWith('#')) heading = part;
-      else examples += `${heading}\n${part}\n`;
-    return examples;
+    const version = this.treeOf(commit).versions.get(page);
+    if (version === undefined) return '';
+    return remembered(this.examples, version, () => examplesOf(this.repository.git('show', `${commit}:${page}`)));
   }
 
   private treeOf(commit: string): Tree {
-    const tree = this.trees.get(commit) ?? new Tree(this.repository, commit);
-    this.trees.set(commit, tree);
-    return tree;
+    return remembered(this.trees, commit, () => new Tree(this.repository, commit));
   }
+}
+
+/** Tasks run a page's code blocks and npm commands, and find them by their headings. The prose does not matter. */
+function examplesOf(page: string): string {
+  let heading = '';
+  let examples = '';
+  for (const [part] of page.matchAll(/^ *```[\s\S]*?^ *```$|`npm .+?`|^#+ .*/gm))
+    if (part.startsWith('#')) heading = part;
+    else examples += `${heading}\n${part}\n`;
+  return examples;
 }
 
 /** The files of one commit, and the paths that each of them names. */
@@ -72,6 +76,7 @@ class Tree {
   private readonly contents = new Map<string, string[]>();
   private readonly literals = new Map<string, string[]>();
   private readonly named = new Map<string, string[]>();
+  private readonly read = new Map<Reader, Set<string>>();
 
   constructor(repository: Repository, commit: string) {
     for (const [, version = '', file = ''] of repository.git('ls-tree', '-rz', commit).matchAll(/(.+?)\t([^\0]+)\0/g)) {
@@ -83,7 +88,11 @@ class Tree {
     for (const { file, match } of found) append(this.literals, file, match.slice(1, -1));
   }
 
-  filesReadBy({ commands, reads = [] }: Reader): Set<string> {
+  filesReadBy(task: Reader): ReadonlySet<string> {
+    return remembered(this.read, task, () => this.follow(task));
+  }
+
+  private follow({ commands, reads = [] }: Reader): Set<string> {
     const scripts = commands.flat().filter((word) => testCode.some((area) => word.startsWith(`${area}/`)));
     // A Vitest project is named after its directory.
     const directories = scripts.map((place) => (path.posix.extname(place) ? path.posix.dirname(place) : place));
@@ -100,10 +109,8 @@ class Tree {
   }
 
   private filesNamedIn(file: string): string[] {
-    const named =
-      this.named.get(file) ?? (this.literals.get(file) ?? []).flatMap((text) => this.filesNamedBy(text, file));
-    this.named.set(file, named);
-    return named;
+    const texts = () => [...new Set(this.literals.get(file))];
+    return remembered(this.named, file, () => texts().flatMap((text) => this.filesNamedBy(text, file)));
   }
 
   private filesNamedBy(text: string, file: string): string[] {
@@ -114,6 +121,12 @@ class Tree {
     const isSpecific = (place: string) => (place.includes('/') || isPage(place)) && !isWithin(file, place);
     return candidates.filter(isSpecific).flatMap((place) => this.filesIn(place));
   }
+}
+
+function remembered<Key, Value>(map: Map<Key, Value>, key: Key, compute: () => Value): Value {
+  const value = map.get(key) ?? compute();
+  map.set(key, value);
+  return value;
 }
 
 function append(map: Map<string, string[]>, key: string, value: string): void {
