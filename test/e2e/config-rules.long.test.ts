@@ -3,7 +3,6 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { ConfigClient } from '../../src/client/index.js';
 import { outcomeText } from '../server/config/config-member.js';
 import { TestCluster } from '../support/cluster.js';
-import { until } from '../support/until.js';
 
 let cluster: TestCluster;
 let one: ConfigClient;
@@ -52,8 +51,8 @@ it('a killed leader still enforces schemas and layers after a restart', async ()
   const leader = await cluster.leader();
   await cluster.kill(leader);
   cluster.boot(leader);
+  await cluster.leader();
   const { config } = cluster.pinned(leader);
-  await until('the member responds', () => config.get('prod/a'));
   expect(await outcomeText(config.put('prod/a', {}))).toContain('prod/app: "a" is missing');
   await config.put('prod/a', { a: 99 });
   expect((await config.get('prod/app'))?.json()).toMatchObject({ a: 99 });

@@ -11,6 +11,7 @@ it('a scheduled change survives its leader, and is published once a majority of 
   const [second = ''] = cluster.others(first);
   await Promise.all([cluster.kill(first), cluster.kill(second)]);
   for (const name of [first, second]) cluster.boot(name, { clockAheadMs: 3_600_000 });
+  await cluster.leader();
   await until('it is published', () => config.get('prod/banner'));
   expect(await config.history('prod/banner')).toMatchObject([{ version: 1, comment: `proposal ${id}` }]);
 });

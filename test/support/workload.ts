@@ -18,6 +18,8 @@ export class Workload {
   private running = true;
   private readonly callers: Promise<void>[] = [];
   private readonly increments = new Map<string, number>();
+  /** Increments that failed without a definite outcome, and so may have been applied. */
+  private readonly inDoubt = new Map<string, number>();
   private readonly appended = new Set<string>();
   private readonly ackedAt: number[] = [];
   readonly failures: string[] = [];
@@ -45,7 +47,12 @@ export class Workload {
       const before = await this.attempt(() => client.config.get(name, { timeoutMs: this.timeoutMs }));
       if (before === failed) continue;
       const value = String(Number(before?.text() ?? '0') + 1);
-      const put = () => client.config.put(name, value, { ifVersion: before?.version ?? 0, timeoutMs: this.timeoutMs });
+      const options = { ifVersion: before?.version ?? 0, timeoutMs: this.timeoutMs };
+      const put = () =>
+        client.config.put(name, value, options).catch((error) => {
+          if (error.reason !== 'VERSION_MISMATCH') this.inDoubt.set(name, (this.inDoubt.get(name) ?? 0) + 1);
+          throw error;
+        });
       if ((await this.attempt(put, 'VERSION_MISMATCH')) === failed) continue;
       this.ackedAt.push(performance.now());
       this.increments.set(name, (this.increments.get(name) ?? 0) + 1);
@@ -97,10 +104,9 @@ export class Workload {
     const wrong: string[] = [];
     for (const [name, count] of this.increments) {
       const document = await client.config.get(name);
-      if (document?.text() !== String(count) || document.version !== count)
-        wrong.push(
-          `${name} is ${document?.text()} in version ${document?.version} after ${count} acknowledged increments`,
-        );
+      const [value, version, inDoubt] = [document?.text(), document?.version ?? 0, this.inDoubt.get(name) ?? 0];
+      if (value !== String(version) || version < count || version > count + inDoubt)
+        wrong.push(`${name} is ${value} in version ${version} after ${count} increments, and ${inDoubt} in doubt`);
     }
     const found = new Map<string, number>();
     for await (const document of client.config.list(`${this.name}.appended`))
