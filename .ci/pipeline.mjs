@@ -35,7 +35,9 @@ const pipelines = {
   async full() {
     const background = step('check', withPriority(19, check)).then(() => simulate(8, 200));
     await tests('quick', quickTests, { isLive: true });
-    await tests('long', projects('long', 'long-isolated', 'long-mocked'), { isLive: true });
+    // On a slow host, four files at once starve members until requests miss their default timeout.
+    const fewerWorkers = { VITEST_MAX_WORKERS: '3' };
+    await tests('long', projects('long', 'long-isolated', 'long-mocked'), { isLive: true, env: fewerWorkers });
     // The lowest priority could starve a test until it times out.
     const models = tests('models', withPriority(10, projects('long-models')));
     await tests('drills', projects('long-drills'), { isLive: true });
