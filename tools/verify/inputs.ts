@@ -4,6 +4,7 @@
  * imports or any other string literal that is a path.
  */
 import path from 'node:path';
+import { memoized } from '../../src/base/async/concurrently.js';
 import type { Task } from '../tasks.mjs';
 import type { Range, Repository } from './repository.js';
 
@@ -24,10 +25,13 @@ const isPage = (file: string) => file.endsWith('.md');
 const isVitestFile = (file: string) => file.endsWith('.test.ts');
 
 export class Inputs {
-  private readonly trees = new Map<string, Tree>();
-  private readonly changes = new Map<string, string[]>();
-  /** By the page's version. Many tasks read the same pages. */
-  private readonly examples = new Map<string, string>();
+  private readonly treeOf = memoized((commit: string) => new Tree(this.repository, commit));
+  /** Many tasks read the same pages. */
+  private readonly examplesInBlob = memoized((hash: string) => examplesOf(this.repository.git('show', hash)));
+  private readonly changedIn = memoized(({ from, to }: Range) => {
+    const [before, after] = [this.treeOf(from).versions, this.treeOf(to).versions];
+    return [...new Set([...before.keys(), ...after.keys()])].filter((file) => before.get(file) !== after.get(file));
+  });
 
   constructor(private readonly repository: Repository) {}
 
@@ -36,25 +40,15 @@ export class Inputs {
     const { from, to } = range;
     // A file that was deleted is an input only of the earlier commit.
     const isRead = (file: string) => [from, to].some((commit) => this.treeOf(commit).filesReadBy(task).has(file));
-    return remembered(this.changes, `${from}..${to}`, () => this.changedIn(range)).find((file) => {
+    return this.changedIn(range).find((file) => {
       if (isPage(file)) return isRead(file) && this.examplesIn(file, from) !== this.examplesIn(file, to);
       return !areas.some((area) => isWithin(file, area)) || isRead(file);
     });
   }
 
-  private changedIn({ from, to }: Range): string[] {
-    const [before, after] = [this.treeOf(from).versions, this.treeOf(to).versions];
-    return [...new Set([...before.keys(), ...after.keys()])].filter((file) => before.get(file) !== after.get(file));
-  }
-
   private examplesIn(page: string, commit: string): string {
-    const version = this.treeOf(commit).versions.get(page);
-    if (version === undefined) return '';
-    return remembered(this.examples, version, () => examplesOf(this.repository.git('show', `${commit}:${page}`)));
-  }
-
-  private treeOf(commit: string): Tree {
-    return remembered(this.trees, commit, () => new Tree(this.repository, commit));
+    const hash = this.treeOf(commit).versions.get(page)?.split(' ').at(-1);
+    return hash === undefined ? '' : this.examplesInBlob(hash);
   }
 }
 
@@ -75,8 +69,10 @@ class Tree {
   /** Maps each directory to all files below it, and each file to itself. */
   private readonly contents = new Map<string, string[]>();
   private readonly literals = new Map<string, string[]>();
-  private readonly named = new Map<string, string[]>();
-  private readonly read = new Map<Reader, Set<string>>();
+  readonly filesReadBy = memoized((task: Reader): ReadonlySet<string> => this.follow(task));
+  private readonly filesNamedIn = memoized((file: string) =>
+    [...new Set(this.literals.get(file))].flatMap((text) => this.filesNamedBy(text, file)),
+  );
 
   constructor(repository: Repository, commit: string) {
     for (const [, version = '', file = ''] of repository.git('ls-tree', '-rz', commit).matchAll(/(.+?)\t([^\0]+)\0/g)) {
@@ -86,10 +82,6 @@ class Tree {
     const sources = testCode.flatMap((directory) => [`${directory}/*.ts`, `${directory}/*.mjs`]);
     const found = repository.grep(literal, commit, sources);
     for (const { file, match } of found) append(this.literals, file, match.slice(1, -1));
-  }
-
-  filesReadBy(task: Reader): ReadonlySet<string> {
-    return remembered(this.read, task, () => this.follow(task));
   }
 
   private follow({ commands, reads = [] }: Reader): Set<string> {
@@ -108,11 +100,6 @@ class Tree {
     return place === 'test' ? files : files.filter((file) => file === place || !isVitestFile(file));
   }
 
-  private filesNamedIn(file: string): string[] {
-    const texts = () => [...new Set(this.literals.get(file))];
-    return remembered(this.named, file, () => texts().flatMap((text) => this.filesNamedBy(text, file)));
-  }
-
   private filesNamedBy(text: string, file: string): string[] {
     const candidates = [path.posix.join(path.posix.dirname(file), text), text]
       .map((place) => place.replace(/\/$/, ''))
@@ -121,12 +108,6 @@ class Tree {
     const isSpecific = (place: string) => (place.includes('/') || isPage(place)) && !isWithin(file, place);
     return candidates.filter(isSpecific).flatMap((place) => this.filesIn(place));
   }
-}
-
-function remembered<Key, Value>(map: Map<Key, Value>, key: Key, compute: () => Value): Value {
-  const value = map.get(key) ?? compute();
-  map.set(key, value);
-  return value;
 }
 
 function append(map: Map<string, string[]>, key: string, value: string): void {
