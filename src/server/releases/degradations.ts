@@ -41,7 +41,7 @@ export interface Findings {
 
 /** A degradation of this share of the requests is unmistakable. */
 const certainExtent = 0.7;
-/** Silence counts only if a window had this many requests before, because a quieter instance can be idle by chance. */
+/** The minimum requests per window for detecting a loss of traffic. A quieter instance can be idle by chance. */
 const minBusyCalls = 30;
 
 export function degradedCanaries(comparison: Comparison): Findings {
