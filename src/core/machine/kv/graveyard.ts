@@ -69,7 +69,7 @@ export class Graveyard {
       return true;
     });
     // A shorter grave may stand for a key in the range, but then any indexed key with this prefix is newer.
-    if (key.startsWith(lockRoot) || (end === prefixEnd(key) && this.hasKeys(key))) return last;
+    if (key.startsWith(lockRoot) || (end === prefixEnd(key) && this.keys.index.hasPrefix(key))) return last;
     for (let length = rootOf(key)?.length ?? key.length; length < key.length; length++) {
       const revision = this.graves.get(key.slice(0, length) as Key) ?? last;
       if (revision > last) last = revision;
@@ -136,19 +136,10 @@ export class Graveyard {
     let high = key.length;
     while (low < high) {
       const middle = (low + high + 1) >> 1;
-      if (this.hasKeys(key.slice(0, middle) as Key)) low = middle;
+      if (this.keys.index.hasPrefix(key.slice(0, middle) as Key)) low = middle;
       else high = middle - 1;
     }
     return low;
-  }
-
-  private hasKeys(prefix: Key): boolean {
-    let found = false;
-    this.keys.index.scan(prefix, upperBound(prefix, prefixEnd(prefix)), () => {
-      found = true;
-      return false;
-    });
-    return found;
   }
 
   private add(prefix: Key, revision: Revision): void {

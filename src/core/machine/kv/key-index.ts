@@ -4,7 +4,7 @@
  */
 
 import type { Key, LeaseId, Revision } from '../../../base/ids.js';
-import { ABOVE_ALL_KEYS } from '../../../base/ranges.js';
+import { ABOVE_ALL_KEYS, prefixEnd, upperBound } from '../../../base/ranges.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { VersionRef } from '../types.js';
 import { ShardedMap } from './sharded-map.js';
@@ -239,6 +239,16 @@ export class KeyIndex {
    */
   scan(from: Key, bound: Key, visit: (key: Key, entry: KeyEntry) => boolean): void {
     this.sorted.scan(from, bound, visit);
+  }
+
+  /** Returns true if a key with this prefix has a retained version, even if the key is deleted. */
+  hasPrefix(prefix: Key): boolean {
+    let found = false;
+    this.sorted.scan(prefix, upperBound(prefix, prefixEnd(prefix)), () => {
+      found = true;
+      return false;
+    });
+    return found;
   }
 
   /** Returns true if there is a live key in [from, bound). */

@@ -191,13 +191,7 @@ export class ReleaseTable {
   forgetCompacted(): void {
     for (const [namespace, revision] of this.written) {
       if (revision > this.keys.compactedRevision) continue;
-      const { key, end } = prefixRange(releasePrefix(namespace));
-      let hasRecord = false;
-      this.keys.index.scan(key, end, () => {
-        hasRecord = true;
-        return false;
-      });
-      if (!hasRecord) this.written.delete(namespace);
+      if (!this.keys.index.hasPrefix(releasePrefix(namespace))) this.written.delete(namespace);
     }
   }
 
