@@ -1,7 +1,6 @@
 /** Backups whose client stops reading, on a real member. With RELEASE=0.6.0, that release runs instead. */
 import { execFile } from 'node:child_process';
-import { mkdir, statfs, writeFile } from 'node:fs/promises';
-import path from 'node:path';
+import { mkdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { expect, type TestContext, test } from 'vitest';
@@ -13,7 +12,7 @@ import { releasedCommand } from '../compat/built-release.js';
 import { ApiClient } from '../server/api-client.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
-import { MiB } from './site.js';
+import { fillDisk, MiB } from './site.js';
 
 const run = promisify(execFile);
 const value = Buffer.alloc(100_000);
@@ -59,12 +58,6 @@ async function start({ onTestFinished }: TestContext, { diskMiB, from }: Options
 
 async function finish(backup: AsyncIterable<Uint8Array>): Promise<void> {
   for await (const _ of backup);
-}
-
-/** Leaves at most this much of a disk free. */
-async function takeSpace(directory: string, freeBytes: number): Promise<void> {
-  const { bavail, bsize } = await statfs(directory);
-  await writeFile(path.join(directory, 'filler'), Buffer.alloc(Math.max(0, bavail * bsize - freeBytes)));
 }
 
 type Member = Awaited<ReturnType<typeof start>>;
@@ -117,7 +110,7 @@ test('a stalled backup is canceled when the disk runs low, and writes go on', as
   for (let round = 0; round < 6; round++) {
     rejected += await write(50e6, 500);
     // The member's cleanup can keep up with these writes, so another file takes the space.
-    if (round === 3) await takeSpace(cluster.dataDirectory('n1'), reserveBytes + 16 * MiB);
+    if (round === 3) await fillDisk(cluster.dataDirectory('n1'), reserveBytes + 16 * MiB);
     await until('writes are accepted', async () => (await write(1, 500)) === 0, 20_000, 100);
   }
   console.log(`${rejected} of 3000 puts were rejected`);

@@ -15,6 +15,18 @@ export const MiB = 2 ** 20;
 export const key = Buffer.from('key');
 export const value = Buffer.alloc(500_000, 'x');
 
+async function freeBytesOf(directory: string): Promise<number> {
+  const { bavail, bsize } = await statfs(directory);
+  return bavail * bsize;
+}
+
+/** Writes a file that leaves at most `freeBytes` free on the directory's disk. Returns a function that deletes it. */
+export async function fillDisk(directory: string, freeBytes: number): Promise<() => Promise<void>> {
+  const filler = path.join(directory, 'filler');
+  await writeFile(filler, Buffer.alloc(Math.max(0, (await freeBytesOf(directory)) - freeBytes)));
+  return () => rm(filler);
+}
+
 export class Site {
   private constructor(
     readonly cluster: TestCluster,
@@ -61,15 +73,12 @@ export class Site {
   }
 
   /** Fills the small disk to well below its reserve, as another program would. Returns a function that undoes this. */
-  async fillDisk(): Promise<() => Promise<void>> {
-    const filler = path.join(this.disk, 'filler');
-    await writeFile(filler, Buffer.alloc((await this.freeBytes()) - 40 * MiB));
-    return () => rm(filler);
+  fillDisk(): Promise<() => Promise<void>> {
+    return fillDisk(this.disk, 40 * MiB);
   }
 
-  async freeBytes(): Promise<number> {
-    const { bavail, bsize } = await statfs(this.disk);
-    return bavail * bsize;
+  freeBytes(): Promise<number> {
+    return freeBytesOf(this.disk);
   }
 
   async alarms(): Promise<string> {
