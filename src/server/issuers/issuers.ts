@@ -20,7 +20,7 @@ export interface IssuerAccess extends TargetRules {
 }
 
 export interface IssuersOptions {
-  readonly replica: Pick<Replica, 'machine' | 'submit' | 'faults' | 'memberId'>;
+  readonly replica: Pick<Replica, 'machine' | 'submit' | 'faults' | 'memberId' | 'isBehind'>;
   readonly keyring: Keyring;
   readonly access?: IssuerAccess | undefined;
   readonly alarms?: Pick<Alarms, 'set'> | undefined;
@@ -69,8 +69,10 @@ export class Issuers {
 
   /** Starts the fetches that are due. */
   tick(): void {
-    const { auth, era } = this.options.replica.machine;
-    if (auth.issuers.size + this.states.size === 0 || era.isDrill) return;
+    const { machine, isBehind } = this.options.replica;
+    const { auth, era } = machine;
+    // A new member replays the log, which may have issuers that were deleted long ago.
+    if (auth.issuers.size + this.states.size === 0 || era.isDrill || isBehind) return;
     const issuers = auth.issuers.all(({ staticKeys }) => staticKeys.length === 0);
     for (const id of this.states.keys()) if (!issuers.some((issuer) => issuer.id === id)) this.states.delete(id);
     for (const issuer of issuers) if (this.stateOf(issuer).dueAt <= this.now()) void this.refresh(issuer);

@@ -89,6 +89,18 @@ it.each<[string, (response: ServerResponse) => unknown, RegExp]>([
   expect(site.alarms).toEqual([]);
 });
 
+it('raises no alarm while it replays the log, which may have issuers that are long gone', async () => {
+  site.issuer.onKeys = (response) => response.writeHead(500).end();
+  site.api.replica.isBehind = true;
+  await add();
+  tickAfter(0);
+  expect(site.alarms).toEqual([]);
+
+  site.api.replica.isBehind = false;
+  tickAfter(0);
+  expect(site.alarms).toMatchObject([{ kind: 'issuer' }]);
+});
+
 it.each([
   [{ issuer: 'https://other.test' }, /names another issuer/],
   [{ issuer: 7 }, /not an OpenID Connect discovery document/],
