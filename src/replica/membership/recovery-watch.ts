@@ -63,7 +63,11 @@ export class RecoveryWatch {
   onStatus(before: RaftStatus, status: RaftStatus): void {
     if (!before.recovering || status.recovering) return;
     this.behindUntil = status.commit;
-    this.options.log.info({ index: status.commit }, 'this member has recovered and is voting again');
+    const isVoter = allVoters(status.membership).includes(status.id);
+    this.options.log.info(
+      { index: status.commit },
+      `this member has recovered${isVoter ? ' and is voting again' : ''}`,
+    );
   }
 
   /** Called on each tick while this member is recovering. */
