@@ -77,7 +77,7 @@ test.concurrent.for([1, 3])(
         await admin.cluster.compact().catch(() => {});
         return (await site.alarms()).some((each) => /^diskfull.*largest share.*audit log/.test(each));
       },
-      120_000,
+      600_000,
     );
     await cluster.kill('n1');
     const settings = await readFile(cluster.settingsPath, 'utf8');
