@@ -77,6 +77,12 @@ test('the client is published only in its bundles', () => {
   expect(unbundled).toEqual(['cli/main.js', 'testing/reaper.js']);
 });
 
+// Vite prints an error for each missing map.
+test('the library refers to no source map', () => {
+  const library = published().filter((file) => /^(?:cjs|lib)\//.test(file));
+  expect(library.filter((file) => text(`dist/${file}`).includes('sourceMappingURL'))).toEqual([]);
+});
+
 test('the licenses of the packages in the console are shipped', () => {
   const licenses = text('dist/console/LICENSES.txt').split(/^-{80}$/m);
   for (const name of ['preact', '@codemirror/view', '@lezer/yaml', 'style-mod', 'uplot'])

@@ -1,5 +1,5 @@
 /** Bundles the client library, because loading its modules one by one would take a third of an import's CPU time. */
-import { copyFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { build } from 'esbuild';
 import { writeCommonJs } from './commonjs.mjs';
@@ -40,7 +40,8 @@ export async function bundleLibrary(dist, entries, { external, plugins = [] }) {
     metafile: true,
     logLevel: 'warning',
   });
-  copyFileSync(path.join(root, 'dist/client', prelude), path.join(outdir, prelude));
+  // A plain copy would still refer to its source map, which is not published.
+  await build({ entryPoints: [path.join(root, 'dist/client', prelude)], outdir, logLevel: 'warning' });
   const files = [prelude, ...Object.keys(metafile.outputs)].map((file) => `lib/${path.basename(file)}`);
   await writeCommonJs(dist, files);
   return Object.keys(metafile.inputs);
