@@ -136,11 +136,10 @@ async function statusOf(call: Access, hashed: SharedWork<StateHash> | undefined)
 
 /** Host and certificate details for `quorate doctor` to check. */
 function hostStatus(replica: Replica, credentials: Credentials | undefined): StatusResponseIn {
-  const { sync } = replica.load().stages;
   const files = openFilesLimit();
   return {
     wallClockMs: Date.now(),
-    syncMeanMs: sync.count === 0 ? 0 : sync.sumMs / sync.count,
+    syncMeanMs: replica.load().stages.typicalSyncMs,
     openFilesLimit: Number.isSafeInteger(files) ? files : 0,
     memoryLimitBytes: availableMemory(),
     certificateEndMs: credentials?.expiresAt.member ?? 0,

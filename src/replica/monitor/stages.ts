@@ -5,6 +5,9 @@
 import { Histogram } from '../../base/collections/histogram.js';
 import type { Index } from '../../base/ids.js';
 
+/** From this many synced writes on, the slow ones during startup hardly move the mean. */
+const syncsForMean = 100;
+
 export class Stages {
   /** Time from a command's arrival until it is sent to the leader, for the first command of each batch. */
   readonly queue = new Histogram();
@@ -16,13 +19,26 @@ export class Stages {
   readonly apply = new Histogram();
   /** Time to respond to the clients of one entry. */
   readonly reply = new Histogram();
+  private fastestSyncMs = Number.POSITIVE_INFINITY;
   private watched: Index | undefined;
   private proposedAt = 0;
 
   constructor(private readonly now: () => number) {}
 
+  /**
+   * The mean duration of a synced write, or 0 before the first. A member that is starting notices late that a write has
+   * completed, so while there are few samples, the fastest one is the better estimate.
+   */
+  get typicalSyncMs(): number {
+    const { count, sumMs } = this.sync;
+    if (count === 0) return 0;
+    return count < syncsForMean ? this.fastestSyncMs : sumMs / count;
+  }
+
   onSynced(startedAt: number): void {
-    this.sync.record(this.now() - startedAt);
+    const ms = this.now() - startedAt;
+    this.sync.record(ms);
+    this.fastestSyncMs = Math.min(this.fastestSyncMs, ms);
   }
 
   onProposed(index: Index, now: number): void {
