@@ -1,6 +1,6 @@
 /** Runs deploy/compose with Docker Compose, against a Podman service that the test starts on a private socket. */
 import { existsSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { connect } from '../../src/client/index.js';
 import { Programs } from '../support/programs.js';
 import { missingTool } from '../support/tool.js';
@@ -39,6 +39,9 @@ describe.skipIf(missing)('with Docker Compose', () => {
     });
     await until('Podman listens', () => existsSync(desk.file('podman.sock')));
     healthChecks = runHealthChecks();
+  });
+  afterEach(async ({ task }) => {
+    if (task.result?.state === 'fail') console.error(await compose('logs --no-color --tail 20 2>&1').catch(String));
   });
   afterAll(async () => {
     isOpen = false;
