@@ -6,7 +6,7 @@
 import { QuorateError } from '../../base/errors.js';
 import type { Index, MemberId } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
-import { allVoters } from '../../core/raft/membership.js';
+import { allVoters, isVoter } from '../../core/raft/membership.js';
 import { isQuorum } from '../../core/raft/quorum.js';
 import type { RaftMessage, RaftStatus } from '../../core/raft/types.js';
 import type { PeerStatus } from '../transport/transport.js';
@@ -63,11 +63,8 @@ export class RecoveryWatch {
   onStatus(before: RaftStatus, status: RaftStatus): void {
     if (!before.recovering || status.recovering) return;
     this.behindUntil = status.commit;
-    const isVoter = allVoters(status.membership).includes(status.id);
-    this.options.log.info(
-      { index: status.commit },
-      `this member has recovered${isVoter ? ' and is voting again' : ''}`,
-    );
+    const voting = isVoter(status.membership, status.id) ? ' and is voting again' : '';
+    this.options.log.info({ index: status.commit }, `this member has recovered${voting}`);
   }
 
   /** Called on each tick while this member is recovering. */
