@@ -41,7 +41,7 @@ export interface Findings {
 
 /** A degradation of this share of the requests is unmistakable. */
 const certainExtent = 0.7;
-/** The minimum requests per window for detecting a loss of traffic. A quieter instance can be idle by chance. */
+/** An instance counts as silent only if it had at least this many requests before. With fewer, it may be idle by chance. */
 const minBusyCalls = 30;
 
 export function degradedCanaries(comparison: Comparison): Findings {
