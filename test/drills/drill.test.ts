@@ -40,8 +40,8 @@ it('passes if exactly the control and the known gaps fail', async () => {
 it('reports a failed cell, a closed gap and a control that passes', async () => {
   expect((await runDrill(rows, [failing('plain')])).problems).toEqual([
     'plain, event: broken',
-    'limited, event: the known gap did not show',
-    'control, event: the control did not fail',
+    'limited, event: the known gap did not show (of 3)',
+    'control, event: the control did not fail (of 3)',
   ]);
 });
 

@@ -69,7 +69,8 @@ async function cellOf<R extends Row>(row: R, event: string, verdicts: Promise<Re
     if (!row.isControl && gap === undefined)
       return violation ? { text: `FAILED ${summary}`, problem: violation } : { text: `ok ${summary}` };
     if (violation) return { text: `${gap ? 'gap' : 'caught'} ${summary}`, note: gap };
-    return { text: `UNEXPECTED ${summary}`, problem: gap ? 'the known gap did not show' : 'the control did not fail' };
+    const surprise = gap ? 'the known gap did not show' : 'the control did not fail';
+    return { text: `UNEXPECTED ${summary}`, problem: `${surprise} (${summary})` };
   } catch (error) {
     return { text: 'ERROR', problem: String(error) };
   }

@@ -23,7 +23,8 @@ export function conditionsFor({ consumer }: Fleet, event: string): string[] {
 export async function releaseBad(fleet: Fleet, mode: BadValue): Promise<Verdict> {
   fleet.restarts = mode === 'crash-loops';
   const begun = await begin(fleet, mode, { conditions: conditionsFor(fleet, mode) });
-  const seen = await follow(fleet, begun, heldMs);
+  // The control's release must be promoted, and a step's timer stops whenever a member stalls.
+  const seen = await follow(fleet, begun, fleet.consumer.isControl ? promotionMs : heldMs);
   const { state, movedAtMs } = seen.at(-1) ?? begun;
   if (state === 'FOR_ALL') await fleet.around.site.until('the value has spread', () => fleet.loaded(mode).length > 1);
   const claim = seen.find(({ judgement }) => judgement?.verdict === 'GOOD' && !judgement.unverified);
