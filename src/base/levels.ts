@@ -241,6 +241,8 @@ export const since = {
   conditions: 21,
   /** An evacuation withdraws local instances only while a remote one is healthy, and not for SUSPECT ones. */
   evacuationFallback: 21,
+  /** Replaced instances are removed soon after a reconnect storm that follows an outage, also those of agents. */
+  stormRecovery: 21,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -20,6 +20,8 @@ export interface Scene {
   replaceInstances(...ids: string[]): Promise<void>;
   /** Returns the health of the instances of all consumers, as the quorum sees it. */
   healths(): Promise<string[]>;
+  /** Waits for the end of the `overload` alarm, which members that restart on a busy host may raise. It extends leases. */
+  untilCalm(): Promise<void>;
   /** Does not count the requests that start during `work`, of all consumers or of those whose names match. */
   uncounted(work: () => Promise<void>, consumers?: RegExp): Promise<void>;
 }
@@ -83,6 +85,7 @@ function missedDeployment(
         await before(scene);
         await scene.replaceInstances('x', 'y', 'z');
         await after(scene);
+        await scene.untilCalm();
         await pause(leaseMs + refreshMs);
       });
       await scene.startConsumers();

@@ -158,6 +158,13 @@ class Round implements Scene {
     return (await Promise.all(lists)).flat().map(({ health }) => health);
   }
 
+  async untilCalm(): Promise<void> {
+    await this.site.until('no member is overloaded', async () => {
+      const { alarms } = await this.site.admin.cluster.status();
+      return !alarms.some(({ kind }) => kind === 'overload');
+    });
+  }
+
   async uncounted(work: () => Promise<void>, consumers = /./): Promise<void> {
     const fromMs = Date.now();
     await work();

@@ -45,7 +45,7 @@ export function expire(parts: Parts, batch: Batch): void {
   const run = new Expiry(
     parts,
     batch.partitioned === true && parts.level >= since.partitionHolds,
-    explainsSilence(batch),
+    explainsSilence(parts, batch),
   );
   services.endCoveredHolds(clock);
   let left = bounds.expiriesPerEntry;

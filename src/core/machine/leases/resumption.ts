@@ -6,6 +6,7 @@
  */
 import { since } from '../../../base/levels.js';
 import { RecordMap } from '../auth/record-map.js';
+import type { Batch } from '../batch.js';
 import type { Journal } from '../kv/journal.js';
 
 export const RESUMPTION_RECORD = 'resumption/';
@@ -14,7 +15,7 @@ export const RESUMPTION_RECORD = 'resumption/';
 export interface Resumption {
   /** Renewals after this cluster time prove that a process has outlived the outage. */
   readonly clock: number;
-  /** The same moment in Unix milliseconds. */
+  /** The same moment in Unix milliseconds, or the end of the reconnect storms that followed, which extend leases. */
   readonly wallMs: number;
   readonly revision: number;
 }
@@ -39,6 +40,8 @@ const minOutageMs = 2_000;
 const driftMs = 250;
 /** Keep-alives that waited in a member during the outage are applied within this time, and prove nothing. */
 const backlogMs = 1_000;
+/** A reconnect storm that starts later comes too late to extend an agent's unrenewed lease. */
+const maxCalmMs = 15_000;
 
 export class ResumptionTable {
   private readonly records: RecordMap<Stored>;
@@ -68,6 +71,17 @@ export class ResumptionTable {
       const last = { clock: clock + backlogMs, wallMs: wallMs + backlogMs, revision: keys.revision };
       this.records.set('', { offsetMs, last });
     } else if (!known || Math.abs(offsetMs - known.offsetMs) >= driftMs) this.records.set('', { ...known, offsetMs });
+  }
+
+  /** Call for each log entry, after the first `observe`. */
+  observeStorm({ level, clock }: Context, { overload, wallMs }: Batch): void {
+    if (level < since.stormRecovery || !overload) return;
+    const known = this.records.get('');
+    if (!known?.last) return;
+    const endMs = wallMs - (clock - overload.lastAt) + backlogMs;
+    const laterMs = endMs - known.last.wallMs;
+    if (laterMs >= driftMs && laterMs <= maxCalmMs)
+      this.records.set('', { ...known, last: { ...known.last, wallMs: endMs } });
   }
 
   /** Restores a record from a snapshot. Ignores other records. */

@@ -5,6 +5,7 @@
  */
 import type { Key } from '../../../base/ids.js';
 import { parseObject } from '../../../base/json/json-object.js';
+import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import { REGISTRY_ROOT, SELF_PRESERVATION_ROOT } from '../../model/registry-keys.js';
 import type { Batch } from '../batch.js';
@@ -17,12 +18,14 @@ import type { ServiceState } from './services.js';
 
 /** A renewal changes no key, so services are examined at this interval of cluster time. */
 const sweepMs = 1_000;
-/** Instances that had expired before the outage get this long to register again. */
+/** Expired instances get this long to register again after the outage, and after a reconnect storm. */
 const graceMs = 10_000;
 
 /** Returns true if the leader knows of another reason why live instances may fail to renew. */
-export function explainsSilence({ partitioned, overload }: Batch): boolean {
-  return partitioned === true || overload !== undefined;
+export function explainsSilence({ level, clock }: Parts, { partitioned, overload }: Batch): boolean {
+  if (partitioned === true) return true;
+  // The leader repeats an overload notice for longer, to extend leases with long TTLs.
+  return overload !== undefined && (level < since.stormRecovery || clock < overload.lastAt + graceMs);
 }
 
 /** Returns true if a client's lease was last renewed before the cluster resumed. */
@@ -50,7 +53,7 @@ export function hasRenewedInstance(parts: Parts, service: string): boolean {
 export function releaseUnrenewed(parts: Parts, batch: Batch, before: number): void {
   const { services, leases, clock } = parts;
   const { last } = parts.resumption;
-  if (!last || explainsSilence(batch) || Math.floor(clock / sweepMs) === Math.floor(before / sweepMs)) return;
+  if (!last || explainsSilence(parts, batch) || Math.floor(clock / sweepMs) === Math.floor(before / sweepMs)) return;
   const isDue = ({ expiredAt }: Lease) =>
     expiredAt === undefined || (expiredAt <= last.clock && clock >= last.clock + graceMs);
   for (const state of services.withExpired) {

@@ -31,7 +31,7 @@ export interface Holds {
  */
 export function replacedAmong(machine: StateMachine, lost: readonly LostInstance[], now: number): Set<Key> {
   const { resumption } = machine;
-  if (!resumption) return new Set();
+  if (!resumption || now <= resumption.wallMs) return new Set();
   const lastExpiryMs = resumption.wallMs + limits.agentLeaseMs;
   const lostKeys = new Set(lost.map(({ key }) => key));
   const isRenewed = (version: KeyVersion): boolean =>

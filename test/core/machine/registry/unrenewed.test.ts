@@ -1,11 +1,13 @@
 import { expect, test } from 'vitest';
+import { clusterTime } from '../../../../src/base/ids.js';
 import { since } from '../../../../src/base/levels.js';
 import { limits } from '../../../../src/base/limits.js';
+import { LEASE_EXTENSION } from '../../../../src/core/machine/bounds.js';
 import { instanceKey } from '../../../../src/core/model/registry-keys.js';
 import { planHolds, replacedAmong } from '../../../../src/protocols/consul/agent/host-holds.js';
 import { endOf } from '../../../../src/server/registry/instance-history.js';
 import { keepAlive, range, register, text } from '../builders.js';
-import { Driver } from '../driver.js';
+import { Driver, WALL } from '../driver.js';
 
 const old = ['a', 'b', 'c', 'd'];
 const allHeld = old.map((id) => `${id} SUSPECT`);
@@ -16,18 +18,24 @@ function start(level: number = since.resumption) {
   const driver = new Driver();
   driver.level = level;
   const renewing: string[] = [];
+  const pass = (ms: number, isStorm = false) => {
+    for (const end = driver.clock + ms; driver.clock < end; ) {
+      driver.clock += 500;
+      // The leader repeats its last notice for 30 s after a storm.
+      if (isStorm) driver.overload = { lastAt: clusterTime(driver.clock), steady: [] };
+      else if (driver.clock >= (driver.overload?.lastAt ?? 0) + LEASE_EXTENSION.reconnectMs)
+        driver.overload = undefined;
+      driver.run(keepAlive(...renewing));
+    }
+  };
   const add = (id: string, fields = {}) => driver.ok(register(id, { id, ...fields }, ''), 'register').lease;
   const leases = old.map((id) => add(id));
   return {
     driver,
     leases,
     deploy: (id: string, fields = {}) => renewing.push(add(id, fields)),
-    pass(ms: number) {
-      for (const end = driver.clock + ms; driver.clock < end; ) {
-        driver.clock += 500;
-        driver.run(keepAlive(...renewing));
-      }
-    },
+    pass,
+    storm: (ms: number) => pass(ms, true),
     listed: () =>
       driver.machine
         .range(range('/quorate/registry/', '/quorate/registry0'))
@@ -71,19 +79,35 @@ test('instances that were kept before the outage get 10 s to register again', ()
   expect(listed()).toEqual(['x PASSING']);
 });
 
-test.each([
-  ['a partition', { partitioned: true }],
-  ['a reconnect storm', { overload: { lastAt: 0, steady: [] } }],
-])('they are kept only as long as %s explains their silence', (_title, cause) => {
+test('they are kept only as long as a partition explains their silence', () => {
   const { driver, deploy, pass, listed } = start();
-  Object.assign(driver, { outageMs: 60_000, ...cause });
+  Object.assign(driver, { outageMs: 60_000, partitioned: true });
   deploy('x');
   pass(30_000);
   expect(listed()).toEqual([...allHeld, 'x PASSING']);
-  Object.assign(driver, { partitioned: undefined, overload: undefined });
+  driver.partitioned = undefined;
   pass(2_000);
   expect(listed()).toEqual(['x PASSING']);
 });
+
+// The long storm outlasts the longest extension of their leases.
+test.each([
+  { stormMs: 2_000, level: since.stormRecovery, keptMs: 10_000 },
+  { stormMs: 60_000, level: since.stormRecovery, keptMs: 10_000 },
+  { stormMs: 2_000, level: since.stormRecovery - 1, keptMs: 30_000 },
+])(
+  'they are kept for $keptMs ms after a reconnect storm of $stormMs ms at level $level',
+  ({ stormMs, level, keptMs }) => {
+    const { driver, deploy, pass, storm, listed } = start(level);
+    driver.outageMs += 60_000;
+    deploy('x');
+    storm(stormMs);
+    pass(keptMs - 500);
+    expect(listed()).toEqual([...allHeld, 'x PASSING']);
+    pass(1_500);
+    expect(listed()).toEqual(['x PASSING']);
+  },
+);
 
 test.each([
   ['the outage was only an election', { outageMs: 1_500 }],
@@ -105,18 +129,40 @@ test.each([
   expect(listed()).toEqual([...allHeld, 'x PASSING']);
 });
 
+/** Returns how many of the old instances are held, if they belong to agents that are lost this long from now. */
+function heldHosts({ machine, clock, outageMs }: Driver, lostAfterMs: number): number {
+  const now = WALL + clock + outageMs + lostAfterMs;
+  const lost = old.map((id) => ({ key: keyOf(id), lostAtMs: now, heldUntilMs: undefined }));
+  const { changes } = planHolds(machine, lost, now, false, replacedAmong(machine, lost, now));
+  return [...changes.values()].filter((untilMs) => untilMs > now).length;
+}
+
+/** An agent's lease, and the second in which delayed keep-alives prove nothing. */
+const lastLossMs = limits.agentLeaseMs + 1_000;
+
 test("the same rule applies to the instances of agents' lost hosts", () => {
   const { driver, deploy } = start();
-  const { machine } = driver;
   driver.outageMs += 60_000;
   driver.advance(0);
-  const held = (lostAfterMs: number) => {
-    const now = (machine.resumption?.wallMs ?? 0) + lostAfterMs;
-    const lost = old.map((id) => ({ key: keyOf(id), lostAtMs: now, heldUntilMs: undefined }));
-    const { changes } = planHolds(machine, lost, now, false, replacedAmong(machine, lost, now));
-    return [...changes.values()].filter((untilMs) => untilMs > now).length;
-  };
-  expect(held(limits.agentLeaseMs)).toBe(4);
+  expect(heldHosts(driver, lastLossMs)).toBe(4);
   deploy('x');
-  expect([held(limits.agentLeaseMs), held(limits.agentLeaseMs + 1)]).toEqual([0, 4]);
+  expect([heldHosts(driver, lastLossMs), heldHosts(driver, lastLossMs + 1)]).toEqual([0, 4]);
 });
+
+test.each([
+  { title: 'at once', calmMs: 0, level: since.stormRecovery, held: [4, 0, 4] },
+  { title: 'within their leases', calmMs: 14_000, level: since.stormRecovery, held: [4, 0, 4] },
+  { title: 'after their leases', calmMs: 17_000, level: since.stormRecovery, held: [4, 4, 4] },
+  { title: 'at a lower level', calmMs: 0, level: since.stormRecovery - 1, held: [4, 4, 4] },
+])(
+  'hosts that are lost during, after and long after a storm that follows the outage $title',
+  ({ calmMs, level, held }) => {
+    const { driver, deploy, pass, storm } = start(level);
+    driver.outageMs += 60_000;
+    deploy('x');
+    pass(calmMs);
+    storm(20_000);
+    expect([0, lastLossMs, lastLossMs + 1].map((afterMs) => heldHosts(driver, afterMs))).toEqual(held);
+    expect(driver.rebuilt().resumption).toEqual(driver.machine.resumption);
+  },
+);
