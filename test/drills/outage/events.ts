@@ -43,8 +43,9 @@ export interface OutageEvent {
 const faultMs = 18_000;
 /** Members check their certificate files this often. */
 const reloadMs = 11_000;
-/** The longest time that a consumer keeps a list, with a margin. */
+/** The longest time that a consumer other than Nacos' keeps a list, with a margin. */
 const refreshMs = 7_000;
+const nacosRefreshMs = limits.nacosListPollMs + 2_000;
 const leaseMs = 10_000;
 const dayMs = 86_400_000;
 
@@ -88,7 +89,10 @@ function missedDeployment(
         await scene.untilCalm();
         await pause(leaseMs + refreshMs);
       });
-      await scene.startConsumers();
+      await Promise.all([
+        scene.startConsumers(),
+        scene.uncounted(() => pause(nacosRefreshMs - refreshMs), /Nacos, running/),
+      ]);
     },
   };
 }
