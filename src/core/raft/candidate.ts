@@ -1,7 +1,7 @@
 /** The pre-candidate and candidate roles (Raft §5.2, dissertation §9.6). */
 import type { MemberId, Term } from '../../base/ids.js';
 import { mustWaitForVoters } from './accepted-loss.js';
-import { allVoters } from './membership.js';
+import { allVoters, isVoter } from './membership.js';
 import { tally } from './quorum.js';
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.js';
 import type { RaftState } from './state.js';
@@ -52,7 +52,7 @@ export function startElection(raft: RaftState, transfer: boolean): void {
  */
 export function resendVoteRequest(raft: RaftState, to: MemberId): void {
   if (raft.role === 'candidate') raft.votes.delete(to);
-  if (raft.votes.has(to) || !allVoters(raft.membership).includes(to)) return;
+  if (raft.votes.has(to) || !isVoter(raft.membership, to)) return;
   if (raft.role === 'preCandidate') sendPreVoteRequest(raft, to);
   else if (raft.role === 'candidate') sendVoteRequest(raft, to);
 }

@@ -4,7 +4,7 @@
  * up to date as this member's, but which is not a voter in this member's configuration.
  */
 import type { MemberId, Term } from '../../base/ids.js';
-import { allVoters } from './membership.js';
+import { isVoter } from './membership.js';
 import type { RaftState } from './state.js';
 import type { PreVoteRequest } from './types.js';
 
@@ -19,5 +19,5 @@ export function onEarlierLeader(raft: RaftState, leader: MemberId, term: Term): 
 
 /** Returns true if there are voters that joined after the latest configuration in this member's log. */
 export function hasUnknownVoters({ latestCampaigner, membership }: RaftState): boolean {
-  return latestCampaigner !== undefined && !allVoters(membership).includes(latestCampaigner);
+  return latestCampaigner !== undefined && !isVoter(membership, latestCampaigner);
 }
