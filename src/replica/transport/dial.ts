@@ -2,9 +2,10 @@ import { connect, isIP, type Socket } from 'node:net';
 import type { Address } from '../../base/settings/address.js';
 
 /**
- * The connected socket, `refused` if nothing listens on the port, or `failed` for any other error, such as a timeout.
+ * The connected socket, `unresolved` if the DNS lookup fails, `refused` if nothing listens on the port, or `failed` for
+ * any other error, such as a timeout.
  */
-export type DialResult = Socket | 'refused' | 'failed';
+export type DialResult = Socket | 'unresolved' | 'refused' | 'failed';
 
 /** Opens a TCP connection. Calls `done` once, asynchronously, unless the returned cancel function is called first. */
 export function dial(address: Address, timeoutMs: number, done: (result: DialResult) => void): () => void {
@@ -23,7 +24,7 @@ export function dial(address: Address, timeoutMs: number, done: (result: DialRes
   };
   // Start the timeout after the DNS lookup, which has its own limit and cannot be canceled. With a dead first name
   // server, every lookup would exceed our timeout.
-  if (isIP(address.host) === 0) socket.once('lookup', startTimeout);
+  if (isIP(address.host) === 0) socket.once('lookup', (error) => (error ? settle('unresolved') : startTimeout()));
   else startTimeout();
   socket.once('connect', () => settle(socket));
   socket.on('error', (error: NodeJS.ErrnoException) => settle(error.code === 'ECONNREFUSED' ? 'refused' : 'failed'));

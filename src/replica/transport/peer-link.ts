@@ -181,14 +181,19 @@ export class PeerLink {
       this.cancelDial = undefined;
       this.isRefused = result === 'refused';
       this.reportDisconnect(this.isRefused);
-      if (result === 'refused' || result === 'failed') this.retryLater();
+      if (result === 'unresolved') this.warnUnreachable('dns', 'its host name does not resolve');
+      if (typeof result === 'string') this.retryLater();
       else if (this.tls) this.encrypt(result, this.tls);
       else this.open(result);
     });
   }
 
+  private warnUnreachable(cause: string, reason: string, kind?: string): void {
+    const fields = { peer: this.peer.name, address: this.currentAddress };
+    this.throttledLog.warn(cause, fields, `cannot connect to ${fields.peer} at ${fields.address}: ${reason}`, kind);
+  }
+
   private encrypt(socket: Socket, tls: PeerTls): void {
-    const { name } = this.peer;
     this.cancelDial = encrypt(socket, this.knownName, tls, HANDSHAKE_TIMEOUT_MS, (result) => {
       this.cancelDial = undefined;
       if (!(result instanceof Error)) {
@@ -196,13 +201,7 @@ export class PeerLink {
         this.open(result);
         return;
       }
-      const fields = { peer: name, address: this.currentAddress };
-      this.throttledLog.warn(
-        'tls',
-        fields,
-        `cannot connect to ${name} at ${this.currentAddress}: ${result.message}`,
-        String(result.cause),
-      );
+      this.warnUnreachable('tls', result.message, String(result.cause));
       this.retryLater();
     });
   }

@@ -1,5 +1,6 @@
+import dns from 'node:dns';
 import { Server, ServerCredentials, status } from '@grpc/grpc-js';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { ExitCode, FatalError } from '../../../src/base/errors.js';
 import { type ClusterId, index, type MemberId, term } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
@@ -239,6 +240,23 @@ describe('GrpcTransport', () => {
       await start(create(A, { log }));
       const message = `b at ${addressOf(B)} rejected the connection: this is not a peer port; check that it is not the member's client address`;
       await until('A complains', () => log.lines.includes(message));
+    });
+
+    it("logs one warning while a peer's host name does not resolve", async () => {
+      const { create } = await cluster();
+      const failure = Object.assign(new Error('getaddrinfo ENOTFOUND'), { code: 'ENOTFOUND' });
+      const { lookup } = dns;
+      let attempts = 0;
+      const mocked = vi.spyOn(dns, 'lookup').mockImplementation((host, ...rest) => {
+        if (host !== 'b.invalid') return Reflect.apply(lookup, dns, [host, ...rest]);
+        attempts++;
+        process.nextTick(rest.at(-1), failure);
+      });
+      cleanups.push(() => mocked.mockRestore());
+      const log = new Warnings();
+      await start(create(A, { log, peers: [{ id: B, name: 'b', address: 'b.invalid:7201' }] }));
+      await until('A has retried', () => attempts >= 3);
+      expect(log.lines).toEqual(['cannot connect to b at b.invalid:7201: its host name does not resolve']);
     });
 
     it('lets a newer incarnation replace an older one, but not vice versa', async () => {
