@@ -34,12 +34,17 @@ function onlyChildOf({ pid }: ChildProcess): number {
   return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'), 10);
 }
 
+/** Leaves out the access log. */
+function endOfLog(text: string): string {
+  return text.replace(/^.*"GET \/.*\n/gm, '').slice(-1_500);
+}
+
 export class Deployment {
   readonly document: string;
   places: Place[] = [];
   /** The IDs of the instances that have served each value. */
   readonly loaded = new Map<string, Set<string>>();
-  requests = { sent: 0, failed: 0 };
+  requests = { sent: 0, failures: [] as string[] };
   private readonly running = new Map<Place, Running>();
   private readonly starting = new Set<Place>();
   private readonly loops: Promise<void>[] = [];
@@ -96,9 +101,16 @@ export class Deployment {
     return httpGet(`http://127.0.0.1:${place.port}/${route}`);
   }
 
+  /** Sends a request that must not fail. */
+  async count(send: () => Promise<unknown>): Promise<void> {
+    const { requests } = this;
+    const sentAt = new Date().toISOString();
+    requests.sent++;
+    await send().catch((error) => requests.failures.push(`${sentAt} to ${new Date().toISOString()}: ${error}`));
+  }
+
   get logs(): string {
-    const withoutRequests = (text: string) => text.replace(/^.*"GET \/.*\n/gm, '').slice(-1_500);
-    return [...this.running.values()].map(({ log }) => withoutRequests(log())).join('\n');
+    return [...this.running.values()].map(({ log }) => endOfLog(log())).join('\n');
   }
 
   async stop(): Promise<void> {
@@ -143,10 +155,10 @@ export class Deployment {
     if (value === 'error' || value === 'crash') await this.get(place, `do/${value}`).catch(() => {});
   }
 
-  private async call(caller: Greeter): Promise<void> {
-    const { requests } = this;
-    requests.sent++;
-    if (!(await caller.get(`demo/${this.name}`))) requests.failed++;
+  private call(caller: Greeter): Promise<void> {
+    return this.count(async () => {
+      if (!(await caller.get(`demo/${this.name}`))) throw new Error(`the caller logged: ${endOfLog(caller.log())}`);
+    });
   }
 
   private async repeat(step: () => Promise<void>): Promise<void> {

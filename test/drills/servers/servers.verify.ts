@@ -64,11 +64,10 @@ async function releaseBad(deployment: Deployment, message: 'error' | 'crash'): P
 /** Restarts both instances during a good release, each while it serves a request that takes 12 s. */
 async function restartDuringRelease(deployment: Deployment): Promise<Verdict> {
   const { around, places, recipe } = deployment;
-  const requests = { sent: 0, failed: 0 };
+  const requests = { sent: 0, failures: [] };
   deployment.requests = requests;
   async function whileBusy<T>(busy: readonly Place[], change: () => Promise<T>): Promise<T> {
-    requests.sent += busy.length;
-    const slow = busy.map((place) => deployment.get(place, 'do/slow').catch(() => requests.failed++));
+    const slow = busy.map((place) => deployment.count(() => deployment.get(place, 'do/slow')));
     await pause(500);
     const [result] = await Promise.all([change(), ...slow]);
     return result;
@@ -84,8 +83,9 @@ async function restartDuringRelease(deployment: Deployment): Promise<Verdict> {
   }
   const seen = (await following) ?? [];
   if (recipe.isControl) await around.admin.config.releases.abort(begun).catch(() => {});
-  const summary = `${requests.failed}/${requests.sent}`;
-  if (requests.failed > 0) return { summary, violation: `${summary} requests failed` };
+  const { sent, failures } = requests;
+  const summary = `${failures.length}/${sent}`;
+  if (failures.length > 0) return { summary, violation: `${summary} requests failed, the first from ${failures[0]}` };
   const { state, why, judgement } = seen.at(-1) ?? begun;
   if (state !== 'FOR_ALL') return { summary, violation: `not promoted: ${why || judgement?.why}` };
   const doubt = seen.find((each) => each.judgement?.why.includes('unknown reason'));
