@@ -2,6 +2,7 @@
 
 import atexit
 import os
+import select
 import signal
 import sys
 import threading
@@ -22,6 +23,8 @@ from ._wrap import wrap
 REPEAT_SECONDS = 2
 # Once the interpreter exits, nothing serves requests any more, so a long drain would be of no use.
 EXIT_SECONDS = 5
+# How long Gunicorn's workers get to accept the connections that are still queued after a drain.
+BACKLOG_SECONDS = 10
 # These modules fork in Python in order to run another program. Their child exits if that program is missing.
 _SPAWNERS = ("os", "gevent.subprocess", "ptyprocess.ptyprocess")
 # These modules end a child of multiprocessing with os._exit. In recent versions, they run its exit hooks first.
@@ -156,10 +159,26 @@ class _Interceptor:
         try:
             for client in clients:
                 (client._close if is_fatal else client._drain)(ORDERLY, None)
+            _outwait_backlog(self.previous)
         finally:
             self._is_ready = True
             if not self._is_forwarded:
                 _signal_main_thread(number)
+
+
+def _outwait_backlog(handler: Any) -> None:
+    """If the handler is that of Gunicorn's master, waits until no connection is queued. Its shutdown would reset them.
+
+    Connections queue while every worker is busy, or while the master replaces workers that got the signal too.
+    """
+    master = getattr(handler, "__self__", None)
+    end = time.monotonic() + BACKLOG_SECONDS
+    # After a second signal, the master closes its sockets.
+    with suppress(OSError, ValueError, AttributeError):
+        while (sockets := getattr(master, "LISTENERS", None)) and time.monotonic() < end:
+            if not select.select(sockets, [], [], 0)[0]:
+                return
+            time.sleep(0.01)
 
 
 def _belongs_to_loop(handler: Any) -> bool:

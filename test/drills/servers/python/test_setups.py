@@ -9,6 +9,7 @@ import sys
 import tempfile
 import unittest
 from contextlib import suppress
+from http.client import HTTPConnection
 from pathlib import Path
 from urllib.request import urlopen
 
@@ -35,6 +36,10 @@ WSGIServer(("127.0.0.1", int(os.environ["PORT"])), application).serve_forever()
 UWSGI = "uwsgi --http-socket 127.0.0.1:$PORT --module app --need-app --processes 2 --thunder-lock "
 CERTIFICATE = "openssl req -x509 -nodes -subj /CN=member -addext subjectAltName=IP:127.0.0.1 -out crt -keyout key"
 GUNICORN = "python3 -m gunicorn --bind 127.0.0.1:$PORT app "
+HOOKS = """
+def when_ready(server):
+    client.register()
+"""
 
 
 class SetupTest(MemberTest):
@@ -89,6 +94,19 @@ class SetupTest(MemberTest):
         self.member.put("demo/app", "two", 2)
         until(lambda: fix in self.log() and fix in str(self.last_polls()))
         self.assertEqual(self.confirmations(), 0)
+
+    def serves_queued_requests(self, kill, app=APP):
+        self.start(GUNICORN + "--preload -c python:app", app + HOOKS)
+        until(self.get)
+        connections = [HTTPConnection("127.0.0.1", self.port, timeout=30) for _ in range(3)]
+        for connection in connections:
+            self.addCleanup(connection.close)
+            connection.request("GET", "/?1")
+        kill(self.server.pid, signal.SIGTERM)
+        self.assertEqual([connection.getresponse().status for connection in connections], [200] * 3)
+        self.assertEqual(self.server.wait(30), 0)
+        self.assertTrue(self.member.bodies("/drain"))
+        self.assertNotIn("Traceback", self.log())
 
     def test_uwsgi(self):
         self.follows(UWSGI + "--master")
@@ -155,6 +173,15 @@ class SetupTest(MemberTest):
             until(lambda: self.confirmations() == 2)
         self.server.terminate()
         self.assertEqual(self.server.wait(30), 0)
+
+    def test_gunicorn_serves_queued_requests_before_it_stops(self):
+        self.serves_queued_requests(os.kill)
+
+    def test_gunicorn_serves_queued_requests_if_its_workers_get_sigterm_too(self):
+        self.serves_queued_requests(os.killpg)
+
+    def test_a_patched_gunicorn_master_serves_queued_requests(self):
+        self.serves_queued_requests(os.kill, PATCH + APP)
 
     def test_gevent_drains_on_sigterm(self):
         self.follows("python3 app.py", PATCH + APP + "import subprocess; subprocess.run('true')" + SERVE, processes=1)
