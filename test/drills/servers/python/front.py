@@ -19,6 +19,7 @@ runner, *command = sys.argv[1:]
 me = quorate.Instance.from_env("demo/greeter")
 path = os.path.abspath(f"redis-{os.getpid()}")
 url = f"{'unix' if runner == 'RQ' else 'redis+socket'}://{path}"
+has_slow_request = threading.Event()
 
 if runner == "RQ":
     from rq import Queue
@@ -50,8 +51,17 @@ def keep_busy():
         time.sleep(0.2)
 
 
+def stop_worker(*_):
+    """A runner that stops finishes only the jobs that it has started, and a request would wait forever for any other."""
+    while has_slow_request.is_set() and not os.path.exists("slow-job-started"):
+        time.sleep(0.05)
+    worker.terminate()
+
+
 class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
+        if self.path == "/do/slow":
+            has_slow_request.set()
         result = greeting if self.path == "/" else run(self.path)
         self.send_response(200 if result else 500)
         self.end_headers()
@@ -67,7 +77,7 @@ server = ThreadingHTTPServer((me.address, me.port), Handler)
 server.daemon_threads = False
 for task in (keep_busy, server.serve_forever):
     threading.Thread(target=task, daemon=True).start()
-signal.signal(signal.SIGTERM, lambda *_: worker.terminate())
+signal.signal(signal.SIGTERM, stop_worker)
 with quorate.Client(me) as client:
     client.register()
     worker.wait()
