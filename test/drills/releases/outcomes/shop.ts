@@ -27,6 +27,8 @@ export class Shop {
   /** The programs that have used the new value, and those whose latest query did. */
   readonly reached = new Set<string>();
   readonly holding = new Set<string>();
+  /** The most servers that have had the new value at the same time. */
+  mostHolding = 0;
   /** The ports of its servers. */
   ports: readonly string[] = [];
   private readonly changedAtMs = new Map<string, number>();
@@ -38,6 +40,7 @@ export class Shop {
     if (isNew) this.reached.add(from);
     if (isNew !== this.holding.has(from)) this.changedAtMs.set(from, Date.now());
     this.holding[isNew ? 'add' : 'delete'](from);
+    this.mostHolding = Math.max(this.mostHolding, this.holding.size);
     const { status = 200, ms = 50 } = this.behavior({ from, isNew, path }) || {};
     setTimeout(() => response.writeHead(status, { 'content-length': 0 }).end(), ms).unref();
   });

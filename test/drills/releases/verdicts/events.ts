@@ -32,7 +32,10 @@ const fiveTimesSlower =
       perSecond,
       ordinary((query) => duration(query) * (query.isNew ? 5 : 1)),
     );
-    return (await Trial.start(shop)).expectRollback(/slower/);
+    const trial = await Trial.start(shop);
+    // A minute of noisy durations may not show that the canary has recovered. The retry then uses another canary.
+    const verdict = await trial.expectRollback(/slower/, 2);
+    return shop.mostHolding > 1 ? trial.failure('two servers had the value at the same time') : verdict;
   };
 
 const harmless =
