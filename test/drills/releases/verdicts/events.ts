@@ -33,6 +33,8 @@ const fiveTimesSlower =
       ordinary((query) => duration(query) * (query.isNew ? 5 : 1)),
     );
     const trial = await Trial.start(shop);
+    // A quiet canary can need eight minutes to prove a slowdown, and as long again in the retry.
+    if (perSecond <= 1) trial.limitMs *= 2;
     // A minute of noisy durations may not show that the canary has recovered. The retry then uses another canary.
     const verdict = await trial.expectRollback(/slower/, 2);
     return shop.mostHolding > 1 ? trial.failure('two servers had the value at the same time') : verdict;

@@ -8,10 +8,10 @@ type Rollout = Parameters<Shop['site']['admin']['config']['release']>[2];
 
 /** The time in which the service shows what is normal. */
 const baselineMs = 75_000;
-/** The default steps take 10 minutes. */
-const releaseMs = 690_000;
 
 export class Trial {
+  /** How long the release may run. The default steps take 10 minutes. */
+  limitMs = 690_000;
   /** The analysis results so far, which explain a failed cell. */
   private readonly history: string[] = [];
   private lastResult = '';
@@ -36,7 +36,7 @@ export class Trial {
   /** Returns false if the release stops running first, or the time is up. */
   async until(holds: (release: Release) => boolean): Promise<boolean> {
     while (!holds(this.latest)) {
-      if (this.latest.state !== 'RUNNING' || Date.now() > this.latest.beganAtMs + releaseMs) return false;
+      if (this.latest.state !== 'RUNNING' || Date.now() > this.latest.beganAtMs + this.limitMs) return false;
       this.latest = await pause(2_000).then(() => this.shop.site.admin.config.releases.get(this.latest));
       const { state, why, judgement } = this.latest;
       const text = `${state}: ${state === 'RUNNING' ? (judgement?.why ?? why) : why}`;

@@ -20,7 +20,7 @@ interface Subject extends Row {
 const programOf = (file: string) => new URL(`../outcomes/programs/${file}`, import.meta.url);
 const selected = new RegExp(process.env.EVENTS ?? '');
 
-it('on ordinary services, bad releases are rolled back and good ones are promoted', () =>
+it('on ordinary services, bad releases are rolled back and good ones are promoted', { timeout: 1_800_000 }, () =>
   Site.with({ members: 3 }, async (site) => {
     const { token } = await site.addUser('apps', ['config read *', 'service register *']);
     // Go's processes are the lightest, and the analysis does not depend on the language.
@@ -54,4 +54,5 @@ it('on ordinary services, bad releases are rolled back and good ones are promote
     );
     console.log(table);
     expect(problems).toEqual([]);
-  }));
+  }),
+);
