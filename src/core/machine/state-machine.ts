@@ -369,7 +369,7 @@ export class StateMachine {
     if (batch.clock > parts.clock) parts.clock = batch.clock;
     parts.wallMs = batch.wallMs;
     parts.resumption.observe(parts, batch.wallMs, false);
-    parts.resumption.observeStorm(parts, batch);
+    if (batch.overload) parts.resumption.observeStorm(parts, batch.wallMs, batch.overload.lastAt);
     this.deduplication.expire(parts.clock);
     this.bulk.begin(batch.index, parts.clock);
     const outcomes: { sequence: number; outcome: Outcome }[] = [];

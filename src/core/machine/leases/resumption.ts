@@ -6,7 +6,6 @@
  */
 import { since } from '../../../base/levels.js';
 import { RecordMap } from '../auth/record-map.js';
-import type { Batch } from '../batch.js';
 import type { Journal } from '../kv/journal.js';
 
 export const RESUMPTION_RECORD = 'resumption/';
@@ -73,12 +72,15 @@ export class ResumptionTable {
     } else if (!known || Math.abs(offsetMs - known.offsetMs) >= driftMs) this.records.set('', { ...known, offsetMs });
   }
 
-  /** Call for each log entry, after the first `observe`. */
-  observeStorm({ level, clock }: Context, { overload, wallMs }: Batch): void {
-    if (level < since.stormRecovery || !overload) return;
+  /**
+   * Call for each log entry with an overload notice, after the first `observe`.
+   * @param overloadedAt the cluster time at which a member was last overloaded
+   */
+  observeStorm({ level, clock }: Context, wallMs: number, overloadedAt: number): void {
+    if (level < since.stormRecovery) return;
     const known = this.records.get('');
     if (!known?.last) return;
-    const endMs = wallMs - (clock - overload.lastAt) + backlogMs;
+    const endMs = wallMs - (clock - overloadedAt) + backlogMs;
     const laterMs = endMs - known.last.wallMs;
     if (laterMs >= driftMs && laterMs <= maxCalmMs)
       this.records.set('', { ...known, last: { ...known.last, wallMs: endMs } });
