@@ -247,10 +247,10 @@ describe('GrpcTransport', () => {
       const failure = Object.assign(new Error('getaddrinfo ENOTFOUND'), { code: 'ENOTFOUND' });
       const { lookup } = dns;
       let attempts = 0;
-      const mocked = vi.spyOn(dns, 'lookup').mockImplementation((host, ...rest) => {
+      const mocked = vi.spyOn(dns, 'lookup').mockImplementation((host, ...rest: unknown[]) => {
         if (host !== 'b.invalid') return Reflect.apply(lookup, dns, [host, ...rest]);
         attempts++;
-        process.nextTick(rest.at(-1), failure);
+        process.nextTick(rest.at(-1) as (error: Error) => void, failure);
       });
       cleanups.push(() => mocked.mockRestore());
       const log = new Warnings();
