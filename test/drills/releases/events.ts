@@ -7,6 +7,9 @@ import { Fleet, stepMs } from './fleet.js';
 
 export type BadValue = 'rejects' | 'crashes' | 'crash-loops' | 'hangs' | 'DOWN' | 'check' | 'errors' | 'slow';
 
+/** The values from which a program recovers when it gets the stable version back. */
+const reversible: readonly BadValue[] = ['check', 'errors', 'slow'];
+
 /** A release that has not advanced after this long is held. */
 const heldMs = 3 * stepMs;
 const promotionMs = 300_000;
@@ -25,16 +28,19 @@ export async function releaseBad(fleet: Fleet, mode: BadValue): Promise<Verdict>
   const begun = await begin(fleet, mode, { conditions: conditionsFor(fleet, mode) });
   // The control's release must be promoted, and a step's timer stops whenever a member stalls.
   const seen = await follow(fleet, begun, fleet.consumer.isControl ? promotionMs : heldMs);
+  // An overloaded host can stall a member or cause an election. The analysis then doubts the canary's failure, and
+  // keeps the release suspended until the canary has recovered and the step can be retried.
+  const isDoubted = seen.some(({ judgement }) => judgement?.why.includes('the consumer list may be wrong'));
+  const canRetry = reversible.includes(mode);
+  if (isDoubted && canRetry) seen.push(...(await follow(fleet, seen.at(-1) ?? begun, promotionMs)));
   const { state, movedAtMs } = seen.at(-1) ?? begun;
   if (state === 'FOR_ALL') await fleet.around.site.until('the value has spread', () => fleet.loaded(mode).length > 1);
   const claim = seen.find(({ judgement }) => judgement?.verdict === 'GOOD' && !judgement.unverified);
   assert(!claim, `${fleet.consumer.name}: the release was called healthy: ${claim?.judgement?.why}`);
   if (fleet.loaded(mode).length > 1) return { summary: 'spread', violation: `${fleet.loaded(mode)} loaded the value` };
   if (state === 'TAKEN_BACK') return { summary: `back ${Math.round((movedAtMs - begun.beganAtMs) / 1_000)}s` };
-  // A failure that cannot be attributed, or that comes and goes, only has to stop the release. A member that stalls on
-  // an overloaded host could have caused the failure, so the analysis then suspends the release and retries it.
-  const hasStalled = seen.some(({ judgement }) => judgement?.why.includes('list may be wrong: no response from'));
-  if (hasStalled) return { summary: 'held after a stall' };
+  if (isDoubted && !canRetry) return { summary: 'held in doubt' };
+  // A failure that cannot be attributed, or that comes and goes, only has to stop the release.
   const mayBeHeld = fleet.consumer.names !== undefined || mode === 'crash-loops';
   return { summary: 'held', violation: mayBeHeld ? undefined : `not rolled back: ${seen.at(-1)?.judgement?.why}` };
 }
