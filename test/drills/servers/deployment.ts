@@ -155,10 +155,13 @@ export class Deployment {
     if (value === 'error' || value === 'crash') await this.get(place, `do/${value}`).catch(() => {});
   }
 
-  private call(caller: Greeter): Promise<void> {
-    return this.count(async () => {
-      if (!(await caller.get(`demo/${this.name}`))) throw new Error(`the caller logged: ${endOfLog(caller.log())}`);
+  /** Rejects if the caller has exited, which fails the drill even where failed requests are allowed. */
+  private async call(caller: Greeter): Promise<void> {
+    const response = caller.get(`demo/${this.name}`);
+    await this.count(async () => {
+      if (!(await response)) throw new Error(`the caller logged: ${endOfLog(caller.log())}`);
     });
+    await response;
   }
 
   private async repeat(step: () => Promise<void>): Promise<void> {
