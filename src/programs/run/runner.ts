@@ -13,6 +13,7 @@ import type { Registration, RegistrationState } from '../../client/registry/regi
 import type { Check } from '../../probes/check.js';
 import { CommandError } from '../../terminal/exit-codes.js';
 import { drainedText, pendingText, unconfirmedText } from '../../terminal/output/drained.js';
+import { waitForEmptyBacklog } from './backlog.js';
 import { killAfterMs, type Program } from './program.js';
 import { aborted, type Signals } from './signals.js';
 import { waitForChecks } from './start-check.js';
@@ -50,6 +51,8 @@ const reportAfterMs = 5_000;
 /** Extra time for the drain request beyond the wait for consumers, in case the cluster is unavailable. */
 const drainGraceMs = 2_000;
 const defaultDrainMs = 15_000;
+/** How long the program gets to accept the connections that are still queued after the drain. */
+const backlogMs = 10_000;
 /** At shutdown, how long to wait for a registration in flight, so that it can be deregistered. */
 const registerGraceMs = 2_000;
 /** Timeout for deregistering. If it expires, the lease's expiry removes the instance anyway. */
@@ -164,8 +167,18 @@ function after(signal: AbortSignal, ms: number): AbortSignal {
   return controller.signal;
 }
 
-/** Never rejects. */
+/** Waits until consumers have stopped calling the program, and it has accepted their connections. Never rejects. */
 export async function drain(registration: Registration, reason: string, options: RunOptions): Promise<void> {
+  await waitForConsumers(registration, reason, options);
+  const { port } = options.instance;
+  if ((await waitForEmptyBacklog(port, backlogMs)) > 0)
+    options.report(
+      'trouble',
+      `connections to port ${port} were not accepted within ${formatDuration(backlogMs)}, so their requests may fail`,
+    );
+}
+
+async function waitForConsumers(registration: Registration, reason: string, options: RunOptions): Promise<void> {
   const { drainMs = defaultDrainMs, report } = options;
   const wait = (waitMs: number) => registration.drain({ waitMs, timeoutMs: waitMs + drainGraceMs, reason });
   report('draining', 'draining');

@@ -1,8 +1,10 @@
 /** Shutdown races in `quorate run`. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { platform } from '../../../src/base/system/platform.js';
 import { runRegistered } from '../../../src/programs/run/runner.js';
 import { type DeregisterRequest, registryService } from '../../../src/wire/proto/gen/quorate.js';
 import { FakeCluster } from '../../client/fake-server.js';
+import { startBusyServer } from '../../support/busy-server.js';
 import { until } from '../../support/until.js';
 
 const instance = { namespace: 'prod', service: 'web', id: 'w1', address: '127.0.0.1', port: 5000 };
@@ -14,7 +16,7 @@ beforeEach(async () => {
 afterEach(() => cluster.stop());
 
 /** Starts a run with a fake program that exits on request. */
-function begin() {
+function begin(port = instance.port) {
   const ended = new AbortController();
   const hurried = new AbortController();
   let exit = (_code: number) => {};
@@ -28,7 +30,7 @@ function begin() {
     { ended: ended.signal, forced: hurried.signal, terminationSignal: 'SIGTERM', handOver: () => exit(3) },
     {
       client: cluster.client(),
-      instance,
+      instance: { ...instance, port },
       startChecks: [],
       ttlMs: 10_000,
       startupTimeoutMs: undefined,
@@ -75,4 +77,21 @@ it('waits only briefly for an unresponsive cluster, and not at all on a forced s
   expect(await patient.done).toBe(3);
   expect(await hurried.done).toBe(3);
   expect(first).toBe('hurried');
+});
+
+it.runIf(platform.hasProcFs)('stops the program only once it has accepted its queued connections', async () => {
+  const server = await startBusyServer(2);
+  const member = cluster.member(0);
+  member.onUnary(registryService.register, (_request, call) => call.respond({ lease: 'aa', ttlMs: 10_000 }));
+  member.onUnary(registryService.deregister, (_request, call) => call.respond({}));
+  member.onUnary(registryService.drain, (_request, call) => {
+    call.respond({});
+    server.release();
+  });
+  const { done, said, end } = begin(server.port);
+  await until('it has registered', () => said.includes('registered'));
+  end();
+  await done;
+  expect(server.isAccepting()).toBe(true);
+  expect(said).toEqual(['registered', 'draining', 'drained', 'deregistered']);
 });
