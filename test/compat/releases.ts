@@ -16,6 +16,7 @@ export const releases: readonly Release[] = [
   { version: '0.4.0', commit: '4018d556137d8e145c582aa1e3678b16283ce675', level: 17 },
   { version: '0.5.0', commit: '2c75416194743a222f52d6665b37534d98800b1e', level: 19 },
   { version: '0.6.0', commit: 'a85e0db03c63b689a7fa7899360cca5dde7957a9', level: 20 },
+  { version: '0.7.0', commit: '16559780489379d0ae78bc9ae82a443b1f310b88', level: 21 },
 ];
 
 /** Whether `release` is `version` or a later one. */

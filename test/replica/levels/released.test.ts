@@ -21,7 +21,9 @@ const levels = [1, ...Array.from({ length: frozen - 8 }, (_, i) => 9 + i)];
  * and the scenario covers later features.
  */
 const recordings = levels.flatMap((level) =>
-  level > 1 && highestLevels.includes(level) ? [`level-${level}`, `level-${level}-scenario`] : [`level-${level}`],
+  level > 1 && level < 21 && highestLevels.includes(level)
+    ? [`level-${level}`, `level-${level}-scenario`]
+    : [`level-${level}`],
 );
 
 interface Recorded {
@@ -96,5 +98,6 @@ test('no feature is added to a released level, or moved from one', () => {
     '18: canaryRules restoreInPlace leasedItems loginSettings namesakes nestedRules customSubjects partitionHolds',
     '19: minUsable exportExpiry changeLog protocolFields freezes undo bulkContentTypes regions',
     '20: requestOutcomes separateQuotes outcomeHistory fullTimeline resumption heldRecovery heldCopies partialFailover evacuations',
+    '21: namespaceRemoval expiredCredentials frozenRetries statedCommits conditions evacuationFallback stormRecovery',
   ]);
 });
