@@ -1,6 +1,9 @@
 import path from 'node:path';
 import { configDefaults, defineConfig, type TestUserConfig } from 'vitest/config';
 import { compiledModules } from './test/support/compiled-modules.js';
+import { setAsideExtraCertificates } from './tools/extra-certificates.mjs';
+
+setAsideExtraCertificates();
 
 // A file's suffix chooses how it runs (see docs/internals/testing.md).
 const all = 'test/**/*.test.ts';

@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { setAsideExtraCertificates } from '../tools/extra-certificates.mjs';
 import { runInForeground } from '../tools/foreground.mjs';
 import { takeLock } from '../tools/lock.mjs';
 import { root } from '../tools/project.mjs';
@@ -108,6 +109,7 @@ const fileOf = (step, extension) => path.join(reports, `${step}.${extension}`);
 process.on('exit', () => rmSync(reports, { recursive: true, force: true }));
 // The terminal interrupts the steps too.
 process.on('SIGINT', () => process.exit(130));
+setAsideExtraCertificates();
 process.env.QUORATE_REPEATS_FILE = fileOf('repeats', 'jsonl');
 
 // Every step then finds the build complete, and none changes files that another is reading.
