@@ -3,6 +3,7 @@
  * a feature level. released.test.ts replays the recordings with every later version.
  *
  *   npx tsx test/replica/levels/record.ts LEVEL                  a log of random commands
+ *   npx tsx test/replica/levels/record.ts LEVEL --script         the level's log in scripts.ts
  *   npx tsx test/replica/levels/record.ts LEVEL DATA_DIRECTORY   a stopped member's log after test/compat/scenario
  */
 import { writeFileSync } from 'node:fs';
@@ -20,9 +21,10 @@ import { Level } from '../../../src/wire/proto/gen/internal.js';
 import { membershipCodec } from '../../../src/wire/proto/membership.js';
 import { RandomCommands } from '../../core/machine/random-commands.js';
 import { fail, replay } from './replay.js';
+import { scriptedLog } from './scripts.js';
 
 const level = Number(process.argv[2]);
-const directory = process.argv[3];
+const source = process.argv[3];
 const entries = 800;
 const first: readonly Entry['kind'][] = ['noop', 'membership'];
 const members = [1, 2, 3] as MemberId[];
@@ -70,10 +72,17 @@ async function* stored(directory: string): AsyncGenerator<Entry> {
   yield* log;
 }
 
-const replayed = await replay(directory === undefined ? made() : stored(directory), (applying) => {
+function* scripted(): Generator<Entry> {
+  log.push(...scriptedLog(level));
+  yield* log;
+}
+
+const [suffix, recording] =
+  source === undefined ? ['', made()] : source === '--script' ? ['-script', scripted()] : ['-scenario', stored(source)];
+const replayed = await replay(recording, (applying) => {
   machine = applying;
 });
 const recorded = { log: log.map(({ kind, data }) => [kind, Buffer.from(data).toString('base64')]), replayed };
-const file = new URL(`level-${level}${directory === undefined ? '' : '-scenario'}.json.gz`, import.meta.url);
+const file = new URL(`level-${level}${suffix}.json.gz`, import.meta.url);
 writeFileSync(file, gzipSync(JSON.stringify(recorded), { level: 9 }));
 process.stdout.write(`${file.pathname}: ${log.length} entries, snapshot hash ${replayed.image}\n`);

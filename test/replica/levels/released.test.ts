@@ -18,13 +18,13 @@ const frozen = Math.max(...highestLevels);
 const levels = [1, ...Array.from({ length: frozen - 8 }, (_, i) => 9 + i)];
 /**
  * Each recording was made by record.ts with the first release of its feature level. The random commands cover level 1,
- * and the scenario covers later features.
+ * the scenario covers later features, and from level 21 on, a script covers the rules that depend on time or on a race.
  */
-const recordings = levels.flatMap((level) =>
-  level > 1 && level < 21 && highestLevels.includes(level)
-    ? [`level-${level}`, `level-${level}-scenario`]
-    : [`level-${level}`],
-);
+const recordings = levels.flatMap((level) => [
+  `level-${level}`,
+  ...(level > 1 && highestLevels.includes(level) ? [`level-${level}-scenario`] : []),
+  ...(level >= 21 ? [`level-${level}-script`] : []),
+]);
 
 interface Recorded {
   readonly log: readonly (readonly [kind: Entry['kind'], data: string])[];
