@@ -23,6 +23,7 @@ const programs = [
   { name: 'identity', file: 'identity.mjs', since: '0.4.0' },
   { name: 'timeline', file: 'timeline.mjs', since: '0.5.0' },
   { name: 'groups', file: 'groups.mjs', since: '0.6.0' },
+  { name: 'namespaces', file: 'namespaces.mjs', since: '0.7.0' },
 ];
 
 /** The programs that have run with this version on both sides, where the release makes no difference. */

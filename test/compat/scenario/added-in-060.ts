@@ -33,8 +33,8 @@ async function keepEntry(session: Session, name: string): Promise<void> {
   session.values.set(name, String(id)).set(`${name}Group`, encodeURIComponent(group));
 }
 
-/** Sends a request whose response depends on the timing of canary analysis, and so stays out of the transcript. */
-async function unrecorded(session: Session, method: string, path: string, body?: object): Promise<unknown> {
+/** Sends a request whose response depends on timing, and so stays out of the transcript. */
+export async function unrecorded(session: Session, method: string, path: string, body?: object): Promise<unknown> {
   const { status, text } = await request(session.address, { method, path: session.fill(path), body });
   expectEqual(status, 200, `${method} ${path}: ${text.slice(0, 200)}: status`);
   return JSON.parse(text);
@@ -91,7 +91,7 @@ async function sampleWithOutcomes(session: Session) {
 }
 
 /** Makes the requests of `quorate region sync --name us` and `quorate region evacuate`. */
-async function evacuation(session: Session): Promise<void> {
+export async function evacuation(session: Session): Promise<void> {
   const register = (instance: object) =>
     session.raw.call('quorate.v1.RegistryService/Register', { instance, ttl_ms: hourMs });
   const setEvacuation = (fields: object) =>

@@ -4,6 +4,7 @@ import { isAtLeast, type Release } from '../releases.js';
 import { stage040 } from './added-in-040.js';
 import { stage050 } from './added-in-050.js';
 import { stage060 } from './added-in-060.js';
+import { stage070 } from './added-in-070.js';
 import { read020, read030 } from './read.js';
 import { rest020, rest030 } from './rest.js';
 import { type Steps, steps020, steps030 } from './resume.js';
@@ -29,6 +30,7 @@ const stages: readonly Stage[] = [
   stage040,
   stage050,
   stage060,
+  stage070,
 ];
 
 /** Returns members with the listeners that the release's stages use. */
