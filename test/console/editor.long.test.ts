@@ -23,13 +23,7 @@ describeInBrowser('editing and releasing as a user with limited permissions', (v
   let cluster: TestCluster;
   let root: QuorateClient;
   const asRoot = (options?: Pick<ConnectOptions, 'consumer'>) =>
-    connect({
-      endpoints: cluster.endpoints,
-      user: 'root',
-      password: 'password of root',
-      timeoutMs: 60_000,
-      ...options,
-    });
+    connect({ endpoints: cluster.endpoints, user: 'root', password: 'password of root', ...options });
   beforeAll(async () => {
     cluster = await TestCluster.start({ members: 1 });
     const { auth } = cluster.client();

@@ -26,7 +26,7 @@ describeInBrowser('raw keys, roles and tokens in the console', (visit) => {
     await auth.addRole('web', ['key readwrite app/*', 'key read shared/*']);
     await auth.addUser('ann', { password: 'password of ann', roles: ['web'] });
     await auth.enable('boss', 'password of boss');
-    root = connect({ endpoints: cluster.endpoints, user: 'boss', password: 'password of boss', timeoutMs: 60_000 });
+    root = connect({ endpoints: cluster.endpoints, user: 'boss', password: 'password of boss' });
     ({ session } = await root.auth.login('boss', 'password of boss'));
     http = new HttpApi(cluster.member('n1').client).as(session);
   });

@@ -14,7 +14,7 @@ describeInBrowser('the console with authentication enabled', (visit) => {
     await auth.addRole('web', ['config read prod', 'config write prod/banner']);
     await auth.addUser('ann', { password: 'password of ann', roles: ['web'] });
     await auth.enable('root', 'password of root');
-    root = connect({ endpoints: cluster.endpoints, user: 'root', password: 'password of root', timeoutMs: 60_000 });
+    root = connect({ endpoints: cluster.endpoints, user: 'root', password: 'password of root' });
   });
   afterAll(async () => {
     await root?.close();

@@ -65,12 +65,7 @@ describeInBrowser("the console's frame", (visit) => {
     await auth.addRole('operators', ['service manage prod/*', 'service manage test/*']);
     await auth.addUser('ann', { password: 'password of ann', roles: ['operators'] });
     await auth.enable('root', 'password of root');
-    const root = connect({
-      endpoints: cluster.endpoints,
-      user: 'root',
-      password: 'password of root',
-      timeoutMs: 60_000,
-    });
+    const root = connect({ endpoints: cluster.endpoints, user: 'root', password: 'password of root' });
     onTestFinished(() => root.close());
     const page = await (await visit(cluster.endpoints)).open('/members');
     await logIn(page, 'ann');

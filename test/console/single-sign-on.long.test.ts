@@ -15,7 +15,7 @@ describeInBrowser('single sign-on', (visit) => {
       { group: '/guests', role: 'guest' },
     ];
     await issuers.create('corp', provider.url, { clientId, groupMap });
-    await auth.enable('root', 'password of root', { timeoutMs: 60_000 });
+    await auth.enable('root', 'password of root');
     // Under this name, the console and the issuer are different sites.
     const host = cluster.endpoints.join().replace('127.0.0.1', 'localhost');
     const visitor = await visit([host, new URL(provider.url).host]);

@@ -16,7 +16,7 @@ describeInBrowser('the webhooks view', (visit) => {
     await auth.addRole('web', ['config write prod']);
     await auth.addUser('ann', { password: 'password of ann', roles: ['web'] });
     await auth.enable('root', 'password of root');
-    root = connect({ endpoints: cluster.endpoints, user: 'root', password: 'password of root', timeoutMs: 60_000 });
+    root = connect({ endpoints: cluster.endpoints, user: 'root', password: 'password of root' });
   });
   afterAll(async () => {
     await root?.close();

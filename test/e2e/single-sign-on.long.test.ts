@@ -12,7 +12,7 @@ async function startSite(members: number) {
   const { auth, issuers } = cluster.client();
   await auth.addRole('web', ['config write prod/*']);
   await issuers.create('corp', provider.url, { clientId, groupMap: [{ group: '/web', role: 'web' }] });
-  await auth.enable('root', 'a long password', { timeoutMs: 60_000 });
+  await auth.enable('root', 'a long password');
   const clientOf = (options: object, endpoints = cluster.endpoints) => {
     const client = connect({ endpoints, timeoutMs: 30_000, ...options });
     onTestFinished(() => client.close());

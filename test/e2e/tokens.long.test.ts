@@ -29,7 +29,7 @@ beforeAll(async () => {
   await client.auth.addUser('api', { roles: ['api'] });
   await client.auth.addUser('nobody');
   await client.auth.enable('root', password);
-  root = connect({ endpoints: cluster.endpoints, user: 'root', password, timeoutMs: 60_000 });
+  root = connect({ endpoints: cluster.endpoints, user: 'root', password });
 });
 afterAll(async () => {
   await Promise.all([root?.close(), receiver?.close()]);

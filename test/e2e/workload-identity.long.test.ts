@@ -33,7 +33,7 @@ it('keeps leases and tokens while JWTs rotate, and audits the pod', async () => 
   const rule = ['pods', '--for', 'api', '--issuer', 'k8s', '--claim', `sub=${sub}`, ...grants];
   expect(await quorate(cluster, 'token', 'create', ...rule)).toMatchObject({ code: 0, errors: '' });
   await auth.enable('root', 'a long password');
-  const admin = connect({ endpoints: cluster.endpoints, user: 'root', password: 'a long password', timeoutMs: 60_000 });
+  const admin = connect({ endpoints: cluster.endpoints, user: 'root', password: 'a long password' });
   onTestFinished(() => admin.close());
 
   const jwts: string[] = [];

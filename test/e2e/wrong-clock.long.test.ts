@@ -13,7 +13,7 @@ it("expires no token and no instance when the leader's clock jumps 100 days ahea
   const leader = await cluster.leader();
   const [other = '', third = ''] = cluster.others(leader);
   await cluster.client().auth.enable('root', password);
-  const root = connect({ endpoints: [cluster.member(other).client], user: 'root', password, timeoutMs: 60_000 });
+  const root = connect({ endpoints: [cluster.member(other).client], user: 'root', password });
   const { secret: token } = await root.auth.createToken('app', { ttlMs: 30 * dayMs });
   const app = connect({ endpoints: [leader, other].map((name) => cluster.member(name).client), token });
   const pinned = connect({ endpoints: [cluster.member(leader).client], token });

@@ -61,7 +61,7 @@ beforeAll(async () => {
   const [commands = ''] = new Guide('docs/guides/single-sign-on.md').blocks('sh', 'Add the issuer');
   const line = commands.replace('https://sso.example.com/realms/shop', keycloak.issuer).replace(/^quorate |\\\n/g, '');
   expect(await cli(line.trim().replace(/\s+/g, ' '))).toMatchObject({ code: 0, errors: '' });
-  await cluster.client().auth.enable(root.user, root.password, { timeoutMs: 60_000 });
+  await cluster.client().auth.enable(root.user, root.password);
   admin = connect({ endpoints: cluster.endpoints, ...root, timeoutMs: 30_000 });
 });
 afterAll(async () => {

@@ -28,7 +28,7 @@ export class Region {
 
   static async start({ hasUsers = true, ...options }: TestClusterOptions & { hasUsers?: boolean } = {}) {
     const cluster = await TestCluster.start({ members: 1, ...options });
-    if (hasUsers) await cluster.client().auth.enable(root.user, root.password, { timeoutMs: 60_000 });
+    if (hasUsers) await cluster.client().auth.enable(root.user, root.password);
     return new Region(cluster, hasUsers);
   }
 

@@ -30,7 +30,7 @@ it("Nacos' Node.js SDK reads, writes and follows documents, and registers and di
   await native.auth.addRole('app', ['config write default/web*', 'service register default/web']);
   await native.auth.addUser('app', { password, roles: ['app'] });
   await native.auth.enable('root', password);
-  const root = connect({ endpoints, user: 'root', password, timeoutMs: 60_000 });
+  const root = connect({ endpoints, user: 'root', password });
   const home = await temporaryDirectory();
   const driver = new Driver(node, { home, env: { SERVERS: address, APP: 'web', USERNAME: 'app', PASSWORD: password } });
   onTestFinished(async () => {

@@ -106,7 +106,7 @@ export class Site {
   }
 
   private async enableAuthentication(): Promise<void> {
-    await this.cluster.client().auth.enable(root.user, root.password, { timeoutMs: 60_000 });
+    await this.cluster.client().auth.enable(root.user, root.password);
     await this.admin.auth.addRole('caller', ['service read prod/*', 'service register prod/caller']);
     await this.admin.auth.addUser('caller', { roles: ['caller'] });
     this.token = (await this.admin.auth.createToken('xds', { user: 'caller' })).secret;
