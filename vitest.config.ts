@@ -34,6 +34,7 @@ const project = (name: string, include: string[], exclude: string[], options: Te
 export default defineConfig({
   test: {
     globalSetup: 'test/support/build.ts',
+    setupFiles: 'test/support/starvation-notes.ts',
     env: {
       // A developer's current context must not point the tests' commands at a real cluster.
       QUORATE_CONTEXT: '',

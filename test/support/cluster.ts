@@ -20,6 +20,7 @@ import {
 import { MemberProcesses } from '../../src/testing/member-processes.js';
 import { dist, withImports } from '../../tools/shipped.mjs';
 import { freePorts } from './ports.js';
+import { measureWaits, sampleMembers, trackMember, withWaits } from './starvation.js';
 import { until } from './until.js';
 
 const main = fileURLToPath(new URL('../../dist/bin/quorate.cjs', import.meta.url));
@@ -127,14 +128,15 @@ export class TestCluster {
 
   /** Boots all members and waits until they have a leader. */
   static async start(options: TestClusterOptions = {}): Promise<TestCluster> {
+    const waits = measureWaits();
     const cluster = await TestCluster.prepare(options);
     try {
       for (const { name } of cluster.members) cluster.boot(name);
       await cluster.leader();
     } catch (error) {
-      const output = cluster.processes.output();
+      const message = withWaits(`the cluster did not start:\n${cluster.processes.output()}`, waits());
       await cluster.stop();
-      throw new Error(`the cluster did not start:\n${output}`, { cause: error });
+      throw new Error(message, { cause: error });
     }
     return cluster;
   }
@@ -282,7 +284,9 @@ export class TestCluster {
       : {};
     const line = [process.execPath, ...imports, ...args, ...flags];
     const limit = this.openFiles === undefined ? [] : ['sh', '-c', `ulimit -n ${this.openFiles}; exec "$@"`, 'sh'];
-    this.processes.start(name, [...limit, ...line], { env: { ...detour, ...bounds, ...syncs, ...faults, ...clock } });
+    const env = { ...detour, ...bounds, ...syncs, ...faults, ...clock };
+    const { pid, exited } = this.processes.start(name, [...limit, ...line], { env });
+    if (pid !== undefined) trackMember(name, pid, exited);
   }
 
   /** Makes the wall clock of a running member jump within 50 ms. It must have been booted with `clockAheadMs`. */
@@ -318,6 +322,7 @@ export class TestCluster {
    * it.
    */
   async signal(name: string, signal: NodeJS.Signals): Promise<number | null> {
+    sampleMembers();
     if (!this.isRunning(name) || (signal !== 'SIGSTOP' && signal !== 'SIGCONT'))
       return this.processes.stop(name, signal);
     this.processes.get(name).signal(signal);
@@ -358,6 +363,7 @@ export class TestCluster {
       return await until(
         'all running members agree on a leader',
         async () => {
+          if (!running.some(({ name }) => this.isRunning(name))) throw new Error('no member is running');
           const states = await Promise.all(clients.map((client) => client.cluster.status().catch(() => undefined)));
           const leaders = new Set(states.map((state) => state?.leaderName ?? ''));
           const [leader] = leaders;
@@ -377,6 +383,7 @@ export class TestCluster {
   /** Kills every process and removes the data. */
   async stop(): Promise<void> {
     await Promise.all(this.clients.map((client) => client.close()));
+    sampleMembers();
     await this.processes.killAll();
     await removeDirectory(this.directory);
   }

@@ -2,12 +2,11 @@
 import { mkdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
-import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { setTimeout as pause } from 'node:timers/promises';
 import { memoized } from '../../../src/base/async/concurrently.js';
 import { errorMessage } from '../../../src/base/thrown.js';
 import { removeDirectory, temporaryDirectory } from '../../../src/testing/cleanup.js';
 import { reportRepeat } from '../../support/repeats.js';
+import { measureWaits, withWaits } from '../../support/starvation.js';
 import { TimingError } from './expectations.js';
 import { Fixtures } from './fixtures.js';
 import { checkout, type LibraryName, libraries, type Sources } from './libraries.js';
@@ -101,8 +100,7 @@ export class Runner {
     const choose = (kind: 'servers' | 'callers') => (scenario.each === kind ? variant : libraries[library][kind][0]);
     const [server, caller] = [choose('servers'), choose('callers')];
     const stage = await Stage.create({ library, server, caller, launch, fixtures, directory, throttle });
-    const stalls = monitorEventLoopDelay({ resolution: 500 });
-    stalls.enable();
+    const waits = measureWaits();
     let timer: NodeJS.Timeout | undefined;
     const deadline = new Promise<never>((_, reject) => {
       timer = setTimeout(() => reject(new Error(`the scenario has not ended after ${attemptMs} ms`)), attemptMs);
@@ -110,17 +108,15 @@ export class Runner {
     try {
       await Promise.race([scenario.run(stage), deadline]);
     } catch (cause) {
-      // The histogram needs a turn of the event loop to record a stall that has just ended.
-      await pause(10);
-      const stallMs = Math.round(stalls.max / 1e6);
+      const measured = waits();
+      const stallMs = Math.round(measured.stallMs);
       const note = stallMs > maxStallMs ? [`the host stalled for ${stallMs} ms`] : [];
       const places = (cause instanceof Error && cause.stack?.match(/scenarios\/\w+\.ts:\d+/g)) || [];
-      const message = [...note, errorMessage(cause), ...places, stage.logs()].join('\n');
+      const message = withWaits([...note, errorMessage(cause), ...places, stage.logs()].join('\n'), measured);
       if (cause instanceof Unsupported) throw cause;
       throw cause instanceof TimingError || stallMs > maxStallMs ? new TimingError(message) : new Error(message);
     } finally {
       clearTimeout(timer);
-      stalls.disable();
       await stage.close();
     }
   }
