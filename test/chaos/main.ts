@@ -25,15 +25,13 @@ import { processFaults } from './faults/processes.js';
 import { injectUntil, plan } from './faults/schedule.js';
 import { type MemberChange, Recorder, readHistory } from './history.js';
 import { huntAll } from './planted/hunt.js';
-import { reportOf } from './report.js';
+import { findingLines, reportOf } from './report.js';
 import { Traffic } from './traffic/traffic.js';
 import { validators } from './validators/index.js';
 import { World } from './world.js';
 
 /** The fault-free period at the end, long enough for the last leases to expire and for watches to see it. */
 const calmMs = 7_000;
-/** The maximum number of violations printed per validator. */
-const maxPrinted = 20;
 
 const { values } = parseArgs({
   options: {
@@ -150,9 +148,7 @@ async function judge(directory: string, problems: readonly string[]): Promise<bo
   if (problems.length === 0) {
     for (const [name, validate] of Object.entries(validators)) {
       const finding = validate(history);
-      const checked = Object.entries(finding.checked).map(([what, count]) => `${count} ${what}`);
-      console.log(`  ${name.padEnd(9)} ${finding.violations.length} violations; checked ${checked.join(', ')}`);
-      for (const message of finding.violations.slice(0, maxPrinted)) console.log(`    VIOLATION ${name}: ${message}`);
+      for (const line of findingLines(name, finding)) console.log(line);
       violations += finding.violations.length;
     }
   } else console.log('  not run: the run ended early');

@@ -1,9 +1,11 @@
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
 import { processFaults } from './faults/processes.js';
 import { plan } from './faults/schedule.js';
 import { longestGap } from './gaps.js';
-import { reportOf } from './report.js';
+import { findingLines, reportOf } from './report.js';
+import { excuses } from './validators/excuses.js';
 import { sampleHistory } from './validators/sample.js';
 
 it('an outage lasts from one acknowledgment to the next, or until the next fault', () => {
@@ -18,6 +20,21 @@ it('a report counts calls by kind and outcome, and faults by kind', () => {
   expect(lines).toMatch(/kill +1 /);
   expect(lines).toMatch(/documents +7 changes, 1 of them conflated, 1 of progress, 1 resyncs, by 3 watches/);
   expect(lines).toMatch(/1 added, .*\n +0 removed/);
+});
+
+it("a report counts a validator's excuses, even if it found no violation", () => {
+  const finding = { violations: [], checked: { looks: 5 }, excused: { lostInstances: 2, suspectInstances: 0 } };
+  expect(findingLines('services', finding)).toEqual([
+    '  services  0 violations; checked 5 looks',
+    expect.stringMatching(/^ +excused 2 times that a consumer lost most instances .*#self-preservation\)$/),
+    expect.stringMatching(/^ +excused 0 lists /),
+  ]);
+});
+
+it.each(Object.entries(excuses))('the excuse %s names a section of the manual', (_name, { manual }) => {
+  const [page = '', anchor] = manual.split('#');
+  const headings = readFileSync(page, 'utf8').match(/(?<=^#+ ).*/gm) ?? [];
+  expect(headings.map((text) => text.toLowerCase().replaceAll(',', '').replaceAll(' ', '-'))).toContain(anchor);
 });
 
 it('the seed determines the schedule, which includes every fault once before any repeats', () => {

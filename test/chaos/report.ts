@@ -3,6 +3,11 @@
 import { median } from '../support/median.js';
 import { acknowledgedWrites, longestGap } from './gaps.js';
 import type { History, Watched } from './history.js';
+import { type Excuse, excuseLine } from './validators/excuses.js';
+import type { Finding } from './validators/finding.js';
+
+/** The maximum number of violations printed per validator. */
+const maxPrinted = 20;
 
 export function reportOf(history: History): string[] {
   return [
@@ -19,6 +24,15 @@ export function reportOf(history: History): string[] {
     '',
     'watches:',
     ...watchLines(history),
+  ];
+}
+
+export function findingLines(name: string, { violations, checked, excused = {} }: Finding): string[] {
+  const counts = Object.entries(checked).map(([what, count]) => `${count} ${what}`);
+  return [
+    `  ${name.padEnd(9)} ${violations.length} violations; checked ${counts.join(', ')}`,
+    ...Object.entries(excused).map(([excuse, count]) => `    ${excuseLine(excuse as Excuse, count)}`),
+    ...violations.slice(0, maxPrinted).map((message) => `    VIOLATION ${name}: ${message}`),
   ];
 }
 

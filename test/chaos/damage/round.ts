@@ -45,6 +45,8 @@ export class Round {
   readonly story: string[] = [];
   /** Empty if no acknowledged write was lost and the suggested recovery worked. */
   readonly violations: string[] = [];
+  /** Whether writes were lost, which is excused because the only member said so. */
+  isExcused = false;
   /** The kind of loss accepted during recovery, and the number of writes acknowledged by then. */
   private loss: { readonly kind: Loss; readonly acknowledged: number } = { kind: 'none', acknowledged: 0 };
   private refusals = 0;
@@ -170,6 +172,7 @@ export class Round {
     for (const { name, client } of this.world.cluster.members) {
       const contents = await contentsOf(client);
       const givenUp = lossIn(before, contents);
+      this.isExcused ||= givenUp !== undefined;
       if (givenUp !== undefined) this.story.push(`accepted loss: ${givenUp}`);
       const wrong = [lossIn(after, contents), this.loss.kind === 'accepted' ? gapIn(before, contents) : undefined];
       for (const message of wrong) if (message !== undefined) this.violations.push(`${name}: ${message}`);

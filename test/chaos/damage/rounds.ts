@@ -5,6 +5,7 @@
 import { cp, mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { excuseLine } from '../validators/excuses.js';
 import type { World } from '../world.js';
 import { Round } from './round.js';
 
@@ -12,10 +13,12 @@ import { Round } from './round.js';
 export async function damageRounds(first: number, rounds: number): Promise<boolean> {
   console.log(`seed ${first}: npm run chaos -- --damage --rounds ${rounds} --seed ${first}`);
   let violated = 0;
+  let excused = 0;
   for (let seed = first; seed < first + rounds; seed++) {
     const round = await Round.play(seed);
     try {
       console.log(`seed ${seed}: ${round.story.join('; ')}`);
+      if (round.isExcused) excused++;
       if (round.violations.length === 0) continue;
       violated++;
       for (const sentence of round.violations) console.log(`  VIOLATION ${sentence}`);
@@ -25,6 +28,7 @@ export async function damageRounds(first: number, rounds: number): Promise<boole
     }
   }
   console.log(`${rounds} rounds, ${violated} with violations`);
+  console.log(excuseLine('acceptedLoss', excused));
   return violated === 0;
 }
 

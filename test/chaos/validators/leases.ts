@@ -26,6 +26,7 @@ interface Granted {
 export function validateLeases(history: History, keptTtlMs: number): Finding {
   const violations: string[] = [];
   const checked = { leases: 0, sightings: history.sightings.length, ends: 0, lists: 0, kept: 0 };
+  const excused = { lateExpiry: 0, lostLease: 0 };
   const granted = grantsOf(history.calls);
   checked.leases = granted.length;
   const sightings = new Map<string, Sighting[]>();
@@ -35,8 +36,7 @@ export function validateLeases(history: History, keptTtlMs: number): Finding {
     else sightings.set(sighting.lease, [sighting]);
   }
   const over = history.calls.reduce((last, { end }) => Math.max(last, end), 0);
-  const isHealthy = (from: number, to: number) =>
-    to <= over && history.faults.every(({ begin, end }) => end < from || begin > to);
+  const isHealthy = (from: number, to: number) => history.faults.every(({ begin, end }) => end < from || begin > to);
   for (const grant of granted) {
     const { id, lease, ttlMs, begin, end, removed } = grant;
     const seen = sightings.get(lease) ?? [];
@@ -47,12 +47,15 @@ export function validateLeases(history: History, keptTtlMs: number): Finding {
         );
     }
     const latest = end + ttlMs + promisedLateMs + deliveryMs;
-    if (removed !== Number.POSITIVE_INFINITY || !isHealthy(begin, latest)) continue;
+    if (removed !== Number.POSITIVE_INFINITY || latest > over) continue;
+    const isPromised = isHealthy(begin, latest);
     const came = new Set(seen.filter(({ kind }) => kind === 'there').map(({ watcher }) => watcher));
     for (const watcher of came) {
-      checked.ends++;
+      if (isPromised) checked.ends++;
       const gone = seen.find((sighting) => sighting.watcher === watcher && sighting.kind === 'gone');
-      if (!gone || gone.at > latest)
+      if (gone && gone.at <= latest) continue;
+      if (!isPromised) excused.lateExpiry++;
+      else
         violations.push(
           `${id}, registered for ${ms(ttlMs)} and forgotten, was ${gone ? `gone after ${ms(gone.at - end)}` : 'never gone'} on a healthy cluster, says watch ${watcher}`,
         );
@@ -61,10 +64,11 @@ export function validateLeases(history: History, keptTtlMs: number): Finding {
   checked.lists = checkLists(history.calls, granted, violations);
   for (const { id, at, state } of history.kept) {
     checked.kept++;
-    if (state === 'lost' && isHealthy(at - keptTtlMs - deliveryMs, at))
-      violations.push(`the registration ${id} was kept alive and lost its lease on a healthy cluster`);
+    if (state !== 'lost' || at > over) continue;
+    if (!isHealthy(at - keptTtlMs - deliveryMs, at)) excused.lostLease++;
+    else violations.push(`the registration ${id} was kept alive and lost its lease on a healthy cluster`);
   }
-  return { violations, checked };
+  return { violations, checked, excused };
 }
 
 function grantsOf(calls: readonly Call[]): Granted[] {

@@ -13,7 +13,8 @@ export function validateProtocol({ registerCalls, lockHolds, faults }: History, 
   // A member that is cut off serves its last instances, and Eureka has no way to ask for a consistent read.
   const mayBeStale = ({ kind, begin, end }: RegisterCall) =>
     protocol === 'eureka' && kind === 'read' && faults.some((fault) => fault.begin <= end && begin <= fault.end);
-  const calls = registerCalls.filter((call) => call.protocol === protocol && !mayBeStale(call));
+  const all = registerCalls.filter((call) => call.protocol === protocol);
+  const calls = all.filter((call) => !mayBeStale(call));
   const holds = lockHolds.filter((hold) => hold.protocol === protocol);
   const names = new Set(calls.map((call) => call.register));
   const violations = [
@@ -28,7 +29,9 @@ export function validateProtocol({ registerCalls, lockHolds, faults }: History, 
   const count = (kind: RegisterCall['kind']) => calls.filter((call) => call.kind === kind && call.acknowledged).length;
   if (count('write') === 0) violations.push(`no write through ${protocol} was acknowledged`);
   const checked = { writes: count('write'), reads: count('read') };
-  return { violations, checked: protocol === 'eureka' ? checked : { ...checked, locks: holds.length } };
+  return protocol === 'eureka'
+    ? { violations, checked, excused: { staleRead: all.length - calls.length } }
+    : { violations, checked: { ...checked, locks: holds.length } };
 }
 
 /** The final read makes a lost write show as a stale read. */

@@ -24,9 +24,11 @@ export function validateServices(history: History): Finding {
   for (const call of history.calls) if (isComplete(call)) checked.drains += checkDrain(call, looks, violations);
   const acknowledged = acknowledgedWrites(history);
   const outages = history.faults.filter((fault) => longestGap(acknowledged, fault, fault.end) > outageMs);
-  for (const list of looks.values()) checked.suspects += checkSelfPreservation(list, history, outages, violations);
+  const excused = { lostInstances: 0, suspectInstances: 0 };
+  for (const list of looks.values())
+    checked.suspects += checkSelfPreservation(list, history, outages, violations, excused);
   checked.cuts = history.cuts.filter(({ held }) => held).length;
-  return { violations, checked };
+  return { violations, checked, excused };
 }
 
 /** Whether the call is a drain that every subscriber acknowledged, with all members reachable. */
@@ -64,20 +66,28 @@ function checkSelfPreservation(
   { faults }: History,
   outages: readonly Fault[],
   violations: string[],
+  excused: Record<'lostInstances' | 'suspectInstances', number>,
 ): number {
   let suspects = 0;
   let complete = false;
+  /** Whether the consumer has had all instances since its last excused loss, which may span many lists. */
+  let hasRecovered = false;
   for (const { consumer, service, at, instances } of list) {
     const held = instances.filter(({ health }) => health === 'SUSPECT');
     suspects += held.length;
     const isAfterOutage = outages.some(({ begin, end }) => at > begin && at < end + flockTtlMs + deliveryMs);
     complete = instances.length >= flockSize || (complete && !isAfterOutage);
-    if (service === flock && complete && instances.length * 2 < flockSize)
-      violations.push(`${consumer} saw ${instances.length} of ${flockSize} left`);
+    hasRecovered ||= complete;
+    if (service === flock && instances.length * 2 < flockSize) {
+      if (complete) violations.push(`${consumer} saw ${instances.length} of ${flockSize} left`);
+      else if (hasRecovered) excused.lostInstances++;
+      hasRecovered = false;
+    }
     const since = at - fleetTtlMs - deliveryMs;
     const healthy = faults.every(({ begin, end }) => end < since || begin > at);
-    if (service === fleet && held.length > 0 && healthy)
-      violations.push(`${consumer} saw ${held.map(({ id }) => id).join()} suspect on a healthy cluster`);
+    if (service !== fleet || held.length === 0) continue;
+    if (!healthy) excused.suspectInstances++;
+    else violations.push(`${consumer} saw ${held.map(({ id }) => id).join()} suspect on a healthy cluster`);
   }
   return suspects;
 }

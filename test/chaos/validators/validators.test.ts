@@ -441,7 +441,8 @@ function fail(): never {
 
 it('every validator accepts a correct history and checks some of each kind of record', () => {
   for (const [name, validate] of Object.entries(validators)) {
-    const { violations, checked } = validate(sampleHistory());
+    const { violations, checked, excused = {} } = validate(sampleHistory());
+    expect({ name, excused: Object.values(excused).filter(Boolean) }).toEqual({ name, excused: [] });
     expect({ name, violations }).toEqual({ name, violations: [] });
     for (const [what, count] of Object.entries(checked))
       expect({ name, what, some: count > 0 }).toEqual({ name, what, some: true });
@@ -466,7 +467,31 @@ it('a lease may expire late, or be lost, while the cluster is unhealthy', () => 
   history.faults.push({ kind: 'pause', victim: 'n1', begin: 1_000, healed: 1_400, end: 1_500 });
   drop(history.sightings, ({ at }) => at === 2_500);
   history.kept.push({ id: 'kept-0', at: 3_000, state: 'lost' });
-  expect(validators.leases?.(history).violations).toEqual([]);
+  expect(validators.leases?.(history)).toMatchObject({ violations: [], excused: { lateExpiry: 1, lostLease: 1 } });
+});
+
+it('a fault excuses nothing if the leases end on time', () => {
+  const history = sampleHistory();
+  history.faults.push({ kind: 'pause', victim: 'n1', begin: 1_000, healed: 1_400, end: 1_500 });
+  expect(validators.leases?.(history).excused).toEqual({ lateExpiry: 0, lostLease: 0 });
+});
+
+it('a running instance may be suspect during a fault', () => {
+  const history = sampleHistory();
+  const look = history.looks.find(({ service }) => service === 'fleet') ?? fail();
+  const instances = look.instances.map((instance) => ({ ...instance, health: 'SUSPECT' as const }));
+  history.looks.push({ ...look, at: 11_000, instances });
+  expect(validators.services?.(history)).toMatchObject({ violations: [], excused: { suspectInstances: 1 } });
+});
+
+it("Eureka's reads may be stale during a fault, but not Consul's", () => {
+  const history = sampleHistory();
+  for (const protocol of ['eureka', 'consul'] as const) {
+    const read = { register: 'r', kind: 'read', value: 'a', begin: 10_500, end: 10_505, acknowledged: true } as const;
+    history.registerCalls.push({ ...read, protocol });
+  }
+  expect(validators.eureka?.(history)).toMatchObject({ violations: [], excused: { staleRead: 1 } });
+  expect(validators.consul?.(history).violations).toHaveLength(1);
 });
 
 it.each([
@@ -483,7 +508,11 @@ it.each([
     ({ at }) => at === 5_000,
     (line) => ({ ...line, instances: line.instances.slice(4) }),
   );
-  expect(validators.services?.(history).violations).toHaveLength(Number(isViolation));
+  // A second list during the same loss is another violation, but not another excuse.
+  const at = history.looks.findIndex((look) => look.at === 5_000);
+  history.looks.splice(at + 1, 0, { ...(history.looks[at] ?? fail()), at: 5_001 });
+  const { violations, excused } = validators.services?.(history) ?? fail();
+  expect([violations.length, excused?.lostInstances]).toEqual(isViolation ? [2, 0] : [0, 1]);
 });
 
 it('a watch that is closed early need not reach the last revision', () => {
