@@ -1,8 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { QuorateClient } from '../../src/client/index.js';
+import type { Health, QuorateClient } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
-import { expectNoStalls } from '../support/stalls.js';
 import { until } from '../support/until.js';
 
 const ttlMs = 5_000;
@@ -86,48 +85,39 @@ describe('leases', () => {
     await cluster.leader();
   });
 
-  it.each([true, false])(
-    'expiring by the thousand do not stall writes (self-preservation off: %s)',
-    async (off) => {
-      const client = cluster.client();
-      const many = 5_000;
-      await client.registry.putService('prod', 'crowd', { guard: { off, holdMs: 8_000 } });
-      let next = 0;
-      await Promise.all(
-        Array.from({ length: 64 }, async () => {
-          while (next < many) {
-            const id = `m${next++}`;
-            await client.registry.grant({ ...instance(id), service: 'crowd' }, { ttlMs: 10_000 });
-          }
-        }),
-      );
-      const crowd = async () => (await client.registry.listServices('prod')).find(({ name }) => name === 'crowd');
-      expect((await crowd())?.instances).toBeGreaterThan(0);
-      const times: number[] = [];
-      let gone = false;
-      let held = 0;
-      const seen = async () => {
-        const { healths } = await client.registry.getService('prod', 'crowd');
-        held = Math.max(held, healths.SUSPECT ?? 0);
-        return (await crowd()) === undefined;
-      };
-      // Each poll reads all instances.
-      const watching = until('all are gone', seen, 110_000, 500).then(() => {
-        gone = true;
-      });
-      while (!gone) {
-        const start = performance.now();
+  // test/core/machine/registry/mass-expiry.long.test.ts has the exact numbers and times.
+  it.each([true, false])('expire by the thousand while writes succeed (self-preservation off: %s)', async (off) => {
+    const client = cluster.client();
+    const many = 5_000;
+    await client.registry.putService('prod', 'crowd', { guard: { off } });
+    let next = 0;
+    await Promise.all(
+      Array.from({ length: 64 }, async () => {
+        while (next < many) {
+          const id = `m${next++}`;
+          await client.registry.grant({ ...instance(id), service: 'crowd' }, { ttlMs: 10_000 });
+        }
+      }),
+    );
+    const healths = async () => (await client.registry.getService('prod', 'crowd')).healths;
+    /** Each poll reads all instances. */
+    const untilNo = (health: Health) =>
+      until(`none is ${health}`, async () => !(await healths())[health], 110_000, 500);
+    async function expire(): Promise<void> {
+      await untilNo('PASSING');
+      expect(Boolean((await healths()).SUSPECT)).toBe(!off);
+      await client.registry.putService('prod', 'crowd', { guard: { off: true } });
+      await untilNo('SUSPECT');
+    }
+    let isOver = false;
+    async function write(): Promise<void> {
+      while (!isOver) {
         await client.config.put('prod/during', 'x');
-        times.push(performance.now() - start);
-        // Any stall of 2 s still catches a write.
         await delay(20);
       }
-      await watching;
-      expectNoStalls(times, 2_000);
-      // At most half are held. On a busy host the expiries spread out, and the first holds end before the last begin.
-      if (off) expect(held).toBe(0);
-      else expect(held).toBeGreaterThan(many / 10);
-    },
-    120_000,
-  );
+    }
+    expect((await healths()).PASSING).toBeGreaterThan(0);
+    await Promise.all([write(), expire().finally(() => (isOver = true))]);
+    expect(await client.registry.listInstances('prod', 'crowd')).toEqual([]);
+  });
 });
