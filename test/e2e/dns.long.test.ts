@@ -11,7 +11,7 @@ afterEach(() => cluster.stop());
 
 /** Returns the sorted ports that a member resolves for the service, or the error code. */
 async function portsAt(member: string): Promise<string> {
-  const resolver = new Resolver({ timeout: 1_000, tries: 2 });
+  const resolver = new Resolver();
   resolver.setServers([cluster.member(member).dns ?? '']);
   try {
     const found = await resolver.resolveSrv('compute.service.quorate');

@@ -1,4 +1,7 @@
-/** Health checks in a real cluster: detection time, flap suppression, and failover when the checking member dies. */
+/**
+ * Health checks in a real cluster: detection, flap suppression, and failover when the checking member dies. The detection
+ * time is tested in test/server/registry/checks/health-checks.test.ts.
+ */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -40,9 +43,8 @@ class Endpoint {
 }
 
 const intervalMs = 500;
-const timeoutMs = 400;
-const fall = 3;
-const check: HealthCheck = { kind: 'http', path: '/ready', intervalMs, timeoutMs, rise: 2, fall };
+/** The timeout is long, so that a slow host does not fail a probe. */
+const check: HealthCheck = { kind: 'http', path: '/ready', intervalMs, timeoutMs: 60_000, rise: 2, fall: 3 };
 
 describe('health checks', () => {
   let cluster: TestCluster;
@@ -62,8 +64,8 @@ describe('health checks', () => {
     return made;
   }
 
-  async function register(service: string, id: string, port: number): Promise<void> {
-    const instance = { namespace: 'prod', service, id, address: '127.0.0.1', port, checks: [check] };
+  async function register(service: string, id: string, port: number, checked = check): Promise<void> {
+    const instance = { namespace: 'prod', service, id, address: '127.0.0.1', port, checks: [checked] };
     await cluster.client().registry.grant(instance, { ttlMs: 600_000 });
   }
 
@@ -98,17 +100,15 @@ describe('health checks', () => {
       },
       /: returned HTTP 503$/,
     ],
-  ] as const)('detect an instance that %s within fall × interval + timeout + 1 s', async (what, fails, reason) => {
+  ] as const)('detect an instance that %s', async (what, fails, reason) => {
     const unhealthy = await endpoint();
     const service = what.replaceAll(' ', '-');
-    await register(service, 'sick', unhealthy.port);
+    await register(service, 'sick', unhealthy.port, what === 'answers nothing' ? { ...check, timeoutMs: 400 } : check);
     const { seen, now } = await follow(service, 'sick');
     await until('it passes', () => seen.at(-1) === 'PASSING');
     await until('it was probed again', () => unhealthy.probes > 1);
-    const start = performance.now();
     await fails(unhealthy);
     await until('it fails', () => seen.at(-1) === 'FAILING');
-    expect(performance.now() - start).toBeLessThan(fall * intervalMs + timeoutMs + 1_000);
     expect(now()?.healthReason).toMatch(reason);
   });
 

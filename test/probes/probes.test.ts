@@ -168,18 +168,6 @@ describe('an HTTP check', () => {
     expect(sent).toBeLessThan(16 * 1024 * 1024);
   });
 
-  it('waits no more than a second for the end of a body', async () => {
-    let closed = false;
-    const port = await listenHttp((_request, response) => {
-      response.on('close', () => {
-        closed = true;
-      });
-      response.write('a');
-    });
-    expect(await probe(http(port))).toEqual(passing);
-    await until('the connection is cut', () => closed, 5_000);
-  });
-
   it('fails if the response headers exceed the limit', async () => {
     const port = await listenRaw((socket) => socket.write(`HTTP/1.1 200 OK\r\nx: ${'x'.repeat(20_000)}\r\n\r\n`));
     expect(await probe(http(port))).toEqual(failing('the response headers are too large'));

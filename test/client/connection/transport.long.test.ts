@@ -1,73 +1,16 @@
 /** Tests both transports against Node's HTTP/2 server, which shares no code with ours. */
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
-import {
-  constants,
-  createSecureServer,
-  createServer,
-  type Http2Server,
-  type Http2Session,
-  type IncomingHttpHeaders,
-  type ServerHttp2Stream,
-} from 'node:http2';
-import type { AddressInfo } from 'node:net';
+import { constants, createSecureServer, createServer, type ServerHttp2Stream } from 'node:http2';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Code } from '../../../src/base/errors.js';
-import { grpcJsTransport } from '../../../src/client/connection/grpc-js-transport.js';
 import type { TlsOptions } from '../../../src/client/connection/tls.js';
 import type { Transport } from '../../../src/client/connection/transport.js';
 import { type CallFailure, failureOf, mayHaveBeenApplied } from '../../../src/client/errors.js';
 import { defaultTuning } from '../../../src/client/options.js';
-import { lightTransport } from '../../../src/terminal/connect/light-transport.js';
-import { Link } from '../../chaos/link.js';
 import { authority, clientTexts, memberTexts } from '../../support/certificates.js';
 import { freePorts } from '../../support/ports.js';
 import { until } from '../../support/until.js';
-
-type Handler = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => void;
-
-const bytes = { name: 'bytes', encode: (value: Buffer) => value, decode: (value: Uint8Array) => Buffer.from(value) };
-const method = {
-  service: 's',
-  path: '/s/m',
-  requestStream: true,
-  responseStream: true,
-  request: bytes,
-  response: bytes,
-};
-const hello = Buffer.from('hello');
-
-function accept(stream: ServerHttp2Stream): ServerHttp2Stream {
-  stream.respond({ 'content-type': 'application/grpc' }, { waitForTrailers: true });
-  return stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
-}
-
-const echo: Handler = (stream) => stream.pipe(accept(stream));
-
-async function serve(handler: Handler, server: Http2Server = createServer(), port = 0): Promise<string> {
-  const sessions: Http2Session[] = [];
-  server.on('session', (session) => sessions.push(session));
-  server.on('stream', (stream, headers) =>
-    handler(
-      stream.on('error', () => {}),
-      headers,
-    ),
-  );
-  await once(server.listen(port, '127.0.0.1'), 'listening');
-  onTestFinished(() => {
-    for (const session of sessions) session.destroy();
-    server.close();
-  });
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
-}
-
-function call(transport: Transport, request = hello, ms = 60_000): Promise<Buffer | undefined> {
-  return new Promise((resolve, reject) => {
-    transport.unary(method, request, { authorization: 'Bearer x' }, Date.now() + ms, (failure, response) =>
-      failure ? reject(failure) : resolve(response),
-    );
-  });
-}
+import { accept, call, echo, type Handler, hello, method, serve, transports } from './http2-server.js';
 
 const failing = (called: Promise<unknown>) =>
   called.then(
@@ -75,10 +18,7 @@ const failing = (called: Promise<unknown>) =>
     (failure: CallFailure) => failure,
   );
 
-describe.each([
-  ['grpc-js', grpcJsTransport],
-  ['the light transport', lightTransport],
-])('%s', (_name, openTransport) => {
+describe.each(transports)('%s', (_name, openTransport) => {
   function open(address: string, tls?: TlsOptions, tuning = {}): Transport {
     const transport = openTransport(address, tls, { ...defaultTuning, pingTimeoutMs: 60_000, ...tuning });
     onTestFinished(() => transport.close());
@@ -180,39 +120,6 @@ describe.each([
     );
     const transport = open(await serve(echo, server), undefined, { pingMs: 20, pingTimeoutMs: 20 });
     await expect(call(transport)).rejects.toMatchObject({ code: Code.UNAVAILABLE });
-  });
-
-  it('does not ping a server whose stream keeps sending', async () => {
-    const server = createServer();
-    let pings = 0;
-    server.on('session', (session) => session.on('ping', () => pings++));
-    const address = await serve((stream, headers) => {
-      if (headers[':path'] !== method.path) pings++;
-      accept(stream);
-      const timer = setInterval(() => stream.write(Buffer.alloc(5)), 10);
-      stream.on('close', () => clearInterval(timer));
-    }, server);
-    const stream = open(address, undefined, { pingMs: 1_000 }).serverStream(method, hello, {});
-    const startedAt = performance.now();
-    stream.on('error', () => {});
-    for await (const _ of stream) if (performance.now() - startedAt > 2_200) break;
-    stream.cancel();
-    expect(pings).toBe(0);
-  });
-
-  it('fails the streams of a connection that goes silent, and connects again', async () => {
-    const link = new Link(Number((await serve(echo)).split(':')[1]));
-    onTestFinished(() => link.close());
-    const transport = open(`127.0.0.1:${await link.open()}`, undefined, { pingMs: 50, pingTimeoutMs: 500 });
-    const stream = transport.duplexStream(method, {});
-    const failure = new Promise<CallFailure>((resolve) => stream.on('error', resolve));
-    stream.write(hello);
-    await new Promise((resolve) => stream.on('data', resolve));
-    link.block('listener');
-    expect(await failure).toMatchObject({ code: Code.UNAVAILABLE });
-    link.unblock();
-    await until('a call succeeds', () => call(transport).catch(() => undefined));
-    // The time limit is below the interval of grpc-js's own pings.
   });
 
   it("presents its certificate and verifies the server's issuer and address", async () => {

@@ -151,11 +151,18 @@ describe('a malformed query', () => {
     expect(ask(known, name, 'A', 'udp', { additionals: records.slice(1) })).toMatchObject({ rcode: 'NOERROR' });
   });
 
-  test('made of chained compression pointers is rejected quickly', () => {
-    const query = pointers();
-    const begin = performance.now();
+  test('made of chained compression pointers is rejected after a few reads', () => {
+    let reads = 0;
+    const query = new Proxy(pointers(), {
+      get(bytes, key) {
+        reads++;
+        const value: unknown = Reflect.get(bytes, key);
+        return typeof value === 'function' ? value.bind(bytes) : value;
+      },
+    });
     expect(read(respondTo(query, 'tcp', known))).toMatchObject({ rcode: 'FORMERR' });
-    expect(performance.now() - begin).toBeLessThan(500);
+    // The query has about 4,000 records and 8,000 pointers.
+    expect(reads).toBeLessThan(100);
   });
 
   test('gets NOTIMP for an opcode other than QUERY', () => {

@@ -1,4 +1,5 @@
 import dns from 'node:dns';
+import { once } from 'node:events';
 import { Server, ServerCredentials, status } from '@grpc/grpc-js';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { ExitCode, FatalError } from '../../../src/base/errors.js';
@@ -12,6 +13,7 @@ import { encodeEnvelope } from '../../../src/replica/transport/messages.js';
 import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import { freePorts } from '../../support/ports.js';
 import { until } from '../../support/until.js';
+import { freezeTime, untilWithin } from '../../support/virtual-time.js';
 import { A, B, C, chunksOf, heartbeat, meta, newcomer, Recorder, Warnings } from './fixture.js';
 import { type Cleanups, countingPeer, listener, rawStream, sendBytes, spawnPeer, threadedPeer } from './raw-peer.js';
 import { transportSuite } from './transport-suite.js';
@@ -275,38 +277,29 @@ describe('GrpcTransport', () => {
   });
 
   describe('when connections fail', () => {
-    it('reports immediately that a peer process was killed', async () => {
+    it('reports that a peer process was killed, without a reconnect backoff', async () => {
+      freezeTime();
       const { create, addressOf } = await cluster();
+      const child = await spawnPeer(addressOf(B), cleanups);
       const recorder = await start(create(A));
-      // Other processes may hog the CPU, so retry until one measurement is below the minimum reconnect backoff.
-      let fastest = Number.POSITIVE_INFINITY;
-      for (let round = 0; fastest >= 30 && round < 20; round++) {
-        const child = await spawnPeer(addressOf(B), cleanups);
-        await until('A is connected', () => recorder.events.at(-1) === 'connected b');
-        const told = new Promise<number>((resolve) => {
-          recorder.onDisconnected = (id, refused) => {
-            recorder.events.push('disconnected');
-            if (id === B && refused) resolve(performance.now());
-          };
-        });
-        const killed = performance.now();
-        child.kill('SIGKILL');
-        fastest = Math.min(fastest, (await told) - killed);
-      }
-      expect(fastest).toBeLessThan(30);
+      await untilWithin(0, 'A is connected', () => recorder.events.at(-1) === 'connected b');
+      child.kill('SIGKILL');
+      await once(child, 'exit');
+      // The shortest backoff is 25 ms. A dying process may still accept a connection, which is retried sooner.
+      await untilWithin(20, 'A knows that B is gone', () => recorder.events.at(-1) === 'disconnected b refused');
     });
 
     it('skips the backoff and reconnects when a returning peer connects', async () => {
-      const { create, addressOf } = await cluster();
-      const a = await start(create(A));
-      const closing = await listener(addressOf(B), (socket) => socket.destroy(), cleanups);
-      // After six attempts, the backoff is near its maximum.
-      await until('A has tried six times', () => closing.count >= 6);
-      closing.close();
-      const recorder = await start(create(B));
-      const began = performance.now();
-      await until('both are connected', () => a.events.length === 1 && recorder.events.length === 1);
-      expect(performance.now() - began).toBeLessThan(400);
+      freezeTime();
+      const { create } = await cluster();
+      const [a, before, b] = [create(A), create(B), create(B)];
+      await start(before);
+      const recorder = await start(a);
+      await untilWithin(0, 'A is connected', () => a.isConnected(B));
+      await before.stop();
+      await untilWithin(0, 'A is backing off', () => recorder.events.at(-1) === 'disconnected b refused');
+      await start(b);
+      await untilWithin(0, 'both are connected', () => a.isConnected(B) && b.isConnected(A));
     });
 
     it("reconnects to a moved peer if either side knows the other's address", async () => {
@@ -345,14 +338,23 @@ describe('GrpcTransport', () => {
     });
 
     it('times out on a port that accepts but never responds, and stops without waiting for it', async () => {
+      freezeTime();
       const { create, addressOf } = await cluster();
-      const silent = await listener(addressOf(B), () => undefined, cleanups);
+      let [handshakes, closed] = [0, 0];
+      await listener(
+        addressOf(B),
+        (socket) => socket.once('data', () => handshakes++).once('close', () => closed++),
+        cleanups,
+      );
       const transport = create(A);
       const recorder = await start(transport);
-      await until('A has tried again', () => silent.count >= 2);
-      const before = performance.now();
-      await transport.stop();
-      expect(performance.now() - before).toBeLessThan(1_000);
+      await untilWithin(0, 'A has sent its handshake', () => handshakes === 1);
+      // The handshake timeout, and the first backoff.
+      vi.advanceTimersByTime(3_000 + 50);
+      await untilWithin(0, 'A has tried again', () => handshakes === 2);
+      let isStopped = false;
+      void transport.stop().then(() => (isStopped = true));
+      await untilWithin(0, 'A has stopped', () => isStopped && closed === 2);
       expect(recorder.events).toEqual([]);
     });
 

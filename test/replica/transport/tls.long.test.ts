@@ -122,7 +122,6 @@ describe('members with certificates', () => {
       await until(
         'both have logged a warning',
         () => ours.lines.some((line) => ourWords.test(line)) && theirs.lines.some((line) => theirWords.test(line)),
-        5_000,
       ).catch(() => undefined);
       expect(ours.lines).toContainEqual(expect.stringMatching(ourWords));
       expect(theirs.lines).toContainEqual(expect.stringMatching(theirWords));

@@ -201,6 +201,24 @@ describe('health checks', () => {
     expect(healths()).toEqual(ports.map(() => health));
   });
 
+  it.each([
+    ['down', 3 * 1_000],
+    ['silent', 3 * 1_000 + 400],
+  ] as const)('mark an instance that is %s as FAILING after %i ms at most', async (state, limitMs) => {
+    world = await new World().start(3);
+    const { port } = world.register('a', { checks: [tcp] });
+    await world.pass(2_000);
+    // The worst case: the instance fails just after a probe.
+    const probes = () => world.members.flatMap((member) => member.probes.get(port)?.startTimes ?? []);
+    for (const { length } = probes(); probes().length === length; ) await world.pass(1);
+    await world.pass(1);
+    world[state].add(port);
+    await world.pass(limitMs - 50);
+    expect(world.health()).toEqual({ a: PASSING });
+    await world.pass(50);
+    expect(world.health()).toEqual({ a: FAILING });
+  });
+
   it('cover existing and newly registered instances', async () => {
     world = new World();
     world.register('before', { checks: [tcp] });

@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { Client, type ClientReadableStream, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { service } from 'grpc-health-check';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Code } from '../../src/base/errors.js';
+import { freezeTime, untilWithin } from '../support/virtual-time.js';
 import { type Api, startApi } from './api-client.js';
 
 let api: Api;
@@ -12,6 +13,7 @@ beforeEach(async () => {
   client = new Client(`127.0.0.1:${api.server.port}`, credentials.createInsecure());
 });
 afterEach(async () => {
+  vi.useRealTimers();
   client.close();
   await api.stop();
 });
@@ -87,10 +89,10 @@ describe('grpc.health.v1.HealthService', () => {
     const stream = watch();
     stream.on('error', () => {});
     expect(await next(stream)).toBe('SERVING');
-    const started = performance.now();
-    const stopped = api.server.stop(10_000);
+    freezeTime();
+    let isStopped = false;
+    void api.server.stop(10_000).then(() => (isStopped = true));
     expect(await next(stream)).toBe('NOT_SERVING');
-    await stopped;
-    expect(performance.now() - started).toBeLessThan(2_000);
+    await untilWithin(2_000, 'the server has stopped', () => isStopped);
   });
 });
