@@ -5,12 +5,13 @@ import { type Exit, Reports } from '../../../src/replica/watch/reports.js';
 import type { Documents } from '../../../src/replica/watch/subscriptions.js';
 import { versionFor } from '../../../src/server/releases/served-version.js';
 import { bytes, grant, leaseId, text } from '../../core/machine/builders.js';
+import type { Callers } from './callers.js';
 import { type Cluster, namespace } from './cluster.js';
 import type { SimulatedPrometheus } from './prometheus.js';
 import { isSilence, isTolerated, patienceMs, showsInRequests } from './promises.js';
 import { type Build, serve } from './requests.js';
 import { type Change, type Dice, type Effect, type Harm, type Service, tickMs } from './scenario.js';
-import { Course } from './workload.js';
+import { Course, shareInBursts } from './workload.js';
 
 export interface Surroundings {
   readonly cluster: Cluster;
@@ -18,7 +19,7 @@ export interface Surroundings {
   readonly dice: Dice;
   readonly changes: readonly Change[];
   readonly scrapeMs: number;
-  readonly seed: number;
+  readonly callers: Callers | undefined;
   /** The values that currently harm programs other than their own. */
   readonly spreading: readonly Exposure[];
   readonly programs: readonly Program[];
@@ -72,6 +73,7 @@ export class Program {
   private suffering: { readonly from: Exposure; readonly sinceMs: number } | undefined;
   private readonly versions = new Map<string, string>();
   private readonly phaseMs: number;
+  private readonly burstPhaseMs: number;
   private watches: Watch[] = [];
   private startsAtMs = 0;
   private readonly stopsAtMs: number[] = [];
@@ -95,7 +97,9 @@ export class Program {
     this.phaseMs = around.dice.time(0, 60_000);
     const draw = () => (spread ? around.dice.between(1, spread) : 1);
     this.build = { load: draw(), slowness: draw() };
-    this.course = service.workload && new Course(service, service.workload, around, this.peers.length);
+    this.course = service.workload && new Course(service.workload, around, this.peers.length);
+    const periodMs = around.changes.find(({ harm }) => harm?.bursts)?.harm?.bursts?.everyMs;
+    this.burstPhaseMs = periodMs ? around.dice.random() * periodMs : 0;
   }
 
   private get nowMs(): number {
@@ -272,11 +276,15 @@ export class Program {
 
   private effects(): Effect[] {
     const effects = this.unrelatedEffects();
-    for (const { change } of this.causes()) if (change.harm) effects.push(change.harm);
+    for (const { change } of this.causes()) {
+      const { harm } = change;
+      if (harm?.bursts) effects.push({ ...harm, share: shareInBursts(harm.bursts, this.nowMs + this.burstPhaseMs) });
+      else if (harm) effects.push(harm);
+    }
     return effects;
   }
 
-  private has(symptom: Harm['symptom']): boolean {
+  has(symptom: Harm['symptom']): boolean {
     return this.effects().some((each) => each.symptom === symptom);
   }
 

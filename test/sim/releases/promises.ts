@@ -14,9 +14,9 @@ export function isBad(change: Change): boolean {
 }
 
 /** Returns true if the request counts of one instance must reveal the harm. */
-export function showsInRequests({ symptom, share = 1, factor = 1 }: Harm, service: Service): boolean {
+export function showsInRequests({ symptom, share = 1, factor = 1, bursts }: Harm, service: Service): boolean {
   const { reportsCounts, traffic, outcomes, size } = service;
-  if (!reportsCounts || traffic < 10) return false;
+  if (!reportsCounts || traffic < 10 || bursts) return false;
   const isLarge = share >= (traffic >= 100 ? 0.3 : 0.7);
   // Without a control group, a service whose requests stop may just have lost its callers.
   const showsSilence = traffic >= 100 && size > 1;
@@ -46,7 +46,7 @@ export function wouldShow(change: Change, service: Service): boolean {
   const { name, model, check, job, traffic, reportsCounts, outcomes } = service;
   if (!harm?.services.includes(name) || isTolerated(change)) return false;
   if (job && (!job.isNamed || job.everyMs > 40_000)) return false;
-  if (harm.victims === 'others') return false;
+  if (harm.victims === 'others' || harm.bursts) return false;
   const { symptom, share = 1 } = harm;
   const hasMetrics = service.isScraped && conditions.length > 0;
   // As a group, the canaries reveal a smaller share than one instance does.
@@ -62,6 +62,7 @@ export function wouldShow(change: Change, service: Service): boolean {
     'slows requests': false,
     'breaks metrics': hasMetrics,
     'stops serving': (reportsCounts && traffic >= 100) || hasMetrics,
+    'drives callers away': service.workload?.callers !== undefined,
   };
   return shows[symptom] || showsInRequests(harm, service);
 }

@@ -51,8 +51,11 @@ export interface Workload {
   readonly bursts?: { readonly everyMs: number; readonly forMs: number };
   /** Loading any version empties the cache. The share of misses then halves again and again. */
   readonly cache?: { readonly missMs: number; readonly halfLifeMs: number };
-  /** Each caller has one long-lived connection, which it moves to a random instance from time to time. */
-  readonly callers?: { readonly count: number; readonly moveEveryMs: number };
+  /**
+   * Each caller has one long-lived connection, which it moves to a random instance from time to time. If `doReturn` is
+   * set, a caller that a value has driven away returns as soon as the value is gone.
+   */
+  readonly callers?: { readonly count: number; readonly moveEveryMs: number; readonly doReturn?: boolean };
   /** When the callers stop sending requests. */
   readonly endsAtMs?: number;
 }
@@ -74,7 +77,9 @@ export interface Effect {
 }
 
 export interface Harm extends Effect {
-  readonly symptom: Symptom | 'rejects' | 'exits' | 'breaks metrics' | 'stops serving';
+  readonly symptom: Symptom | 'rejects' | 'exits' | 'breaks metrics' | 'stops serving' | 'drives callers away';
+  /** Set if it hits only for a moment, at regular times that differ between instances. */
+  readonly bursts?: { readonly everyMs: number; readonly forMs: number };
   /** A value can exhaust a resource that the programs of `services` share. By default, it harms only its own program. */
   readonly victims?: 'others' | 'everyone';
   readonly onset: 'at once' | 'late' | 'at the next start';
@@ -90,8 +95,15 @@ export interface Change {
   readonly steps: readonly (Partial<Step> & Pick<Step, 'forMs'>)[];
   readonly policy?: 'requireSignal' | 'requireTraffic';
   readonly tolerate?: readonly SideEffect[];
-  /** A stored scenario may demand more than the properties do: the end, its reason, and the number of suspensions. */
-  readonly expected?: { readonly state: ReleaseState; readonly why?: string; readonly suspensions?: number };
+  /**
+   * A stored scenario may demand more than the properties do: the end, its reason, and the number of suspensions. Without
+   * a state, either end is right, and `why` is the reason for the first suspension.
+   */
+  readonly expected?: {
+    readonly state?: ReleaseState;
+    readonly why?: string;
+    readonly suspensions?: number | undefined;
+  };
   readonly conditions: readonly string[];
   readonly harm?: Harm | undefined;
   /** A service that is broken from the start, and works again with this value. */

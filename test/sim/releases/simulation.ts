@@ -7,6 +7,7 @@ import { displayText } from '../../../src/core/model/messages/display.js';
 import { currentStep, isOpen, isSuspended } from '../../../src/core/model/releases/release.js';
 import { publish } from '../../core/machine/builders.js';
 import { changes } from '../../core/machine/release-builders.js';
+import { Callers } from './callers.js';
 import { Cluster } from './cluster.js';
 import { type Exposure, Program } from './program.js';
 import { SimulatedPrometheus } from './prometheus.js';
@@ -33,6 +34,7 @@ export class FleetSimulation {
   readonly programs: Program[] = [];
   leaderlessAtMs = 0;
   readonly trials: Trial[] = [];
+  private readonly callers = new Map<Service, Callers>();
   private readonly timers = new Map<number, (() => void)[]>();
   private readonly logged = new Map<Trial, string>();
 
@@ -74,6 +76,7 @@ export class FleetSimulation {
       cluster.advance(nowMs);
       for (const action of this.timers.get(nowMs) ?? []) action();
       this.spreading.splice(0, this.spreading.length, ...this.programs.flatMap((each) => each.spreading()));
+      this.moveCallers();
       for (const program of this.programs) program.tick();
       if (!cluster.hasLeader) this.leaderlessAtMs = nowMs;
       await this.analyze();
@@ -89,16 +92,28 @@ export class FleetSimulation {
   }
 
   private prepare(): void {
-    const { services, noise, versions, upgradeAtMs } = this.scenario;
+    const { services, noise, versions, upgradeAtMs, seed } = this.scenario;
     const documents = [...new Set(services.flatMap((each) => each.documents))];
     for (let version = 0; version < versions; version++)
       this.cluster.run(publish(changes(Object.fromEntries(documents.map((key) => [key, `stable${version}`])))));
-    for (const service of services) for (let count = 0; count < service.size; count++) this.add(service);
+    for (const service of services) {
+      const { workload, size } = service;
+      if (workload?.callers) this.callers.set(service, new Callers(workload.callers, size, seed));
+      for (let count = 0; count < size; count++) this.add(service);
+    }
     for (const each of noise) this.after(each.atMs, () => this.disturb(each));
     if (upgradeAtMs !== undefined) this.after(upgradeAtMs, () => this.cluster.upgrade());
     this.prometheus.onViolation = (ids, release) => {
       for (const program of this.programs) if (ids.includes(program.id)) program.show('fails requests', release);
     };
+  }
+
+  private moveCallers(): void {
+    for (const [service, callers] of this.callers) {
+      const own = this.programs.filter((each) => each.service === service);
+      const welcoming = own.flatMap((each, at) => (each.has('drives callers away') ? [] : at));
+      callers.move(this.cluster.nowMs, welcoming);
+    }
   }
 
   private async analyze(): Promise<void> {
@@ -144,6 +159,7 @@ export class FleetSimulation {
       dice,
       programs,
       spreading,
+      callers: this.callers.get(service),
       ...scenario,
       log: (line: string) => this.log(line),
     };

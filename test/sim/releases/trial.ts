@@ -43,6 +43,7 @@ export class Trial {
   private last: Release | undefined;
   private pausedAtMs: number | undefined;
   private readonly suspensions = new Set<number | undefined>();
+  private firstSuspendedFor: string | undefined;
   private wasBlocked: boolean | undefined;
   private readonly shown = new Map<Exposure, string>();
   private readonly peaks = new Map<Service, number>();
@@ -101,6 +102,7 @@ export class Trial {
     const { nowMs } = this.world.cluster;
     this.hasEnded = !isOpen(release);
     if (isSuspended(release)) this.suspensions.add(release.undo?.suspendedAt);
+    if (isSuspended(release)) this.firstSuspendedFor ??= release.why;
     if (release.undo) this.stoppedAtMs ??= nowMs;
     if (release.state === 'WAITING' && !release.awaitsApproval) this.pausedAtMs ??= nowMs;
   }
@@ -128,9 +130,11 @@ export class Trial {
 
   private checkExpectation(): void {
     if (!this.change.expected) return;
-    const { state, why = '', suspensions = this.suspensions.size } = this.change.expected;
     const { release } = this;
-    if (release.state !== state || !displayText(release.why).includes(why) || suspensions !== this.suspensions.size)
+    const { state, why = '', suspensions = this.suspensions.size } = this.change.expected;
+    const hasEnded = state ? release.state === state : this.hasEnded;
+    const reason = displayText(state ? release.why : (this.firstSuspendedFor ?? ''));
+    if (!hasEnded || !reason.includes(why) || suspensions !== this.suspensions.size)
       throw this.violation(
         'progress',
         'an unexpected end',
@@ -186,7 +190,8 @@ export class Trial {
     // Another bad value can mask this one.
     if (this.world.scenario.changes.some((each) => each !== this.change && each.harm)) return;
     const missed = this.readers.find(isClear);
-    if (missed && harm.onset === 'at once')
+    const hasSetIn = harm.onset === 'at once' || (harm.symptom === 'drives callers away' && harm.onset === 'late');
+    if (missed && hasSetIn)
       throw this.violation(
         'containment',
         `promoted although it ${this.harmText}${missed.job ? ' in a job' : ''}`,

@@ -1,7 +1,7 @@
 /** Plays a service's workload for one instance. */
-import { seededRandom } from '../../../src/base/random.js';
+import type { Callers } from './callers.js';
 import type { Build } from './requests.js';
-import { type Dice, type Service, tickMs, type Workload } from './scenario.js';
+import { type Dice, type Harm, tickMs, type Workload } from './scenario.js';
 
 /** The share of requests that miss a warm cache. */
 const usualMisses = 0.05;
@@ -12,9 +12,8 @@ export class Course {
 
   /** @param position the instance's index within its service */
   constructor(
-    private readonly service: Service,
     private readonly workload: Workload,
-    private readonly around: { readonly dice: Dice; readonly seed: number },
+    private readonly around: { readonly dice: Dice; readonly callers: Callers | undefined },
     private readonly position: number,
   ) {
     this.burstAtMs = this.burstGapMs();
@@ -29,25 +28,11 @@ export class Course {
     const { cache, endsAtMs = nowMs } = this.workload;
     const cold = cache && 2 ** ((this.emptiedAtMs - nowMs + tickMs / 2) / cache.halfLifeMs);
     return {
-      load: nowMs > endsAtMs ? 0 : (this.loadOfCallers(nowMs) ?? load),
+      load: nowMs > endsAtMs ? 0 : (this.around.callers?.loadOf(this.position) ?? load),
       slowness,
       misses: cold === undefined ? 0 : usualMisses + (1 - usualMisses) * cold,
       burst: this.burstShare(nowMs),
     };
-  }
-
-  /** All instances must agree on where a caller is, so its moves depend only on the scenario's seed. */
-  private loadOfCallers(nowMs: number): number | undefined {
-    if (!this.workload.callers) return undefined;
-    const { count, moveEveryMs } = this.workload.callers;
-    const { size } = this.service;
-    const random = (caller: number, move: number) => seededRandom(this.around.seed + 1_000 * caller + move)();
-    let connected = 0;
-    for (let caller = 0; caller < count; caller++) {
-      const moves = Math.ceil(nowMs / moveEveryMs + random(caller, 0));
-      if (Math.floor(random(caller, moves) * size) === this.position) connected++;
-    }
-    return (connected * size) / count;
   }
 
   private burstShare(nowMs: number): number {
@@ -66,6 +51,12 @@ export class Course {
     const { bursts } = this.workload;
     return bursts ? -bursts.everyMs * Math.log(1 - this.around.dice.random()) : Number.POSITIVE_INFINITY;
   }
+}
+
+/** Returns the share of the tick that ends at `nowMs` in which harm that comes in bursts hits. */
+export function shareInBursts({ everyMs, forMs }: NonNullable<Harm['bursts']>, nowMs: number): number {
+  const hitMsUntil = (ms: number) => Math.floor(ms / everyMs) * forMs + Math.min(ms % everyMs, forMs);
+  return (hitMsUntil(nowMs) - hitMsUntil(nowMs - tickMs)) / tickMs;
 }
 
 export function drawDuration(dice: Dice, { routes, sigma, cache }: Workload, misses: number): number {
