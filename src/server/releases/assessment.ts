@@ -16,6 +16,7 @@ import type { PeerFindings } from './peers.js';
 import { summariesOf } from './request-summary.js';
 import type { RequestFindings } from './requests.js';
 import type { ServiceTrend } from './service-trend.js';
+import type { Silence } from './silence.js';
 
 /** All that one round has found out about a service. */
 export interface Measurements {
@@ -46,6 +47,7 @@ export interface Failure {
   readonly outcome?: Outcome | 'silence' | undefined;
   readonly reference?: Reference | undefined;
   readonly lastedMs?: number | undefined;
+  readonly silence?: Silence | undefined;
 }
 
 export interface Assessment extends Measurements {

@@ -37,8 +37,11 @@ export interface Worsening {
 export const noCalls: CallCounts = { calls: 0, errors: 0 };
 export const minCalls = 20;
 export const minErrors = 5;
-/** In standard errors. The test runs every few seconds, so harm at 3 would stop several good releases in a hundred. */
-export const scores = { suspected: 2.5, harm: 4, certain: 6 } as const;
+/**
+ * In standard errors. The test runs every few seconds, so harm at 3 would stop several good releases in a hundred. The
+ * count of bursts changes only with each burst, so 3 is enough for that.
+ */
+export const scores = { suspected: 2.5, burstHarm: 3, harm: 4, certain: 6 } as const;
 /** The smallest rises that count. Callers cause refusals and slow requests too, so these need more. */
 export const margins = { errors: 0.01, peerErrors: 0.05, consumerErrors: 0.2, refusals: 0.2, slowdown: 0.1 } as const;
 
@@ -46,6 +49,8 @@ export const margins = { errors: 0.01, peerErrors: 0.05, consumerErrors: 0.2, re
 const firstSlowBucket = durationBucket(64);
 /** The longest pause that counts as one event, as a share of an interval. */
 const pauseShare = 0.6;
+/** A burst is a rise of the error rate by this much, from one interval to the next. */
+const burstMargin = 0.1;
 /** A slowdown that halves within this time is a warm-up. */
 const warmupHalfLifeMs = 60_000;
 
@@ -75,9 +80,9 @@ function inSpan(
   margin: number,
 ): Worsening | undefined {
   const total = sumOfCounts(span);
-  const { shareOf, own, usual, extent, text } = measure(outcome, total, reference.counts, shiftOf(reference));
-  // While many requests fail everywhere, groups differ merely because they report at different times.
-  if (own.hits < minErrors || extent < Math.max(margin, outcome === 'errors' ? rateOf(usual) / 2 : 0)) return undefined;
+  const measured = measure(outcome, total, reference.counts, shiftOf(reference));
+  if (!exceedsMargin(outcome, measured, margin)) return undefined;
+  const { shareOf, own, usual, extent, text } = measured;
   const shares = span.map(shareOf);
   const score = Math.min(gScore(own, usual), intervalScore(shares, extent));
   // So few intervals say little about the variance, so the rise must be more than one pause can explain.
@@ -98,11 +103,54 @@ function inSpan(
   return { outcome, reference, why: text(), extent, score, lastedMs: (span.length - 1) * limits.reportEveryMs, isHarm };
 }
 
+function exceedsMargin(outcome: Outcome, { own, usual, extent }: Measure, margin: number): boolean {
+  // While many requests fail everywhere, groups differ merely because they report at different times.
+  return own.hits >= minErrors && extent >= Math.max(margin, outcome === 'errors' ? rateOf(usual) / 2 : 0);
+}
+
 /** Returns true if clearly more is left of the early excess than a warm-up would leave. */
 function outlastsWarmup(early: Share, late: Share, usualRate: number, apartMs: number): boolean {
   const left = 2 ** (-apartMs / warmupHalfLifeMs);
   const surplus = rateOf(late) - usualRate - left * (rateOf(early) - usualRate);
   return surplus >= 3 * Math.sqrt(varianceOf(late) + left ** 2 * varianceOf(early));
+}
+
+export interface Bursts extends Share {
+  /** The number of intervals in which any began. A pause that hits a whole group is one event. */
+  readonly times: number;
+}
+
+/** Counts the bursts of errors that began in one consumer's last intervals, among the intervals that could show one. */
+export function burstsIn(intervals: readonly CallCounts[], last: number): Share {
+  const share = { hits: 0, of: 0 };
+  for (let at = Math.max(1, intervals.length - last); at < intervals.length; at++) {
+    const [before = noCalls, counts = noCalls] = [intervals[at - 1], intervals[at]];
+    if (counts.calls < minCalls) continue;
+    share.of++;
+    if (counts.errors >= minErrors && isAbove('errors', counts, before, burstMargin)) share.hits++;
+  }
+  return share;
+}
+
+/**
+ * A group's own bursts make its intervals vary, and so would excuse themselves. They are chance only if the stable version
+ * has about as many, so this test takes each burst as a sample.
+ */
+export function worseningInBursts(
+  { total, bursts }: { readonly total: CallCounts; readonly bursts: Bursts },
+  stableBursts: Share,
+  stable: Stable,
+): Worsening | undefined {
+  const score = gScore(bursts, stableBursts);
+  if (bursts.times < 2 || rateOf(bursts) <= rateOf(stableBursts) || score < scores.suspected) return undefined;
+  const reference = referenceOf('errors', stable);
+  // An instance may have had bursts of its own before the release.
+  const rises = [reference.counts, stable.ownPast].map((each) => measure('errors', total, each, 0));
+  if (!rises.every((each) => exceedsMargin('errors', each, margins.errors))) return undefined;
+  const extent = Math.min(...rises.map((each) => each.extent));
+  const why = `${bursts.hits} of ${bursts.of} reports showed a burst of errors, against ${stableBursts.hits} of ${stableBursts.of}`;
+  const isHarm = bursts.times >= 3 && score >= scores.burstHarm;
+  return { outcome: 'errors', reference, why, extent, score: Math.min(score, scores.harm), lastedMs: 0, isHarm };
 }
 
 /** Needs only half the margin and no significance, because it is a recovery that must be shown. */

@@ -26,6 +26,7 @@ import {
   isStarting,
   mayBeFromStart,
   mayHarmFromStart,
+  type SetAside,
   type Suspect,
   type SuspectState,
   serviceOf,
@@ -50,8 +51,8 @@ export interface Investigation {
   readonly leastMs: number;
   /** The services in which a canary's start failed or was cut short. Only another start can repeat that. */
   readonly needsStart: readonly string[];
-  /** Canaries that have lost their callers, or whose degradation has outlasted a suspension. They make way for others. */
-  readonly setAside?: readonly Pick<Suspect, 'name' | 'service'>[] | undefined;
+  /** These make way for other canaries. */
+  readonly setAside?: readonly SetAside[] | undefined;
 }
 
 export interface Attribution {
@@ -266,12 +267,15 @@ function resumeWhenQuiet(
   // A release that has healed canaries goes ahead at once, because the other retry may be unable to pass without it.
   if (ahead !== undefined && !now.services.some(({ healed }) => healed > 0))
     return { incident, finding: unsure(`suspended until release ${ahead} has been retried`), isQueued: true };
+  // A silent substitute is tried again, because the service may have no third instance.
+  const isFirst = (service: string) => !incident.setAside?.some((each) => each.service === service);
   const degraded = suspects.filter(
-    ({ outcome }, at) => others === undefined && (suspectStates[at] === 'unchanged' || outcome === 'silence'),
+    ({ outcome, service }, at) =>
+      others === undefined && (outcome === 'silence' ? isFirst(service) : suspectStates[at] === 'unchanged'),
   );
   const setAside = union(
     incident.setAside ?? [],
-    degraded.map(({ name, service }) => ({ name, service })),
+    degraded.map(({ name, service, silence }) => ({ name, service, silence })),
   );
   const resumed = { ...incident, suspects: [], suspension: undefined, retried, setAside };
   return { incident: resumed, finding: unsure('retrying the step'), action: 'resume' };

@@ -19,6 +19,7 @@ import type { Observations } from './observations.js';
 import { harmedPeers } from './peers.js';
 import { healthWithErrors, judgeRequests, type RequestMemory, tally } from './requests.js';
 import { serviceDetectionMs, trendOf } from './service-trend.js';
+import { hasIdlePeer } from './silence.js';
 
 /** Stored in the analysis result, so that a new leader can go on. Times are on the cluster clock. */
 export interface Memory {
@@ -101,6 +102,7 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
       name: cohort.name,
       ...tally(own, sumOfCounts(working), sumOfCounts(control), clock),
       healed,
+      hasIdled: own.hasIdled || hasIdlePeer(cohort, observations) || undefined,
       untriedAt,
     };
     const comparison = comparisonOf(cohort, counted, memory, round);
@@ -150,7 +152,7 @@ function comparisonOf(
   const control = observations.seriesOf(`control of ${cohort.name} since ${deliveredAt}`, thatWorked(peers));
   return {
     cohort: { ...cohort, control: peers },
-    hasSubstitutes: setAside.length > 0,
+    setAside,
     memory,
     canaries: observations.seriesOf(`canaries of ${cohort.name} since ${deliveredAt}`, working),
     control,
@@ -197,6 +199,7 @@ function freshMemory(
     control: noCalls,
     clock,
     healed: known?.healed ?? 0,
+    hasIdled: known?.hasIdled,
   };
 }
 

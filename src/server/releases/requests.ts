@@ -12,6 +12,9 @@ import {
   mostlyFails,
   referenceOf,
   scores,
+  strongest,
+  type Worsening,
+  worseningInBursts,
   worseningOf,
 } from './comparison.js';
 import type { ConsumerHealth, ExaminedConsumer } from './consumer-health.js';
@@ -27,6 +30,8 @@ export interface RequestMemory {
   /** The sums of all windows since the canaries got the release. */
   readonly canaries: CallCounts;
   readonly control: CallCounts;
+  /** True once an instance of the busy service has been idle on the stable version. */
+  readonly hasIdled?: boolean | undefined;
   /** When the last window was added, on the cluster clock. */
   readonly clock: number;
 }
@@ -78,12 +83,20 @@ export function tally(memory: RequestMemory, canaries: CallCounts, control: Call
   };
 }
 
-export function judgeRequests({ cohort, memory, canaries: series, stable, unwanted }: Comparison): RequestFindings {
+function errorsOf({ canaries, control, stable }: Comparison): Worsening | undefined {
+  return strongest([
+    worseningOf('errors', canaries.spans, referenceOf('errors', stable)),
+    worseningInBursts(canaries, control.bursts, stable),
+  ]);
+}
+
+export function judgeRequests(comparison: Comparison): RequestFindings {
+  const { cohort, memory, unwanted } = comparison;
   const { baseline } = memory;
   const [canaries, control] = [thatWorked(cohort.canaries), thatWorked(cohort.control)];
   const window = { canaries: sumOfCounts(canaries), control: sumOfCounts(control) };
   const periods = [window, memory];
-  const found = canaries.length > 0 ? worseningOf('errors', series.spans, referenceOf('errors', stable)) : undefined;
+  const found = canaries.length > 0 ? errorsOf(comparison) : undefined;
   const why = found ? `on the canaries, ${found.why} on the stable version` : '';
   const served = Math.max(...periods.map((each) => each.canaries.calls - each.canaries.errors));
   const hasSuccess = periods.some(({ canaries: own }) => own.calls - own.errors > (own.outcomes?.refused ?? 0));

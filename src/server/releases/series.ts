@@ -2,7 +2,9 @@
 import { type CallCounts, sumOfCounts } from '../../base/documents/outcomes.js';
 import { limits } from '../../base/limits.js';
 import { isAFifth } from './cohort.js';
+import { type Bursts, burstsIn } from './comparison.js';
 import type { ReleaseConsumer } from './consumer-list.js';
+import { type Share, sumOfShares } from './shares.js';
 
 type Counted = CallCounts & Pick<ReleaseConsumer, 'intervals'>;
 type Member = Counted & Pick<ReleaseConsumer, 'name' | 'enteredAt'>;
@@ -41,6 +43,7 @@ export function recentSpans(window: readonly CallCounts[]): CallCounts[][] {
 
 export class Series {
   private intervals: CallCounts[] = [];
+  private burstsByInterval: Share[] = [];
   private window: readonly CallCounts[] = [];
   private members = new Set<string>();
   private addedAt = Number.NEGATIVE_INFINITY;
@@ -57,6 +60,8 @@ export class Series {
     const due = Math.floor((clock - this.addedAt) / reportEveryMs);
     if (due > 0) {
       this.intervals = [...this.intervals, ...this.window.slice(-due)].slice(-maxLength);
+      const bursts = sumOfShares(group.map(({ intervals = [] }) => burstsIn(intervals, due)));
+      this.burstsByInterval = [...this.burstsByInterval, bursts].slice(-maxLength);
       this.addedAt = clock;
     }
     return this;
@@ -64,11 +69,24 @@ export class Series {
 
   clear(): void {
     this.intervals = [];
+    this.burstsByInterval = [];
     this.addedAt = Number.NEGATIVE_INFINITY;
   }
 
   get total(): CallCounts {
     return sumOfCounts(this.intervals);
+  }
+
+  /** Counted for each consumer, because the sum of a large group hides them. */
+  get bursts(): Bursts {
+    return {
+      ...sumOfShares(this.burstsByInterval),
+      times: this.burstsByInterval.filter(({ hits }) => hits > 0).length,
+    };
+  }
+
+  last(length: number): CallCounts[] {
+    return this.intervals.slice(-length);
   }
 
   /** Short spans show sudden harm, and long ones slight harm. Their lengths double up to that of the whole series. */

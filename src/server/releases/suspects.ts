@@ -5,10 +5,10 @@ import type { Assessment, Failure } from './assessment.js';
 import { isAFifth, thatWorked } from './cohort.js';
 import { isAbove, margins, staysWorse } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
-import { isSilent } from './degradations.js';
 import type { Observations } from './observations.js';
+import { isSilent } from './silence.js';
 
-export interface Suspect extends Pick<Failure, 'seenIn' | 'outcome' | 'reference'> {
+export interface Suspect extends Pick<Failure, 'seenIn' | 'outcome' | 'reference' | 'silence'> {
   readonly name: string;
   readonly service: string;
   readonly clock: number;
@@ -20,6 +20,9 @@ export interface Suspect extends Pick<Failure, 'seenIn' | 'outcome' | 'reference
   readonly wasBroken: boolean;
   readonly isRetried?: true;
 }
+
+/** A former canary that has lost its callers, or whose degradation has outlasted a suspension. */
+export type SetAside = Pick<Suspect, 'name' | 'service' | 'silence'>;
 
 export interface Circumstances {
   readonly clock: number;
@@ -60,12 +63,13 @@ export function suspectsOf(
 ): Suspect[] {
   const size = cohort.consumers.filter(({ live, has }) => live || has).length;
   const deadPeers = failures.filter(({ consumer: { live, has } }) => !live && !has).length;
-  return failures.map(({ consumer, seenIn, outcome, reference }) => ({
+  return failures.map(({ consumer, seenIn, outcome, reference, silence }) => ({
     name: consumer.name,
     service: cohort.name,
     seenIn,
     outcome,
     reference,
+    silence,
     clock: now.clock,
     exposedMs: now.exposedMs(consumer),
     wasBroken: wasBroken || metrics.wasViolated || consumer.wasDown,

@@ -141,5 +141,7 @@ function recoveryOf(
   if (states.includes('dead')) return 'dead';
   if (states.includes('unwell')) return 'failing';
   const isSubstitute = ({ service }: Suspect) => setAside.some((each) => each.service === service);
-  return suspects.some((each, at) => states[at] === 'unchanged' && isSubstitute(each)) ? 'degraded again' : 'unknown';
+  // Callers that have moved by chance have no reason to come back.
+  const degraded = suspects.filter(({ silence }, at) => states[at] === 'unchanged' && !silence?.mayBeChance);
+  return degraded.some(isSubstitute) ? 'degraded again' : 'unknown';
 }

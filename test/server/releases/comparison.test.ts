@@ -1,6 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { CallCounts } from '../../../src/base/documents/outcomes.js';
-import { noCalls, normalOf, type Outcome, referenceOf, worseningOf } from '../../../src/server/releases/comparison.js';
+import {
+  noCalls,
+  normalOf,
+  type Outcome,
+  referenceOf,
+  worseningInBursts,
+  worseningOf,
+} from '../../../src/server/releases/comparison.js';
 import { counts, repeat } from './counts.js';
 
 const usual = counts(6_000, { errors: 60, refused: 180 });
@@ -125,5 +132,44 @@ describe('the reference', () => {
     const [bursty, slower] = [counts(2_000, { errors: 80 }), counts(200, { took: { 500: 100 } })];
     expect(normalOf(clean, bursty)).toBe(bursty);
     expect(normalOf(slower, usual)).toBe(slower);
+  });
+});
+
+describe('bursts of errors', () => {
+  const stable = { ownPast: usual, ownRecent: usual, controlPast: usual, control: usual };
+  /** One canary in 60 intervals, beside three peers. Each burst fails 100 requests. */
+  function verdictOn(own: number, others: number, { ownPast = usual, peers = 3, times = own } = {}): string {
+    const canary = { total: counts(12_000, { errors: 120 + 100 * own }), bursts: { hits: own, of: 60, times } };
+    const found = worseningInBursts(canary, { hits: others, of: 60 * peers }, { ...stable, ownPast });
+    if (!found) return 'normal';
+    return found.isHarm ? 'harm' : 'suspected';
+  }
+
+  it.each([
+    [2, 0, 'normal'],
+    [3, 0, 'suspected'],
+    [4, 0, 'harm'],
+    [4, 3, 'normal'],
+    [5, 15, 'normal'],
+    [2, 60, 'normal'],
+    [15, 3, 'harm'],
+  ])('%d on the canary and %d on its peers: %s', (own, others, expected) => {
+    expect(verdictOn(own, others)).toBe(expected);
+  });
+
+  it('needs three, however many peers have had none', () => {
+    expect([2, 3].map((own) => verdictOn(own, 0, { peers: 500 }))).toEqual(['suspected', 'harm']);
+  });
+
+  it('takes a pause that hits many canaries at once as one', () => {
+    expect(verdictOn(10, 0, { times: 1 })).toBe('normal');
+  });
+
+  it('needs a control group', () => {
+    expect(verdictOn(10, 0, { peers: 0 })).toBe('normal');
+  });
+
+  it('excuses an instance that had them before the release', () => {
+    expect(verdictOn(5, 0, { ownPast: counts(6_000, { errors: 300 }) })).toBe('normal');
   });
 });

@@ -22,7 +22,7 @@ function harmedAmong(failures: number[][]): string[] {
     canaries: new Series(),
     control: new Series().update(peers, 0),
     stable: { ownPast: noCalls, ownRecent: noCalls, controlPast, control: noCalls },
-    hasSubstitutes: false,
+    setAside: [],
     unwanted: [],
     observations,
   };

@@ -43,3 +43,14 @@ it('a member keeps 30 s by interval, and five minutes as a sum', () => {
   expect(reports.pastBefore(7, 605_000)?.calls).toBe(280);
   expect(reports.pastBefore(7, 1_000_000)).toBeUndefined();
 });
+
+it("counts a consumer's burst once, even in a large group and across two reports", () => {
+  const errors = [0, 0, 0, 50, 50, 0, 0, 0, 100, 0, 0];
+  const series = new Series();
+  for (let at = 0; at + 3 <= errors.length; at += 0.5) {
+    const intervals = errors.slice(Math.floor(at), Math.floor(at) + 3).map((each) => counts(200, { errors: each }));
+    // The peers have too few requests to show a burst.
+    series.update([{ ...member('a'), intervals }, ...[...'bcdefgh'].map((name) => member(name))], at * 10_000);
+  }
+  expect(series.bursts).toEqual({ hits: 2, of: 10, times: 2 });
+});

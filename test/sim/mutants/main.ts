@@ -94,7 +94,7 @@ async function judge(mutant: Mutant): Promise<{ readonly words: string; readonly
   const name = mutant.name.padEnd(width);
   if (verdict.kind === 'found') {
     const [seed, mode] = [from + verdict.seeds - 1, modeOf(mutant)];
-    if (!mutant.unit) detections.set(`seed ${seed} ${mode}`, { seed, mode });
+    if (!mutant.unit) detections.set(`seed ${seed} ${mode.join(' ')}`, { seed, mode });
     const seeds = mutant.unit ? '-' : `${verdict.seeds}`;
     const words = `${name}${verdict.by.padEnd(28)}${seeds.padStart(6)}${seconds}   ${verdict.sentence}`;
     const reason = mutant.unit ? `\n${''.padEnd(width)}not detected by the simulator: ${mutant.unit.because}` : '';

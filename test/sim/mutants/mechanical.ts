@@ -7,7 +7,7 @@ import { seededRandom } from '../../../src/base/random.js';
 import type { Mutant } from './mutant.js';
 
 const files =
-  'assessment comparison decision-table degradations investigation peers requests runs series shares suspects suspension';
+  'assessment comparison decision-table degradations investigation peers requests runs series shares silence suspects suspension';
 const flipped: Readonly<Record<string, string>> = {
   '===': '!==',
   '!==': '===',
@@ -47,7 +47,7 @@ function mutantsOf(name: string): Mutant[] {
         edits,
         seeds: 300,
         fleet: true,
-        stored: true,
+        stored: '',
       };
     });
   });

@@ -22,8 +22,8 @@ export interface Mutant {
   readonly users?: true;
   /** Run the fleet simulator instead of the cluster's. */
   readonly fleet?: true;
-  /** Run the fleet simulator's stored scenarios before its seeds. */
-  readonly stored?: true;
+  /** Before its seeds, run the fleet simulator's stored scenarios whose title contains this text. */
+  readonly stored?: string;
   /** One of these checkers must detect the mutant. If undefined, any checker may. */
   readonly expect?: readonly string[];
   /** For a mutant that the simulator cannot detect: the unit test file that must fail instead, and the reason. */

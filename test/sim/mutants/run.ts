@@ -21,11 +21,12 @@ const violation = /^violation: ([^:]+): (.*) \(seed (\d+)\)$/m;
 /** JavaScript runtime errors, as opposed to assertions in the product or a checker. */
 const thrown = /\b(?:Type|Reference|Syntax|Range)Error\b|ERR_MODULE_NOT_FOUND/;
 
-export type Mode = '--fleet' | '--fleet --stored=' | '--users' | '--no-users';
+/** The simulator's flags. */
+export type Mode = readonly string[];
 
 export function modeOf({ fleet, stored, users }: Mutant): Mode {
-  if (fleet) return stored ? '--fleet --stored=' : '--fleet';
-  return users ? '--users' : '--no-users';
+  if (fleet) return stored === undefined ? ['--fleet'] : ['--fleet', `--stored=${stored}`];
+  return [users ? '--users' : '--no-users'];
 }
 
 /** @param simulator the path returned by `Copy.bundleSimulator` */
@@ -36,7 +37,7 @@ export async function simulate(
   mode: Mode,
   limitMs: number,
 ): Promise<Verdict> {
-  const args = [simulator, '--from', `${from}`, '--seeds', `${seeds}`, ...mode.split(' ')];
+  const args = [simulator, '--from', `${from}`, '--seeds', `${seeds}`, ...mode];
   const ended = await node(process.cwd(), args, limitMs);
   if (ended.code === 0) return { kind: 'survived' };
   const [, by, message, seed] = violation.exec(ended.output) ?? [];
