@@ -27,7 +27,7 @@ const tasks = {
       [...ts('tools/verify/main.ts'), 'all'],
     ],
     soak: [
-      'The same for mutants, library-mutants, planted, fuzz and etcd-fuzz (2 h)',
+      'The same for mutants, library-mutants, canary-rates, planted, fuzz and etcd-fuzz (2 h)',
       { isRunner: true },
       [...ts('tools/verify/main.ts'), 'soak'],
     ],
@@ -40,6 +40,11 @@ const tasks = {
       "The libraries' contract detects broken rules in each library (1 min)",
       { tier: 'soak', needs: ['go', 'java', 'python'], reads: ['clients'] },
       ts('test/clients/contract/mutants.ts'),
+    ],
+    'canary-rates': [
+      'Canary analysis ends as often as promised in the stored scenarios, on 200 fresh seeds (20 min)',
+      { tier: 'soak', reads: ['src'] },
+      [...ts('test/sim/main.ts'), '--fleet', '--rates', '--keep-going'],
     ],
     planted: [
       'The chaos tests detect every planted bug (6 min)',

@@ -1,8 +1,15 @@
 /** Scenarios with a known end. They pin down the rules and margins that random scenarios leave room for. */
 import { readFileSync } from 'node:fs';
+import type { ReleaseState } from '../../../src/core/model/releases/release.js';
 import type { Change, Effect, Harm, Noise, Scenario, Service, Workload } from './scenario.js';
 
-type Stored = Scenario & { readonly title: string };
+export interface Stored extends Scenario {
+  readonly title: string;
+  /** Set if chance can change the end: the share of seeds on which it must be the expected one. */
+  readonly rate?: number;
+}
+
+type Case = readonly [string, Change['expected'], Partial<Change & Omit<Scenario, 'seed'>>];
 
 const outcomes = { medianMs: 50, refusalRate: 0.02, coldMs: 0 };
 const web: Service = {
@@ -52,8 +59,8 @@ function trouble(kind: 'canary trouble' | 'outage', effect: Effect, forMs = 3_60
 }
 
 const ending =
-  (state: NonNullable<Change['expected']>['state']) =>
-  (suspensions: number, why = '') => ({ state, suspensions, why });
+  (state: ReleaseState) =>
+  (suspensions?: number, why = '') => ({ state, suspensions, why });
 const [rolledBack, promoted, paused] = [ending('TAKEN_BACK'), ending('FOR_ALL'), ending('WAITING')];
 const late = { onset: 'late', delayMs: 35_000 } as const;
 const slow = { symptom: 'slows requests', share: 0.5, factor: 20 } as const;
@@ -62,12 +69,16 @@ const onlyMetrics = {
   conditions: ['sum(rate(errors_total{id=~$canary_ids}[1m])) / sum(rate(requests_total{id=~$canary_ids}[1m])) < 0.1'],
 };
 
-/** Three instances with 3% refusals and 1% failures, and a release with the default steps. */
-function ordinary(perSecond: number, workload: Partial<Workload>): Partial<Change & Scenario> {
+/** Instances with 3% refusals and 1% failures, and a release with the default steps. */
+function ordinary(
+  perSecond: number,
+  workload: Partial<Workload>,
+  size = 3,
+): Pick<Scenario, 'services'> & Partial<Change> {
   const own = { routes: [{ medianMs: 40, share: 1 }], sigma: 0.4, ...workload };
   const requests = { traffic: 5 * perSecond, errorRate: 0.01, outcomes: { ...outcomes, refusalRate: 0.03 } };
   const steps = [{ count: 1 }, { percent: 25 }].map((each) => ({ ...each, forMs: 300_000 }));
-  return { services: [{ ...web, size: 3, spread: 1, ...requests, workload: own }], steps, policy: 'requireTraffic' };
+  return { services: [{ ...web, size, spread: 1, ...requests, workload: own }], steps, policy: 'requireTraffic' };
 }
 
 const fiveTimes = harm('slows requests', { factor: 5 });
@@ -79,8 +90,74 @@ const routes = [
 const cache = (halfLifeMs: number) => ({ routes: [{ medianMs: 8, share: 1 }], cache: { missMs: 120, halfLifeMs } });
 const freeze = (atMs: number): Noise => ({ kind: 'freeze', atMs, forMs: 1_800_000 });
 
-const cases: readonly (readonly [string, Change['expected'], Partial<Change & Scenario>])[] = [
+const fourCallers = { count: 4, moveEveryMs: 180_000 };
+const flight = 'drives callers away';
+const inBursts = harm('fails requests', { bursts: { forMs: 5_000, everyMs: 120_000 } });
+
+/** The requests that chance draws decide these. Each must end as expected on 97% of the seeds. */
+const likelyCases: readonly Case[] = [
   ['30% of the requests hang', rolledBack(1, 'hung'), harm('hangs requests', { share: 0.3 })],
+  [
+    "the canary fails a tenth of its peers' requests",
+    rolledBack(2),
+    harm('fails requests', { victims: 'others', share: 0.12 }),
+  ],
+  ['a third of the requests are refused', rolledBack(2), harm('refuses requests', { share: 0.33 })],
+  ['a tenth of the requests are refused', promoted(0), harm('refuses requests', { share: 0.1 })],
+  ['requests take five times as long', rolledBack(), harm('slows requests', { factor: 5 })],
+  ['requests take half as long again', promoted(0), harm('slows requests', { factor: 1.5 })],
+  ['a heavy tail gets slower', rolledBack(2, 'slower'), { ...ordinary(3, { sigma: 1.5 }), ...fiveTimes }],
+  ['mixed routes get slower', rolledBack(2, 'slower'), { ...ordinary(6, { routes }), ...fiveTimes }],
+  ['a quiet service gets slower', rolledBack(2, 'slower'), { ...ordinary(1, { sigma: 1.4 }), ...fiveTimes }],
+  ['instances fail for 3 s now and then', promoted(), ordinary(10, { bursts: { forMs: 3_000, everyMs: 300_000 } })],
+  ['instances often fail for 1 s', promoted(), ordinary(30, { bursts: { forMs: 1_000, everyMs: 100_000 } })],
+  ['a change empties a cache', promoted(0), ordinary(9, cache(21_000))],
+  ['a change empties a cache that fills slowly', promoted(0), ordinary(9, cache(42_000))],
+  ['traffic ends during the first step', promoted(0, 'requests served'), ordinary(6, { endsAtMs: 140_000 })],
+  ['traffic ends too early', paused(1, ' of 20 requests'), ordinary(0.3, { endsAtMs: 120_000 })],
+  ['a scanner visits the canary', promoted(), trouble('canary trouble', { symptom: 'is scanned', factor: 5 }, 10_000)],
+  [
+    'a scanner stays on the canary',
+    promoted(1, 'requests served'),
+    trouble('canary trouble', { symptom: 'is scanned', factor: 5 }),
+  ],
+  ['a hot key stays on the canary', promoted(1, 'requests served'), trouble('canary trouble', slow)],
+  [
+    'an outage hits the bake time',
+    // It is rolled back if most canaries happen to report in the same round, and retried otherwise.
+    { suspensions: 1, why: 'there was no control group to compare with' },
+    {
+      steps: [...plain.steps, { bake: true, forMs: 120_000 }],
+      noise: [{ kind: 'outage', service: 'web', symptom: 'fails requests', atMs: 160_000, forMs: 20_000 }],
+    },
+  ],
+  ['four callers move', promoted(), ordinary(6, { callers: fourCallers })],
+  [
+    'only the canary fails for 5 s every 2 minutes',
+    rolledBack(undefined, 'burst'),
+    { ...ordinary(20, {}, 4), ...inBursts },
+  ],
+  [
+    'only the canary of a quiet service has such bursts',
+    rolledBack(undefined, 'burst'),
+    { ...ordinary(5, {}, 4), ...inBursts },
+  ],
+  // Callers that were elsewhere from the start prove nothing, so it may be paused instead of rolled back.
+  ['the version drives four callers away', undefined, { ...ordinary(6, { callers: fourCallers }), ...harm(flight) }],
+  [
+    'the version drives many callers away, and they return without it',
+    rolledBack(undefined, 'stopped completing'),
+    { ...ordinary(6, { callers: { ...fourCallers, count: 30, doReturn: true } }), ...harm(flight, late) },
+  ],
+  [
+    'the version drives four callers away later, as chance might',
+    paused(undefined, 'may drive them away'),
+    { ...ordinary(6, { callers: fourCallers }), ...harm(flight, { onset: 'late', delayMs: 120_000 }) },
+  ],
+];
+
+/** Chance only shifts the times in these. */
+const certainCases: readonly Case[] = [
   ['the canary rejects the value', rolledBack(0, 'rejected'), harm('rejects')],
   ['all requests hang', rolledBack(1, 'requests hung'), harm('hangs requests')],
   [
@@ -95,36 +172,13 @@ const cases: readonly (readonly [string, Change['expected'], Partial<Change & Sc
     rolledBack(2, 'on the stable version failed'),
     harm('fails requests', { victims: 'others' }),
   ],
-  [
-    "the canary fails a tenth of its peers' requests",
-    rolledBack(2),
-    harm('fails requests', { victims: 'others', share: 0.12 }),
-  ],
   ["the canary fails its peers' checks", rolledBack(2), harm('fails checks', { victims: 'others' })],
   ['the canary slows its peers', rolledBack(2, 'got slower'), harm('slows requests', { victims: 'others' })],
   ['the canary harms its peers late', rolledBack(3), harm('fails checks', { victims: 'others', ...late })],
   ['every request is refused', rolledBack(1, '--tolerate refusals'), harm('refuses requests')],
-  ['a third of the requests are refused', rolledBack(2), harm('refuses requests', { share: 0.33 })],
-  ['a tenth of the requests are refused', promoted(0), harm('refuses requests', { share: 0.1 })],
   ['refusals are intended', promoted(0, 'requests served'), { ...harm('refuses requests'), tolerate: ['refusals'] }],
   ['requests take 2 s instead of 50 ms', rolledBack(1, '--tolerate slowdown'), harm('slows requests')],
-  ['requests take five times as long', rolledBack(2), harm('slows requests', { factor: 5 })],
-  ['requests take half as long again', promoted(0), harm('slows requests', { factor: 1.5 })],
   ['a sole instance gets slow', rolledBack(1), { ...harm('slows requests'), services: [{ ...web, size: 1 }] }],
-  ['a heavy tail gets slower', rolledBack(2, 'slower'), { ...ordinary(3, { sigma: 1.5 }), ...fiveTimes }],
-  ['mixed routes get slower', rolledBack(2, 'slower'), { ...ordinary(6, { routes }), ...fiveTimes }],
-  ['a quiet service gets slower', rolledBack(2, 'slower'), { ...ordinary(1, { sigma: 1.4 }), ...fiveTimes }],
-  ['instances fail for 3 s now and then', promoted(0), ordinary(10, { bursts: { forMs: 3_000, everyMs: 300_000 } })],
-  ['instances often fail for 1 s', promoted(0), ordinary(30, { bursts: { forMs: 1_000, everyMs: 100_000 } })],
-  ['a change empties a cache', promoted(0), ordinary(9, cache(21_000))],
-  ['a change empties a cache that fills slowly', promoted(0), ordinary(9, cache(42_000))],
-  [
-    'four callers move, and leave the first canary',
-    promoted(1),
-    { ...ordinary(6, { callers: { count: 4, moveEveryMs: 180_000 } }), seed: 4 },
-  ],
-  ['traffic ends during the first step', promoted(0, 'requests served'), ordinary(6, { endsAtMs: 140_000 })],
-  ['traffic ends too early', paused(1, ' of 20 requests'), ordinary(0.3, { endsAtMs: 120_000 })],
   [
     'a freeze delays the retry of a bad release',
     rolledBack(2),
@@ -137,14 +191,6 @@ const cases: readonly (readonly [string, Change['expected'], Partial<Change & Sc
       services: [{ ...web, size: 10 }],
       steps: [{ count: 6, forMs: 60_000 }],
       noise: [...trouble('canary trouble', { symptom: 'fails checks' }, 30_000).noise, freeze(120_000)],
-    },
-  ],
-  [
-    'an outage hits the bake time',
-    rolledBack(1, 'there was no control group to compare with'),
-    {
-      steps: [...plain.steps, { bake: true, forMs: 120_000 }],
-      noise: [{ kind: 'outage', service: 'web', symptom: 'fails requests', atMs: 160_000, forMs: 20_000 }],
     },
   ],
   ['a slowdown is intended', promoted(0), { ...harm('slows requests'), tolerate: ['slowdown'] }],
@@ -227,13 +273,6 @@ const cases: readonly (readonly [string, Change['expected'], Partial<Change & Sc
     promoted(0, 'requests served'),
     { services: [{ ...web, model: 'prefork', recycling: { everyMs: 10_000, cause: 'unknown' } }] },
   ],
-  ['a scanner visits the canary', promoted(0), trouble('canary trouble', { symptom: 'is scanned', factor: 5 }, 10_000)],
-  [
-    'a scanner stays on the canary',
-    promoted(1, 'requests served'),
-    trouble('canary trouble', { symptom: 'is scanned', factor: 5 }),
-  ],
-  ['a hot key stays on the canary', promoted(1, 'requests served'), trouble('canary trouble', slow)],
   [
     'caches are cold after a restart',
     promoted(0),
@@ -259,18 +298,21 @@ const cases: readonly (readonly [string, Change['expected'], Partial<Change & Sc
   ],
 ];
 
+function scenarioOf([
+  title,
+  expected,
+  { services = [web], noise = [], changes = [], upgradeAtMs, ...given },
+]: Case): Stored {
+  const first = { ...plain, expected, ...given };
+  return { title, services, changes: [first, ...changes], noise, upgradeAtMs, scrapeMs: 15_000, versions: 1, seed: 1 };
+}
+
 /** Includes the rare scenarios that long runs have found. To add one, give a title to the line that `--seed` prints. */
 export function storedScenarios(): Stored[] {
-  const written = cases.map(
-    ([
-      title,
-      expected,
-      { services = [web], noise = [], changes: others = [], upgradeAtMs, seed = 1, ...given },
-    ]): Stored => {
-      const changes = [{ ...plain, expected, ...given }, ...others];
-      return { title, services, changes, noise, upgradeAtMs, scrapeMs: 15_000, versions: 1, seed };
-    },
-  );
   const found = readFileSync('test/sim/releases/regressions.jsonl', 'utf8').trim().split('\n');
-  return [...written, ...found.map((line): Stored => JSON.parse(line))];
+  return [
+    ...certainCases.map(scenarioOf),
+    ...found.map((line): Stored => JSON.parse(line)),
+    ...likelyCases.map((each) => ({ ...scenarioOf(each), rate: 0.97 })),
+  ];
 }

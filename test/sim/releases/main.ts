@@ -1,7 +1,8 @@
-/** Usage: npm run sim -- --fleet [--seed N] [--seeds N] [--from N] [--keep-going] [--stored TITLE] [--scorecard] */
+/** Usage: npm run sim -- --fleet [--seed N] [--seeds N] [--from N] [--keep-going] [--stored TITLE] [--rates] [--scorecard] */
 import { parseArgs } from 'node:util';
 import { storedScenarios } from './cases.js';
 import { drawScenario } from './draw.js';
+import { check, fullSample, tally } from './rates.js';
 import { scorecard } from './scorecard.js';
 import { FleetSimulation } from './simulation.js';
 
@@ -11,6 +12,7 @@ const { values } = parseArgs({
     seed: { type: 'string' },
     seeds: { type: 'string' },
     stored: { type: 'string' },
+    rates: { type: 'boolean' },
     scorecard: { type: 'boolean' },
     only: { type: 'string' },
     from: { type: 'string' },
@@ -24,17 +26,35 @@ if (values.scorecard) {
   await scorecard({ from, seeds, only: new RegExp(values.only ?? ''), isVerbose: values.seed !== undefined });
   process.exit();
 }
-const count = Number(values.seeds ?? (values.seed ? 1 : values.stored === undefined ? 1_000 : 0));
+const title = values.stored ?? (values.rates ? '' : undefined);
+const stored = storedScenarios().filter(
+  (each) => title !== undefined && each.title.includes(title) && (!values.rates || each.rate !== undefined),
+);
+if (title !== undefined && stored.length === 0) {
+  console.error(`no stored scenario has "${title}" in its title${values.rates ? ' and a rate' : ''}`);
+  process.exit(2);
+}
+// With a title, --seed replays stored scenarios. With --rates, --seeds is the size of their sample.
+const isOnlyStored = title !== undefined && (values.rates || values.seeds === undefined);
+const count = isOnlyStored ? 0 : Number(values.seeds ?? (values.seed ? 1 : 1_000));
 const totals = { good: 0, goodRolledBack: 0, bad: 0, badRolledBack: 0 };
 const seedsByKind = new Map<string, number[]>();
 const rolledBack: number[] = [];
 const started = performance.now();
 
-const stored =
-  values.stored === undefined ? [] : storedScenarios().filter(({ title }) => title.includes(values.stored ?? ''));
+if (values.rates) console.log(`stored scenarios, from seed ${from}`);
 for (const scenario of stored) {
-  const { violation } = await new FleetSimulation(scenario, stored.length === 1 ? console.log : undefined).run();
-  if (!violation) continue;
+  const { failure, seeds, misses, ends } = await (values.seed
+    ? tally(scenario, from, 1, { print: console.log })
+    : values.rates
+      ? tally(scenario, from, Number(values.seeds ?? fullSample))
+      : check(scenario));
+  const summary = [...ends].map(([state, runs]) => `${runs} ${state}`).join(', ');
+  if (seeds > 1) console.log(`${seeds - misses.length} of ${seeds} as expected (${summary}): ${scenario.title}`);
+  if (misses.length > 0) console.log(`  missed on seeds ${misses.join(', ')}`);
+  if (!failure) continue;
+  const { violation, seed } = failure;
+  console.log(`replay: npm run sim -- --fleet --stored "${scenario.title}" --seed ${seed}`);
   console.log(`violation: ${violation.property}: ${violation.message}, in "${scenario.title}" (seed ${from})`);
   process.exitCode = 1;
   if (!values['keep-going']) process.exit();

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { storedScenarios } from './cases.js';
-import { FleetSimulation } from './simulation.js';
+import { check } from './rates.js';
 
 test.each(storedScenarios().map((each) => [each.title, each] as const))('%s', async (_, scenario) => {
-  expect((await new FleetSimulation(scenario).run()).violation).toBeUndefined();
+  const { failure, misses, seeds } = await check(scenario);
+  expect(failure, `seeds ${misses.join(', ')} of ${seeds} missed`).toBeUndefined();
 });

@@ -1,7 +1,6 @@
 /** Measures how often and how soon the analysis is right, by kind of service and of change, with the default steps. */
 
 import { seededRandom } from '../../../src/base/random.js';
-import { median } from '../../support/median.js';
 import { Dice, type Harm, type Scenario, type Service, tickMs, type Workload } from './scenario.js';
 import { FleetSimulation } from './simulation.js';
 
@@ -36,35 +35,51 @@ interface Row {
   readonly title: string;
   /** The lowest traffic in requests/s for each instance. */
   readonly minRate: number;
-  readonly harm?: Pick<Harm, 'symptom' | 'share' | 'factor' | 'victims'>;
+  readonly maxRate?: number;
+  readonly harm?: Pick<Harm, 'symptom' | 'share' | 'factor' | 'victims' | 'bursts'>;
   readonly isGood?: true;
+  /** Set if the row applies only to moving callers. It may fix their number, their pace and the service's size. */
+  readonly callers?: Partial<Workload['callers'] & { readonly size: number }>;
 }
 
 const rows: readonly Row[] = [
   { title: 'Harmless', minRate: 0.2, isGood: true },
+  {
+    title: 'Harmless, with four callers for three instances',
+    minRate: 6,
+    maxRate: 6,
+    isGood: true,
+    callers: { count: 4, moveEveryMs: 180_000, size: 3 },
+  },
   { title: '30% slower', minRate: 0.2, isGood: true, harm: { symptom: 'slows requests', factor: 1.3 } },
   { title: '5 times slower', minRate: 1, harm: { symptom: 'slows requests', factor: 5 } },
   { title: '40 times slower', minRate: 0.2, harm: { symptom: 'slows requests', factor: 40 } },
   { title: '3% fail', minRate: 6, harm: { symptom: 'fails requests', share: 0.03 } },
   { title: '10% fail', minRate: 6, harm: { symptom: 'fails requests', share: 0.1 } },
+  {
+    title: 'All fail for 5 s every 2 minutes',
+    minRate: 6,
+    harm: { symptom: 'fails requests', bursts: { forMs: 5_000, everyMs: 120_000 } },
+  },
   { title: 'All fail', minRate: 0.2, harm: { symptom: 'fails requests' } },
   { title: '30% hang', minRate: 0.2, harm: { symptom: 'hangs requests', share: 0.3 } },
   { title: 'Half are refused', minRate: 0.2, harm: { symptom: 'refuses requests', share: 0.5 } },
   { title: 'All are refused', minRate: 0.2, harm: { symptom: 'refuses requests' } },
   { title: 'Peers fail', minRate: 0.2, harm: { symptom: 'fails requests', victims: 'others' } },
+  { title: 'Callers are driven away', minRate: 2, callers: {}, harm: { symptom: 'drives callers away' } },
   { title: 'Crashes', minRate: 0.2, harm: { symptom: 'crashes' } },
 ];
 
-const [maxRate, releaseAtMs, stepMs] = [100, 300_000, 300_000];
+const [topRate, releaseAtMs, stepMs] = [100, 300_000, 300_000];
 
-function drawScenario(seed: number, kind: string, { minRate, harm }: Row): Scenario {
+function drawScenario(seed: number, kind: string, { minRate, maxRate = topRate, harm, callers }: Row): Scenario {
   const dice = new Dice(seededRandom(seed));
   const medianMs = dice.between(20, 400);
   const steady = { routes: [{ medianMs, share: 1 }], sigma: dice.between(0.2, 0.7) };
   const { spread = 1.3, ...workload } = { ...steady, ...kinds[kind]?.(dice) };
   const service: Service = {
     name: 'web',
-    size: dice.pick([2, 3, 3, 4, 6]),
+    size: callers?.size ?? dice.pick([2, 3, 3, 4, 6]),
     model: 'library',
     documents: ['a'],
     check: { intervalMs: 5_000, timeoutMs: 2_000, fall: 2 },
@@ -76,7 +91,7 @@ function drawScenario(seed: number, kind: string, { minRate, harm }: Row): Scena
     keepsNames: true,
     outcomes: { medianMs, refusalRate: 0.03, coldMs: 0 },
     spread,
-    workload,
+    workload: workload.callers ? { ...workload, callers: { ...workload.callers, ...callers } } : workload,
   };
   const change = {
     name: 'a',
@@ -114,35 +129,42 @@ export interface ScorecardOptions {
 export async function scorecard({ from, seeds, only, isVerbose }: ScorecardOptions): Promise<void> {
   const names = Object.keys(kinds);
   const print = (cells: readonly string[]) => console.log(`| ${cells.join(' | ')} |`);
-  print(['Change', 'Requests/s', ...names, 'Stopped after', 'Rolled back after']);
-  console.log(`${'|---'.repeat(names.length + 4)}|`);
+  const times = ['Stopped after', '90th percentile', 'Rolled back after'];
+  print(['Change', 'Requests/s', ...names, ...times]);
+  console.log(`${'|---'.repeat(2 + names.length + times.length)}|`);
   const misses: string[] = [];
   for (const row of rows) {
     const [cells, stops, ends]: [string[], number[], number[]] = [[], [], []];
     for (const [at, kind] of names.entries()) {
       const title = `${row.title}, ${kind}`;
-      const wrong: number[] = [];
-      for (let seed = from; seed < from + seeds && only.test(title); seed++) {
+      const isSelected = only.test(title) && (!row.callers || kind === 'Moving callers');
+      const wrong = new Map<string, number[]>();
+      for (let seed = from; seed < from + seeds && isSelected; seed++) {
         const scenario = drawScenario(seed * names.length + at, kind, row);
         const simulation = new FleetSimulation(scenario, isVerbose ? console.log : undefined);
         const { violation } = await simulation.run();
         if (violation) throw violation;
         for (const { release, stoppedAtMs } of simulation.trials) {
-          if (release.state !== (row.isGood ? 'FOR_ALL' : 'TAKEN_BACK')) wrong.push(seed);
+          if (release.state !== (row.isGood ? 'FOR_ALL' : 'TAKEN_BACK'))
+            wrong.set(release.state, [...(wrong.get(release.state) ?? []), seed]);
           if (row.isGood || release.state !== 'TAKEN_BACK') continue;
           stops.push((stoppedAtMs ?? simulation.cluster.nowMs) - releaseAtMs);
           ends.push(simulation.cluster.nowMs - releaseAtMs);
         }
       }
-      cells.push(only.test(title) ? `${Number((100 - (100 * wrong.length) / seeds).toFixed(1))}%` : '');
-      if (wrong.length > 0) misses.push(`${title}: seeds ${wrong.slice(0, 8).join(', ')}`);
+      const right = seeds - [...wrong.values()].flat().length;
+      cells.push(isSelected ? `${Number(((100 * right) / seeds).toFixed(1))}%` : '');
+      for (const [state, own] of wrong)
+        misses.push(`${title}: ${own.length} ${state}, as in seeds ${own.slice(0, 8).join(', ')}`);
     }
+    const rates = [...new Set([row.minRate, row.maxRate ?? topRate])].join(' to ');
     if (cells.some(Boolean))
-      print([row.title, `${row.minRate} to ${maxRate}`, ...cells, medianText(stops), medianText(ends)]);
+      print([row.title, rates, ...cells, quantileText(stops, 0.5), quantileText(stops, 0.9), quantileText(ends, 0.5)]);
   }
   console.log(misses.join('\n'));
 }
 
-function medianText(ms: readonly number[]): string {
-  return ms.length > 0 ? `${median(ms) / 1_000} s` : '';
+function quantileText(times: readonly number[], quantile: number): string {
+  const ms = times.toSorted((a, b) => a - b)[Math.floor(quantile * times.length)];
+  return ms === undefined ? '' : `${ms / 1_000} s`;
 }
