@@ -6,17 +6,16 @@ import type { CallCounts } from '../../base/documents/outcomes.js';
 import { limits } from '../../base/limits.js';
 import type { Canary, ServiceResult, Signal } from '../../core/model/releases/analysis.js';
 import { type Cohort, isAFifth, thatWorked, wasFailing } from './cohort.js';
-import type { Outcome, Reference } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 import type { Findings } from './degradations.js';
 import { type Explanation, firstOf, joined } from './explanation.js';
+import type { Failure } from './failure.js';
 import type { ServiceMetrics } from './metrics/check.js';
 import type { Observations } from './observations.js';
 import type { PeerFindings } from './peers.js';
 import { summariesOf } from './request-summary.js';
 import type { RequestFindings } from './requests.js';
 import type { ServiceTrend } from './service-trend.js';
-import type { Silence } from './silence.js';
 
 /** All that one round has found out about a service. */
 export interface Measurements {
@@ -33,21 +32,6 @@ export interface Measurements {
   readonly healed: number;
   /** True if the service did not work with the stable version. */
   readonly wasBroken: boolean;
-}
-
-/** A consumer that has got worse since the canaries got the release. */
-export interface Failure {
-  readonly consumer: ExaminedConsumer;
-  /** May quote a program or a server. */
-  readonly why: string;
-  /** False if the failure may be chance, or that of another instance. */
-  readonly isCertain: boolean;
-  readonly seenIn: 'health' | 'requests' | 'metrics' | 'service' | 'degradation' | 'peers';
-  /** For a comparison of requests: what got worse, compared with what, and for how long before it counted. */
-  readonly outcome?: Outcome | 'silence' | undefined;
-  readonly reference?: Reference | undefined;
-  readonly lastedMs?: number | undefined;
-  readonly silence?: Silence | undefined;
 }
 
 export interface Assessment extends Measurements {

@@ -1,6 +1,5 @@
 /** Finds the canaries that refuse more requests, are slower or have fallen silent. */
 import type { SideEffect } from '../../base/documents/side-effects.js';
-import type { Failure } from './assessment.js';
 import { type Cohort, thatWorked } from './cohort.js';
 import {
   minCalls,
@@ -13,11 +12,11 @@ import {
   worseningOf,
 } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
+import type { Failure, SetAside } from './failure.js';
 import type { Observations } from './observations.js';
 import type { RequestMemory } from './requests.js';
 import type { Series } from './series.js';
 import { awaitedCallers, silentCanaries } from './silence.js';
-import type { SetAside } from './suspects.js';
 
 export interface Comparison {
   /** Its control group omits the former canaries that were set aside. */

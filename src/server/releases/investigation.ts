@@ -9,10 +9,11 @@
 import { assert, present } from '../../base/assert.js';
 import { limits } from '../../base/limits.js';
 import type { Action } from '../../core/model/releases/analysis.js';
-import type { Assessment, Failure } from './assessment.js';
+import type { Assessment } from './assessment.js';
 import { isAFifth } from './cohort.js';
 import { verdictOf } from './decision-table.js';
 import { separated } from './explanation.js';
+import type { Failure, SetAside } from './failure.js';
 import {
   allowsRetry,
   type Circumstances,
@@ -26,7 +27,6 @@ import {
   isStarting,
   mayBeFromStart,
   mayHarmFromStart,
-  type SetAside,
   type Suspect,
   type SuspectState,
   serviceOf,

@@ -3,9 +3,9 @@
  * example by taking all connections of a database.
  */
 import { sumOfCounts } from '../../base/documents/outcomes.js';
-import type { Failure } from './assessment.js';
 import { isAbove, margins, mostlyServes, type Outcome, staysWorse, strongest, worseningOf } from './comparison.js';
 import type { Comparison, Findings } from './degradations.js';
+import type { Failure } from './failure.js';
 
 export interface PeerFindings extends Findings {
   /** True if the control group's requests are worse than before the step, however briefly. */

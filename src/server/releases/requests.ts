@@ -1,7 +1,6 @@
 /** Compares the request counts of a service's canaries with its control group, and with the time before the release. */
 import { limits } from '../../base/limits.js';
 import { type CallCounts, sumOfCounts } from '../../replica/watch/reports.js';
-import type { Failure } from './assessment.js';
 import { thatWorked } from './cohort.js';
 import {
   errorsText,
@@ -19,6 +18,7 @@ import {
 } from './comparison.js';
 import type { ConsumerHealth, ExaminedConsumer } from './consumer-health.js';
 import type { Comparison } from './degradations.js';
+import type { Failure } from './failure.js';
 import { intervalsOf, recentSpans } from './series.js';
 
 /** The counts that a new leader needs. Leaders of older versions read and write the same fields. */

@@ -4,19 +4,12 @@
  */
 import { type CallCounts, sumOfCounts } from '../../base/documents/outcomes.js';
 import { limits } from '../../base/limits.js';
-import type { Failure } from './assessment.js';
 import { type Cohort, thatWorked } from './cohort.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 import type { Comparison } from './degradations.js';
+import type { Failure } from './failure.js';
 import type { Observations } from './observations.js';
 import type { RequestMemory } from './requests.js';
-
-export interface Silence {
-  /** True if the canary lost its requests as soon as it got the release. */
-  readonly isPrompt: boolean;
-  /** True if its callers may have moved to other instances of their own accord. */
-  readonly mayBeChance: boolean;
-}
 
 const { reportEveryMs, reportedCallsMs } = limits;
 /** An instance counts as silent only if it had at least this many requests before. With fewer, it may be idle by chance. */

@@ -1,10 +1,11 @@
 /** Tracks a consumer that got worse: how that began, and whether it has recovered. */
 import { limits } from '../../base/limits.js';
 import type { Canary } from '../../core/model/releases/analysis.js';
-import type { Assessment, Failure } from './assessment.js';
+import type { Assessment } from './assessment.js';
 import { isAFifth, thatWorked } from './cohort.js';
 import { isAbove, margins, staysWorse } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
+import type { Failure } from './failure.js';
 import type { Observations } from './observations.js';
 import { isSilent } from './silence.js';
 
@@ -20,9 +21,6 @@ export interface Suspect extends Pick<Failure, 'seenIn' | 'outcome' | 'reference
   readonly wasBroken: boolean;
   readonly isRetried?: true;
 }
-
-/** A former canary that has lost its callers, or whose degradation has outlasted a suspension. */
-export type SetAside = Pick<Suspect, 'name' | 'service' | 'silence'>;
 
 export interface Circumstances {
   readonly clock: number;

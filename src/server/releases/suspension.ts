@@ -135,13 +135,13 @@ function recoveryOf(
   { suspects, setAside = [] }: Investigation,
   states: readonly SuspectState[],
 ): Experiment['recovery'] {
+  // Callers that move by chance may or may not come back, so neither shows anything.
+  if (suspects.every(({ silence }) => silence?.mayBeChance) && !states.includes('dead')) return 'unknown';
   if (states.every((state) => state === 'recovering' || state === 'recovered')) return 'recovered';
   // Peers that stay down on the stable version are evidence of an outage, not against the release.
   if (suspects.some(({ seenIn }) => seenIn === 'peers')) return 'unknown';
   if (states.includes('dead')) return 'dead';
   if (states.includes('unwell')) return 'failing';
   const isSubstitute = ({ service }: Suspect) => setAside.some((each) => each.service === service);
-  // Callers that have moved by chance have no reason to come back.
-  const degraded = suspects.filter(({ silence }, at) => states[at] === 'unchanged' && !silence?.mayBeChance);
-  return degraded.some(isSubstitute) ? 'degraded again' : 'unknown';
+  return suspects.some((each, at) => states[at] === 'unchanged' && isSubstitute(each)) ? 'degraded again' : 'unknown';
 }
