@@ -1,12 +1,15 @@
 /**
  * Builds `dist`, or only the named steps and those that they need. A step runs if one of its inputs has changed or one of
- * its outputs is missing. Independent steps run concurrently.
+ * its outputs is missing, or with --force. Independent steps run concurrently.
+ *
+ * The output runs on every supported version of Node.js, whichever one built it.
  */
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { parseArgs } from 'node:util';
 import { installedPackages, nativeLibraries } from './components.mjs';
 import { licensesOf } from './licenses.mjs';
 import { manifest, root } from './project.mjs';
@@ -165,9 +168,9 @@ const build = memoize(async (name) => {
   await Promise.all(needs.map(build));
   const record = path.join(records, name);
   const [before, ...made] = existsSync(record) ? readFileSync(record, 'utf8').split('\n') : [];
-  const digest = [process.version, ...[...readByAll, ...reads].map(digestOf)].join(' ');
+  const digest = [...readByAll, ...reads].map(digestOf).join(' ');
   const isWhole = made.every(existsSync);
-  if (isWhole && digest === before) return;
+  if (isWhole && digest === before && !values.force) return;
   if (!isWhole && state) rmSync(state, { force: true });
   // A step that fails midway must run again, even if its sources are reverted.
   rmSync(record, { force: true });
@@ -177,7 +180,7 @@ const build = memoize(async (name) => {
 });
 
 process.chdir(root);
-const named = process.argv.slice(2);
+const { values, positionals: named } = parseArgs({ options: { force: { type: 'boolean' } }, allowPositionals: true });
 // After a failure, let the other steps finish, so that they do not write into the next build.
 const results = await Promise.allSettled((named.length > 0 ? named : Object.keys(steps)).map(build));
 const failure = results.find(({ status }) => status === 'rejected');
