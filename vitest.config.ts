@@ -34,7 +34,10 @@ const project = (name: string, include: string[], exclude: string[], options: Te
 export default defineConfig({
   test: {
     globalSetup: 'test/support/build.ts',
-    setupFiles: 'test/support/starvation-notes.ts',
+    setupFiles: [
+      ...(process.env.QUORATE_CPU_FILE ? ['test/support/record-cpu-time.ts'] : []),
+      'test/support/starvation-notes.ts',
+    ],
     env: {
       // A developer's current context must not point the tests' commands at a real cluster.
       QUORATE_CONTEXT: '',

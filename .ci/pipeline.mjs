@@ -1,11 +1,11 @@
 /**
  * Runs the steps of a pipeline, and then prints its report: `node .ci/pipeline.mjs short`, or `full` with the other versions
- * of Node.js as MAJOR=DIRECTORY. The steps' times are in docs/internals/testing.md.
+ * of Node.js as MAJOR=DIRECTORY. The reports stay in ci-reports/NAME until the next run.
  */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { closeSync, mkdirSync, openSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpus } from 'node:os';
 import path from 'node:path';
 import { setAsideExtraCertificates } from '../tools/extra-certificates.mjs';
 import { runInForeground } from '../tools/foreground.mjs';
@@ -15,8 +15,12 @@ import { root } from '../tools/project.mjs';
 const ts = (file, options) => ['node', '--import', 'tsx', file, ...options.split(' ')];
 const withPriority = (nice, command) => ['nice', '-n', String(nice), ...command];
 const projects = (...names) => ['npx', 'vitest', 'run', ...names.flatMap((name) => ['--project', name])];
+const workers = (count) => ({ VITEST_MAX_WORKERS: String(count) });
+const withNodeIn = (directory) => ({ PATH: `${directory}${path.delimiter}${process.env.PATH}` });
+const build = ['node', 'tools/build.mjs'];
 const check = ['npm', 'run', 'check'];
 const quickTests = ['npm', 'test', '--'];
+const runtimeTests = () => execFileSync('node', ['.ci/runtime-tests.mjs'], { encoding: 'utf8' }).trim().split('\n');
 /** Partitions the leader and kills a member. */
 const chaos = ts('test/chaos/main.ts', '--minutes 0.25 --seed 50');
 
@@ -34,28 +38,30 @@ const pipelines = {
 
   /** The CPU is the limit, so the steps that only compute run at a low priority beside those that mostly wait. */
   async full() {
+    const hostNode = withHostNode();
     const background = step('check', withPriority(19, check)).then(() => simulate(8, 200));
     await tests('quick', quickTests, { isLive: true });
     // On a slow host, four files at once starve members until requests miss their default timeout.
-    const fewerWorkers = { VITEST_MAX_WORKERS: '3' };
-    await tests('long', projects('long', 'long-isolated', 'long-mocked'), { isLive: true, env: fewerWorkers });
-    // The lowest priority could starve a test until it times out.
-    const models = tests('models', withPriority(10, projects('long-models')));
-    await tests('drills', projects('long-drills'), { isLive: true });
+    await tests('long', projects('long'), { isLive: true, env: { ...hostNode, ...workers(3) } });
+    await tests('isolated', projects('long-isolated', 'long-mocked'), { isLive: true, env: workers(3) });
+    // The lowest priority could starve a model until it times out.
+    const models = tests('models', withPriority(10, projects('long-models')), { env: workers(2) });
     const faults = async () => {
       await Promise.all([
-        step('chaos', chaos),
-        step('damage', ts('test/chaos/main.ts', '--damage --rounds 4 --seed 10')),
+        step('chaos', chaos, { env: hostNode }),
+        step('damage', ts('test/chaos/main.ts', '--damage --rounds 4 --seed 10'), { env: hostNode }),
       ]);
       // The fuzzer is CPU-bound and has deadlines.
       await step('fuzz', ts('test/fuzz/main.ts', '--seed 3 --rounds 1'));
     };
-    await Promise.all([compat('--short'), faults(), models, background]);
-    // These run last, because the build depends on the Node.js version and so rewrites dist. LevelDB's binding uses
-    // Node-API, so node_modules works with every version.
+    await Promise.all([compat('--short', { env: hostNode }), faults(), models, background]);
+    // A drill's programs lose their leases if they are starved, so every earlier step must have ended.
+    await tests('drills', projects('long-drills'), { isLive: true, env: hostNode });
+    // These run last, because they rewrite dist. LevelDB's binding uses Node-API, so node_modules works with every version.
     for (const [major, directory] of otherNodes.map((each) => each.split(/=(.*)/))) {
-      const env = { PATH: `${directory}${path.delimiter}${process.env.PATH}` };
-      await tests(`node-${major}`, quickTests, { isLive: true, env });
+      const env = withNodeIn(directory);
+      await step(`build-${major}`, [...build, '--force'], { isLive: true, env });
+      await tests(`node-${major}`, [...quickTests, ...runtimeTests()], { isLive: true, env });
     }
     return ['--every-file'];
   },
@@ -63,25 +69,27 @@ const pipelines = {
 
 /** The steps that must leave a report with their counts. */
 const counted = [];
-const times = [];
+/** The wall time of each step, in seconds. */
+const durations = {};
 
 /** @param isLive prints the output as it comes. Otherwise it waits for the end, so that concurrent steps do not mix. */
-async function step(name, [program, ...args], { isLive = false, env = {} } = {}) {
+async function step(name, command, { isLive = false, env = {} } = {}) {
   const started = performance.now();
   const log = isLive ? 'inherit' : openSync(fileOf(name, 'log'), 'w');
-  const child = spawn(program, args, { stdio: ['ignore', log, log], env: { ...process.env, ...env } });
+  const options = { stdio: ['ignore', log, log], env: { ...process.env, ...env } };
+  const child = spawn('.ci/timed', [fileOf(name, 'times'), ...command], options);
   const [code] = await once(child, 'exit').catch((error) => [console.error(`${name}: ${error.message}`)]);
   if (code !== 0) writeFileSync(fileOf(name, 'failed'), '');
-  times.push(`${name} ${Math.round((performance.now() - started) / 1000)} s`);
+  durations[name] = (performance.now() - started) / 1000;
   if (isLive) return;
   closeSync(log);
   console.log(`\n== ${name}\n${readFileSync(fileOf(name, 'log'), 'utf8')}`);
 }
 
-function tests(name, command, options) {
+function tests(name, command, { env, ...options } = {}) {
   counted.push(name);
   const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${fileOf(name, 'json')}`];
-  return step(name, [...command, ...reporters], options);
+  return step(name, [...command, ...reporters], { ...options, env: { ...env, QUORATE_CPU_FILE: fileOf(name, 'cpu') } });
 }
 
 /** Fixed seeds make the result depend only on the change under test. */
@@ -92,9 +100,25 @@ async function simulate(clusters, fleets) {
   ]);
 }
 
-function compat(options) {
+function compat(args, options) {
   counted.push('compat');
-  return step('compat', [...ts('test/compat/main.ts', options), '--report', fileOf('compat', 'json')]);
+  return step('compat', [...ts('test/compat/main.ts', args), '--report', fileOf('compat', 'json')], options);
+}
+
+/** Returns the environment of the steps that start many processes. See host-node.mjs. */
+function withHostNode() {
+  if (!process.env.QUORATE_HOST_NODE) return {};
+  // Its own directory, such as /usr/bin, would also hide the Go and Python that come first in PATH.
+  const directory = path.join(reports, 'host-node');
+  mkdirSync(directory);
+  for (const program of ['node', 'npm', 'npx'])
+    symlinkSync(path.join(path.dirname(process.env.QUORATE_HOST_NODE), program), path.join(directory, program));
+  return withNodeIn(directory);
+}
+
+/** The CPU time of all of the host's processes since it booted. */
+function hostCpuSeconds() {
+  return cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0) / 1000;
 }
 
 const [name, ...otherNodes] = process.argv.slice(2);
@@ -104,16 +128,27 @@ if (!Object.hasOwn(pipelines, name)) {
 }
 process.chdir(root);
 await takeLock(`the ${name} pipeline`);
-const reports = mkdtempSync(path.join(tmpdir(), 'quorate-reports-'));
+const reports = path.join(root, 'ci-reports', name);
+rmSync(reports, { recursive: true, force: true });
+mkdirSync(reports, { recursive: true });
 const fileOf = (step, extension) => path.join(reports, `${step}.${extension}`);
-process.on('exit', () => rmSync(reports, { recursive: true, force: true }));
 // The terminal interrupts the steps too.
 process.on('SIGINT', () => process.exit(130));
 setAsideExtraCertificates();
 process.env.QUORATE_REPEATS_FILE = fileOf('repeats', 'jsonl');
 
+// .ci/run has installed the dependencies.
+const { QUORATE_INSTALL_SECONDS = 0, QUORATE_INSTALL_TIMES } = process.env;
+if (QUORATE_INSTALL_TIMES) {
+  durations.install = Number(QUORATE_INSTALL_SECONDS);
+  writeFileSync(fileOf('install', 'times'), QUORATE_INSTALL_TIMES);
+}
+
+const start = { ms: performance.now(), hostCpu: hostCpuSeconds() };
 // Every step then finds the build complete, and none changes files that another is reading.
-await step('build', ['node', 'tools/build.mjs'], { isLive: true });
+await step('build', build, { isLive: true });
 const options = await pipelines[name]();
-console.log(`times, ${Math.round(process.uptime())} s in all: ${times.join(', ')}`);
+const seconds = (durations.install ?? 0) + (performance.now() - start.ms) / 1000;
+writeFileSync(fileOf('run', 'json'), JSON.stringify({ durations, seconds, hostCpu: hostCpuSeconds() - start.hostCpu }));
+console.log(`reports: ${reports}`);
 process.exitCode = await runInForeground(['node', '.ci/report.mjs', ...options, reports, ...counted]);

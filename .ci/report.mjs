@@ -1,6 +1,7 @@
 /**
  * Summarizes a run of the pipeline: `node .ci/report.mjs [--every-file] DIRECTORY STEP…`. Each named step must have left
  * STEP.json in the directory, as a Vitest report or as `{ passed, failed }`. Any step that failed has left STEP.failed.
+ * The times come from run.json, STEP.times (see .ci/timed) and STEP.cpu (see test/support/record-cpu-time.ts).
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -20,6 +21,33 @@ function readStep(name) {
   }
 }
 
+function readOptional(name) {
+  const file = path.join(directory, name);
+  return existsSync(file) ? readFileSync(file, 'utf8') : '';
+}
+
+const readLines = (name) => readOptional(name).split('\n').filter(Boolean).map(JSON.parse);
+const sumOf = (numbers) => numbers.reduce((sum, each) => sum + each, 0);
+const inMinutes = (seconds) => `${(seconds / 60).toFixed(1)} min`;
+
+/** Adds up the shell's times, such as 1m2.5s. */
+function cpuSecondsOf(step) {
+  const times = [...readOptional(`${step}.times`).matchAll(/(\d+)m([\d.,]+)s/g)];
+  return sumOf(times.map(([, minutes, seconds]) => minutes * 60 + Number(seconds.replace(',', '.'))));
+}
+
+function printTimes({ durations, seconds, hostCpu }) {
+  const row = (name, cpu, wall) => `${name}: ${inMinutes(cpu)} / ${inMinutes(wall)}`;
+  const total = sumOf(Object.keys(durations).map(cpuSecondsOf));
+  printList('times (CPU / wall):', [
+    ...Object.entries(durations).map(([name, wall]) => row(name, cpuSecondsOf(name), wall)),
+    row('total', total, seconds),
+  ]);
+  // The host's time is measured from the end of the installation.
+  const rest = Math.max(0, hostCpu - (total - cpuSecondsOf('install')));
+  console.log(`CPU time outside the steps (orphans, the kernel and other programs): ${inMinutes(rest)}`);
+}
+
 function printList(title, lines) {
   console.log([title, ...lines].join('\n  '));
 }
@@ -30,12 +58,22 @@ for (const { name, ext } of readdirSync(directory).map(path.parse))
   if (ext === '.failed' && !steps.get(name)?.failed) steps.set(name, { ...readStep(name), failed: 1 });
 
 const files = [...steps.values()].flatMap((step) => step.files);
-const seconds = ({ startTime, endTime }) => Math.round((endTime - startTime) / 1000);
-const slowest = files.toSorted((a, b) => seconds(b) - seconds(a)).slice(0, 20);
+const costs = [...steps].flatMap(([step, { files }]) => {
+  const cpu = new Map(readLines(`${step}.cpu`).map(({ file, seconds }) => [file, seconds]));
+  return files.map(({ name, startTime, endTime }) => ({
+    title: `${name} (${step})`,
+    cpu: cpu.get(name) ?? 0,
+    wall: (endTime - startTime) / 1000,
+  }));
+});
 printList(
-  'slowest test files:',
-  slowest.map((file) => `${seconds(file)} s ${file.name}`),
+  'costliest test files (CPU / wall):',
+  costs
+    .toSorted((a, b) => b.cpu - a.cpu)
+    .slice(0, 30)
+    .map(({ title, cpu, wall }) => `${Math.round(cpu)} s / ${Math.round(wall)} s ${title}`),
 );
+readLines('run.json').forEach(printTimes);
 
 const testsWhere = (matches) =>
   files.flatMap(({ name, assertionResults }) =>
@@ -48,8 +86,7 @@ const testsWhere = (matches) =>
 const skipped = new Set(testsWhere((status) => status !== 'passed' && status !== 'failed'));
 printList(`skipped tests: ${skipped.size}`, [...skipped].sort());
 // See test/support/repeats.ts.
-const repeatsFile = path.join(directory, 'repeats.jsonl');
-const repeats = existsSync(repeatsFile) ? readFileSync(repeatsFile, 'utf8').trim().split('\n').map(JSON.parse) : [];
+const repeats = readLines('repeats.jsonl');
 const timesOf = (subject) => repeats.filter((each) => each.subject === subject).length;
 const lastReasons = new Map(repeats.map(({ subject, reason }) => [subject, reason]));
 printList(

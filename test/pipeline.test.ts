@@ -1,8 +1,10 @@
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { treeCpuSeconds } from './support/cpu-time.js';
 
 const foldersOf = (parent: string) =>
   readdirSync(path.join('src', parent), { withFileTypes: true })
@@ -30,6 +32,41 @@ test('files that mock a module are named so', () => {
   expect(testFiles(/vi\.(mock|doMock)\(/, /\.mocked\./)).toEqual([]);
 });
 
+/** Runs a script of .ci in a directory that has only these files. */
+function runAmong(files: Record<string, string>, script: string, ...args: string[]) {
+  const cwd = mkdtempSync(path.join(tmpdir(), 'quorate-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(path.dirname(path.join(cwd, name)), { recursive: true });
+    writeFileSync(path.join(cwd, name), text);
+  }
+  return spawnSync(process.execPath, [path.resolve('.ci', script), ...args], { cwd, encoding: 'utf8' });
+}
+
+test('a quick test depends on the runtime if it or a module that it imports uses it', () => {
+  const selected = {
+    'test/addon.test.ts': "import { Level } from 'level';",
+    'test/e2e/any.test.ts': '',
+    'test/global.test.ts': 'await fetch(url);',
+    'test/module.test.ts': "import {\n  listen,\n} from '../src/listener.js';",
+    'test/new-built-in.test.ts': "await import('node:quic');",
+  };
+  const others = {
+    'src/listener.ts': "import { createServer } from 'node:net';",
+    'src/pure.ts': "import type { Socket } from 'node:net';\nimport path from 'node:path';",
+    'test/pure.test.ts': "import { parse } from '../src/pure.js';",
+    'test/slow.long.test.ts': "import { createServer } from 'node:net';",
+  };
+  const { stdout } = runAmong({ ...selected, ...others }, 'runtime-tests.mjs');
+  expect(stdout.trim().split('\n')).toEqual(Object.keys(selected));
+});
+
+test('every version of Node.js runs a failover, and the tests of the heap, storage and the network', () => {
+  const { stdout } = spawnSync(process.execPath, ['.ci/runtime-tests.mjs'], { encoding: 'utf8' });
+  for (const name of ['e2e/failover', 'base/system/memory', 'storage/leveldb-iterator', 'net/grpc/interop'])
+    expect(stdout).toContain(`test/${name}.test.ts\n`);
+});
+
 const quick = JSON.stringify({
   numPassedTests: 2,
   numFailedTests: 0,
@@ -44,14 +81,49 @@ test.each([
   ['a test file that did not run', { 'test/b.test.ts': '' }, '5 passed, 1 failed'],
   ['repeats', { 'repeats.jsonl': '{"subject":"a","reason":"slow"}\n'.repeat(2) }, '5 passed, 0 failed'],
 ])("the pipeline's report counts %s", (_, changes, lastLine) => {
-  const cwd = mkdtempSync(path.join(tmpdir(), 'quorate-'));
-  onTestFinished(() => rmSync(cwd, { recursive: true }));
-  mkdirSync(path.join(cwd, 'test'));
   const files = { 'test/a.test.ts': '', 'quick.json': quick, 'compat.json': '{"passed":3,"failed":0}', ...changes };
-  for (const [name, text] of Object.entries(files)) writeFileSync(path.join(cwd, name), text);
-  const args = [path.resolve('.ci/report.mjs'), '--every-file', '.', 'quick', 'compat'];
-  const { stdout, status } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
+  const { stdout, status } = runAmong(files, 'report.mjs', '--every-file', '.', 'quick', 'compat');
   expect(stdout.trim().split('\n').at(-1)).toBe(lastLine);
   expect(stdout).toContain('repeats.jsonl' in changes ? 'repeated checks: 2\n  2 x a: slow' : 'repeated checks: 0');
   expect(status).toBe(lastLine.endsWith(' 0 failed') ? 0 : 1);
+});
+
+test("the pipeline's report has the CPU time of each step, and of the 30 costliest files", () => {
+  const costs = Array.from({ length: 31 }, (_, seconds) => ({ file: `test/${seconds}.test.ts`, seconds }));
+  const testResults = costs.map(({ file }) => ({ name: file, startTime: 0, endTime: 2_000, assertionResults: [] }));
+  const files = {
+    'quick.json': JSON.stringify({ numPassedTests: 31, numFailedTests: 0, testResults }),
+    'quick.cpu': costs.map((each) => JSON.stringify(each)).join('\n'),
+    'quick.times': '0m0.000000s 0m0.000000s\n2m30.000000s 0m30.000000s\n',
+    'install.times': '0m0,000s 0m0,000s\n0m59,500s 0m0,500s',
+    'run.json': JSON.stringify({ durations: { install: 30, quick: 120 }, seconds: 150, hostCpu: 210 }),
+  };
+  const lines = runAmong(files, 'report.mjs', '.', 'quick').stdout.split(/\n */);
+  expect(lines[1]).toBe('30 s / 2 s test/30.test.ts (quick)');
+  expect(lines.slice(30, 36)).toEqual([
+    '1 s / 2 s test/1.test.ts (quick)',
+    'times (CPU / wall):',
+    'install: 1.0 min / 0.5 min',
+    'quick: 3.0 min / 2.0 min',
+    'total: 4.0 min / 2.5 min',
+    expect.stringMatching(/outside the steps.*: 0.5 min/),
+  ]);
+});
+
+test.runIf(process.platform === 'linux')("a file's CPU time includes a detached child, running or not", async () => {
+  const program = 'while (process.cpuUsage().user < 3e5); console.log(); process.stdin.resume()';
+  const before = treeCpuSeconds();
+  const ownBefore = process.cpuUsage();
+  const childSeconds = () => {
+    const { user, system } = process.cpuUsage(ownBefore);
+    return treeCpuSeconds() - before - (user + system) / 1e6;
+  };
+  const child = spawn(process.execPath, ['-e', program], { detached: true });
+  onTestFinished(() => void child.kill());
+  await once(child.stdout, 'data');
+  // /proc rounds each time down to 10 ms.
+  expect(childSeconds()).toBeGreaterThan(0.2);
+  child.stdin.end();
+  await once(child, 'exit');
+  expect(childSeconds()).toBeGreaterThan(0.2);
 });

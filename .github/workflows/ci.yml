@@ -13,7 +13,7 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
-# Each version of Node.js runs the quick tests once. The short pipeline covers 24, and the full one 20, 24 and 26.
+# Both pipelines run all quick tests on Node.js 24. The full one also runs those that depend on the runtime on 20 and 26.
 jobs:
   test:
     name: Node ${{ matrix.node }}
@@ -74,3 +74,8 @@ jobs:
           generate-run-shell: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v7
+        with:
+          name: ci-reports
+          path: ci-reports/full/*.*
