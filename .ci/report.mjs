@@ -45,7 +45,7 @@ function printTimes({ durations, seconds, hostCpu }) {
   ]);
   // The host's time is measured from the end of the installation.
   const rest = Math.max(0, hostCpu - (total - cpuSecondsOf('install')));
-  console.log(`CPU time outside the steps (orphans, the kernel and other programs): ${inMinutes(rest)}`);
+  console.log(`CPU time outside the steps (the kernel and other programs): ${inMinutes(rest)}`);
 }
 
 function printList(title, lines) {

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { treeCpuSeconds } from './support/cpu-time.js';
+import { missingTool } from './support/tool.js';
 
 const foldersOf = (parent: string) =>
   readdirSync(path.join('src', parent), { withFileTypes: true })
@@ -126,4 +127,19 @@ test.runIf(process.platform === 'linux')("a file's CPU time includes a detached 
   child.stdin.end();
   await once(child, 'exit');
   expect(childSeconds()).toBeGreaterThan(0.2);
+});
+
+const canAdopt =
+  process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch) && !missingTool('perl', 'perl');
+
+test.runIf(canAdopt)("a step's CPU time includes an orphan, and its exit code is kept", () => {
+  const directory = mkdtempSync(path.join(tmpdir(), 'quorate-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const file = path.join(directory, 'times');
+  // The subshell exits at once. The orphan's process ID is valid until its new parent has waited for it.
+  const step =
+    'pid=$(perl -e "1 until (times)[0] > 0.3" >&2 & echo $!); while kill -0 $pid; do sleep 0.1; done; exit 3';
+  expect(spawnSync('.ci/timed', [file, 'sh', '-c', step]).status).toBe(3);
+  const [, children = ''] = readFileSync(file, 'utf8').split('\n');
+  expect(Number.parseFloat(children.replace('0m', '').replace(',', '.'))).toBeGreaterThan(0.25);
 });
