@@ -52,4 +52,7 @@ export const networkLimits = {
   dnsIdleMs: 10_000,
   /** For this long after a member starts, UDP queries wait for it to catch up instead of getting SERVFAIL. */
   dnsStartMs: 5_000,
+  /** How long, and how many, DNS queries without an answer may wait for a service index that trails its member. */
+  dnsIndexWaitMs: 1_000,
+  dnsWaitingQueries: 1_000,
 } as const;

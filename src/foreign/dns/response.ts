@@ -50,6 +50,12 @@ export function isNameError(response: Buffer): boolean {
   return (response.readUInt16BE(2) & 0xf) === Rcode.NXDOMAIN;
 }
 
+/** Whether a response says that the name, or its record type, does not exist. Resolvers cache that (RFC 2308). */
+export function isNegative(response: Buffer): boolean {
+  const isEmpty = (response.readUInt16BE(2) & 0xf) === Rcode.NOERROR && response.readUInt16BE(6) === 0;
+  return isEmpty || isNameError(response);
+}
+
 export function encodeResponse(query: Query, reply: Reply, maxBytes: number): Buffer {
   const { id, flags, question } = query;
   const { rcode, authoritative, answers, authorities, additionals, isPartial = false } = reply;

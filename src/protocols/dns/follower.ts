@@ -1,5 +1,7 @@
 /** Keeps the DNS names of all services in sync with the service index. */
+
 import type { Key } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import type { Replica } from '../../replica/types.js';
 import type { Freshness } from '../../server/call/freshness.js';
@@ -12,6 +14,13 @@ import { Directory } from './directory.js';
 /** Timeout of one read barrier attempt, and the delay before the next. */
 const confirmMs = 5_000;
 const pauseMs = 500;
+const lagPollMs = 5;
+
+interface Waiter {
+  readonly revision: number;
+  readonly endMs: number;
+  readonly resolve: () => void;
+}
 
 export class RegistryFollower implements IndexListener {
   readonly task = 'dns';
@@ -22,6 +31,8 @@ export class RegistryFollower implements IndexListener {
   private stopped = false;
   private cancel: () => void = () => {};
   private readonly feed: IndexFeed;
+  /** In order of arrival, which is also the order of their revisions and deadlines. */
+  private readonly waiters: Waiter[] = [];
 
   constructor(
     private readonly replica: Pick<Replica, 'readBarrier'>,
@@ -43,6 +54,29 @@ export class RegistryFollower implements IndexListener {
     this.confirmed ||= this.freshness?.isCutOff === true;
     return this.confirmed && this.complete ? this.all : undefined;
   }
+
+  /** A busy member delivers its changes to the index in time slices, and reloads it after a Raft snapshot. */
+  hasReached(revision: number): boolean {
+    return this.feed.hasReached(revision);
+  }
+
+  /** Resolves once the index has reached the revision, or the time is up. Returns undefined if too many are waiting. */
+  waitFor(revision: number): Promise<void> | undefined {
+    if (this.waiters.length >= limits.dnsWaitingQueries) return undefined;
+    if (this.waiters.length === 0) setTimeout(this.wake, lagPollMs).unref();
+    const endMs = performance.now() + limits.dnsIndexWaitMs;
+    return new Promise((resolve) => this.waiters.push({ revision, endMs, resolve }));
+  }
+
+  private readonly wake = (): void => {
+    const { waiters } = this;
+    const nowMs = performance.now();
+    const next = waiters.findIndex(
+      ({ revision, endMs }) => !this.stopped && nowMs < endMs && !this.hasReached(revision),
+    );
+    for (const { resolve } of waiters.splice(0, next < 0 ? waiters.length : next)) resolve();
+    if (waiters.length > 0) setTimeout(this.wake, lagPollMs).unref();
+  };
 
   start(): void {
     this.confirm();

@@ -1,7 +1,7 @@
 /**
  * Answers DNS queries for the cluster's services. Queries bypass the request handling in src/server: each is answered
- * synchronously from an in-memory index, so there is nothing to wait for or cancel. DNS has no authentication, so every
- * client gets the permissions of the `dns` role.
+ * from an in-memory index, without a quorum. Only a negative response may wait, for an index that trails the member's
+ * state. DNS has no authentication, so every client gets the permissions of the `dns` role.
  */
 
 import type { Boundary } from '../../base/faults.js';
@@ -13,7 +13,7 @@ import { current } from '../../core/machine/kv/range-query.js';
 import { membersService, type NodeRecord, nodeKey, nodeRecordOf } from '../../core/model/agent-record.js';
 import { need } from '../../core/model/grant.js';
 import { ReadFilter } from '../../core/model/read-filter.js';
-import { failureResponse, isNameError, type Transport } from '../../foreign/dns/response.js';
+import { failureResponse, isNameError, isNegative, type Transport } from '../../foreign/dns/response.js';
 import type { Replica } from '../../replica/types.js';
 import { actionOfNeed } from '../../server/audit/actions.js';
 import type { Audit } from '../../server/audit/audit.js';
@@ -50,6 +50,9 @@ export interface DnsResolverOptions {
   /** Records queries for services that the `dns` role may not read. */
   readonly audit?: Pick<Audit, 'note'>;
 }
+
+/** Undefined if the message must be ignored. A promise is never rejected. */
+export type DnsResponse = Buffer | undefined | Promise<Buffer | undefined>;
 
 export class DnsResolver {
   private readonly follower: RegistryFollower;
@@ -89,21 +92,25 @@ export class DnsResolver {
     return (freshness?.staleMs ?? 0) > maxStaleMs ? undefined : this.follower.directory;
   }
 
-  /** Returns undefined if the message must be ignored. */
-  respond(query: Buffer, transport: Transport, from: string | undefined): Buffer | undefined {
-    let response: Buffer | undefined;
-    const attempt = (respond: () => Buffer | undefined): boolean =>
+  respond(query: Buffer, transport: Transport, from: string | undefined): DnsResponse {
+    return this.guarded(query, () => this.resolve(query, transport, from));
+  }
+
+  private guarded(query: Buffer, respond: () => DnsResponse): DnsResponse {
+    let response: DnsResponse;
+    const attempt = (build: () => DnsResponse): boolean =>
       this.boundary.attempt('a query', () => {
-        response = respond();
+        response = build();
       });
-    if (!attempt(() => this.resolve(query, transport, from))) attempt(() => failureResponse(query));
+    if (!attempt(respond)) attempt(() => failureResponse(query));
     return response;
   }
 
-  private resolve(query: Buffer, transport: Transport, from: string | undefined): Buffer | undefined {
+  /** @param awaited the revision that the query has already waited for */
+  private resolve(query: Buffer, transport: Transport, from: string | undefined, awaited?: number): DnsResponse {
     const { ttlSeconds, random, replica, anonymous, audit } = this.options;
     const filter = new ReadFilter(replica.machine.auth.dnsPermissions);
-    const response = respondTo(query, transport, {
+    let response = respondTo(query, transport, {
       filter,
       directory: this.directory,
       consul:
@@ -120,6 +127,15 @@ export class DnsResolver {
       serial: replica.machine.revision % 2 ** 32,
       nameServers: () => this.nameServers(),
     });
+    // Waiting for later changes too would never end while another service keeps changing.
+    const revision = awaited ?? replica.machine.revision;
+    if (response && isNegative(response) && !this.follower.hasReached(revision)) {
+      const waiting = awaited === undefined ? this.follower.waitFor(revision) : undefined;
+      if (waiting !== undefined)
+        return waiting.then(() => this.guarded(query, () => this.resolve(query, transport, from, revision)));
+      // An empty response stays, because some resolvers discard a name's A records if its AAAA query fails.
+      if (isNameError(response)) response = failureResponse(query);
+    }
     if (!response) return undefined;
     const address = plainAddress(from);
     anonymous?.count(address, 'dns');

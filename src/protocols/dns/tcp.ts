@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
+import type { DnsResponse } from './resolver.js';
 
 const lengthBytes = 2;
 /**
@@ -19,7 +20,7 @@ export class DnsTcpConnection {
    */
   constructor(
     private readonly socket: Socket,
-    private readonly respond: (query: Buffer) => Buffer | undefined,
+    private readonly respond: (query: Buffer) => DnsResponse,
     private readonly now = () => performance.now(),
   ) {
     socket.setTimeout(limits.dnsIdleMs, () => this.close());
@@ -46,10 +47,11 @@ export class DnsTcpConnection {
         this.yield();
         return;
       }
-      const respond = this.respond(this.unread.subarray(lengthBytes, end));
+      const response = this.respond(this.unread.subarray(lengthBytes, end));
       this.unread = this.unread.subarray(end);
-      if (respond) this.write(respond);
-      else this.close();
+      // Responses may be sent out of order (RFC 7766 §7).
+      if (response instanceof Promise) void response.then((bytes) => this.send(bytes));
+      else this.send(response);
     }
   }
 
@@ -66,6 +68,11 @@ export class DnsTcpConnection {
   private resume(): void {
     this.socket.resume();
     this.work();
+  }
+
+  private send(response: Buffer | undefined): void {
+    if (!response) this.close();
+    else if (this.socket.writable) this.write(response);
   }
 
   private write(respond: Buffer): void {

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:dgram';
+import type { DnsResponse } from './resolver.js';
 
 /** How many queries can wait for a member that is starting. */
 const maxHeld = 1_000;
@@ -11,7 +12,7 @@ const pollMs = 50;
  */
 export function serveDatagrams(
   socket: Socket,
-  respond: (query: Buffer, from: string) => Buffer | undefined,
+  respond: (query: Buffer, from: string) => DnsResponse,
   isStarting = (): boolean => false,
 ): void {
   let held = 0;
@@ -19,6 +20,10 @@ export function serveDatagrams(
   socket.on('close', () => {
     isClosed = true;
   });
+  const send = (bytes: Buffer | undefined, address: string, port: number): void => {
+    // Ignore send errors, because the client retries.
+    if (bytes && !isClosed) socket.send(bytes, port, address, () => {});
+  };
   const serve = (query: Buffer, address: string, port: number): void => {
     if (isStarting() && held < maxHeld) {
       held++;
@@ -28,9 +33,9 @@ export function serveDatagrams(
       }, pollMs).unref();
       return;
     }
-    const bytes = respond(query, address);
-    // Ignore send errors, because the client retries.
-    if (bytes) socket.send(bytes, port, address, () => {});
+    const response = respond(query, address);
+    if (response instanceof Promise) void response.then((bytes) => send(bytes, address, port));
+    else send(response, address, port);
   };
   socket.on('message', (query, { address, port }) => {
     // Source port 0 means that no reply is expected (RFC 768), and sending to it would throw.

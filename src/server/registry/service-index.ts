@@ -39,6 +39,8 @@ export interface IndexFeed {
   stop(): void;
   /** Whether the listener has received everything that this member has applied. */
   isCurrent(): boolean;
+  /** Whether the listener has received every change up to the revision. */
+  hasReached(revision: number): boolean;
   /**
    * Starts delivery, and runs the step once the listener has every write acknowledged before this request.
    * With `fallbackRead`, a member that is cut off runs it on its local state.
@@ -126,12 +128,11 @@ export class ServiceIndex {
         this.release();
       },
       isCurrent: () => unsubscribe !== undefined && this.mirror.isCurrent(subscriber),
+      hasReached: (revision) => unsubscribe !== undefined && this.mirror.hasReached(subscriber, revision),
       read: (call, step, level) => {
         feed.start();
         // Waiting for later changes too would never end while another service keeps changing.
-        const hasReached = (revision: number) =>
-          unsubscribe !== undefined && this.mirror.hasReached(subscriber, revision);
-        call.readAt(level, ({ revision }) => waitFor(call, () => hasReached(revision), step));
+        call.readAt(level, ({ revision }) => waitFor(call, () => feed.hasReached(revision), step));
       },
     };
     return feed;

@@ -16,7 +16,7 @@ const shortIntervalMs = 5_000;
 export const events: Readonly<Record<string, (fleet: Fleet) => Promise<Judge>>> = {
   async replacement(fleet) {
     const old = await Promise.all([fleet.start('old1', 1), fleet.start('old2', 1)]);
-    await fleet.startTraffic();
+    await startTraffic(fleet);
     for (const [n, host] of old.entries()) {
       await fleet.start(`new${n + 1}`, 1);
       await fleet.terminate(host);
@@ -28,7 +28,7 @@ export const events: Readonly<Record<string, (fleet: Fleet) => Promise<Judge>>> 
 
   async 'scale-in'(fleet) {
     const [leaving] = await Promise.all([fleet.start('leaving', 3), fleet.start('staying', 2)]);
-    await fleet.startTraffic();
+    await startTraffic(fleet);
     await fleet.terminate(leaving);
     // Long enough for self-preservation to bring the instances back, if it took them for lost.
     const endMs = Date.now() + detectionMs;
@@ -39,7 +39,7 @@ export const events: Readonly<Record<string, (fleet: Fleet) => Promise<Judge>>> 
   async 'scale-out'(fleet) {
     await fleet.configure(shortIntervalMs);
     await fleet.start('old', 2);
-    await fleet.startTraffic();
+    await startTraffic(fleet);
     const added = await fleet.start('new', 3, { listens: false });
     await fleet.observe(refreshedAfter(Date.now()));
     await fleet.command(added, 'listen');
@@ -56,7 +56,7 @@ export const events: Readonly<Record<string, (fleet: Fleet) => Promise<Judge>>> 
   async 'bad check'(fleet) {
     await fleet.configure(shortIntervalMs);
     const host = await fleet.start('alive', 3);
-    await fleet.startTraffic();
+    await startTraffic(fleet);
     await fleet.command(host, 'fail checks');
     await fleet.observe(refreshedAfter(Date.now() + slackMs));
     return failsNothing(fleet);
@@ -84,7 +84,7 @@ function failsNothing(fleet: Fleet, added?: Host): Judge {
 /** Kills the first host. Failures must end within the detection time, and not return. */
 async function lose(fleet: Fleet, ...hosts: [Promise<Host>, Promise<Host>]): Promise<Judge> {
   const [lost] = await Promise.all(hosts);
-  await fleet.startTraffic();
+  await startTraffic(fleet);
   await fleet.observe(() => 0);
   await fleet.kill(lost);
   const killedMs = Date.now();
@@ -100,4 +100,10 @@ async function lose(fleet: Fleet, ...hosts: [Promise<Host>, Promise<Host>]): Pro
     if (last.startMs <= deadlineOf(caller)) return { summary: `${summary} ${seconds}s` };
     return { summary, violation: `${last.error}, ${seconds} s after the crash` };
   };
+}
+
+/** The first request must succeed, whichever member its consumer asks. */
+async function startTraffic(fleet: Fleet): Promise<void> {
+  await fleet.replicate();
+  await fleet.startTraffic();
 }

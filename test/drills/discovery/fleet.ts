@@ -1,6 +1,7 @@
 /** One event's provider processes. Each has instances in every consumer's namespace, on separate ports. */
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
+import { connect } from '../../../src/client/index.js';
 import { freePort } from '../../../src/testing/index.js';
 import { hasEnded, stop } from '../../compat/processes.js';
 import type { Cluster, Site } from '../site.js';
@@ -98,6 +99,15 @@ export class Fleet {
 
   async kill({ child }: Host): Promise<void> {
     await stop(child, 'SIGKILL');
+  }
+
+  /** Returns once every member has applied all earlier writes. DNS responds from a follower's state as it is. */
+  async replicate(): Promise<void> {
+    for (const endpoint of this.site.cluster.endpoints) {
+      const client = connect({ endpoints: [endpoint], token: this.token, timeoutMs: 60_000 });
+      // This read is linearizable, and does not wait for the service index.
+      await client.config.namespaces().finally(() => client.close());
+    }
   }
 
   /** Starts the requests, and waits until every consumer has had a response. */

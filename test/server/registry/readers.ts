@@ -62,7 +62,7 @@ export async function startReaders() {
     dns.start();
     // DNS has no read barrier.
     await until('DNS is current', () => dns.isReady && index.revision === replica.machine.revision);
-    return dataOf(read(dns.respond(queryFor(name, 'A'), 'tcp', undefined)).answers).map((each) => each.slice(2));
+    return dataOf(read(await dns.respond(queryFor(name, 'A'), 'tcp', undefined)).answers).map((each) => each.slice(2));
   };
 
   const readers = {

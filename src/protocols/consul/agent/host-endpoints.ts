@@ -46,7 +46,7 @@ export interface AgentDns {
   start(): void;
   readonly isReady: boolean;
   readonly maxStaleMs: number | undefined;
-  respond(query: Buffer, transport: 'udp' | 'tcp', from: string): Buffer | undefined;
+  respond(query: Buffer, transport: 'udp' | 'tcp', from: string): Buffer | undefined | Promise<Buffer | undefined>;
 }
 
 export function hostEndpoints(renewals: KeepAliveBatcher, dns: AgentDns): Endpoints {
@@ -223,9 +223,11 @@ function onDnsQuery(request: ConsulRequest, dns: AgentDns, end = performance.now
   call.require(...(node === '' ? [] : [need.node(node)]));
   if (!clientHost.hasAgent && node === '') throw consulError(403, 'Permission denied');
   dns.start();
-  if (!dns.isReady && performance.now() < end) call.after(pause(dnsPollMs), () => onDnsQuery(request, dns, end));
-  else {
-    const response = dns.respond(body, request.has('tcp') ? 'tcp' : 'udp', call.caller.origin.address);
+  if (!dns.isReady && performance.now() < end) {
+    call.after(pause(dnsPollMs), () => onDnsQuery(request, dns, end));
+    return;
+  }
+  const reply = (response: Buffer | undefined): void => {
     const { staleMs } = call.freshness;
     const headers = {
       'content-type': 'application/dns-message',
@@ -234,5 +236,8 @@ function onDnsQuery(request: ConsulRequest, dns: AgentDns, end = performance.now
       ...(dns.maxStaleMs && { [agentHeaders.maxStaleMs]: String(dns.maxStaleMs) }),
     };
     call.reply({ status: 200, headers, body: response ?? '' });
-  }
+  };
+  const response = dns.respond(body, request.has('tcp') ? 'tcp' : 'udp', call.caller.origin.address);
+  if (response instanceof Promise) call.after(response, reply);
+  else reply(response);
 }

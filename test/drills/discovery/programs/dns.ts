@@ -1,9 +1,6 @@
 /** Resolves SRV records, and caches them for their TTL. */
 import { Resolver } from 'node:dns/promises';
-import { until } from '../../../../src/testing/until.js';
 import { consume, roundRobin, settings } from './consume.js';
-
-const indexLagMs = 3_000;
 
 const resolver = new Resolver();
 resolver.setServers(settings.members.flatMap(({ dns }) => dns ?? []));
@@ -16,11 +13,8 @@ async function addressOf(target: string): Promise<string | undefined> {
   return targets.get(target);
 }
 
-consume(async (service) => {
+consume((service) => {
   const name = `${service}.${settings.namespace}.service.quorate`;
-  // DNS never waits for a member's index, which can trail the registry on a busy host. If the name stays unknown, the
-  // first request fails.
-  await until(`${name} resolves`, () => resolver.resolve4(name).catch(() => false), indexLagMs, 100).catch(() => {});
   let addresses: string[] = [];
   let expiresMs = 0;
   return roundRobin(async () => {
