@@ -306,21 +306,19 @@ test('add and remove a read replica and a remote learner', async () => {
 });
 
 test('choose among diverged members, and rebuild the first member', async () => {
-  await perform(backups, 'Members have diverged', async (step) => {
-    const fill = (start: string) =>
-      step(start).replace('ADDRESS', `https://${first}:7101`).replace('FILE', 'n1.snapshot').replace('NAME', 'n2');
-    // The load would overwrite a document's whole history during a slow export, which then asks to be run again.
-    await site.type(`${fill('quorate export')} > n1.jsonl`);
-    await underLoad(client, async () => {
-      await site.type(`${fill('quorate backup')}; ${fill('quorate cluster')}`);
+  await underLoad(client, () =>
+    perform(backups, 'Members have diverged', async (step) => {
+      const fill = (start: string) =>
+        step(start).replace('ADDRESS', `https://${first}:7101`).replace('FILE', 'n1.snapshot').replace('NAME', 'n2');
+      await site.type(`${fill('quorate export')} > n1.jsonl; ${fill('quorate backup')}; ${fill('quorate cluster')}`);
       await follow(backups, 'Rebuild a member');
       await site.admit([first]);
       const [replace = ''] = commandsOf(deploy, 'Replace a failed node').split('\nexport ');
       await site.type(replace.replaceAll('n4', 'n1').replaceAll(fourth, first));
       await members.settled(three);
       expect(await site.type(step('quorate status'))).toMatch(/^n1 +follower/m);
-    });
-  });
+    }),
+  );
 });
 
 /** Runs commands that end with `quorate up` in a new directory, and reads from that cluster as root. */

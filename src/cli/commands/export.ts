@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { exportHeader } from '../../base/settings/optional-protocols.js';
+import { reasonOf } from '../../client/errors.js';
 import { EtcdServer, RejectionError } from '../../programs/import/etcd-server.js';
 import { rangeOf } from '../../programs/import/key-range.js';
 import { Listing } from '../../programs/import/listing.js';
@@ -70,9 +71,9 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
     completeNamespaces: 0,
     hasZnodes: false,
   };
+  let revision = '0';
   try {
     // Check both permissions before printing anything, so that a partial export is not mistaken for a complete one.
-    let revision = '0';
     if (withKeys) revision = await checkReadable(cluster, prefix ?? '', `key read ${prefix ?? ''}*`);
     if (withDocuments)
       revision = await checkReadable(cluster, documentsRoot + (documents ?? ''), `config read ${documents ?? ''}*`);
@@ -90,11 +91,20 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
     );
     for await (const line of omissions({ cluster, client, revision }, options, exported)) terminal.writeError(line);
   } catch (error) {
+    if (isCompacted(error))
+      throw new CommandError(
+        `revision ${revision} was compacted during the export, so the output is incomplete: run the export again, or take a backup with "quorate backup save"`,
+      );
     throw error instanceof RejectionError ? new CommandError(error.message) : error;
   } finally {
     cluster.close();
     await client.close();
   }
+}
+
+function isCompacted(error: unknown): boolean {
+  if (error instanceof RejectionError) return error.revisionUnavailable && error.message.includes('compacted');
+  return reasonOf(error) === 'REVISION_COMPACTED';
 }
 
 /** Checks that the prefix may be read. Returns the current revision. */

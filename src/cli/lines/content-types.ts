@@ -1,9 +1,12 @@
 /** Looks up the content types of documents that were read as raw keys. The type is stored in the history. */
+import { present } from '../../base/assert.js';
 import { Code } from '../../base/errors.js';
-import { type ConfigClient, QuorateError } from '../../client/index.js';
+import type { ConfigClient, ConfigDocument } from '../../client/index.js';
+import { splitNamespace } from '../../core/model/config-keys.js';
+import { looksEncrypted } from '../../core/model/secret.js';
 import { type EtcdServer, RejectionError } from '../../programs/import/etcd-server.js';
 import { rangeOf } from '../../programs/import/key-range.js';
-import { CommandExit, exitCodeOf } from '../../terminal/exit-codes.js';
+import { CommandError, CommandExit, exitCodeOf } from '../../terminal/exit-codes.js';
 import { type KeyValue, kvService } from '../../wire/proto/gen/etcd.js';
 
 export const documentsRoot = '/quorate/config/';
@@ -25,9 +28,14 @@ export class ContentTypes {
     private readonly revision: string,
   ) {}
 
+  /** A secret is exported without its type, and gets an empty one. */
   async of(documents: readonly KeyValue[]): Promise<string[]> {
     const records = await this.lastRecords(documents);
-    return Promise.all(documents.map((document, i) => typeIn(records[i], document) ?? this.fetchType(document)));
+    return Promise.all(
+      documents.map((document, i) =>
+        looksEncrypted(document.value) ? '' : (typeIn(records[i], document) ?? this.fetchType(document)),
+      ),
+    );
   }
 
   private async lastRecords(documents: readonly KeyValue[]): Promise<(KeyValue | undefined)[]> {
@@ -49,13 +57,26 @@ export class ContentTypes {
 
   private async fetchType(document: KeyValue): Promise<string> {
     const name = documentNameOf(document);
-    // Try the latest version first, because the document has almost never changed since it was read.
-    for (const limit of [1, undefined]) {
-      const versions = await this.config.history(name, { limit, withoutValues: true });
-      const found = versions.find(({ revision }) => revision === Number(document.mod_revision));
-      if (found) return found.contentType;
-    }
-    throw new QuorateError('REVISION_COMPACTED', `${name} changed too often during the export: run the export again`);
+    const { namespace, key } = present(splitNamespace(name), 'a document key has a namespace');
+    const revision = Number(this.revision);
+    const isExported = (version: ConfigDocument) =>
+      version.key === key && version.revision === Number(document.mod_revision);
+    // A key sorts first among those that start with it.
+    const page = await this.config.listPage(namespace, {
+      prefix: key,
+      revision,
+      pageSize: 1,
+      keysOnly: true,
+      stable: true,
+    });
+    // A member of 0.7.0 or older lists only its latest revision, and its history may have lost the exported version.
+    const found =
+      page.revision === revision
+        ? page.documents[0]
+        : (page.documents.find(isExported) ??
+          (await this.config.history(name, { withoutValues: true })).find(isExported));
+    if (found) return found.contentType;
+    throw new CommandError(`${name} changed too often during the export: run the export again`);
   }
 }
 

@@ -113,6 +113,11 @@ export interface ListOptions extends ReadOptions, ForAllOption {
 export interface ListPageOptions extends ListOptions {
   /** The `nextPageToken` of the previous page. */
   readonly pageToken?: string;
+  /**
+   * Lists the documents as they were at this revision, unless it has been compacted. An older member may ignore
+   * it, so compare the page's `revision`.
+   */
+  readonly revision?: number;
 }
 
 /** One page of documents. */
@@ -353,6 +358,7 @@ export class ConfigClient {
       prefix: options?.prefix,
       pageSize: options?.pageSize,
       pageToken: options?.pageToken,
+      revision: options?.revision,
       keysOnly: options?.keysOnly,
       readableOnly: options?.readableOnly,
       read: readMessage(options),

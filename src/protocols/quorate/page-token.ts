@@ -52,6 +52,9 @@ function digestOf(list: string, revision: Revision, key: string): string {
 }
 
 /** Later pages are read at the first page's revision, so any member that has applied that revision can serve them. */
-export function readOfPage(after: PagePosition | undefined, first: ReadOptions | null): ReadOptions | null {
+export function readOfPage(
+  after: Pick<PagePosition, 'revision'> | undefined,
+  first: ReadOptions | null,
+): ReadOptions | null {
   return after ? { consistency: Consistency.SERIALIZABLE, minRevision: after.revision, allowStale: false } : first;
 }

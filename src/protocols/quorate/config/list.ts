@@ -6,7 +6,7 @@ import type { KeysResult } from '../../../core/machine/types.js';
 import { configKey, configPrefix, parseConfigKey } from '../../../core/model/config-keys.js';
 import { checkConsumer } from '../../../core/model/consumer.js';
 import { need } from '../../../core/model/grant.js';
-import { checkConfigPrefix, checkLimit, checkNamespace } from '../../../core/model/validate.js';
+import { checkConfigPrefix, checkLimit, checkNamespace, checkRevision } from '../../../core/model/validate.js';
 import type { Access } from '../../../server/call/access.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
@@ -29,10 +29,12 @@ export function onList(request: ListConfigRequest, call: UnaryCall<ListConfigRes
   const reading = { namespace, consumer, selects: (key: string) => key.startsWith(prefix) && mayRead(key) };
   const list = `${namespace}/${prefix}`;
   const after = request.pageToken === '' ? undefined : parsePageToken(list, request.pageToken, prefix);
+  const wanted = checkRevision(request.revision, 'revision');
+  const pinned = after ?? (wanted > 0 ? { revision: wanted } : undefined);
   const all = need.documents('read', namespace, prefix);
   call.require(request.readableOnly ? need.some(all) : all);
-  call.read(readOfPage(after, request.read), (machine) => {
-    const revision = after?.revision ?? machine.revision;
+  call.read(readOfPage(pinned, request.read), (machine) => {
+    const revision = pinned?.revision ?? machine.revision;
     const keys = readKeys(call, reading, prefix, after, revision, pageSize);
     const page = new Page(keys, reading, revision, !request.keysOnly, call);
     call.inTurns((current) => {
