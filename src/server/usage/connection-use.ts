@@ -36,15 +36,20 @@ export class ConnectionUsers {
   /** The use by the latest request. */
   last: ConnectionUse | undefined;
   private readonly uses = new Map<UserMeter, ConnectionUse>();
+  /** The number of users so far, including deleted ones and excluding anonymous callers. */
+  private namedUsers = 0;
 
   constructor(readonly socket: Socket) {
     socket.once('close', () => {
-      for (const use of this.uses.values()) use.release();
+      for (const use of this.uses.values()) {
+        use.release();
+        use.meter.usedConnections.delete(this);
+      }
     });
   }
 
   get isShared(): boolean {
-    return [...this.uses.keys()].filter(({ user }) => user !== ANONYMOUS).length > 1;
+    return this.namedUsers > 1;
   }
 
   useBy(meter: UserMeter): ConnectionUse {
@@ -52,10 +57,17 @@ export class ConnectionUsers {
     if (!use) {
       use = new ConnectionUse(meter, this);
       this.uses.set(meter, use);
+      if (!this.socket.destroyed) meter.usedConnections.add(this);
+      if (meter.user !== ANONYMOUS) this.namedUsers++;
       // Logging in is an anonymous request, which must not make a user's connection count as anonymous too.
-      if (this.uses.size > 1) for (const each of this.uses.values()) if (each.meter.user === ANONYMOUS) each.release();
+      if (this.namedUsers > 0) for (const each of this.uses.values()) if (each.meter.user === ANONYMOUS) each.release();
     }
     this.last = use;
     return use;
+  }
+
+  /** Call this when a user has been deleted. A proxy's connection outlives any number of users. */
+  forget(meter: UserMeter): void {
+    this.uses.delete(meter);
   }
 }

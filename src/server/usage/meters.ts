@@ -61,7 +61,10 @@ export class Meters {
     for (const [user, meter] of this.users) {
       meter.requests.startWindow();
       meter.writes.startWindow();
-      if (user !== ANONYMOUS && !auth.holderOf(user)) this.users.delete(user);
+      if (user === ANONYMOUS || auth.holderOf(user)) continue;
+      this.users.delete(user);
+      for (const connection of meter.usedConnections) connection.forget(meter);
+      meter.usedConnections.clear();
     }
   }
 

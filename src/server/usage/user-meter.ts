@@ -7,6 +7,8 @@ export class UserMeter {
   watches = 0;
   /** The connections that count toward the quota. */
   connections = 0;
+  /** The open connections on which the user has sent a request. */
+  readonly usedConnections = new Set<{ forget(meter: UserMeter): void }>();
   readonly requests = new Rate();
   readonly writes = new Rate();
   readonly bucket = new TokenBucket();
