@@ -143,7 +143,7 @@ const tasks = {
       vitest('test/drills'),
     ],
     aging: [
-      'A cluster and its programs through expired certificates and tokens, two rounds of ever new names, and a full timeline; --release VERSION, --only certificates,churn,tokens,timeline (10 min; needs Linux, Python, Go, Java 17 and Maven)',
+      'A cluster and its programs through expired certificates and tokens, three rounds of ever new names, and a full timeline; --release VERSION, --only certificates,churn,tokens,timeline (15 min; needs Linux, Python, Go, Java 17 and Maven)',
       { needs: ['go', 'java', 'python'], reads: ['src/protocols', 'clients'] },
       ts('test/drills/aging/main.ts'),
     ],

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { mock } from 'node:test';
+import { KiB } from '../../../src/base/limits/units.js';
 import type { Finding } from '../../../src/cli/doctor/findings.js';
 import { CertificateFolder } from '../../../src/cli/pki/folder.js';
 import { connect, type QuorateClient } from '../../../src/client/index.js';
@@ -26,12 +27,18 @@ const periods = [
   'eurekaDeltaMs',
   'consulPollerTtlMs',
 ];
-/** A timeline of the usual size would take dozens of rounds to fill, and grow until then. */
+/** A timeline and caches of the usual size would take dozens of rounds to fill, and look like a leak until then. */
 export const shortRetentions = {
   ...Object.fromEntries(periods.map((name) => [name, retentionMs])),
   changeLogEntries: 2_000,
   usablePoints: 500,
   webhookOutages: 200,
+  recentChangesBytes: 256 * KiB,
+  apolloCacheBytes: 256 * KiB,
+  valueCacheBytes: 256 * KiB,
+  // The Raft log's tail in memory is at least twice the bytes in flight.
+  inflightBytes: 128 * KiB,
+  logTailBytes: 256 * KiB,
 };
 const settings = {
   retention: { log: '1MiB' },
@@ -123,6 +130,13 @@ export class AgingCluster {
     process.kill(pid, 'SIGUSR2');
     await until(`process ${pid} reports its heap`, () => existsSync(file), 120_000, 50);
     return Number(readFileSync(file, 'utf8'));
+  }
+
+  /** Makes a process that has loaded the probe write a heap snapshot. */
+  async writeHeapSnapshot(pid: number, file: string): Promise<void> {
+    const request = this.path(`${pid}.request`);
+    writeFileSync(request, file);
+    await this.liveBytes(pid).finally(() => rmSync(request));
   }
 
   /** Moves the wall clocks of all members. The monotonic clocks, and so the leases, are not affected. */

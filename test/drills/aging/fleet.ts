@@ -124,7 +124,6 @@ export class Fleet {
       QUORATE_TOKEN_FILE: cluster.path(`${name}/token`),
       QUORATE_TEST_IDLE_MS: String(idleMs),
       QUORATE_PROBE_DIR: cluster.members.directory,
-      QUORATE_PROBE_SNAPSHOTS: process.env.QUORATE_PROBE_SNAPSHOTS,
     };
   }
 }

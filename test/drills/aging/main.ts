@@ -1,4 +1,5 @@
 /** `npm run verify -- aging [--release VERSION] [--only certificates,churn,tokens,timeline]` */
+import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { packageFile } from '../../../src/base/package.js';
@@ -7,11 +8,21 @@ import { checkout } from '../../clients/contract/libraries.js';
 import { releasedClient, releasedCommand, releasedLibraries } from '../../compat/built-release.js';
 import { releaseOf } from '../../compat/releases.js';
 import type { TestClusterOptions } from '../../support/cluster.js';
+import { until } from '../../support/until.js';
 import { allowAnonymous, churnCalledServices, churnPreviews, fillTimeline } from './churn.js';
 import { AgingCluster, retentionMs, shortRetentions } from './cluster.js';
 import * as expiries from './expiries.js';
 import { buildPrograms, Fleet } from './fleet.js';
-import { type Footprint, grown, MiB, measure, restartSeconds, unaccountedBytes } from './footprint.js';
+import {
+  type Footprint,
+  grownClasses,
+  grownFigures,
+  MiB,
+  measure,
+  newSeries,
+  restartSeconds,
+  unaccountedBytes,
+} from './footprint.js';
 
 /** The bound in docs/reference/memory-and-disk.md for a member whose value cache is almost empty. */
 const maxUnaccountedMiB = 128;
@@ -50,19 +61,28 @@ async function churn(scene: expiries.Scene): Promise<void> {
   const { cluster } = scene;
   await allowAnonymous(cluster);
   const rounds: Footprint[] = [];
-  for (const round of [1, 2]) {
+  for (const round of [1, 2, 3]) {
     await step(`round ${round}: previews`, () => churnPreviews(scene, round, previews));
     await step(`round ${round}: called services`, () => churnCalledServices(scene, round, calledServices));
     await cluster.setDay(10 * round);
     await cluster.admin.cluster.compact(0);
     // The libraries clean up between polls, which last 20 s.
     await step(`round ${round}: the retentions pass`, () => pause(retentionMs + 20_000));
-    rounds.push(await measure(scene));
+    const isDelivered = async () => (await cluster.admin.webhooks.list()).every(({ backlog }) => backlog === 0);
+    await until('the webhook has every event', isDelivered, 300_000, 500);
+    rounds.push(await step(`round ${round}: measuring`, () => measure(scene, round)));
   }
-  const [first = new Map(), second = new Map()] = rounds;
-  const rows = [...first].map(([name, { value, margin }]) => [name, value, second.get(name)?.value, margin]);
-  console.log(`\n${table(['', 'ROUND 1', 'ROUND 2', 'MARGIN'], rounded(rows))}\n`);
-  expectNone('the second round has left more behind', grown(first, second));
+  // The first round fills the caches, and the second replaces their contents.
+  const [, second = assert.fail(), third = assert.fail()] = rounds;
+  const rows = [...second.figures].map(([name, { margin }]) => [
+    name,
+    ...rounds.map(({ figures }) => figures.get(name)?.value),
+    margin,
+  ]);
+  console.log(`\n${table(['', 'ROUND 1', 'ROUND 2', 'ROUND 3', 'MARGIN'], rounded(rows))}\n`);
+  expectNone('the third round has left more behind than the second', grownFigures(second, third));
+  expectNone('the third round has added metric series', newSeries(second, third, scene));
+  expectNone('every round has left more objects behind', grownClasses(rounds));
 }
 
 /** Credentials expire and names come and go, while the programs keep running. */
