@@ -33,7 +33,8 @@ const calledServices = 550;
 const text = { type: 'string' } as const;
 const { values } = parseArgs({ options: { release: text, only: text } });
 const parts = values.only?.split(',') ?? ['certificates', 'churn', 'tokens', 'timeline'];
-const script = values.release ? await releasedCommand(values.release) : packageFile('dist/cli/main.js');
+// Only for this path does the test cluster tell the current limits from those that earlier builds have left in dist.
+const script = values.release ? await releasedCommand(values.release) : packageFile('dist/bin/quorate.cjs');
 const sources = values.release
   ? {
       clients: await releasedLibraries(releaseOf(values.release)),
