@@ -27,7 +27,8 @@ class InOrder extends BaseSequencer {
 
 /** The timeouts only catch hangs. More than two files at once could starve the members on two cores. */
 function project(directory: string, options: Options = {}): TestProjectInlineConfiguration {
-  const defaults = { name: directory, include: [`${directory}/*.verify.ts`], maxWorkers: 2 };
+  const setupFiles = 'test/support/starvation-notes.ts';
+  const defaults = { name: directory, include: [`${directory}/*.verify.ts`], maxWorkers: 2, setupFiles };
   return { test: { ...defaults, testTimeout: 900_000, hookTimeout: 900_000, ...options } };
 }
 
