@@ -24,7 +24,7 @@ const testFiles = (pattern: RegExp, except: RegExp) =>
 
 // In a shared process, a timer can be left on a fake clock.
 test('files that fake timers or load the simulator are isolated', () => {
-  const fakes = /vi\.(useFakeTimers|setSystemTime)\(|\bfreezeClock\b|\/simulation\.js/;
+  const fakes = /vi\.(useFakeTimers|setSystemTime)\(|\bfreeze(Clock|Time)\b|\/simulation\.js/;
   expect(testFiles(fakes, /\.(isolated|mocked)\./)).toEqual([]);
 });
 
