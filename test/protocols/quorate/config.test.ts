@@ -201,6 +201,19 @@ describe('lists', () => {
     expect(third.header?.revision).toBe(first.header?.revision);
   });
 
+  test('show a requested revision, and reject one that is negative, in the future or not that of the token', async () => {
+    const { revision } = api.replica.machine;
+    publish('prod', 'a', 'changed');
+    const { documents, nextPageToken: pageToken } = await list({ revision, pageSize: 1 });
+    expect(documents[0]?.value.toString()).toBe('a');
+    expect((await list({ revision, pageToken })).documents).toHaveLength(4);
+    const reasonOf = async (request: object) =>
+      (await api.client.failure(configService.list, { namespace: 'prod', ...request })).reason;
+    expect(await reasonOf({ revision: revision + 1, pageToken })).toBe('INVALID_FIELD');
+    expect(await reasonOf({ revision: -1 })).toBe('INVALID_FIELD');
+    expect(await reasonOf({ revision: revision + 1_000 })).toBe('REVISION_IN_FUTURE');
+  });
+
   test('read each document of an old revision once', async () => {
     const { nextPageToken } = await list({ pageSize: 1 });
     for (const key of ['b/1', 'b/2', 'b/3', 'c']) publish('prod', key, 'changed');

@@ -6,7 +6,13 @@ import type { KeysResult } from '../../../core/machine/types.js';
 import { configKey, configPrefix, parseConfigKey } from '../../../core/model/config-keys.js';
 import { checkConsumer } from '../../../core/model/consumer.js';
 import { need } from '../../../core/model/grant.js';
-import { checkConfigPrefix, checkLimit, checkNamespace, checkRevision } from '../../../core/model/validate.js';
+import {
+  checkConfigPrefix,
+  checkLimit,
+  checkNamespace,
+  checkRevision,
+  invalidField,
+} from '../../../core/model/validate.js';
 import type { Access } from '../../../server/call/access.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
@@ -30,10 +36,14 @@ export function onList(request: ListConfigRequest, call: UnaryCall<ListConfigRes
   const list = `${namespace}/${prefix}`;
   const after = request.pageToken === '' ? undefined : parsePageToken(list, request.pageToken, prefix);
   const wanted = checkRevision(request.revision, 'revision');
+  if (after && wanted > 0 && wanted !== after.revision)
+    throw invalidField('revision', `must be 0 or ${after.revision}, the revision of the page token`);
   const pinned = after ?? (wanted > 0 ? { revision: wanted } : undefined);
   const all = need.documents('read', namespace, prefix);
   call.require(request.readableOnly ? need.some(all) : all);
-  call.read(readOfPage(pinned, request.read), (machine) => {
+  // A revision that this member has not reached may not exist, so waiting for it could only time out.
+  const isAhead = !after && wanted > call.machine.revision;
+  call.read(isAhead ? request.read : readOfPage(pinned, request.read), (machine) => {
     const revision = pinned?.revision ?? machine.revision;
     const keys = readKeys(call, reading, prefix, after, revision, pageSize);
     const page = new Page(keys, reading, revision, !request.keysOnly, call);
