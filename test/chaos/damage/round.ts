@@ -45,7 +45,7 @@ export class Round {
   readonly story: string[] = [];
   /** Empty if no acknowledged write was lost and the suggested recovery worked. */
   readonly violations: string[] = [];
-  /** Whether writes were lost, which is excused because the only member said so. */
+  /** Whether writes were lost, which is excused because the only member reported it. */
   isExcused = false;
   /** The kind of loss accepted during recovery, and the number of writes acknowledged by then. */
   private loss: { readonly kind: Loss; readonly acknowledged: number } = { kind: 'none', acknowledged: 0 };

@@ -24,7 +24,7 @@ export const excuses = {
     manual: 'docs/reference/registry.md#without-a-quorum',
   },
   acceptedLoss: {
-    what: 'rounds in which the only member lost writes and said so',
+    what: 'rounds in which the only member lost writes and reported it',
     manual: 'docs/operations/backup-and-repair.md#accept-data-loss',
   },
 } as const;
