@@ -268,7 +268,7 @@ function resumeWhenQuiet(
   if (ahead !== undefined && !now.services.some(({ healed }) => healed > 0))
     return { incident, finding: unsure(`suspended until release ${ahead} has been retried`), isQueued: true };
   // A silent substitute is tried again, because the service may have no third instance.
-  const isFirst = (service: string) => !incident.setAside?.some((each) => each.service === service);
+  const isFirst = (service: string) => !incident.setAside?.some((each) => each.service === service && each.silence);
   const degraded = suspects.filter(
     ({ outcome, service }, at) =>
       others === undefined && (outcome === 'silence' ? isFirst(service) : suspectStates[at] === 'unchanged'),

@@ -32,10 +32,15 @@ export function hasIdlePeer({ consumers }: Cohort, observations: Observations): 
 export function silentCanaries({ cohort, setAside, memory, unwanted, observations }: Comparison): Failure[] {
   const average = averageOf(memory);
   const isControlIdle = 3 * sumOfCounts(cohort.control).calls < average.calls * cohort.control.length;
+  // In a service of two, a substitute's only peer is the canary that was set aside.
+  const haveCallersLeft = (canary: ExaminedConsumer) => {
+    if (cohort.control.length > 0) return isControlIdle;
+    return setAside.length > 0 ? hasLostMostCallers(cohort, memory) : observations.hasServed(canary);
+  };
   // The requests that the service as a whole has lost, apart from chance.
   const [usual, current] = [memory.baseline.calls, sumOfCounts(cohort.consumers).calls];
   const lost = usual - current - 3 * Math.sqrt(usual + current);
-  const wasPrompt = setAside.some(({ silence }) => silence?.isPrompt);
+  const earlier = setAside.flatMap(({ silence }) => silence ?? []);
   return thatWorked(cohort.canaries).flatMap((canary): Failure | [] => {
     const own = observations.beforeOf(canary);
     const wasBusy = own !== undefined && own.calls >= minBusyCalls;
@@ -45,9 +50,8 @@ export function silentCanaries({ cohort, setAside, memory, unwanted, observation
     if (canary.calls > 0 && !unwanted.includes('slowdown')) return [];
     const isPrompt = wasBusy && observations.versionAge(canary.name).ms <= promptMs;
     const haveCallersMoved = lost < before.calls / 2;
-    const mayBeChance = haveCallersMoved && !(isPrompt && wasPrompt);
-    const haveCallersLeft = cohort.control.length > 0 ? isControlIdle : observations.hasServed(canary);
-    if (setAside.length > 0 && haveCallersMoved ? mayBeChance && memory.hasIdled : haveCallersLeft) return [];
+    const mayBeChance = haveCallersMoved && !(isPrompt && earlier.some((each) => each.isPrompt));
+    if (earlier.length > 0 && haveCallersMoved ? mayBeChance && memory.hasIdled : haveCallersLeft(canary)) return [];
     return {
       consumer: canary,
       why: `${canary.name}: only ${canary.calls} requests were completed, against ${before.calls} before`,
@@ -65,16 +69,18 @@ export function silentCanaries({ cohort, setAside, memory, unwanted, observation
  * it to have callers, and a person decides if that never happens.
  */
 export function awaitedCallers({ cohort, canaries, setAside, memory, observations }: Comparison): string {
-  const haveCallersLeft = 3 * sumOfCounts(cohort.consumers).calls < memory.baseline.calls;
-  if (setAside.length === 0 || !memory.hasIdled || haveCallersLeft) return '';
-  const before = sumOfCounts(
-    thatWorked(cohort.canaries).map((each) => observations.beforeOf(each) ?? averageOf(memory)),
-  );
-  const isQuiet = ({ calls }: CallCounts) =>
-    calls === 0 || isSilent({ calls: (calls * reportedCallsMs) / reportEveryMs }, before);
+  if (!setAside.some(({ silence }) => silence) || !memory.hasIdled || hasLostMostCallers(cohort, memory)) return '';
+  // A trickle, such as a monitor's requests, does not show that callers stay.
+  const busyBefore = (own: CallCounts | undefined) => (own && own.calls >= minBusyCalls ? own : averageOf(memory));
+  const before = sumOfCounts(thatWorked(cohort.canaries).map((each) => busyBefore(observations.beforeOf(each))));
+  const isQuiet = ({ calls }: CallCounts) => isSilent({ calls: (calls * reportedCallsMs) / reportEveryMs }, before);
   return canaries.last(keptMs / reportEveryMs).some(isQuiet)
     ? `waiting until the canaries of ${cohort.name} have kept their callers for a minute, because the release may drive them away`
     : '';
+}
+
+function hasLostMostCallers({ consumers }: Cohort, { baseline }: RequestMemory): boolean {
+  return 3 * sumOfCounts(consumers).calls < baseline.calls;
 }
 
 function averageOf({ baseline }: RequestMemory): CallCounts {

@@ -92,6 +92,10 @@ describe('a substitute', () => {
     expect(verdict([180, 0], { first, before, reports: [...idle, ...repeat(6, 30)] })).toBe('passes');
   });
 
+  it('waits although it has kept a trickle of requests', () => {
+    expect(verdict([260, 0], { first, before: 6, reports: repeat(20, 2) })).toBe('waits');
+  });
+
   it('does not wait if its whole service has lost its callers', () => {
     expect(verdict([40, 0], { first })).toBe('passes');
   });

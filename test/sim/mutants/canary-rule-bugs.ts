@@ -156,7 +156,9 @@ export const canaryRuleBugs: readonly Mutant[] = [
     name: 'substitute-without-callers-passes',
     plants: 'A step ends although the release keeps its substitute without callers.',
     why: 'docs/reference/canary-analysis.md: healthy names its evidence.',
-    edits: [{ file: `${canary}/silence.ts`, find: 'if (setAside.length === 0 ||', replace: 'if (true ||' }],
+    edits: [
+      { file: `${canary}/silence.ts`, find: 'if (!setAside.some(({ silence }) => silence) ||', replace: 'if (true ||' },
+    ],
     stored: 'drives four callers away',
     seeds: 1,
     fleet: true,

@@ -9,7 +9,7 @@ export interface Stored extends Scenario {
   readonly rate?: number;
 }
 
-type Case = readonly [string, Change['expected'], Partial<Change & Omit<Scenario, 'seed'>>];
+type Case = readonly [string, Change['expected'], Partial<Change & Omit<Stored, 'seed'>>];
 
 const outcomes = { medianMs: 50, refusalRate: 0.02, coldMs: 0 };
 const web: Service = {
@@ -94,7 +94,7 @@ const fourCallers = { count: 4, moveEveryMs: 180_000 };
 const flight = 'drives callers away';
 const inBursts = harm('fails requests', { bursts: { forMs: 5_000, everyMs: 120_000 } });
 
-/** The requests that chance draws decide these. Each must end as expected on 97% of the seeds. */
+/** The requests that chance draws decide these. Each must end as expected on 97% of the seeds, unless it has its own rate. */
 const likelyCases: readonly Case[] = [
   ['30% of the requests hang', rolledBack(1, 'hung'), harm('hangs requests', { share: 0.3 })],
   [
@@ -149,10 +149,11 @@ const likelyCases: readonly Case[] = [
     rolledBack(undefined, 'stopped completing'),
     { ...ordinary(6, { callers: { ...fourCallers, count: 30, doReturn: true } }), ...harm(flight, late) },
   ],
+  // It is rolled back instead if no instance happens to be idle on the stable version.
   [
     'the version drives four callers away later, as chance might',
     paused(undefined, 'may drive them away'),
-    { ...ordinary(6, { callers: fourCallers }), ...harm(flight, { onset: 'late', delayMs: 120_000 }) },
+    { ...ordinary(6, { callers: fourCallers }), ...harm(flight, { onset: 'late', delayMs: 120_000 }), rate: 0.9 },
   ],
 ];
 
@@ -164,6 +165,11 @@ const certainCases: readonly Case[] = [
     'requests hang in an older library',
     rolledBack(2, 'stopped completing'),
     { ...harm('hangs requests'), services: [older] },
+  ],
+  [
+    'requests hang late in an older library, in a service of two',
+    rolledBack(2, 'stopped completing'),
+    { ...harm('hangs requests', late), services: [{ ...older, size: 2, spread: 1 }] },
   ],
   ['requests fail in an older library', rolledBack(1), { ...harm('fails requests'), services: [older] }],
   ['a slowdown is invisible to an older library', promoted(0), { ...harm('slows requests'), services: [older] }],
@@ -313,6 +319,6 @@ export function storedScenarios(): Stored[] {
   return [
     ...certainCases.map(scenarioOf),
     ...found.map((line): Stored => JSON.parse(line)),
-    ...likelyCases.map((each) => ({ ...scenarioOf(each), rate: 0.97 })),
+    ...likelyCases.map((each) => ({ ...scenarioOf(each), rate: each[2].rate ?? 0.97 })),
   ];
 }

@@ -13,15 +13,16 @@ export interface Tally {
   readonly failure: { readonly seed: number; readonly violation: Violation } | undefined;
 }
 
-/** A scenario without a miss in the first sample passes. Otherwise its rate must hold in the full one, which includes it. */
+/** A scenario passes if its rate holds in the first sample. Otherwise its rate must hold in the full one, which includes it. */
 const firstSample = 20;
 export const fullSample = 200;
 
 /** Returns the result of the usual check. A scenario without a rate does not depend on chance, and runs on its own seed. */
 export function check(scenario: Stored): Promise<Tally> {
-  if (scenario.rate === undefined) return tally(scenario, scenario.seed, 1);
+  const { rate } = scenario;
+  if (rate === undefined) return tally(scenario, scenario.seed, 1);
   return tally(scenario, 1, fullSample, {
-    isEnough: ({ seeds, misses }) => seeds === firstSample && misses.length === 0,
+    isEnough: ({ seeds, misses }) => seeds === firstSample && (seeds - misses.length) / seeds >= rate,
   });
 }
 
