@@ -42,7 +42,7 @@ const tasks = {
       ts('test/clients/contract/mutants.ts'),
     ],
     'canary-rates': [
-      'Canary analysis ends as often as promised in the stored scenarios, on 200 fresh seeds (20 min)',
+      'Canary analysis ends as often as promised in the stored scenarios, on 200 fresh seeds (12 min)',
       { tier: 'soak', reads: ['src'] },
       [...ts('test/sim/main.ts'), '--fleet', '--rates', '--keep-going'],
     ],
