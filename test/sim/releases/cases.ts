@@ -92,6 +92,8 @@ const freeze = (atMs: number): Noise => ({ kind: 'freeze', atMs, forMs: 1_800_00
 
 const fourCallers = { count: 4, moveEveryMs: 180_000 };
 const flight = 'drives callers away';
+const longBursts = ordinary(10, { bursts: { forMs: 3_000, everyMs: 300_000 } });
+const shortBursts = ordinary(30, { bursts: { forMs: 1_000, everyMs: 100_000 } });
 const inBursts = harm('fails requests', { bursts: { forMs: 5_000, everyMs: 120_000 } });
 
 /** The requests that chance draws decide these. Each must end as expected on 97% of the seeds, unless it has its own rate. */
@@ -106,11 +108,14 @@ const likelyCases: readonly Case[] = [
   ['a tenth of the requests are refused', promoted(0), harm('refuses requests', { share: 0.1 })],
   ['requests take five times as long', rolledBack(), harm('slows requests', { factor: 5 })],
   ['requests take half as long again', promoted(0), harm('slows requests', { factor: 1.5 })],
-  ['a heavy tail gets slower', rolledBack(2, 'slower'), { ...ordinary(3, { sigma: 1.5 }), ...fiveTimes }],
-  ['mixed routes get slower', rolledBack(2, 'slower'), { ...ordinary(6, { routes }), ...fiveTimes }],
-  ['a quiet service gets slower', rolledBack(2, 'slower'), { ...ordinary(1, { sigma: 1.4 }), ...fiveTimes }],
-  ['instances fail for 3 s now and then', promoted(), ordinary(10, { bursts: { forMs: 3_000, everyMs: 300_000 } })],
-  ['instances often fail for 1 s', promoted(), ordinary(30, { bursts: { forMs: 1_000, everyMs: 100_000 } })],
+  // Noisy durations can hide a canary's recovery. The retry then uses a substitute, which takes a third suspension.
+  ['a heavy tail gets slower', rolledBack(undefined, 'slower'), { ...ordinary(3, { sigma: 1.5 }), ...fiveTimes }],
+  ['mixed routes get slower', rolledBack(undefined, 'slower'), { ...ordinary(6, { routes }), ...fiveTimes }],
+  ['a quiet service gets slower', rolledBack(undefined, 'slower'), { ...ordinary(1, { sigma: 1.4 }), ...fiveTimes }],
+  ['instances fail for 3 s now and then', promoted(), longBursts],
+  ['instances often fail for 1 s', promoted(), shortBursts],
+  ['long bursts on both versions cause no suspension', promoted(0), { ...longBursts, rate: 0.9 }],
+  ['short bursts on both versions cause no suspension', promoted(0), { ...shortBursts, rate: 0.9 }],
   ['a change empties a cache', promoted(0), ordinary(9, cache(21_000))],
   ['a change empties a cache that fills slowly', promoted(0), ordinary(9, cache(42_000))],
   ['traffic ends during the first step', promoted(0, 'requests served'), ordinary(6, { endsAtMs: 140_000 })],
@@ -134,12 +139,12 @@ const likelyCases: readonly Case[] = [
   ['four callers move', promoted(), ordinary(6, { callers: fourCallers })],
   [
     'only the canary fails for 5 s every 2 minutes',
-    rolledBack(undefined, 'burst'),
+    rolledBack(undefined, 'failed'),
     { ...ordinary(20, {}, 4), ...inBursts },
   ],
   [
     'only the canary of a quiet service has such bursts',
-    rolledBack(undefined, 'burst'),
+    rolledBack(undefined, 'failed'),
     { ...ordinary(5, {}, 4), ...inBursts },
   ],
   // Callers that were elsewhere from the start prove nothing, so it may be paused instead of rolled back.
