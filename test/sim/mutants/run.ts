@@ -70,7 +70,8 @@ export async function hunt(mutant: Mutant, from: number, limitMs: number): Promi
     }
     const verdict = await simulate(await copy.bundleSimulator(mutant), from, mutant.seeds, modeOf(mutant), limitMs);
     if (verdict.kind !== 'found' || !mutant.expect || mutant.expect.includes(verdict.by)) return verdict;
-    return { kind: 'broken', sentence: `found by ${verdict.by}, not by ${mutant.expect.join(' or ')}` };
+    const found = `seed ${from + verdict.seeds - 1} was found by ${verdict.by}, not by ${mutant.expect.join(' or ')}`;
+    return { kind: 'broken', sentence: `${found}: ${verdict.sentence}` };
   } finally {
     copy.remove();
   }
