@@ -243,6 +243,8 @@ export const since = {
   evacuationFallback: 21,
   /** Replaced instances are removed soon after a reconnect storm that follows an outage, also those of agents. */
   stormRecovery: 21,
+  /** A member's check result names the checks that it ran, and is ignored if they have been replaced. */
+  replacedChecks: 22,
 } as const;
 
 /** The highest feature level that this version supports. */
