@@ -129,13 +129,12 @@ export class Liveness {
     );
     await this.within('all document readers are up to date', () => readers.every(({ isUpToDate }) => isUpToDate));
     await world.advance(world.now + limits.keepAliveDeadlineMs);
-    await this.within('all members have written what they applied', () => {
-      for (const { replica } of this.alive) replica?.tick();
-      return (
+    await this.within(
+      'all members have written what they applied',
+      () =>
         this.alive.every(({ replica, store }) => replica && store?.chainIndex === replica.machine.appliedIndex) &&
-        this.areCaughtUp()
-      );
-    });
+        this.areCaughtUp(),
+    );
   }
 
   /**
