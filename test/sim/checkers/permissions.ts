@@ -107,7 +107,7 @@ export class Permissions {
     }
     if (command.kind === 'changeAuth' && result.kind !== 'error') {
       this.world.trace.note('changes permissions', `e${index}`, JSON.stringify(command.change));
-      this.policies.add(index, policy.with(command.change, wallMs));
+      this.policies.add(index, policy.with(command.change, wallMs, machine.level));
     }
     return result;
   }

@@ -3,6 +3,7 @@
  * principal numbers. Grants and required permissions are in their text form. `lease` and `own USER` are requirements
  * that have no corresponding grant.
  */
+import { since } from '../../../src/base/levels.js';
 import type { AuthChange } from '../../../src/core/machine/commands/change-auth.js';
 import { grantText } from '../../../src/core/model/grant-text.js';
 
@@ -32,6 +33,8 @@ interface Token {
   readonly name: string;
   readonly grants: readonly string[];
   readonly endsAtMs: number;
+  /** True once it has caused an alert about its expiry. */
+  isAnnounced?: boolean;
 }
 
 const ofPrograms = ['config write *', 'service manage *', 'key readwrite *'];
@@ -87,13 +90,13 @@ export class Policy {
   }
 
   /** Returns a copy of the policy with the change applied. */
-  with(change: AuthChange, wallMs: number): Policy {
+  with(change: AuthChange, wallMs: number, level: number): Policy {
     const next = Object.assign(new Policy(), structuredClone({ ...this }));
-    next.make(change, wallMs);
+    next.make(change, wallMs, level);
     return next;
   }
 
-  private make(change: AuthChange, wallMs: number): void {
+  private make(change: AuthChange, wallMs: number, level: number): void {
     switch (change.action) {
       case 'enable':
         if (!this.enabled) this.key = change.signingKey;
@@ -135,8 +138,16 @@ export class Policy {
         return;
       case 'addToken': {
         const grants = change.grants.length > 0 ? change.grants.map(grantText) : ofPrograms;
-        this.dropTokens(({ endsAtMs }) => endsAtMs <= wallMs);
+        // A token that is kept for its name still works on a member whose clock has not reached its expiry.
+        const isKept = ({ user, name, isAnnounced }: Token) =>
+          level >= since.expiredCredentials && isAnnounced && !(user === change.user && name === change.name);
+        this.dropTokens((token) => token.endsAtMs <= wallMs && !isKept(token));
         this.tokens.set(change.sha256, { user: change.user, name: change.name, grants, endsAtMs: change.expiresAtMs });
+        return;
+      }
+      case 'announceExpiry': {
+        const token = this.tokens.get(change.sha256);
+        if (token) token.isAnnounced = true;
         return;
       }
       case 'revokeToken':
