@@ -46,7 +46,7 @@ export const lockBugs: readonly Mutant[] = [
       },
     ],
     seeds: 200,
-    expect: ['locks'],
+    expect: ['locks', 'consul registry'],
   },
   {
     name: 'lock-outlives-session',
