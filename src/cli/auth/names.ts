@@ -1,5 +1,7 @@
 /** Parses and formats user names, role names and grants. */
+
 import { InvalidArgumentError } from 'commander';
+import { visibleName } from '../../base/text/visible-name.js';
 import type { RoleInfo, TokenInfo, WorkloadRule } from '../../client/index.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { escapeControls, table } from '../../terminal/output/table.js';
@@ -37,7 +39,7 @@ export function lines(...texts: readonly string[]): () => string {
 export function roleTable(roles: readonly RoleInfo[]): string {
   return table(
     ['ROLE', 'GRANT'],
-    roles.flatMap(({ name, grants }) => (grants.length > 0 ? grants : ['']).map((grant) => [name, grant])),
+    roles.flatMap(({ name, grants }) => (grants.length > 0 ? grants : ['']).map((grant) => [visibleName(name), grant])),
   );
 }
 

@@ -1,4 +1,5 @@
 import { useId, useState } from 'preact/hooks';
+import { visibleName } from '../../base/text/visible-name.js';
 import type { Token } from '../../wire/http/access.js';
 import { api } from '../data/api.js';
 import { useSession } from '../data/session.js';
@@ -107,7 +108,7 @@ function Secret({ name, secret, onClose }: { name: string; secret: string; onClo
 export function RevokeToken({ token: { user, name }, onClose }: { token: Token; onClose: () => void }) {
   return (
     <WriteDialog
-      title={`Revoke the token ${name} of ${user}?`}
+      title={`Revoke the token ${visibleName(name)} of ${visibleName(user)}?`}
       button="Revoke token"
       busy="Revoking…"
       harms

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import { NEVER_MS } from '../../base/auth/never.js';
+import { visibleName } from '../../base/text/visible-name.js';
 import type { Token } from '../../wire/http/access.js';
 import { api } from '../data/api.js';
 import { now } from '../data/live.js';
@@ -38,7 +39,7 @@ export function Tokens({ adding, onAdded }: { adding: boolean; onAdded: () => vo
       cellClass: 'breaks',
       cell: ({ user, name, rule }) => (
         <>
-          {admin ? `${user} / ${name}` : name}
+          {admin ? `${visibleName(user)} / ${visibleName(name)}` : visibleName(name)}
           {rule && <div class="quiet">{ruleText(rule)}</div>}
         </>
       ),

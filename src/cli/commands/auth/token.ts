@@ -4,6 +4,8 @@ import { isJwt } from '../../../base/auth/jwt.js';
 import { NEVER_MS } from '../../../base/auth/never.js';
 import { isTokenSecret } from '../../../base/auth/token-secret.js';
 import { replaceFile } from '../../../base/system/replace-file.js';
+import { shellWord } from '../../../base/text/shell-word.js';
+import { visibleName } from '../../../base/text/visible-name.js';
 import { errorMessage } from '../../../base/thrown.js';
 import type { QuorateClient, TokenInfo } from '../../../client/index.js';
 import { reportingLosses, strangerWarning } from '../../../terminal/auth/access.js';
@@ -24,6 +26,9 @@ interface CreateOptions {
   readonly issuer?: string;
   readonly claim?: Readonly<Record<string, string>>;
 }
+
+/** A note is not worth delaying a revocation for longer. */
+const namesakeTimeoutMs = 2_000;
 
 /** `quorate token …` */
 export function tokenCommands(terminal: Terminal): Command {
@@ -118,8 +123,8 @@ Example:
           table(
             ['USER', 'TOKEN', 'EXPIRES (UTC)', ...(hasRules ? ['ACCEPTS'] : []), 'PERMISSIONS'],
             tokens.map((token) => [
-              token.user,
-              token.name,
+              visibleName(token.user),
+              visibleName(token.name),
               expiryText(token),
               ...(hasRules ? [token.rule ? ruleText(token.rule) : 'its secret'] : []),
               permissionsText(token),
@@ -167,10 +172,30 @@ Example:
             CommandExit.USAGE,
           );
         const user = await ownerOf(client, options.for);
-        await client.auth.revokeToken(name, { user });
-        printResult({ user, name }, lines(`token ${name} of ${user}: revoked`));
+        // Listed now, because the caller may be about to revoke the token that it is using.
+        const namesakes = options.for === undefined ? await namesakeNotes(client, user, name) : [];
+        try {
+          await client.auth.revokeToken(name, { user });
+          printResult({ user, name }, lines(`token ${visibleName(name)} of ${visibleName(user)}: revoked`));
+        } finally {
+          for (const note of namesakes) terminal.writeError(note);
+        }
       }),
     );
+}
+
+/** Mentions the tokens that the caller may have meant instead of its own. Only administrators see other users' tokens. */
+async function namesakeNotes(client: QuorateClient, user: string, name: string): Promise<string[]> {
+  const tokens = await client.auth.tokens({ timeoutMs: namesakeTimeoutMs }).catch(() => []);
+  return tokens
+    .filter((token) => token.name === name && token.user !== user)
+    .map((token) => {
+      const [owner, words] = [`--for ${shellWord(token.user)}`, shellWord(name)];
+      const command = `quorate token revoke ${name.startsWith('-') ? `${owner} -- ${words}` : `${words} ${owner}`}`;
+      return escapeControls(
+        `note: ${visibleName(token.user)} has a token named ${visibleName(name)}, which was not revoked; to revoke it: ${command}`,
+      );
+    });
 }
 
 function condition(text: string, previous: Readonly<Record<string, string>> = {}): Record<string, string> {

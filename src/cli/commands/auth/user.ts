@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { visibleName } from '../../../base/text/visible-name.js';
 import { reportingLosses } from '../../../terminal/auth/access.js';
 import { type NewPasswordOptions, newPassword, newPasswordOption } from '../../../terminal/auth/prompts.js';
 import { callCommand } from '../../../terminal/call.js';
@@ -67,9 +68,9 @@ Example:
           table(
             ['USER', 'PASSWORD', 'ROLES', ...(users.some(({ person }) => person) ? ['PERSON'] : [])],
             users.map(({ name, hasPassword, hasSaslPassword, roles, person, issuer }) => [
-              name,
+              visibleName(name),
               (hasPassword ? 'yes' : issuer ? 'no (SSO)' : 'no') + (hasSaslPassword ? ' (+SASL)' : ''),
-              roles.join(', '),
+              roles.map(visibleName).join(', '),
               person,
             ]),
           ),

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { visibleName } from '../../../base/text/visible-name.js';
 import type { Allowed } from '../../../client/index.js';
 import { callCommand } from '../../../terminal/call.js';
 import { table } from '../../../terminal/output/table.js';
@@ -39,7 +40,9 @@ Examples:
 }
 
 function allowedText({ enabled, anonymous, dns, users }: Allowed): string {
-  const rows = users.map(({ name, roles, tokens }) => [name, roles.join(', '), tokens.join(', ')]);
+  const rows = users.map(({ name, roles, tokens }) =>
+    [[name], roles, tokens].map((names) => names.map(visibleName).join(', ')),
+  );
   return [
     ...(enabled ? [] : [`${authDisabledText}; with authentication enabled:`]),
     ...(anonymous ? ['anyone, even without authentication (role anonymous)'] : []),

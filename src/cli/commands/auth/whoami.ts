@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { visibleName } from '../../../base/text/visible-name.js';
 import type { Caller } from '../../../client/index.js';
 import { callCommand, callSettings } from '../../../terminal/call.js';
 import { escapeControls, time } from '../../../terminal/output/table.js';
@@ -34,11 +35,11 @@ function callerText({ enabled, user, by, roles, token }: Caller): string {
   ];
   if (token?.rule)
     summary.push(
-      `rule ${token.name} accepts ${ruleText(token.rule)} and limits the permissions below to: ${permissionsText(token)}`,
+      `rule ${visibleName(token.name)} accepts ${ruleText(token.rule)} and limits the permissions below to: ${permissionsText(token)}`,
     );
   else if (token)
     summary.push(
-      `token ${token.name} expires ${time(token.expiresAt.getTime())} and limits the permissions below to: ${permissionsText(token)}`,
+      `token ${visibleName(token.name)} expires ${time(token.expiresAt.getTime())} and limits the permissions below to: ${permissionsText(token)}`,
     );
   if (!enabled) summary.push(authDisabledText);
   else if (roles.length === 0) summary.push('no permissions');
