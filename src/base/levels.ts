@@ -245,6 +245,8 @@ export const since = {
   stormRecovery: 21,
   /** A member's check result names the checks that it ran, and is ignored if they have been replaced. */
   replacedChecks: 22,
+  /** An administrator can replace the session signing key, which ends all sessions and their streams. */
+  sessionKeyRotation: 22,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -10,13 +10,14 @@ import { killUnlessExiting } from '../base/system/exit.js';
 import { heapLimit } from '../base/system/memory.js';
 import { notifyReady } from '../base/system/service-manager.js';
 import { memberLoadedChannel } from '../base/system/startup-channel.js';
+import { removedMemberAdvice } from '../base/text/removed-member.js';
 import { openMemberTls } from '../net/tls/member-tls.js';
 import type { Verified } from '../storage/leveldb-files/open-files.js';
 import { assertNotOutdated } from '../storage/outdated.js';
 import { assemble } from './assemble.js';
 import { type Joining, openConfigured, openJoining } from './open-member.js';
 import { holdingOf } from './settings/memory-budget.js';
-import type { MemberSettings, Settings } from './settings/settings.js';
+import { auditDirectoryOf, type MemberSettings, type Settings } from './settings/settings.js';
 
 /** How long a graceful stop waits for in-flight requests. */
 const stopGraceMs = 2_500;
@@ -109,11 +110,9 @@ export class Member {
   }
 
   private logRemoval(): ExitCode {
-    const { name, dataDirectory } = this.self;
-    this.log.info(
-      {},
-      `${name} was removed from the cluster and is stopping; its data directory ${dataDirectory} is no longer needed`,
-    );
+    const { settings, self } = this;
+    const advice = removedMemberAdvice({ audit: auditDirectoryOf(settings, self), data: self.dataDirectory });
+    this.log.info({}, [`${self.name} was removed from the cluster and is stopping`, ...advice].join('; '));
     return ExitCode.OK;
   }
 }

@@ -486,7 +486,8 @@ describe('cluster and status', () => {
       code: 4,
       errors: expect.stringContaining('127.0.0.1:1 is already used by member n9'),
     });
-    expect((await quorate('cluster remove n9')).output).toBe('n9 is removed\n');
+    const advice = expect.stringMatching(/save its audit log.*wipe its data directory.*rotate --session-key/s);
+    expect(await quorate('cluster remove n9')).toMatchObject({ output: 'n9 is removed\n', errors: advice });
     expect(await quorate('cluster remove n9')).toMatchObject({ code: 3 });
     const last = await quorate('cluster remove n1');
     expect(last).toMatchObject({ code: 4, errors: expect.stringContaining('the last voter cannot be removed') });

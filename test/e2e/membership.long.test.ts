@@ -63,6 +63,7 @@ describe('members', () => {
     await client.cluster.removeMember(leader);
     expect(await cluster.exitCode(leader)).toBe(0);
     expect(cluster.output(leader)).toContain(`${leader} was removed from the cluster and is stopping`);
+    expect(cluster.output(leader)).toMatch(/save its audit log \S+audit, .* wipe its data directory /);
     const follower = cluster.others(await cluster.leader()).find((name) => name !== leader) ?? '';
     await client.cluster.removeMember(follower);
     expect(await cluster.exitCode(follower)).toBe(0);

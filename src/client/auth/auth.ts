@@ -194,6 +194,20 @@ export class AuthClient {
     await this.change({ disable: true }, options);
   }
 
+  /**
+   * Replaces the key that signs sessions. All sessions and their streams end, including the caller's. Tokens, JWTs and
+   * certificates keep working, and a client that has a password logs in again.
+   * @throws QuorateError LEVEL_NOT_KNOWN
+   */
+  async rotateSessionKey(options?: CallOptions): Promise<void> {
+    await this.change({ rotateSessionKey: true }, options).catch((thrown: unknown) => {
+      // An older member sees a request without a change.
+      if (!(thrown instanceof QuorateError) || thrown.metadata.field !== 'change') throw thrown;
+      const advice = 'update all members, then run "quorate cluster upgrade"';
+      throw new QuorateError('LEVEL_NOT_KNOWN', `this member is too old to rotate the session key: ${advice}`);
+    });
+  }
+
   /** Creates a user. */
   async addUser(user: string, options?: NewUserOptions): Promise<void> {
     const password = secretText(options?.password ?? '', 'password');

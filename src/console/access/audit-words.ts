@@ -23,6 +23,7 @@ const descriptions: Readonly<Partial<Record<string, (entry: AuditEntry) => strin
   'role revoke': ({ name, detail }) => `revoked ${detail} from role ${name}`,
   'auth enable': () => 'enabled authentication',
   'auth disable': () => 'disabled authentication',
+  'auth rotate': () => 'rotated the session signing key',
   'token add': ({ name, detail }) => (detail ? `created rule ${name} for ${detail}` : `created token ${name}`),
   'token exchange': () => 'exchanged a JWT for a token',
   'token revoke': ({ name }) => `revoked token ${name}`,

@@ -76,6 +76,7 @@ export class NacosConnection implements OpenCall {
   private readonly awaitingSetup = new Set<() => void>();
   /** The caller whose credential expires first, among those whose streams must end with it. */
   private expiring: Caller | undefined;
+  private firstWithSession: Caller | undefined;
   private lastId = 0;
   private ticks = 0;
   private heardAtTick = 0;
@@ -210,15 +211,17 @@ export class NacosConnection implements OpenCall {
 
   onCaller(caller: Caller): void {
     this.caller.isAnonymous = caller.isAnonymous;
+    if (caller.session) this.firstWithSession ??= caller;
     const { expiresAtMs } = caller;
     if (expiresAtMs === undefined || expiresAtMs >= (this.caller.expiresAtMs ?? Infinity)) return;
     this.expiring = caller;
     this.caller.expiresAtMs = expiresAtMs;
   }
 
-  /** Registrations and subscriptions keep only a principal, so the whole connection ends with a JWT. */
+  /** Registrations and subscriptions keep only a principal, so the whole connection ends with a JWT or a signing key. */
   checkPermissions(): void {
     if (this.expiring?.hasEnded && this.expiring.machine.auth.enabled) this.close('dismissed');
+    if (this.firstWithSession?.hasRotatedKey && this.firstWithSession.machine.auth.enabled) this.close('dismissed');
     for (const attachment of this.attachments) attachment.checkPermissions?.();
   }
 

@@ -80,6 +80,7 @@ function changeOf(request: ChangeAuthRequest, user: string): AuthChange {
     return { action: 'enable', signingKey: newSigningKey(), admin: { user: checkAuthName(enable.user, 'user') } };
   }
   if (request.disable) return { action: 'disable' };
+  if (request.rotateSessionKey) return { action: 'rotateSigningKey', signingKey: newSigningKey() };
   if (addUser) return { action: 'addUser', user: checkAuthName(addUser.user, 'user'), roles: rolesOf(addUser.roles) };
   if (request.setPassword) return { action: 'setPassword', user: checkAuthName(user, 'user'), byUser: true };
   if (request.setSaslPassword)

@@ -334,6 +334,8 @@ function authActions(change: AuthChange): readonly Action[] {
       return [{ action: 'auth disable' }];
     case 'setSigningKey':
       return [{ action: 'auth key' }];
+    case 'rotateSigningKey':
+      return [{ action: 'auth rotate' }];
     case 'addUser':
       return [on('user add', change.user), ...(change.roles ?? []).map((role) => on('user grant', change.user, role))];
     case 'setPassword':

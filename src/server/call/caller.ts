@@ -192,7 +192,13 @@ export class Caller {
 
   /** True if the credential has ended for a reason that the state machine, which knows only the principal, cannot see. */
   get hasEnded(): boolean {
-    return this.isLoggedOut || this.hasExpired || this.workload?.isBoundTo(this.principal, this.auth.trust) === false;
+    if (this.isLoggedOut || this.hasExpired || this.hasRotatedKey) return true;
+    return this.workload?.isBoundTo(this.principal, this.auth.trust) === false;
+  }
+
+  /** True if the key that signed the caller's session has been replaced since the request started. */
+  get hasRotatedKey(): boolean {
+    return this.session !== undefined && this.identifiedAt < this.auth.keyRotatedAt;
   }
 
   /** The coarse clock is enough, because its tick also ends the streams. */

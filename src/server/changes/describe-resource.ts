@@ -31,6 +31,7 @@ export function resourceSummary(entry: ResourceChange): string {
     `${verbs[action]} ${subject}${action === 'changed' ? `: ${someOf(fields.map((field) => field.name))}` : ''}`;
   switch (entry.kind) {
     case 'access':
+      if (entry.type === 'authentication' && fields[0]?.name === 'sessionKey') return 'Rotated the session signing key';
       if (entry.type === 'authentication') return `${fields[0]?.after ? 'Enabled' : 'Disabled'} authentication`;
       return grantSummary(entry, `${entry.type} ${name}`) ?? plain(`${entry.type} ${name}`);
     case 'issuer':

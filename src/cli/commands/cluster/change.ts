@@ -1,7 +1,9 @@
 /** Commands that change the cluster membership. */
 import type { Command } from 'commander';
 import { type Address, formatAddress } from '../../../base/settings/address.js';
+import { removedMemberAdvice } from '../../../base/text/removed-member.js';
 import { callCommand } from '../../../terminal/call.js';
+import { escapeControls } from '../../../terminal/output/table.js';
 import { address } from '../../../terminal/parse.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
@@ -78,6 +80,7 @@ export function removeCommand(terminal: Terminal): Command {
       withClient(command, terminal, async ({ client, printResult }) => {
         await client.cluster.removeMember(name);
         printResult({ removed: name }, () => `${name} is removed`);
+        advise(terminal, `on the host of ${name}:`);
       }),
     );
 }
@@ -98,8 +101,14 @@ Example:
       withClient(command, terminal, async ({ client, printResult }) => {
         const member = await client.cluster.replaceMember(name, { name: successor, ...formatAddresses(options) });
         printResult({ member, replaces: name }, () => `${successor} will replace ${name} once it has caught up`);
+        advise(terminal, `once the old ${name} is removed, on its host:`);
       }),
     );
+}
+
+function advise(terminal: Terminal, heading: string): void {
+  terminal.writeError(escapeControls(heading));
+  for (const step of removedMemberAdvice()) terminal.writeError(`  - ${step}`);
 }
 
 function withAddresses(command: Command): Command {

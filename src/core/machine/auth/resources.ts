@@ -16,6 +16,8 @@ export function resourcesOfChange(auth: AuthTable, change: AuthChange): Resource
       return [...(change.admin ? [userState(auth, change.admin.user)] : []), authenticationState(auth)];
     case 'disable':
       return [authenticationState(auth)];
+    case 'rotateSigningKey':
+      return [{ ...authenticationState(auth), hidden: { sessionKey: auth.signingKey } }];
     case 'addUser':
     case 'setPassword':
     case 'setSaslPassword':

@@ -19,6 +19,8 @@ interface AuthState {
   /** The auth revision. It starts at 1, as in etcd, and increases with every change. */
   readonly revision: number;
   readonly lastPrincipal: Principal;
+  /** The auth revision at which an administrator last replaced the signing key. */
+  readonly keyRotatedAt?: number | undefined;
 }
 
 const initial: AuthState = { enabled: false, revision: 1, lastPrincipal: UNKNOWN_CALLER };
@@ -113,6 +115,17 @@ export class AuthTable {
     this.keys.set('', key);
   }
 
+  /** Sessions that were verified before this auth revision have ended, even on open streams. 0 if none have. */
+  get keyRotatedAt(): number {
+    return this.state.keyRotatedAt ?? 0;
+  }
+
+  /** commit() persists the revision. */
+  rotateSigningKey(key: string): void {
+    this.signingKey = key;
+    this.state = { ...this.state, keyRotatedAt: this.revision + 1 };
+  }
+
   /** Returns undefined if the principal is unknown or has been deleted. */
   holderOf(principal: Principal): Holder | undefined {
     const record = this.principals.get(principal);
@@ -186,7 +199,8 @@ export class AuthTable {
 
   /** Completes an auth change: increments the revision and clears the permission caches. */
   commit(enabled = this.enabled): void {
-    this.states.set('', { enabled, revision: this.revision + 1, lastPrincipal: this.state.lastPrincipal });
+    const { lastPrincipal, keyRotatedAt } = this.state;
+    this.states.set('', { enabled, revision: this.revision + 1, lastPrincipal, keyRotatedAt });
     this.permissionsCache.clear();
     this.shared.clear();
     this.dnsPermissionsCache = undefined;

@@ -54,6 +54,7 @@ type AuthAction =
   | { readonly action: 'enable'; readonly signingKey: string; readonly admin?: NewUser | undefined }
   /** Has no effect if a signing key already exists. */
   | { readonly action: 'setSigningKey'; readonly signingKey: string }
+  | { readonly action: 'rotateSigningKey'; readonly signingKey: string }
   | { readonly action: 'disable' }
   | ({ readonly action: 'addUser'; readonly roles?: readonly string[] } & NewUser)
   /** With `byUser`, users may change their own password without admin permission. */
@@ -139,6 +140,7 @@ const levelOfVerb: Readonly<Record<VerbOf<'config'>, number>> = {
 };
 
 function levelFor(change: AuthChange): number {
+  if (change.action === 'rotateSigningKey') return since.sessionKeyRotation;
   if (change.action === 'setPerson') return since.proposals;
   if (change.action === 'setSaslPassword') return since.sasl;
   if (change.action === 'syncSsoUser') return since.ssoUsers;
@@ -188,6 +190,9 @@ function applyChange(parts: Parts, change: AuthChange): ErrorResult | undefined 
     }
     case 'setSigningKey':
       auth.signingKey ??= change.signingKey;
+      return undefined;
+    case 'rotateSigningKey':
+      auth.rotateSigningKey(change.signingKey);
       return undefined;
     case 'disable':
       // Disabling authentication keeps login sessions valid, so a retried request is still deduplicated under its user.

@@ -97,6 +97,18 @@ it('lists only readable services, and ends a subscription whose permission is re
   await reader.closed();
 });
 
+it('closes a connection that used a session when the signing key is rotated', async () => {
+  const { connect, replica } = await startNaming();
+  const users = new Users(replica).enable();
+  const { name, secret } = users.with('service read default/web');
+  const reader = await connect({ accessToken: secret });
+  const withToken = await connect({ accessToken: users.token(name, 'nacos') });
+  for (const each of [reader, withToken]) await each.subscribe();
+  users.change({ action: 'rotateSigningKey', signingKey: 'new' });
+  await reader.closed();
+  expect(portsIn(await withToken.subscribe())).toEqual([]);
+});
+
 it('audits changes and denials but not renewals, and stops renewing without the permission', async () => {
   tickFast();
   const audited = new AuditFixture();
