@@ -127,11 +127,12 @@ export async function loadMachine(
           expected = state.versions;
           continue;
         }
-        // Copy every record except key versions, because a retained view would keep the whole page in memory. Key
-        // versions are copied later, and only if they are retained.
-        const isVersion = key[GENERATION_BYTES] === Kind.version;
-        const record = decodeSnapshotRecord(key, isVersion ? value : Buffer.from(value));
-        if (isVersion) versions++;
+        // Copy the record, because a retained view would keep the whole page in memory. Key versions are copied later,
+        // and only if they are retained. Named records become strings.
+        const kind = key[GENERATION_BYTES];
+        const needsCopy = kind !== Kind.version && kind !== Kind.named;
+        const record = decodeSnapshotRecord(key, needsCopy ? Buffer.from(value) : value);
+        if (kind === Kind.version) versions++;
         visit(record);
       } catch (error) {
         throw verifier.corrupt(key, error);

@@ -131,8 +131,9 @@ export class MergingReader {
       if (this.last === undefined || !isSameKey(key, this.last)) {
         this.last = key;
         if (!run.deleted) {
-          page.push([key, run.value]);
-          this.pageBytes += run.value.length;
+          const { value } = run;
+          page.push([key, value]);
+          this.pageBytes += value.length;
         }
       }
       if (run.next()) this.placeFirst();

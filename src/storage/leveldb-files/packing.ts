@@ -33,18 +33,15 @@ export function sizeOf(page: PackedPage): number {
 }
 
 function packRecords(page: readonly DiskRecord[]): PackedRecords {
+  const bytes = new Uint8Array(page.reduce((sum, [key, value]) => sum + key.length + value.length, 0));
   const ends = new Uint32Array(2 * page.length);
   let end = 0;
-  for (const [i, [key, value]] of page.entries()) {
-    ends[2 * i] = end += key.length;
-    ends[2 * i + 1] = end += value.length;
-  }
-  const bytes = new Uint8Array(end);
   let at = 0;
-  for (const part of page.flat()) {
-    bytes.set(part, at);
-    at += part.length;
-  }
+  for (const record of page)
+    for (const part of record) {
+      bytes.set(part, end);
+      ends[at++] = end += part.length;
+    }
   return { bytes, ends };
 }
 
@@ -53,7 +50,8 @@ function unpackRecords({ bytes, ends }: PackedRecords): DiskRecord[] {
   const records: DiskRecord[] = [];
   let start = 0;
   for (let at = 0; at < ends.length; at += 2) {
-    const [keyEnd = 0, end = 0] = ends.subarray(at, at + 2);
+    const keyEnd = ends[at] ?? 0;
+    const end = ends[at + 1] ?? 0;
     records.push([all.subarray(start, keyEnd), all.subarray(keyEnd, end)]);
     start = end;
   }

@@ -8,12 +8,12 @@ const DELETED = 0;
 
 export class TableRun implements Run {
   key: Buffer = Buffer.alloc(0);
-  value: Buffer = this.key;
-  sequence = 0;
   deleted = false;
   private nextBlock = 0;
   private at = 0;
   private end = 0;
+  private valueAt = 0;
+  private valueEnd = 0;
   /** The current internal key. Keys are prefix-compressed, so the next key is decoded from this one. */
   private internalKey: Buffer = Buffer.alloc(64);
 
@@ -25,6 +25,16 @@ export class TableRun implements Run {
     private readonly table: Buffer,
     private readonly blocks: readonly BlockHandle[] = recordBlocks(table),
   ) {}
+
+  /** Decoded on demand, like `sequence`, because a merge skips most records of a busy database. */
+  get value(): Buffer {
+    return this.table.subarray(this.valueAt, this.valueEnd);
+  }
+
+  get sequence(): number {
+    const { internalKey, key } = this;
+    return internalKey.readUInt32LE(key.length + 4) * 2 ** 24 + internalKey.readUIntLE(key.length + 1, 3);
+  }
 
   next(): boolean {
     while (this.at >= this.end) {
@@ -41,8 +51,8 @@ export class TableRun implements Run {
     const keyBytes = shared + unshared - KEY_TRAILER_BYTES;
     if (keyBytes < 0 || valueAt + valueBytes > this.end) throw new UnreadableFile('a table has a truncated record');
     this.readKey(shared, unshared, keyBytes);
-    this.value = this.table.subarray(valueAt, valueAt + valueBytes);
-    this.at = valueAt + valueBytes;
+    this.valueAt = valueAt;
+    this.at = this.valueEnd = valueAt + valueBytes;
     return true;
   }
 
@@ -56,7 +66,6 @@ export class TableRun implements Run {
     for (let i = 0; i < keyBytes; i++) key[i] = internalKey[i] as number;
     this.key = key;
     this.deleted = internalKey[keyBytes] === DELETED;
-    this.sequence = internalKey.readUInt32LE(keyBytes + 4) * 2 ** 24 + internalKey.readUIntLE(keyBytes + 1, 3);
   }
 
   private varint(): number {
