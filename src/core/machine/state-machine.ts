@@ -34,7 +34,7 @@ import { AuthTable } from './auth/table.js';
 import type { Batch, Request, Run } from './batch.js';
 import { type BoundsAt, boundsAt } from './bounds.js';
 import { BulkStreams, checkFreshPacket, type RunOperation } from './bulk-streams.js';
-import { ChangeLog, type ChangeLogView } from './changes/change-log.js';
+import { CHANGE_LOG_RECORDS, ChangeLog, type ChangeLogView } from './changes/change-log.js';
 import {
   applyCommand,
   type Command,
@@ -306,12 +306,16 @@ export class StateMachine {
         return;
       case 'named':
         if (record.json === undefined) return;
+        // Most named records are the change log's, and no other table needs to see those.
+        if (record.name.startsWith(CHANGE_LOG_RECORDS)) {
+          this.log.load(record.name, record.json);
+          return;
+        }
         this.auth.load(record.name, record.json);
         this.parts.quotas.load(record.name, record.json);
         this.keys.floors.load(record.name, record.json);
         this.compaction.graveyard.load(record.name, record.json);
         this.parts.webhooks.load(record.name, record.json);
-        this.log.load(record.name, record.json);
         this.parts.resumption.load(record.name, record.json);
         this.parts.era.load(record.name, record.json);
         return;
@@ -374,16 +378,25 @@ export class StateMachine {
     this.bulk.begin(batch.index, parts.clock);
     const outcomes: { sequence: number; outcome: Outcome }[] = [];
     for (const run of batch.runs) this.applyRun(run, own(run.member, run.incarnation) ? outcomes : undefined);
+    // The order of the remaining steps decides revisions and writes, so changing it needs a feature level.
+    // They belong to no command, and the change log must not attribute them to the last one.
     parts.command = undefined;
+    // These two only make leases due. They precede expiry, so that the instances leave in this same entry.
     releaseUnrenewed(parts, batch, previousClock);
     releaseCopies(parts);
     expire(parts, batch);
+    // The commands may have added the first lease, and expiry may have removed the last.
     parts.resumption.observe(parts, batch.wallMs, false);
     continueHealthResets(parts);
     this.discovery.continueSweep();
+    // The steps above can add local instances, or change whether a healthy remote one exists.
     settleEvacuations(parts);
+    // Changes to instances also change the znodes that mirror them, and this collects the events of all of them.
     const znodeEvents = parts.znodes.endBatch(parts.bounds.expiriesPerEntry);
+    // Again, for the services that have changed since the first call. Their copies leave with the next entry. That
+    // entry cannot decide it: the set of changed services is not stored, so a member that restarted would diverge.
     releaseCopies(parts);
+    // No key changes from here on. The limit sees all the entry's revisions, and the scrub starts on what it compacts.
     if (parts.level >= since.quotaCeilings) limitHistory(parts, this.journal.changes);
     this.compaction.scrub(batch.index, this.nextFloor);
     this.keys.pending.endBatch(batch.index);

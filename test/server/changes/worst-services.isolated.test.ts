@@ -64,3 +64,13 @@ it('reads the points of only as many removed services as it lists', async () => 
   await ranking();
   expect(pointsOf).toHaveBeenCalledTimes(20);
 });
+
+it('reads the points of all removed services only once after a restart', async () => {
+  for (let n = 0; n < 200; n++) preview(`pr-${n}`, 'both');
+  const machine = driver.rebuilt();
+  const first = await ranking(machine);
+  expect(first).toEqual(await ranking());
+  const pointsOf = vi.spyOn(machine.changeLog, 'pointsOf');
+  expect(await ranking(machine)).toEqual(first);
+  expect(pointsOf).toHaveBeenCalledTimes(20);
+});

@@ -40,6 +40,9 @@ export type ChangeLogView = Pick<
   | 'countsOf'
 >;
 
+/** The prefix of the names of the log's records. */
+export const CHANGE_LOG_RECORDS = 'change/';
+
 /** An entry counts once for every so many characters of its record. */
 const ENTRY_CHARACTERS = 400;
 /** The drains that a service's instances start by themselves share an entry for this long. */
@@ -56,7 +59,7 @@ export class ChangeLog {
     private readonly parts: Parts,
   ) {
     const { bounds } = parts;
-    this.entries = new FairLog(journal, 'change/entry/', {
+    this.entries = new FairLog(journal, `${CHANGE_LOG_RECORDS}entry/`, {
       capacity: () => bounds.changeLogEntries,
       bytesPerWeight: 300,
       // The weight of a self-drain must not grow with its count.
@@ -66,7 +69,8 @@ export class ChangeLog {
       tagsOf,
       markOf: (entry) => markOfScope(scopeOf(entry)),
     });
-    this.series = new UsableSeries(journal, bounds, ({ namespace, service, revision, lastRevision }) => {
+    this.series = new UsableSeries(journal, `${CHANGE_LOG_RECORDS}usable/`, bounds, (point) => {
+      const { namespace, service, revision, lastRevision } = point;
       const last = this.entries.newestOf(namespace, `instance ${service}`);
       return (
         last?.action === 'deregistered' && !last.automatic && last.revision >= revision && last.revision <= lastRevision
@@ -186,7 +190,7 @@ export class ChangeLog {
 
   finishLoad(): void {
     this.entries.finishLoad();
-    this.series.finishLoad();
+    this.series.points.finishLoad();
   }
 
   private append(entry: NewEntry | undefined): void {

@@ -14,11 +14,14 @@ const POINT_MS = 5_000;
  * since it started knows that.
  */
 const Mark = { observed: 1, lost: 2, impaired: 4 } as const;
-/** The bits above those hold the position in `causes` of the reason why the service has no instances. */
+/**
+ * The bits above those hold the position in `causes` of the reason why the service has no instances. Only queries need
+ * it, so a loaded point has none until a query first yields it.
+ */
 const CAUSE_SHIFT = 3;
 const causes = [undefined, 'failure', 'unknown', 'planned'] as const;
 
-/** Selects services by their newest point. `goneBy` is set if no instance is left. */
+/** Selects services by their newest point. `goneBy` is set if no instance is left, once the cause has been looked up. */
 export type PointFilter = (atMs: number, isImpaired: boolean, goneBy: Cause | undefined) => boolean;
 
 /** The cause of a transition: no command, a command that reports a failure, or any other. */
@@ -30,33 +33,31 @@ export class UsableSeries {
   /** @param wasDeregistered whether an entry of the log shows that a request removed the point's instances */
   constructor(
     journal: Journal,
+    prefix: string,
     bounds: Bounds,
     private readonly wasDeregistered: (point: UsablePoint) => boolean,
   ) {
-    this.points = new FairLog(journal, 'change/usable/', {
+    this.points = new FairLog(journal, prefix, {
       capacity: () => bounds.usablePoints,
       bytesPerWeight: 100,
       weightOf: () => 1,
       sourceOf: ({ service }) => service,
       isCapped: () => true,
+      markOf: impairedMarkOf,
     });
   }
 
-  finishLoad(): void {
-    this.points.finishLoad();
-    for (const point of this.points.newestOfEach(
-      () => true,
-      () => true,
-    ))
-      this.mark(point, 0);
-  }
-
   /** Yields the newest point of each service, newest first. The iteration stays valid while the log changes. */
-  current(filter: PointFilter, isWanted: (namespace: string) => boolean): Iterable<UsablePoint> {
-    return this.points.newestOfEach(
+  *current(filter: PointFilter, isWanted: (namespace: string) => boolean): Iterable<UsablePoint> {
+    const newest = this.points.newestOfEach(
       (atMs, mark) => filter(atMs, (mark & Mark.impaired) !== 0, causes[mark >> CAUSE_SHIFT]),
       isWanted,
     );
+    for (const point of newest) {
+      const mark = this.points.markOf(point.id);
+      if (point.instances === 0 && mark >> CAUSE_SHIFT === 0) this.mark(point, mark);
+      yield point;
+    }
   }
 
   /** @param points those of one service, newest first */
@@ -96,12 +97,16 @@ export class UsableSeries {
   /** Marks a service's newest point. */
   private mark(point: UsablePoint, removal: number): void {
     const { id, namespace, service, instances } = point;
-    const mark = removal | (isImpaired(point) ? Mark.impaired : 0);
+    const mark = removal | impairedMarkOf(point);
     this.points.setMark(id, mark);
     if (instances > 0) return;
     const cause = this.causeOf([...this.points.allOf(namespace, service)]) ?? 'planned';
     this.points.setMark(id, mark | (causes.indexOf(cause) << CAUSE_SHIFT));
   }
+}
+
+function impairedMarkOf(point: UsablePoint): number {
+  return isImpaired(point) ? Mark.impaired : 0;
 }
 
 /** A planned change is not a failure, unless it leaves fewer than half of the instances usable. */

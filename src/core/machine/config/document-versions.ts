@@ -242,8 +242,8 @@ export class DocumentVersions {
     const own = this.purgedUpTo.get(namespace);
     const floor = this.removed.highest.document;
     if (own !== undefined || floor === 0) return own ?? 0;
-    const { key, end } = prefixRange(historyPrefix(namespace, ''));
-    return this.keys.index.anyLive(key, end) ? 0 : floor;
+    // A scan of the index would pass every deleted record until the next compaction, and this runs for each document.
+    return this.keys.usage.of(namespace, '').hasDocumentHistory ? 0 : floor;
   }
 
   private raisePurged(namespace: string, highest: number): void {

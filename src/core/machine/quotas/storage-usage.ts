@@ -50,6 +50,11 @@ export class StorageUsage {
     return this.bytes - this.compactableBytes;
   }
 
+  /** True if a record in any document's history is live. */
+  get hasDocumentHistory(): boolean {
+    return this.historyBytes > this.compactableBytes;
+  }
+
   compactableIn(part: HistoryPart): number {
     return part === 'services' ? this.#ofServices : this.compactableBytes - this.#ofServices;
   }

@@ -75,10 +75,13 @@ export class UsageTable {
 
   /** Starts or stops counting a prefix. Existing keys and their history are included. */
   track(namespace: string, prefix: string, isTracked: boolean): void {
-    const byPrefix = this.tracked.get(namespace)?.byPrefix ?? new Map<string, StorageUsage>();
+    const known = this.tracked.get(namespace);
+    const byPrefix = known?.byPrefix ?? new Map<string, StorageUsage>();
     if (byPrefix.has(prefix) === isTracked) return;
     if (isTracked) byPrefix.set(prefix, this.scan(namespace, prefix));
     else byPrefix.delete(prefix);
+    // A start adds every quota, so an addition must not visit all the others.
+    if (isTracked && known?.lengths.includes(prefix.length)) return;
     const lengths = [...new Set([...byPrefix.keys()].map(({ length }) => length))].sort((a, b) => a - b);
     if (byPrefix.size > 0) this.tracked.set(namespace, { byPrefix, lengths });
     else this.tracked.delete(namespace);
