@@ -108,9 +108,14 @@ export function newSeries(before: Footprint, after: Footprint, { fleet }: Scene)
   return [...after.series].filter((series) => !before.series.has(series) && !isExpected(series));
 }
 
+/** Returns the size of the data that a member's quota counts. */
+export async function dataBytes(cluster: AgingCluster, name: string): Promise<number> {
+  return (await seriesOf(cluster, name)).get('quorate_data_bytes') ?? Number.NaN;
+}
+
 /** Returns a member's live heap and buffers beyond the data that its quota counts. */
 export async function unaccountedBytes(cluster: AgingCluster, name: string): Promise<number> {
-  const counted = (await seriesOf(cluster, name)).get('quorate_data_bytes') ?? Number.NaN;
+  const counted = await dataBytes(cluster, name);
   return (await cluster.liveBytes(cluster.members.pid(name))) - counted;
 }
 

@@ -14,6 +14,7 @@ import { AgingCluster, retentionMs, shortRetentions } from './cluster.js';
 import * as expiries from './expiries.js';
 import { buildPrograms, Fleet } from './fleet.js';
 import {
+  dataBytes,
   type Footprint,
   grownClasses,
   grownFigures,
@@ -118,9 +119,11 @@ async function ageMember(cluster: AgingCluster): Promise<void> {
   await step('60,000 namespaces fill the timeline', () => fillTimeline(cluster));
   await cluster.admin.cluster.compact(0);
   const aged = await figures();
+  await until('the compaction has finished', async () => (await dataBytes(cluster, name)) < MiB / 4, 120_000, 500);
   const rows = [
     ['young', ...young],
-    ['aged', ...aged],
+    ['aged, just after a compaction', ...aged],
+    ['aged, settled', ...(await figures())],
   ];
   console.log(`\n${table(['', 'HEAP BEYOND THE QUOTA, MiB', 'RESTART, CPU SECONDS'], rounded(rows))}\n`);
   expectNone(`the heap beyond the quota exceeds ${maxUnaccountedMiB} MiB`, aged[0] <= maxUnaccountedMiB ? [] : [name]);
