@@ -396,7 +396,7 @@ export class StateMachine {
     // Again, for the services that have changed since the first call. Their copies leave with the next entry. That
     // entry cannot decide it: the set of changed services is not stored, so a member that restarted would diverge.
     releaseCopies(parts);
-    // No key changes from here on. The limit sees all the entry's revisions, and the scrub starts on what it compacts.
+    // Nothing below writes a key. The limit sees all the new revisions, and the scrub starts on what it compacts.
     if (parts.level >= since.quotaCeilings) limitHistory(parts, this.journal.changes);
     this.compaction.scrub(batch.index, this.nextFloor);
     this.keys.pending.endBatch(batch.index);
