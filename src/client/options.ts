@@ -128,6 +128,8 @@ export interface Tuning {
   /** The initial and maximum reconnect backoff of a channel. */
   readonly reconnectStartMs: number;
   readonly reconnectCapMs: number;
+  /** How long calls wait for a connection to a member whose last one could not be established. */
+  readonly redialWaitMs: number;
   /** A connection with active calls is pinged after this much silence, and dropped if the response takes too long. */
   readonly pingMs: number;
   readonly pingTimeoutMs: number;
@@ -155,6 +157,7 @@ export const defaultTuning: Tuning = {
   closeMs: 2_000,
   reconnectStartMs: 50,
   reconnectCapMs: 500,
+  redialWaitMs: 500,
   pingMs: 5_000,
   pingTimeoutMs: 3_000,
 };

@@ -245,6 +245,7 @@ export const fastTuning: Partial<Tuning> = {
   closeMs: 500,
   reconnectStartMs: 5,
   reconnectCapMs: 20,
+  redialWaitMs: 60_000,
 };
 
 /** A set of fake members and their clients. stop() shuts down all of them. */

@@ -177,6 +177,7 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
         if (error) this.onFailure(attempt, failureOf(error, endpoint.address));
         else if (response) this.onResponse(attempt, response);
       },
+      this.only !== undefined,
     );
   }
 

@@ -4,15 +4,16 @@ import {
   type ChannelCredentials,
   type ChannelOptions,
   Client,
+  type ClientOptions,
   credentials,
-  type Interceptor,
   Metadata,
 } from '@grpc/grpc-js';
 import { limits } from '../../base/limits.js';
 import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import type { Tuning } from '../options.js';
+import { DialGuard } from './dial-guard.js';
 import { opaque } from './opaque.js';
-import { connectionDropped, ProbedChannel } from './probed-channel.js';
+import { type ChannelCallOptions, connectionDropped, ProbedChannel } from './probed-channel.js';
 import { hostOf, loadTls, pem, type TlsOptions } from './tls.js';
 import type { OpenTransport } from './transport.js';
 
@@ -32,6 +33,8 @@ const backstopPingMs = 60_000;
 
 function openChannel(address: string, tls: TlsOptions | undefined, tuning: Tuning): ProbedChannel {
   let loaded = loadTls(tls);
+  let security = secureChannel(address, tls);
+  const haveCredentialsChanged = () => loadTls(tls) !== loaded;
   const options: ChannelOptions = {
     'grpc.enable_channelz': 0,
     'grpc.enable_http_proxy': 0,
@@ -40,17 +43,15 @@ function openChannel(address: string, tls: TlsOptions | undefined, tuning: Tunin
     'grpc.service_config_disable_resolution': 1,
     // With a shared pool, one client's closed or backing-off connection would delay other clients.
     'grpc.use_local_subchannel_pool': 1,
-    'grpc.initial_reconnect_backoff_ms': tuning.reconnectStartMs,
-    'grpc.max_reconnect_backoff_ms': tuning.reconnectCapMs,
     'grpc.keepalive_time_ms': backstopPingMs,
     'grpc.keepalive_timeout_ms': tuning.pingTimeoutMs,
   };
-  const open = (interceptor: Interceptor) => {
-    loaded = loadTls(tls);
-    const { credentials, options: security } = secureChannel(address, tls);
-    return new Client(address, credentials, { ...options, ...security, interceptors: [interceptor] });
+  const open = (more: ClientOptions) => {
+    // Every redial opens a client, which need not parse the same certificates again.
+    if (haveCredentialsChanged()) [loaded, security] = [loadTls(tls), secureChannel(address, tls)];
+    return new Client(address, new DialGuard(security.credentials), { ...options, ...security.options, ...more });
   };
-  return new ProbedChannel(open, tuning, tls && (() => loadTls(tls) !== loaded));
+  return new ProbedChannel(open, tuning, tls && haveCredentialsChanged);
 }
 
 export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
@@ -62,19 +63,20 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
     return slowLinkChannel.client;
   };
   return {
-    unary: ({ path, response }, request, sent, deadline, done) => {
+    unary: ({ path, response }, request, sent, deadline, done, isPinned) => {
       const lateAt = performance.now() + tuning.pingTimeoutMs;
       const onEnd: typeof done = (failure, reply) => {
         if (failure?.details === connectionDropped && performance.now() >= lateAt) dropped.add(request);
         done(failure, reply);
       };
+      const options: ChannelCallOptions = { deadline, isPinned };
       return clientFor(request).makeUnaryRequest(
         path,
         identity,
         response.decode,
         request,
         metadataOf(sent),
-        { deadline },
+        options,
         onEnd,
       );
     },

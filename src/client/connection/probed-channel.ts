@@ -3,8 +3,16 @@
  * idle fleet those pings were most of the members' work. This channel probes only a connection that has gone silent,
  * which one with a watch does not.
  */
-import { type Client, connectivityState, InterceptingCall, type Interceptor, status } from '@grpc/grpc-js';
+import {
+  type CallOptions,
+  type Client,
+  type ClientOptions,
+  InterceptingCall,
+  type Interceptor,
+  status,
+} from '@grpc/grpc-js';
 import type { Tuning } from '../options.js';
+import { Redialer, type RedialTuning } from './redialer.js';
 
 /** The details of the error with which the calls on a dead connection fail. grpc-js uses the same. */
 export const connectionDropped = 'Connection dropped';
@@ -13,9 +21,13 @@ export const connectionDropped = 'Connection dropped';
 export const probePath = '/grpc.health.v1.Health/Check';
 const identity = (bytes: Buffer): Buffer => bytes;
 
+/** grpc-js passes a call's options on to the interceptor. */
+export interface ChannelCallOptions extends CallOptions {
+  readonly isPinned?: boolean | undefined;
+}
+
 export class ProbedChannel {
-  /** Replaced when its connection is dead. */
-  private current: Client;
+  private readonly redialer: Redialer;
   private readonly calls = new Set<InterceptingCall>();
   /** When a response last arrived, by performance.now(). */
   private heardAt = 0;
@@ -24,31 +36,24 @@ export class ProbedChannel {
   private isClosed = false;
 
   constructor(
-    private readonly open: (interceptor: Interceptor) => Client,
-    private readonly tuning: Pick<Tuning, 'pingMs' | 'pingTimeoutMs'>,
+    open: (options: ClientOptions) => Client,
+    private readonly tuning: RedialTuning & Pick<Tuning, 'pingMs' | 'pingTimeoutMs'>,
     private readonly haveCredentialsChanged?: () => boolean,
   ) {
-    this.current = open(this.intercept);
+    this.redialer = new Redialer((options) => open({ ...options, interceptors: [this.intercept] }), tuning);
   }
 
   /** The client for a new call. A client's credentials are fixed, so one that must connect again may be replaced. */
   get client(): Client {
-    const { current, haveCredentialsChanged, isClosed } = this;
-    if (haveCredentialsChanged && !isClosed && !this.isReady && haveCredentialsChanged()) {
-      this.current = this.open(this.intercept);
-      current.close();
-    }
-    return this.current;
-  }
-
-  private get isReady(): boolean {
-    return this.current.getChannel().getConnectivityState(false) === connectivityState.READY;
+    const { redialer, haveCredentialsChanged, isClosed } = this;
+    if (haveCredentialsChanged && !isClosed && !redialer.isReady && haveCredentialsChanged()) redialer.replace();
+    return redialer.client;
   }
 
   close(): void {
     this.isClosed = true;
     clearTimeout(this.timer);
-    this.current.close();
+    this.redialer.close();
   }
 
   private readonly intercept: Interceptor = (options, nextCall) => {
@@ -67,6 +72,8 @@ export class ProbedChannel {
         }),
     });
     this.calls.add(call);
+    const { isPinned }: ChannelCallOptions = options;
+    if (!isPinned) this.redialer.limitWait(call);
     if (!this.timer) this.awaitSilence(performance.now());
     return call;
   };
@@ -81,7 +88,7 @@ export class ProbedChannel {
   /** Probes even if the silent calls have ended, because a client cancels those that take long. */
   private check(since: number): void {
     if (this.heardAt > since) this.continueFrom(this.heardAt);
-    else if (this.isReady) this.probe();
+    else if (this.redialer.isReady) this.probe();
     else this.continueFrom(performance.now());
   }
 
@@ -93,7 +100,7 @@ export class ProbedChannel {
   private probe(): void {
     const sentAt = performance.now();
     const deadline = Date.now() + this.tuning.pingTimeoutMs;
-    this.current.makeUnaryRequest(probePath, identity, identity, Buffer.alloc(0), { deadline }, (error) => {
+    this.redialer.client.makeUnaryRequest(probePath, identity, identity, Buffer.alloc(0), { deadline }, (error) => {
       // If this process was blocked, responses may be waiting to be read.
       setImmediate(() => {
         if (this.isClosed) return;
@@ -104,9 +111,7 @@ export class ProbedChannel {
   }
 
   private reconnect(): void {
-    const dead = this.current;
-    this.current = this.open(this.intercept);
     for (const call of [...this.calls]) call.cancelWithStatus(status.UNAVAILABLE, connectionDropped);
-    dead.close();
+    this.redialer.replace();
   }
 }

@@ -28,11 +28,12 @@ export interface DuplexStream<Req, Res> extends ResponseStream<Res> {
   end(): void;
 }
 
-/** A transport connects on demand and never retries. */
+/** A transport connects only for a call, also after a failed attempt, and never retries. */
 export interface Transport {
   /**
    * Sends a unary call with an already encoded request.
    * @param deadline Unix time in milliseconds.
+   * @param isPinned True if no other member can take the call. It then waits for a slow connection until its deadline.
    */
   unary<Res extends object>(
     method: Method<object, object, object, Res>,
@@ -40,6 +41,7 @@ export interface Transport {
     metadata: SentMetadata,
     deadline: number,
     done: (failure: CallFailure | null, response?: Res) => void,
+    isPinned?: boolean,
   ): Cancellable;
   serverStream<Req extends object, Res extends object>(
     method: Method<Req, object, object, Res>,

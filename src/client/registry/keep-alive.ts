@@ -37,6 +37,8 @@ type Stream = DuplexStream<KeepAliveRequestIn, KeepAliveResponse>;
 export class KeepAlives implements Closable, Movable {
   private readonly leases = new Map<string, KeptLease>();
   private endpoint: Endpoint;
+  /** False until the first renewal, by which time the client may have left the member that it registered with. */
+  private hasChosen = false;
   private stream: Stream | undefined;
   private timer: Timer | undefined;
   /** The number of stream failures since the last response. */
@@ -68,6 +70,7 @@ export class KeepAlives implements Closable, Movable {
     if (this.leases.size === 0) {
       if (!this.connection.adopt(this)) return;
       this.endpoint = this.connection.ring.preferred;
+      this.hasChosen = false;
       this.connection.rebalancer.add(this);
     }
     const instance = ref && { namespace: ref.namespace, service: ref.service, id: ref.id };
@@ -135,6 +138,8 @@ export class KeepAlives implements Closable, Movable {
   }
 
   private open(): Stream | undefined {
+    if (!this.hasChosen) this.endpoint = this.connection.ring.preferred;
+    this.hasChosen = true;
     const metadata = this.login.metadata((failure) => (failure ? this.onFailure(failure) : this.schedule()));
     if (!metadata) return undefined;
     const stream = this.endpoint.transport.duplexStream(registryService.keepAlive, metadata);

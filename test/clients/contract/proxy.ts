@@ -37,6 +37,7 @@ export class MemberProxy {
   exit: Report['exit'];
   readonly events = new EventEmitter<{ request: [] }>();
   private fault: Fault | undefined;
+  private isHangingUp = false;
   private isAffected: (path: string) => boolean = () => true;
   private readonly agent = new http.Agent({ keepAlive: true, timeout: 4_000 });
 
@@ -70,6 +71,12 @@ export class MemberProxy {
     this.link.close();
   }
 
+  /** Closes every connection at once. Unlike refused connections, these are counted. */
+  hangUp(): void {
+    this.isHangingUp = true;
+    this.link.cut();
+  }
+
   /** Accepts connections and never responds, like a frozen member. */
   freeze(): void {
     this.link.block('listener');
@@ -83,7 +90,7 @@ export class MemberProxy {
 
   /** Ends all faults. With `member`, another member takes over this address. */
   async recover(member = this.member): Promise<void> {
-    [this.member, this.fault] = [member, undefined];
+    [this.member, this.fault, this.isHangingUp] = [member, undefined, false];
     this.link.cut();
     this.link.unblock();
     await this.link.open();
@@ -99,6 +106,7 @@ export class MemberProxy {
     this.connections.total++;
     this.connections.open++;
     socket.once('close', () => this.connections.open--);
+    if (this.isHangingUp) socket.destroy();
   }
 
   private onRequest(request: http.IncomingMessage, response: http.ServerResponse): void {

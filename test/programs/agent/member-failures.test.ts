@@ -73,6 +73,26 @@ it('returns to a load balancer from learned addresses that have never responded'
   await until('writes and reads use the balancer', () => members.current === balancer && members.reader === balancer);
 });
 
+it('leaves a failed member alone until it needs it again', async () => {
+  const requests = { left: 0, other: 0 };
+  let failing: keyof typeof requests = 'left';
+  const fake = (name: keyof typeof requests) =>
+    fakeMember(({ socket }) => {
+      requests[name]++;
+      return name === failing ? void socket.destroy() : 200;
+    });
+  const left = await fake('left');
+  const members = connectTo(left, await fake('other'));
+  members.current = members.reader = left;
+  startSession(members);
+  await until('the other member has taken over', () => requests.other >= 2);
+  const before = { ...requests };
+  await until('it has had more heartbeats', () => requests.other >= before.other + 6);
+  expect(requests.left).toBe(before.left);
+  failing = 'other';
+  await until('reads are back', () => members.reader === left && requests.left > before.left);
+});
+
 it("does not give the heartbeats' connection to a blocking query", async () => {
   const ports: unknown[] = [];
   const member = await fakeMember(({ method, socket }) => {

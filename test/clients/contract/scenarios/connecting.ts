@@ -166,6 +166,35 @@ export const connecting: readonly Scenario[] = [
     run: (s) => checkFailover(s, { frozen: (member) => member.freeze() }),
   },
   {
+    name: 'leaves a failed member alone until it needs it again',
+    covers: ['does not dial the member that it left'],
+    after: { libraries: '0.7.0' },
+    async run(s) {
+      const [left, other] = [s.member, await s.proxy()];
+      const program = await s.watching({ via: [left, other], service: s.web });
+      // An outage makes the client dial both, whichever it has started with.
+      const dialed = [left.connections.total, other.connections.total] as const;
+      for (const member of [left, other]) member.hangUp();
+      await expectSoon(() =>
+        assert.ok(left.connections.total > dialed[0] && other.connections.total > dialed[1], 'a member was not tried'),
+      );
+      other.requests.length = 0;
+      await other.recover();
+      await s.put('two');
+      await program.untilValue(s.document, 'two');
+      const isRenewed = () => other.requests.some(({ path }) => /(renew|KeepAlive)$/.test(path));
+      await expectSoon(() => assert.ok(isRenewed(), 'the lease is not renewed'));
+
+      const { total } = left.connections;
+      await ifPrompt(() => throughout(4_000, () => assert.equal(left.connections.total - total, 0, 'it still dials')));
+
+      await left.recover();
+      other.hangUp();
+      await s.put('three');
+      await takes(0, 3_000, () => program.untilValue(s.document, 'three'));
+    },
+  },
+  {
     name: 'fails over after a malformed response, and keeps its state',
     covers: ['or a malformed response'],
     except: ['Uses gRPC'],
