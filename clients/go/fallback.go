@@ -21,6 +21,9 @@ func (p *process) send(ctx context.Context, next poll) (received updates, err er
 	if !time.Now().Before(until) {
 		req := request{method: http.MethodPost, path: p.path + "/poll", body: next, read: into(&received, isValid)}
 		req.wait, req.timeout = time.Duration(next.WaitMs)*time.Millisecond, p.timeout
+		unheld := next
+		unheld.WaitMs = 0
+		req.unheld = unheld
 		err = p.transport.do(ctx, p.transport.polls, req)
 		if !errors.Is(err, ErrUnreachable) || !strings.Contains(err.Error(), "404 page not found") {
 			return received, err

@@ -42,6 +42,8 @@ type request struct {
 	read         func([]byte) error   // Returns an error if the response is malformed.
 	wait         time.Duration        // How long a member may hold the request.
 	timeout      func() time.Duration // If set, replaces requestTimeout for each attempt.
+	// If set, this body is sent without a wait after a failed attempt.
+	unheld any
 }
 
 // A channel is one keep-alive connection, unless Config.Transport decides otherwise.
@@ -208,6 +210,12 @@ func (t *transport) do(ctx context.Context, via *channel, r request) error {
 			// A second timeout would use up the time that a lease leaves for the other members.
 			t.responsive[index].Store(false)
 			err = errors.New("timed out")
+		}
+		if r.wait > 0 && r.unheld != nil {
+			// Until the next member has responded, other requests would keep trying the one that failed first.
+			if unheld, err := json.Marshal(r.unheld); err == nil {
+				body, r.wait = unheld, 0
+			}
 		}
 		if isOutOfTurn {
 			continue

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
+import { setTimeout as pause } from 'node:timers/promises';
 import { authority } from '../../../support/certificates.js';
 import { freePort } from '../../../support/ports.js';
 import { expectSoon, ifPrompt, takes, throughout } from '../expectations.js';
@@ -53,6 +54,13 @@ async function checkFailover(s: Stage, failures: Record<string, (member: MemberP
       await program.untilValue(s.document, `${name} at ${member.endpoint}`);
       await member.recover();
     }
+}
+
+/** Checks that a member gets no connections, once the failover has had time to end. */
+async function expectNoDials({ connections }: MemberProxy, durationMs: number): Promise<void> {
+  await pause(500);
+  const { total } = connections;
+  await ifPrompt(() => throughout(durationMs, () => assert.equal(connections.total, total, 'the client still dials')));
 }
 
 const fromEnvironment = { EXPLICIT_ENDPOINTS: undefined };
@@ -170,28 +178,25 @@ export const connecting: readonly Scenario[] = [
     covers: ['does not dial the member that it left'],
     after: { libraries: '0.7.0' },
     async run(s) {
-      const [left, other] = [s.member, await s.proxy()];
-      const program = await s.watching({ via: [left, other], service: s.web });
-      // An outage makes the client dial both, whichever it has started with.
-      const dialed = [left.connections.total, other.connections.total] as const;
-      for (const member of [left, other]) member.hangUp();
-      await expectSoon(() =>
-        assert.ok(left.connections.total > dialed[0] && other.connections.total > dialed[1], 'a member was not tried'),
-      );
-      other.requests.length = 0;
-      await other.recover();
+      const [first, second] = [s.member, await s.proxy()];
+      second.refuse();
+      const program = await s.watching({ via: [first, second], service: s.web });
+      await second.recover();
+      // Nothing changes, so the second member has no reason to end a long poll before the next renewal.
+      first.hangUp();
+      await expectSoon(() => assert.ok(second.requests.length > 0, 'the client has not failed over'));
+      await expectNoDials(first, 4_000);
+
+      const dials = first.connections.total;
+      second.hangUp();
+      await expectSoon(() => assert.ok(first.connections.total > dials, 'the first member was not tried again'));
+      first.requests.length = 0;
+      await first.recover();
       await s.put('two');
-      await program.untilValue(s.document, 'two');
-      const isRenewed = () => other.requests.some(({ path }) => /(renew|KeepAlive)$/.test(path));
+      await takes(0, 3_000, () => program.untilValue(s.document, 'two'));
+      const isRenewed = () => first.requests.some(({ path }) => /(renew|KeepAlive)$/.test(path));
       await expectSoon(() => assert.ok(isRenewed(), 'the lease is not renewed'));
-
-      const { total } = left.connections;
-      await ifPrompt(() => throughout(4_000, () => assert.equal(left.connections.total - total, 0, 'it still dials')));
-
-      await left.recover();
-      other.hangUp();
-      await s.put('three');
-      await takes(0, 3_000, () => program.untilValue(s.document, 'three'));
+      await expectNoDials(second, 1_500);
     },
   },
   {

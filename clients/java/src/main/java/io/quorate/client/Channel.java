@@ -19,15 +19,24 @@ final class Channel {
   static final Gson GSON = new Gson();
   private static final Pattern CLUSTER = Pattern.compile("[0-9a-z-]{1,64}");
 
-  /** A member may hold a request for {@code waitMs}. The response type's constructor rejects a malformed response. */
-  record Request<T>(String method, String path, Map<String, ?> body, long waitMs, Class<T> response, String etag) {
+  /**
+   * A member may hold a request for {@code waitMs}. The response type's constructor rejects a malformed response.
+   * If not null, {@code unheld} is the body to send without a wait after a failed attempt.
+   */
+  record Request<T>(String method, String path, Map<String, ?> body, long waitMs, Class<T> response, String etag,
+      Map<String, ?> unheld) {
     Request(String method, String path, Map<String, ?> body, long waitMs, Class<T> response) {
-      this(method, path, body, waitMs, response, "");
+      this(method, path, body, waitMs, response, "", null);
+    }
+
+    /** Until the next member has responded, other requests would keep trying the one that failed first. */
+    Request<T> afterFailure() {
+      return unheld == null ? this : new Request<>(method, path, unheld, 0, response);
     }
 
     /** A conditional GET. Its result is the response itself, even if that is a rejection. */
     static Request<Connection.Response> get(String path, String etag) {
-      return new Request<>("GET", path, null, 0, Connection.Response.class, etag);
+      return new Request<>("GET", path, null, 0, Connection.Response.class, etag, null);
     }
   }
 
@@ -98,7 +107,8 @@ final class Channel {
     disconnect();
   }
 
-  private <T> T tryMembers(Request<T> request, Deadline end, Round round, Timeouts timeouts) throws QuorateException {
+  private <T> T tryMembers(Request<T> first, Deadline end, Round round, Timeouts timeouts) throws QuorateException {
+    Request<T> request = first;
     String tokenProblem = members.rereadToken();
     for (Target target = round.next(); target != null && !end.hasPassed(); target = round.next()) {
       int timeoutMs = round.isAtLastMember() ? timeouts.lastMemberMs() : timeouts.eachMs();
@@ -137,6 +147,7 @@ final class Channel {
         }
         round.failed(target, failure + (e.getCause() == null ? e : e.getCause()), request.waitMs());
       }
+      request = request.afterFailure();
       onFailover.accept(target);
     }
     throw round.failure();

@@ -235,7 +235,9 @@ final class Poller {
     boolean allowsStale = !services.isEmpty() || documentReports.stream().anyMatch(each -> each.tag() == null);
     body.put("allowStale", exit == null && allowsStale ? true : null);
     body.putAll(counts.take(acceptsOutcomes));
-    return new Request<>("POST", path + "/poll", body, waitMs, Updates.class);
+    var unheld = new HashMap<>(body);
+    unheld.put("waitMs", 0);
+    return new Request<>("POST", path + "/poll", body, waitMs, Updates.class, "", unheld);
   }
 
   /** Returns the milliseconds to wait before the next poll. */
