@@ -1,7 +1,9 @@
 import type { LeaseId } from '../../../base/ids.js';
+import { parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
+import { checkedTargetOf } from '../../model/checked-target.js';
 import { need } from '../../model/grant.js';
-import { instanceKey } from '../../model/registry-keys.js';
+import { instanceKey, settingsKey } from '../../model/registry-keys.js';
 import { scopes } from '../gate.js';
 import { failsByResults, withHealth } from '../registry/instance-json.js';
 import type { CommandType } from './command-type.js';
@@ -17,11 +19,13 @@ export interface SetHealthCommand {
   readonly atMs: number;
   /** The lease of the registration that was checked. */
   readonly lease: LeaseId;
+  /** The address and checks that were probed (see checkedTargetOf). A result without them applies to any. */
+  readonly target?: number;
 }
 
 export const setHealth: CommandType<'setHealth', SetHealthCommand> = {
   toMessage: ({ kind: _, ...message }) => message,
-  fromMessage: ({ namespace, service, instance, health, reason, atMs, lease }) => ({
+  fromMessage: ({ namespace, service, instance, health, reason, atMs, lease, target }) => ({
     kind: 'setHealth',
     namespace,
     service,
@@ -30,23 +34,30 @@ export const setHealth: CommandType<'setHealth', SetHealthCommand> = {
     reason,
     atMs,
     lease: lease as LeaseId,
+    ...(target !== 0 && { target }),
   }),
   level: since.first,
   scope: scopes.instances,
   timeline: { omits: ['registrations'] },
   undo: hasNoEntry,
   /**
-   * Records a health check result. Has no effect if the health is unchanged or the instance has since re-registered.
+   * Records a health check result. Has no effect if the health is unchanged, the instance has since re-registered, or
+   * its address or checks have been replaced.
    */
-  apply({ keys, services, level }, { namespace, service, instance, health, reason, atMs, lease }) {
+  apply({ keys, services, level }, { namespace, service, instance, health, reason, atMs, lease, target }) {
     const key = instanceKey(namespace, service, instance);
     const entry = keys.index.get(key);
     if (entry?.live && entry.lease === lease) {
       const serviceChecks = services.get(`${namespace}/${service}`)?.settings.checked ?? false;
       const { value } = keys.newest(entry);
-      const json = failsByResults(value, level)
-        ? undefined
-        : withHealth(value, health, reason, atMs, { serviceChecks, level });
+      const settings = serviceChecks ? keys.index.get(settingsKey(namespace, service)) : undefined;
+      const inherited = settings?.live ? parseObject(keys.newest(settings).value)?.checks : undefined;
+      const isNamed = level >= since.replacedChecks && target !== undefined;
+      const isReplaced = isNamed && target !== checkedTargetOf(parseObject(value) ?? {}, inherited);
+      const json =
+        isReplaced || failsByResults(value, level)
+          ? undefined
+          : withHealth(value, health, reason, atMs, { serviceChecks, level });
       if (json !== undefined) keys.put(key, json, entry.lease);
       keys.commit();
     }

@@ -26,6 +26,8 @@ import { endSessionsOn, nodeAlive } from '../sessions/sessions.js';
 export interface Report {
   readonly status: CheckStatus;
   readonly output: string;
+  /** The definition that was probed, if it is known. */
+  readonly definition?: CheckRecord['definition'];
 }
 
 /** A list of checks and their owner: the key of an instance, or '' for the node. */
@@ -89,16 +91,23 @@ export function withResult(
   };
 }
 
-/** Stores probe results for the checks of one service or node, by check ID. Results that bring no news are skipped. */
+/**
+ * Stores probe results for the checks of one service or node, by check ID. Skips results that bring no news, and those
+ * of a definition that has been replaced.
+ */
 export function storeResults(txn: RecordTxn, owner: Owner, results: ReadonlyMap<string, Report>, now: number): void {
   const before = checksOfOwner(owner);
   const after = before.map((check) => {
     const result = results.get(check.id);
-    return result && shouldStore(check, result, now)
+    return result && isSameDefinition(check, result.definition ?? check.definition) && shouldStore(check, result, now)
       ? withResult({ ...owner, check }, result, now, txn.machine)
       : check;
   });
   if (after.some((check, at) => check !== before[at])) setChecks(txn, owner, after, now);
+}
+
+export function isSameDefinition(check: CheckRecord, definition: CheckRecord['definition']): boolean {
+  return JSON.stringify(check.definition) === JSON.stringify(definition);
 }
 
 /** As in Consul's agent, a redefined check keeps the last result of the check with the same ID. */

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { since } from '../../../../src/base/levels.js';
 import { limits } from '../../../../src/base/limits.js';
+import { checkedTargetOf } from '../../../../src/core/model/checked-target.js';
 import { deregister, putService, range, register, revoke, setHealth, setStatus, text } from '../builders.js';
 import { Driver } from '../driver.js';
 
@@ -81,6 +83,47 @@ test('setHealth affects only the checked registration, and advances the revision
   expect(driver.outcome(setHealth('a', 'PASSING', lease, 'other')).revision).toBe(revision + 1);
   driver.run(revoke(lease));
   expect(driver.outcome(setHealth('a', 'FAILING', lease)).result).toEqual({ kind: 'setHealth' });
+});
+
+describe('a result that names what it probed', () => {
+  const endpoint = { address: '127.0.0.1', port: 80 };
+  const other = { http: { path: '/new' } };
+  const own = { ...endpoint, checks: [check] };
+
+  /** Returns true if a failure of `check` on `endpoint` is recorded for the instance and service given. */
+  function isRecorded(instance: object, serviceChecks: object[], level: number, isNamed = true): boolean {
+    const driver = new Driver();
+    driver.level = level;
+    driver.run(putService({ checks: serviceChecks }));
+    const result = setHealth('a', 'FAILING', registered(driver, instance));
+    driver.run({ ...result, ...(isNamed && { target: checkedTargetOf(own, undefined) }) });
+    return stored(driver, 'a').health === 'FAILING';
+  }
+
+  test.each([
+    ['its own check', own, []],
+    ["its own check, whatever its service's", own, [other]],
+    ["its service's check", endpoint, [check]],
+    ['new metadata', { ...own, metadata: { version: '2' } }, []],
+  ])('applies to an instance with %s', (_, instance, serviceChecks) => {
+    expect(isRecorded(instance, serviceChecks, since.replacedChecks)).toBe(true);
+  });
+
+  test.each([
+    ['own check', { ...own, checks: [other] }, [check]],
+    ['second check', { ...own, checks: [check, other] }, []],
+    ["service's check", endpoint, [other]],
+    ['address', { ...own, address: '127.0.0.2' }, []],
+    ['port', { ...own, port: 81 }, []],
+  ])('is ignored after a new %s, from its feature level on', (_, instance, serviceChecks) => {
+    expect(isRecorded(instance, serviceChecks, since.replacedChecks)).toBe(false);
+    expect(isRecorded(instance, serviceChecks, since.replacedChecks - 1)).toBe(true);
+    expect(isRecorded(instance, serviceChecks, since.replacedChecks, false)).toBe(true);
+  });
+
+  test('has a hash that never changes', () => {
+    expect(checkedTargetOf(own, undefined)).toBe(3_289_978_191);
+  });
 });
 
 test('ignores health results for an instance without checks', () => {
