@@ -2,7 +2,7 @@
  * Mounts every protocol on the client port. This layer needs no disk and no peers, so tests run it on a fake replica.
  */
 
-import type { Component } from '../base/components.js';
+import { type Component, onStop } from '../base/components.js';
 import type { FatalError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
 import { type ConfiguredLimits, callerLimits } from '../base/quotas/caller-limits.js';
@@ -201,7 +201,7 @@ export function assembleApi(options: ApiOptions): Api {
     ? [records, new MasterKeyMonitor(replica, alarms, log), evacuationAlarm(replica, alarms)]
     : [];
   const components = [
-    webhooks,
+    onStop(() => webhooks.stop()),
     issuers,
     ...protocolComponents,
     port,

@@ -3,7 +3,7 @@
 import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { present } from '../base/assert.js';
-import { type Component, every } from '../base/components.js';
+import { type Component, ComponentRunner, onStop } from '../base/components.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { MemberId } from '../base/ids.js';
 import { limits } from '../base/limits.js';
@@ -79,8 +79,8 @@ export interface MemberContext {
   readonly isRemoved: () => boolean;
 }
 
-/** Returns the components in the order in which they start. They stop in reverse. */
-export async function assemble(context: MemberContext): Promise<readonly Component[]> {
+/** The components are listed in the order in which they start. They stop in reverse. */
+export async function assemble(context: MemberContext): Promise<ComponentRunner> {
   const { settings, self, log, start, fail } = context;
   const { connections, probes } = allocateFileDescriptors(log, {
     heapBytes,
@@ -103,6 +103,7 @@ export async function assemble(context: MemberContext): Promise<readonly Compone
     replica,
     instances: mirror,
     isConnected,
+    hasOldPeer: () => replica.hasPeerWithoutReports,
     isCurrentReplica,
     log,
     probes,
@@ -124,29 +125,32 @@ export async function assemble(context: MemberContext): Promise<readonly Compone
     peers: () => transport.traffic(),
   });
 
-  return [
-    { stop: restoreWallClock },
-    { stop: () => start.store.close() },
-    every(filesCheckMs, () => void start.store.check().then((repaired) => repaired && log.warn({}, repaired), fail)),
+  const checkFiles = (): void => void start.store.check().then((repaired) => repaired && log.warn({}, repaired), fail);
+  const components: Component[] = [
+    onStop(restoreWallClock),
+    onStop(() => start.store.close()),
+    { waitsUntilCurrent: false, periodic: { everyMs: filesCheckMs, run: checkFiles } },
     // The transport needs only a stop hook here, because the replica starts it.
-    { stop: () => transport.stop() },
+    onStop(() => transport.stop()),
     // The backup scheduler stops after the replica, so that a slow backup disk cannot delay the leadership transfer.
-    { stop: () => backups?.stop() },
+    onStop(() => backups?.stop()),
     replica,
     audit,
-    ticks(context, replica, audit, api),
+    raftTicks(context, replica),
+    leaderTasks(context, replica, audit, api),
     ...api.components,
     // On shutdown, leadership is transferred before the ports close, so that in-flight requests complete under the new
     // leader.
-    { stop: () => leave(context, replica, audit) },
+    onStop(() => leave(context, replica, audit)),
     ...dnsServers(context, replica, instances, connections, api),
     new ResetListener(self.dataDirectory, api.calls, log),
     checks,
-    settings.enabled.consul ? consulChecks : {},
+    ...(settings.enabled.consul ? [consulChecks] : []),
     new LostHosts(replica, log),
-    { start: () => backups?.start() },
-    { start: () => serveParentReadiness(replica) },
+    { waitsUntilCurrent: true, start: () => backups?.start() },
+    { waitsUntilCurrent: false, start: () => serveParentReadiness(replica) },
   ];
+  return new ComponentRunner(components, replica);
 }
 
 function tickMsOf({ raft }: Settings): number {
@@ -266,10 +270,21 @@ function apiSettings(context: MemberContext) {
   };
 }
 
-/** Drives Raft's timers and the leader's periodic tasks. */
-function ticks(context: MemberContext, replica: MemberReplica, audit: Audit, api: Api): Component {
+function raftTicks({ settings, self, start, fail }: MemberContext, replica: MemberReplica): Component {
+  const everyMs = tickMsOf(settings);
+  const ticker = new Ticker(everyMs, heartbeatTicks, performance.now());
+  const run = (): void => {
+    for (let due = ticker.due(performance.now(), replica.status().role === 'leader'); due > 0; due--) replica.tick();
+    const latest = replica.machine.originState(start.identity.memberId)?.incarnation ?? 0;
+    if (latest > start.stored.incarnation) fail(supersededError(self, latest));
+  };
+  return { waitsUntilCurrent: false, periodic: { everyMs, run } };
+}
+
+/** Canary analysis, scheduled changes, history retention and webhooks. Each does nothing on a follower. */
+function leaderTasks(context: MemberContext, replica: MemberReplica, audit: Audit, api: Api): Component {
   const { calls, webhooks, releaseMetrics } = api;
-  const { settings, self, log, start, fail } = context;
+  const { settings, log } = context;
   const queryClocks = async () => (await new PeerQuerier(replica, 'wallClock').queryAll(null)).responses;
   const onMoved = (release: Release, move: AnalysisMove): void => {
     noteMove(release, move, log, audit);
@@ -281,15 +296,12 @@ function ticks(context: MemberContext, replica: MemberReplica, audit: Audit, api
     new ProposalSchedule({ replica, audit, log, queryClocks, checkDue, alarms: replica.warnings }),
     new HistoryRetention({ replica, audit, log, queryClocks, retentionMs: settings.retention.deletedDocumentsMs }),
   ];
-  const tickMs = tickMsOf(settings);
-  const ticker = new Ticker(tickMs, heartbeatTicks, performance.now());
-  return every(tickMs, () => {
-    for (let due = ticker.due(performance.now(), replica.status().role === 'leader'); due > 0; due--) replica.tick();
-    for (const task of tasks) if (task.isDue && !calls.stopping) void task.round();
-    if (!calls.stopping) webhooks.tick();
-    const latest = replica.machine.originState(start.identity.memberId)?.incarnation ?? 0;
-    if (latest > start.stored.incarnation) fail(supersededError(self, latest));
-  });
+  const run = (): void => {
+    if (calls.stopping) return;
+    for (const task of tasks) if (task.isDue) void task.round();
+    webhooks.tick();
+  };
+  return { waitsUntilCurrent: true, periodic: { everyMs: tickMsOf(settings), run } };
 }
 
 /** Loads the backup scheduler on demand, because most members have no schedule. */
@@ -332,9 +344,9 @@ function dnsServers(
     startMs: limits.dnsStartMs,
   };
   return [
-    self.dnsAddress === undefined ? {} : new DnsServer({ ...common, address: addressOf(self.dnsAddress) }),
-    consul.dnsAddress === undefined ? {} : new SharedDnsPort({ ...common, address: addressOf(consul.dnsAddress) }, log),
-  ];
+    self.dnsAddress === undefined ? [] : new DnsServer({ ...common, address: addressOf(self.dnsAddress) }),
+    consul.dnsAddress === undefined ? [] : new SharedDnsPort({ ...common, address: addressOf(consul.dnsAddress) }, log),
+  ].flat();
 }
 
 /**

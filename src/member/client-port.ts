@@ -32,6 +32,7 @@ const pollMs = 10;
  * `http`, and set `acceptZooKeeper`.
  */
 export class ClientPort implements Component {
+  readonly waitsUntilCurrent = false;
   readonly grpc: GrpcServer;
   readonly http: HttpServer;
   readonly listener: Listener;

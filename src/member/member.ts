@@ -3,7 +3,6 @@
 import { channel } from 'node:diagnostics_channel';
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { startInOrder, stopInReverse } from '../base/components.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
 import { killUnlessExiting } from '../base/system/exit.js';
@@ -90,7 +89,7 @@ export class Member {
 
     channel(memberLoadedChannel).publish(undefined);
     this.hasStarted = true;
-    await startInOrder(components);
+    await components.start();
     log.info({ client: self.clientAddress, peer: self.peerAddress, pid: process.pid }, 'member is up');
     // Do not wait for a leader: after a power outage, systemd on the first host would time out waiting for the second.
     void notifyReady(`member ${self.name} at ${self.clientAddress}`, log);
@@ -103,7 +102,7 @@ export class Member {
       killUnlessExiting();
       fail(diskStuckError(self));
     }, stopLimitMs);
-    await Promise.race([stopInReverse(components, stopGraceMs), this.failure]);
+    await Promise.race([components.stop(stopGraceMs), this.failure]);
     clearTimeout(stopTimer);
     log.info({}, 'stopped');
     return ExitCode.OK;

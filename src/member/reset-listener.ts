@@ -24,6 +24,7 @@ const maxConnections = 4;
 
 /** Listens while authentication is enabled. */
 export class ResetListener {
+  readonly waitsUntilCurrent = false;
   private server: Server | undefined;
   private shouldListen: boolean | undefined;
   private changes = Promise.resolve();

@@ -22,6 +22,8 @@ export interface CheckLoopOptions {
   readonly limiter: ProbeLimiter;
   readonly owner: OwnerPath;
   readonly isPassing: () => boolean;
+  /** Returns true if a probe that is due must be skipped. */
+  readonly isPaused?: (() => boolean) | undefined;
   /** Replaces the check's interval. It is called after the probe's result has been reported. */
   readonly intervalMs?: () => number;
   /** Catches exceptions in a probe. An exception fails only that probe, and is reported under the name in `subject`. */
@@ -76,13 +78,18 @@ export class CheckLoop {
       owner,
       isPassing: isPassing(),
       isSlow: this.wasSlow,
-      start: () => this.attempt(),
+      start: () => (this.options.isPaused?.() ? this.skip() : this.attempt()),
       preempt: () => {
         boundary.attempt(subject, this.cancel);
         this.cancel = () => {};
       },
     });
   };
+
+  /** Frees the slot in a later turn, as a probe that cannot start does. */
+  private skip(): void {
+    this.cancel = this.options.clock.after(0, () => this.scheduleNext(0));
+  }
 
   private attempt(): void {
     const { check, clock, probe, boundary, subject } = this.options;
@@ -129,12 +136,16 @@ export class CheckLoop {
   }
 
   private onDone(begin: number, result: ProbeResult): void {
-    const { check, clock, onResult, intervalMs, boundary, subject } = this.options;
+    const { clock, onResult, boundary, subject } = this.options;
     const tookMs = clock.now() - begin;
     this.wasSlow = tookMs >= slowProbeMs;
     const isReported = boundary.attempt(subject, () => onResult(result));
     if (isReported && result !== crashed) boundary.clear(subject);
-    if (this.stopped) return;
+    if (!this.stopped) this.scheduleNext(tookMs);
+  }
+
+  private scheduleNext(tookMs: number): void {
+    const { check, clock, intervalMs } = this.options;
     const pause = (intervalMs?.() ?? check.intervalMs) * (1 - jitter * clock.random()) - tookMs;
     this.cancel = clock.after(Math.max(0, pause), this.wait);
     this.leave?.();

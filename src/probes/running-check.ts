@@ -19,6 +19,8 @@ export interface CheckRuntime {
   readonly hurriesAtStart?: boolean;
   /** Returns true shortly after a partition may have healed. A failing check then does not wait for its interval. */
   readonly isHealing?: () => boolean;
+  /** Returns true while the check may be out of date. Probes that are due then are skipped. */
+  readonly isPaused?: (() => boolean) | undefined;
   readonly limiter: ProbeLimiter;
   readonly boundary: Boundary;
   readonly openProbe: (check: AnyCheck, owner: OwnerPath) => Probe;
@@ -74,6 +76,7 @@ export class RunningCheck<Kind extends AnyCheck = AnyCheck> {
       limiter,
       owner,
       isPassing: () => this.tally.verdict === 'passing' || this.tally.verdict === 'warning',
+      isPaused: runtime.isPaused,
       intervalMs: () => this.intervalMs(),
       boundary,
       subject,

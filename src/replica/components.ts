@@ -6,6 +6,7 @@ import type { MemberId } from '../base/ids.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import { Applier } from './applier.js';
 import { replicaBounds } from './bounds.js';
+import { CatchUpTracker } from './catch-up-tracker.js';
 import { Compactor } from './compactor.js';
 import { Consensus } from './consensus.js';
 import { createDrains } from './drains-setup.js';
@@ -75,7 +76,18 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
   const faults = createFaults(options, alarms);
   // Request callbacks run inside the loop, where an exception would stop the member.
   const callbacks = faults.boundary('requests');
-  const monitors = new Monitors(options, { consensus, persister, peers, alarms, callbacks, nameOf, reaches, machine });
+  const isCurrent = (): boolean => catchUp.isCurrent;
+  const monitors = new Monitors(options, {
+    consensus,
+    persister,
+    peers,
+    alarms,
+    callbacks,
+    nameOf,
+    reaches,
+    machine,
+    isCurrent,
+  });
   const { quota, diskSpace } = monitors;
   const overload = new Overload(memberId, options, peers, alarms);
   const stages = new Stages(now);
@@ -108,6 +120,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
   });
   const proposals = writes.outcomes;
   const applier = new Applier(options, loaded, { persister, peers, proposals, trimmer, diskSpace, stages, faults });
+  const catchUp = new CatchUpTracker(options, { consensus, applier, monitors, reads });
   const subscribers = new Subscribers(now);
   const drains = createDrains(options, subscribers, peers, consensus);
   const level = (): number => machine().level;
@@ -182,6 +195,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
     reads,
     writes,
     applier,
+    catchUp,
     subscribers,
     drains,
     peerQueries,

@@ -39,6 +39,7 @@ import type { Subscribers } from './watch/subscribers.js';
 import type { CommandQueue } from './writes/command-queue.js';
 
 export class MemberReplica implements Replica {
+  readonly waitsUntilCurrent = false;
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
   readonly memberName: string;
@@ -99,7 +100,8 @@ export class MemberReplica implements Replica {
   }
 
   private tickRaft(now: number): void {
-    const { consensus, monitors, writes, reads } = this.components;
+    const { consensus, catchUp, monitors, writes, reads } = this.components;
+    catchUp.tick(now);
     const entered = monitors.updatePhase(writes.isIdle, now);
     if (entered === 'paused') {
       consensus.raft.forgetLeader();
@@ -252,6 +254,10 @@ export class MemberReplica implements Replica {
     return this.isEmpty || this.components.reads.isCatchingUp;
   }
 
+  get isCurrent(): boolean {
+    return this.components.catchUp.isCurrent;
+  }
+
   get differsFromMajority(): boolean {
     return this.components.consistencyCheck.differsFromMajority;
   }
@@ -337,6 +343,10 @@ export class MemberReplica implements Replica {
 
   isActivePeer(peer: MemberId): boolean {
     return this.components.monitors.isActivePeer(peer);
+  }
+
+  get hasPeerWithoutReports(): boolean {
+    return this.components.monitors.hasPeerWithoutReports;
   }
 
   load(): ReplicaLoad {

@@ -179,6 +179,11 @@ export interface Replica {
    */
   readonly isBehind: boolean;
   /**
+   * True while this member's state is recent enough to act on (catch-up-tracker.ts). False after a start, a Raft
+   * snapshot, a partition or a long pause, until the member has caught up. An election or a small lag does not end it.
+   */
+  readonly isCurrent: boolean;
+  /**
    * Replicates a command. It fails with:
    * - NO_QUORUM once `deadlineMs` (performance.now() time) has passed;
    * - OVERLOADED, without effect, if the queue or the member is shedding load;

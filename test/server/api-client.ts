@@ -8,7 +8,7 @@ import {
   Metadata,
   type ServiceError,
 } from '@grpc/grpc-js';
-import { startInOrder, stopInReverse } from '../../src/base/components.js';
+import { ComponentRunner } from '../../src/base/components.js';
 import { type Log, silentLog } from '../../src/base/log.js';
 import { type ApiOptions, assembleApi } from '../../src/member/api.js';
 import { Connections } from '../../src/net/connections/connections.js';
@@ -166,6 +166,7 @@ export function apiServer(replica: FakeReplica, options: Partial<ApiOptions>) {
       }),
     ...options,
   });
+  const runner = new ComponentRunner(components, replica);
   return {
     calls,
     issuers,
@@ -173,8 +174,8 @@ export function apiServer(replica: FakeReplica, options: Partial<ApiOptions>) {
     get port() {
       return port.listener.port;
     },
-    start: () => startInOrder(components),
-    stop: (graceMs: number) => stopInReverse(components, graceMs),
+    start: () => runner.start(),
+    stop: (graceMs: number) => runner.stop(graceMs),
   };
 }
 

@@ -2,7 +2,9 @@
  * A member's monotonic clock. It drifts from simulated time, jumps forward, and advances while code runs, but never
  * goes backward. The wall clock, which can, is in members.ts.
  */
-import type { World } from './world.js';
+import type { Random } from '../../src/base/random.js';
+import type { Clock as ProbeClock } from '../../src/probes/clock.js';
+import type { Scope, World } from './world.js';
 
 /** Only this many clock reads per event advance the clock. */
 const maxReads = 25;
@@ -45,4 +47,24 @@ export class Clock {
   worldTime(own: number): number {
     return own / this.rate;
   }
+}
+
+/** Returns the clock that a member's health checks run on. Its timers end with the member's process. */
+export function probeClockOf(
+  world: World,
+  { clock, scope }: { clock: Clock; scope: Scope },
+  random: Random,
+): ProbeClock {
+  return {
+    now: () => clock.now(),
+    wallMs: () => clock.now(),
+    random,
+    after: (milliseconds, callback) => {
+      let isCanceled = false;
+      world.after(clock.worldTime(milliseconds), scope, () => isCanceled || callback());
+      return () => {
+        isCanceled = true;
+      };
+    },
+  };
 }

@@ -29,6 +29,7 @@ import { Locks } from './checkers/locks.js';
 import { Logs } from './checkers/logs.js';
 import { LostData } from './checkers/losses.js';
 import { Memberships } from './checkers/memberships.js';
+import { OldState } from './checkers/old-state.js';
 import { Promises } from './checkers/promises.js';
 import { Proposals } from './checkers/proposals.js';
 import { Quorums } from './checkers/quorums.js';
@@ -155,6 +156,7 @@ export class Simulation {
   private readonly committed: Committed;
   private readonly states: States;
   readonly alarms: Alarms;
+  private readonly oldState: OldState;
   private readonly levels: Levels;
   private readonly invariants: Invariants;
   private readonly exactlyOnce: ExactlyOnce;
@@ -199,6 +201,7 @@ export class Simulation {
     this.committed = new Committed(world);
     this.states = new States(world, this.history);
     this.alarms = new Alarms(world);
+    this.oldState = new OldState(world, this.history, swarm.electionTicks);
     this.levels = new Levels(world);
     this.invariants = new Invariants(world);
     this.exactlyOnce = new ExactlyOnce(world, this.history);
@@ -228,7 +231,10 @@ export class Simulation {
     };
     network.onArrives = (message) => this.stickiness.onArrives(message);
     const events = {
-      onUp: (member: SimMember) => this.observe(member),
+      onUp: (member: SimMember) => {
+        this.observe(member);
+        this.oldState.onUp(member);
+      },
       onDown: (member: SimMember) => this.states.onDown(member),
       onUnrecoverable: (member: SimMember) => {
         if (this.losses) this.losses.onUnrecoverable(member);
@@ -367,6 +373,7 @@ export class Simulation {
       this.logs.onStep(raft);
       this.states.onStep(member);
       this.alarms.onStep(member);
+      this.oldState.onStep(member);
       this.levels.onStep(member);
       this.aimed.onStep(member);
     }

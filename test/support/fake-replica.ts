@@ -105,6 +105,7 @@ export class FakeReplica implements Replica {
   readonly membersHash: number = 0;
   readonly eraId: number = 0;
   isBehind = false;
+  isCurrent = true;
   /** All requested membership changes. `onChange` decides their outcome. */
   readonly changes: MemberChange[] = [];
   onChange: () => Promise<void> = () => Promise.resolve();

@@ -19,14 +19,21 @@ import { writeVerified } from './write.js';
 
 /** Retry delay after a failure, unless the next backup is due sooner. */
 const retryMs = 60_000;
-/** How long to wait for the member to catch up. Longer than an election or a cluster start. */
-const catchUpMs = 30_000;
+/** How long to wait for a leader. Longer than an election or a cluster start. */
+const leaderWaitMs = 30_000;
 const catchUpPauseMs = 200;
 
 type Source = Pick<
   Replica,
-  'clusterId' | 'memberId' | 'memberName' | 'differsFromMajority' | 'readBarrier' | 'openSnapshot'
->;
+  | 'clusterId'
+  | 'memberId'
+  | 'memberName'
+  | 'differsFromMajority'
+  | 'isCurrent'
+ 
+  | 'readBarrier'
+  | 'openSnapshot'
+> & { status(): { readonly leader: number | undefined } };
 
 export class SnapshotSchedule {
   /** Exported as metrics, and in the member's status. */
@@ -108,13 +115,18 @@ export class SnapshotSchedule {
   private async currentSnapshot(): Promise<Snapshot> {
     const { replica, stopping } = this;
     if (replica.differsFromMajority) throw new Error("this member's data has diverged from the majority");
-    const deadline = performance.now() + catchUpMs;
+    const isCatchingUp = (): boolean => !replica.isCurrent && replica.status().leader !== undefined;
+    const nextBackupAt = performance.now() + this.settings.everyMs;
+    let deadline = performance.now() + leaderWaitMs;
     while (performance.now() < deadline) {
-      const behind = await new Promise((resolve) => replica.readBarrier(deadline, resolve));
-      const snapshot = behind ? undefined : await replica.openSnapshot().catch(ignoreStarting);
+      // Catching up can take long, and is no failure unless it costs a whole backup.
+      if (isCatchingUp() && performance.now() < nextBackupAt) deadline = performance.now() + leaderWaitMs;
+      const isReady = replica.isCurrent && !(await new Promise((resolve) => replica.readBarrier(deadline, resolve)));
+      const snapshot = isReady ? await replica.openSnapshot().catch(ignoreStarting) : undefined;
       if (snapshot) return snapshot;
       await pause(catchUpPauseMs, undefined, { signal: stopping.signal });
     }
+    if (isCatchingUp()) throw new Error('this member has not caught up with the cluster');
     throw new Error('cannot reach a leader to confirm that this member is up to date');
   }
 

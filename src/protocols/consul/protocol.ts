@@ -1,3 +1,4 @@
+import { onStop } from '../../base/components.js';
 import { limits } from '../../base/limits.js';
 import { ClusterSurvey } from '../../server/peer-query/cluster-survey.js';
 import type { Protocol } from '../../server/protocol.js';
@@ -29,7 +30,7 @@ export function consulProtocol(
       // The first agent that connects starts the resolver.
       const dns = newResolver();
       serveConsul(own ? [http, own.side] : [http], calls, options, survey, dns, log);
-      host.addComponent({ stop: () => dns.stop() });
+      host.addComponent(onStop(() => dns.stop()));
     },
     optional: optionalUnder('/v1/', 'consul'),
   };

@@ -23,6 +23,7 @@ export interface DnsServerOptions extends DnsResolverOptions {
 const reopenMs = 500;
 
 export class DnsServer {
+  readonly waitsUntilCurrent = false;
   private readonly resolver: DnsResolver;
   private readonly tcp: Server;
   private udp: Socket | undefined;

@@ -9,6 +9,7 @@ const bindRetryMs = 250;
  * A DNS port shared by the members on one host. One member serves it, and another takes over when that member exits.
  */
 export class SharedDnsPort {
+  readonly waitsUntilCurrent = false;
   private server: DnsServer | undefined;
   private timer: NodeJS.Timeout | undefined;
   private stopped = false;

@@ -15,6 +15,7 @@ export function eurekaProtocol(settings: EurekaSettings = { namespace: 'default'
         eureka.start(http);
       };
       addComponent({
+        waitsUntilCurrent: true,
         start: settings.peers.length > 0 ? load : () => http.routeLazily(prefix, load),
         stop: () => eureka?.stop(),
       });

@@ -33,9 +33,10 @@ interface DiscoveryRecord {
 }
 
 export class DiscoveryKeeper {
+  readonly waitsUntilCurrent = true;
+  readonly periodic = { everyMs: checkMs, run: () => this.boundary.attempt('zookeeper.discovery', () => this.check()) };
   private readonly queue = new CommandQueue();
   private readonly boundary: Boundary;
-  private timer: NodeJS.Timeout | undefined;
   private isWriting = false;
   private checksBelowLevel = 0;
   private lastOverruled = '';
@@ -46,28 +47,16 @@ export class DiscoveryKeeper {
   private readonly logged = new Set<string>();
 
   constructor(
-    private readonly replica: Pick<
-      Replica,
-      'machine' | 'submit' | 'faults' | 'isBehind' | 'memberId' | 'members' | 'space'
-    >,
+    private readonly replica: Pick<Replica, 'machine' | 'submit' | 'faults' | 'memberId' | 'members' | 'space'>,
     private readonly own: readonly BasePath[],
     private readonly log: Log,
   ) {
     this.boundary = replica.faults.boundary('record-scan', log);
   }
 
-  start(): void {
-    const check = () => this.boundary.attempt('zookeeper.discovery', () => this.check());
-    this.timer = setInterval(check, checkMs).unref();
-  }
-
-  stop(): void {
-    clearInterval(this.timer);
-  }
-
   check(): void {
     const { replica } = this;
-    if (replica.isBehind || this.isWriting) return;
+    if (this.isWriting) return;
     if (++this.checks % checksPerMinute === 0) this.logged.clear();
     this.warnOfSkipped();
     if (replica.machine.level < since.zookeeperDiscovery) {

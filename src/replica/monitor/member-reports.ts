@@ -35,6 +35,8 @@ export interface Condition {
   readonly shortage: Shortage;
   /** True if the member is serving, has all its data, can write, and could reach a leader recently. */
   readonly isActive: boolean;
+  /** See Replica.isCurrent. Peers report it only while they are active. */
+  readonly isCurrent: boolean;
   /** True if the member's disk is not completing writes (disk-stall.ts). */
   readonly isStalled: boolean;
 }
@@ -168,8 +170,10 @@ export class MemberReports {
   }
 }
 
-function encode({ disk, data, phase, shortage, isActive, isStalled }: Report): Uint8Array {
-  const condition = { phase: phases.indexOf(phase), shortage: shortages.indexOf(shortage), active: isActive };
+function encode({ disk, data, phase, shortage, isActive, isCurrent, isStalled }: Report): Uint8Array {
+  // Older versions read only `active`, and must take over the health checks of a member that is not current.
+  const activity = { active: isActive && isCurrent, activeButBehind: isActive && !isCurrent };
+  const condition = { phase: phases.indexOf(phase), shortage: shortages.indexOf(shortage), ...activity };
   const space = { ...disk, state: diskStates.indexOf(disk.state), largestUse: diskUses.indexOf(disk.use) };
   return DiskReport.encode({ ...space, ...condition, stalled: isStalled, ...data });
 }
@@ -182,7 +186,8 @@ function decode(bytes: Uint8Array): Report {
     data: { appliedIndex, memoryBytes, historyBytes, storedBytes },
     phase: phases[report.phase] ?? 'paused',
     shortage: shortages[report.shortage],
-    isActive: report.active,
+    isActive: report.active || report.activeButBehind,
+    isCurrent: report.active,
     isStalled: report.stalled,
   };
 }

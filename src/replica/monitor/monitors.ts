@@ -26,6 +26,7 @@ interface Dependencies {
   nameOf(member: MemberId): string;
   reaches(member: MemberId): boolean;
   machine(): StateMachine;
+  isCurrent(): boolean;
 }
 
 export class Monitors {
@@ -42,7 +43,7 @@ export class Monitors {
     private readonly deps: Dependencies,
   ) {
     const { log, maxBytes, quotaBytes } = options;
-    const { consensus, persister, peers, alarms, nameOf, reaches, machine } = deps;
+    const { consensus, persister, peers, alarms, nameOf, reaches, machine, isCurrent } = deps;
     const self = options.identity.memberId;
     if (options.comparesClocks) this.clocks = new WallClocks(self, options, peers, alarms);
     this.quota = new Quota(self, { log, wall: () => this.wallMs(), maxBytes }, quotaBytes, alarms, nameOf);
@@ -66,6 +67,7 @@ export class Monitors {
       hasWrongClock: () => this.clocks?.isWrong === true,
       reaches,
       machine,
+      isCurrent,
     });
   }
 
@@ -87,6 +89,16 @@ export class Monitors {
     return this.reports.needsOwnDisk;
   }
 
+  /** The highest index that a peer has recently reported as applied, or 0. */
+  get newestAppliedIndex(): number {
+    return this.reports.newestData?.appliedIndex ?? 0;
+  }
+
+  /** True if a connected peer is too old to read reports, and so leaves work to this member whatever its condition. */
+  get hasPeerWithoutReports(): boolean {
+    return this.deps.peers.list.some(({ id }) => this.isWithoutReports(id));
+  }
+
   hasSteppedAside(member = this.options.identity.memberId): boolean {
     return (this.reports.conditionOf(member)?.phase ?? 'serving') !== 'serving';
   }
@@ -96,15 +108,13 @@ export class Monitors {
   }
 
   /**
-   * Returns true if a peer is connected and reports that it can write, so that work may be left to it. A connection
-   * alone does not show that, because the peer may be cut off from the leader.
+   * Returns true if a peer is connected and reports that it is current and can write, so that work may be left to it.
+   * A connection alone does not show that, because the peer may be catching up, or cut off from the leader.
    */
   isActivePeer(peer: MemberId): boolean {
-    const status = this.options.transport.statusOf(peer);
-    // Older versions do not report their condition.
-    return (
-      status !== undefined && (status.knows < since.stepAside || this.reports.conditionOf(peer)?.isActive === true)
-    );
+    if (this.isWithoutReports(peer)) return true;
+    const condition = this.options.transport.statusOf(peer) && this.reports.conditionOf(peer);
+    return condition?.isActive === true && condition.isCurrent;
   }
 
   /** Returns true if a peer is active and not about to step aside. */
@@ -159,6 +169,11 @@ export class Monitors {
     const { disk, phase } = this.reports.onMessage(message);
     this.diskSpace.record(message.from, disk);
     return phase;
+  }
+
+  private isWithoutReports(peer: MemberId): boolean {
+    const status = this.options.transport.statusOf(peer);
+    return status !== undefined && status.knows < since.stepAside;
   }
 
   private updateQuota(): void {

@@ -30,6 +30,7 @@ const closeMs = 1_000;
 
 /** One member's audit log of writes and denied requests (docs/operations/audit.md). */
 export class Audit {
+  readonly waitsUntilCurrent = false;
   readonly lines: LineBuffer;
   readonly denials = new DeniedRequests((text) => this.lines.add(text));
   private readonly directory: AuditDirectory;

@@ -7,7 +7,6 @@ import { SharedWork } from '../../base/async/shared-work.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Boundary } from '../../base/faults.js';
 import type { Key, Revision } from '../../base/ids.js';
-import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
@@ -42,15 +41,15 @@ const recheckMs = 1_000;
 const recordsPerStep = 50;
 
 export class RecordScan {
+  readonly waitsUntilCurrent = true;
+  readonly periodic = { everyMs: recheckMs, run: () => this.tick() };
   private readonly invalid = new Map<Key, InvalidRecord & { readonly revision: Revision }>();
   private readonly scans = new SharedWork(() => this.scan());
   private readonly boundary: Boundary;
   /** Records that have not changed since this revision have been checked. */
   private checkedUpTo = 0;
-  private hasCaughtUp = false;
+  private hasScanned = false;
   private alarmSince: number | undefined;
-  private timer: NodeJS.Timeout | undefined;
-  private isBusy = false;
 
   constructor(
     private readonly calls: Calls,
@@ -59,18 +58,6 @@ export class RecordScan {
     private readonly alarms: Pick<Alarms, 'set'> | undefined,
   ) {
     this.boundary = calls.replica.faults.boundary('record-scan', log);
-  }
-
-  /**
-   * Scans once this member has caught up. One scan is enough: only older versions store invalid records, and the last
-   * member of a rolling upgrade starts after all of those have stopped.
-   */
-  start(): void {
-    this.timer = setInterval(() => void this.tick(), recheckMs).unref();
-  }
-
-  stop(): void {
-    clearInterval(this.timer);
   }
 
   /** The invalid records in this member's current state: the unusable ones first, then in key order. */
@@ -89,21 +76,20 @@ export class RecordScan {
     return true;
   }
 
+  /**
+   * One scan is enough: only older versions store invalid records, and the last member of a rolling upgrade starts after
+   * all of those have stopped.
+   */
   private async tick(): Promise<void> {
-    if (this.isBusy || (this.hasCaughtUp && this.invalid.size === 0)) return;
-    this.isBusy = true;
+    if (this.hasScanned && this.invalid.size === 0) return;
     await this.boundary.round('stored records', () =>
-      (this.hasCaughtUp ? this.recheck() : this.catchUpAndScan()).catch(ignoreExpected),
+      (this.hasScanned ? this.recheck() : this.scanOnce()).catch(ignoreExpected),
     );
-    this.isBusy = false;
   }
 
-  private async catchUpAndScan(): Promise<void> {
-    const deadline = performance.now() + limits.watchBarrierMs;
-    const failure = await new Promise((resolve) => this.calls.replica.readBarrier(deadline, resolve));
-    if (failure) return;
+  private async scanOnce(): Promise<void> {
     await this.scans.result();
-    this.hasCaughtUp = true;
+    this.hasScanned = true;
   }
 
   private async scan(): Promise<void> {

@@ -11,25 +11,17 @@ const checkEveryMs = 2_000;
 const repeatAfterMs = 86_400_000;
 
 export class CredentialMonitor {
+  /** It reports on this member's own connections. */
+  readonly waitsUntilCurrent = false;
+  readonly periodic = { everyMs: checkEveryMs, run: () => this.tick() };
   private readonly querier: PeerQuerier<'handshakes'>;
   private readonly boundary: Boundary;
   /** When each current condition was last logged, by its title. */
   private loggedAt = new Map<string, number>();
-  private timer: NodeJS.Timeout | undefined;
-  private isStopped = false;
 
   constructor(private readonly calls: Calls) {
     this.querier = new PeerQuerier(calls.replica, 'handshakes');
     this.boundary = calls.replica.faults.boundary('conditions', calls.log);
-  }
-
-  start(): void {
-    if (!this.isStopped) this.timer = setTimeout(() => void this.tick(), checkEveryMs).unref();
-  }
-
-  stop(): void {
-    this.isStopped = true;
-    clearTimeout(this.timer);
   }
 
   private async tick(): Promise<void> {
@@ -37,7 +29,6 @@ export class CredentialMonitor {
       this.log(wallNow());
       return this.forget(wallNow());
     });
-    this.start();
   }
 
   private log(nowMs: number): void {

@@ -1,4 +1,4 @@
-import { type Component, every } from '../../base/components.js';
+import type { Component } from '../../base/components.js';
 import type { Alarms } from '../../replica/monitor/alarms.js';
 import type { Replica } from '../../replica/types.js';
 
@@ -20,5 +20,6 @@ export function evacuationAlarm(replica: Replica, alarms: Pick<Alarms, 'set'>): 
       since === undefined ? [] : [{ kind: 'evacuation', member: replica.memberId, since, message }],
     );
   };
-  return every(checkEveryMs, () => void boundary.round('evacuations', check));
+  const run = () => boundary.round('evacuations', check);
+  return { waitsUntilCurrent: true, periodic: { everyMs: checkEveryMs, run } };
 }

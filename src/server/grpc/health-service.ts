@@ -16,6 +16,7 @@ export type Serving = 'everything' | 'stale reads' | 'nothing';
  * at once and lose serializable reads.
  */
 export class HealthService {
+  readonly waitsUntilCurrent = false;
   /** Undefined until the first health request loads the package. */
   private implementation: HealthImplementation | undefined;
   private serving: Serving = 'nothing';

@@ -20,7 +20,7 @@ export interface IssuerAccess extends TargetRules {
 }
 
 export interface IssuersOptions {
-  readonly replica: Pick<Replica, 'machine' | 'submit' | 'faults' | 'memberId' | 'isBehind'>;
+  readonly replica: Pick<Replica, 'machine' | 'submit' | 'faults' | 'memberId' | 'isCurrent'>;
   readonly keyring: Keyring;
   readonly access?: IssuerAccess | undefined;
   readonly alarms?: Pick<Alarms, 'set'> | undefined;
@@ -45,11 +45,12 @@ const retryMs = 15_000;
 const burst = 3;
 
 export class Issuers {
+  readonly waitsUntilCurrent = true;
+  readonly periodic = { everyMs: tickMs, run: () => this.boundary.round('schedule', () => this.tick()) };
   private readonly states = new Map<Principal, KeyState>();
   private readonly boundary: Boundary;
   private readonly now: () => number;
   private loading: Promise<IssuerRequests> | undefined;
-  private timer: NodeJS.Timeout | undefined;
   private isStopped = false;
 
   constructor(private readonly options: IssuersOptions) {
@@ -57,22 +58,15 @@ export class Issuers {
     this.now = options.now ?? (() => performance.now());
   }
 
-  start(): void {
-    this.timer = setInterval(() => void this.boundary.round('schedule', () => this.tick()), tickMs).unref();
-  }
-
   async stop(): Promise<void> {
     this.isStopped = true;
-    clearInterval(this.timer);
     (await this.loading)?.abort();
   }
 
   /** Starts the fetches that are due. */
   tick(): void {
-    const { machine, isBehind } = this.options.replica;
-    const { auth, era } = machine;
-    // A new member replays the log, which may have issuers that were deleted long ago.
-    if (auth.issuers.size + this.states.size === 0 || era.isDrill || isBehind) return;
+    const { auth, era } = this.options.replica.machine;
+    if (auth.issuers.size + this.states.size === 0 || era.isDrill) return;
     const issuers = auth.issuers.all(({ staticKeys }) => staticKeys.length === 0);
     for (const id of this.states.keys()) if (!issuers.some((issuer) => issuer.id === id)) this.states.delete(id);
     for (const issuer of issuers) if (this.stateOf(issuer).dueAt <= this.now()) void this.refresh(issuer);
@@ -102,6 +96,7 @@ export class Issuers {
    * waits only briefly for a slow issuer.
    */
   async refreshForUnknownKey(issuer: Issuer): Promise<void> {
+    if (!this.options.replica.isCurrent) return;
     const state = this.stateOf(issuer);
     const now = this.now();
     if (!state.fetching && state.limitedUntil - now <= (burst - 1) * limits.issuerRefetchMs) {

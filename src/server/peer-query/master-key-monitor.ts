@@ -13,11 +13,12 @@ import type { PeerQueryResults } from './queries.js';
 const checkEveryMs = 1_000;
 
 export class MasterKeyMonitor {
+  readonly waitsUntilCurrent = true;
+  readonly periodic = { everyMs: checkEveryMs, run: () => this.boundary.round('key files', () => this.check()) };
   private readonly querier: PeerQuerier<'masterKeys'>;
   private readonly boundary: Boundary;
   /** The master keys that wrap data keys, as of the last scan. */
   private scanned: { readonly revision: Revision; readonly keys: readonly MasterKeyId[] } | undefined;
-  private timer: NodeJS.Timeout | undefined;
   private isStopped = false;
 
   constructor(
@@ -29,18 +30,8 @@ export class MasterKeyMonitor {
     this.boundary = replica.faults.boundary('master-keys', log);
   }
 
-  start(): void {
-    void this.tick();
-  }
-
   stop(): void {
     this.isStopped = true;
-    clearTimeout(this.timer);
-  }
-
-  private async tick(): Promise<void> {
-    await this.boundary.round('key files', () => this.check());
-    if (!this.isStopped) this.timer = setTimeout(() => void this.tick(), checkEveryMs).unref();
   }
 
   private async check(): Promise<void> {

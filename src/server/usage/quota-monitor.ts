@@ -40,24 +40,17 @@ function levelsOf({ scope, name, limits }: TenantQuota, usage: QuotaLimits): Quo
 }
 
 export class QuotaMonitor implements Component {
+  readonly waitsUntilCurrent = true;
+  readonly periodic = {
+    everyMs: rateWindowMs,
+    run: () => this.calls.requests.attempt('quota warnings', () => this.check()),
+  };
   private warned = new Set<string>();
-  private timer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly calls: Pick<Calls, 'replica' | 'meters' | 'requests'>,
     private readonly log: Log,
   ) {}
-
-  start(): void {
-    this.timer = setInterval(
-      () => this.calls.requests.attempt('quota warnings', () => this.check()),
-      rateWindowMs,
-    ).unref();
-  }
-
-  stop(): void {
-    clearInterval(this.timer);
-  }
 
   check(): void {
     const warned = new Set<string>();

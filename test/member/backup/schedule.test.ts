@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Readable } from 'node:stream';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { QuorateError } from '../../../src/base/errors.js';
 import { silentLog } from '../../../src/base/log.js';
 import { BackupDirectory } from '../../../src/member/backup/backup-directory.js';
@@ -29,6 +29,8 @@ async function member() {
   const replica = {
     ...identity,
     differsFromMajority: false,
+    isCurrent: true,
+    status: () => ({ leader: 1 }),
     openSnapshot: () => store.openSnapshot(),
     readBarrier(_deadline: number, done: (error: QuorateError | undefined) => void) {
       done(undefined);
@@ -100,4 +102,22 @@ it('saves no backup on a diverged or partitioned member, and stops promptly', as
   await schedule.stop();
   expect(await files()).toEqual(old);
   expect(schedule.report).toMatchObject({ saved: 0, failed: 1 });
+});
+
+it('waits for the member to catch up, without an alarm', async () => {
+  const { replica, old, alarms, start, files } = await member();
+  let looks = 0;
+  replica.isCurrent = false;
+  replica.status = () => ({ leader: ++looks });
+  const now = performance.now.bind(performance);
+  // Each look at the member takes 20 s.
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + looks * 20_000);
+  onTestFinished(() => clock.mockRestore());
+  const schedule = start();
+  const saving = schedule.runOnce();
+  await expect.poll(() => looks).toBeGreaterThan(3);
+  expect(await files()).toEqual(old);
+  replica.isCurrent = true;
+  await saving;
+  expect([schedule.report.saved, alarms.list]).toEqual([1, []]);
 });

@@ -57,6 +57,33 @@ describe('an HTTP check', () => {
     await becomes('web', 'passing');
   });
 
+  it('does not store the result of a definition that was replaced before the write', async () => {
+    const { replica } = consul.api;
+    const define = (path: string) => add('web', { HTTP: `http://127.0.0.1:${port}${path}`, Interval: '1s' });
+    reply = 200;
+    await define('/old');
+    await becomes('web', 'passing');
+    const { submit } = replica;
+    const late = await new Promise<Parameters<typeof submit>>((resolve) => {
+      replica.submit = (...write) => {
+        replica.submit = submit;
+        resolve(write);
+        return { cancel() {} };
+      };
+      reply = 500;
+    });
+    checks.stop();
+    await define('/new');
+    const [command, requestId, deadlineMs, done, ...rest] = late;
+    const outcome = await new Promise<Parameters<typeof done>>((resolve) =>
+      replica.submit(command, requestId, deadlineMs, (...result) => resolve(result), ...rest),
+    );
+    // The conflict makes the writer plan again, from the new record.
+    done(...outcome);
+    await until('no write is left', () => replica.waiting === 0);
+    expect((await checkOf('web')).Status).toBe('passing');
+  });
+
   it('sends the configured headers, and is critical for an invalid URL', async () => {
     reply = 200;
     await add('strict', { HTTP: `http://127.0.0.1:${port}/`, Header: { 'X-Test': ['no'] }, Interval: '1s' });

@@ -89,16 +89,21 @@ it.each<[string, (response: ServerResponse) => unknown, RegExp]>([
   expect(site.alarms).toEqual([]);
 });
 
-it('raises no alarm while it replays the log, which may have issuers that are long gone', async () => {
-  site.issuer.onKeys = (response) => response.writeHead(500).end();
-  site.api.replica.isBehind = true;
-  await add();
-  tickAfter(0);
-  expect(site.alarms).toEqual([]);
+it('fetches no keys while it catches up, because its issuers may be long gone', async () => {
+  let fetches = 0;
+  site.issuer.onKeys = (response) => {
+    fetches++;
+    response.writeHead(500).end();
+  };
+  const { replica, server } = site.api;
+  replica.isCurrent = false;
+  await site.admin.issuers.create('ci', site.issuer.url, { audience });
+  await server.issuers.refreshForUnknownKey(site.stored('ci'));
+  expect([fetches, server.issuers.waitsUntilCurrent]).toEqual([0, true]);
 
-  site.api.replica.isBehind = false;
-  tickAfter(0);
-  expect(site.alarms).toMatchObject([{ kind: 'issuer' }]);
+  replica.isCurrent = true;
+  await until('its schedule raises the alarm', () => site.alarms.length > 0);
+  expect(fetches).toBe(1);
 });
 
 it.each([

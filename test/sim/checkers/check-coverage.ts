@@ -4,8 +4,8 @@
  */
 import { since } from '../../../src/base/levels.js';
 import type { Random } from '../../../src/base/random.js';
-import type { Clock } from '../../../src/probes/clock.js';
 import { WorkAssignments } from '../../../src/server/registry/checks/work-assignments.js';
+import { probeClockOf } from '../clocks.js';
 import { type SimMember, tickMs } from '../members.js';
 import type { SimNetwork } from '../network.js';
 import type { Swarm } from '../swarm.js';
@@ -54,26 +54,12 @@ export class CheckCoverage {
     if (!replica) return [];
     const boundary = replica.faults.boundary('health-checks');
     const isConnected = replica.isActivePeer.bind(replica);
-    const assignments = new WorkAssignments({ replica, isConnected, clock: this.clockOf(member), boundary });
+    const clock = probeClockOf(this.world, member, this.random);
+    const assignments = new WorkAssignments({ replica, mayAct: () => replica.isCurrent, isConnected, clock, boundary });
     const pool = { boundary };
     for (const [name, checkers] of this.checkers)
       assignments.add(name, { begin: () => checkers.add(member), end: () => checkers.delete(member) }, pool);
     return assignments;
-  }
-
-  private clockOf({ clock, scope }: SimMember): Clock {
-    return {
-      now: () => clock.now(),
-      wallMs: () => clock.now(),
-      random: this.random,
-      after: (milliseconds, callback) => {
-        let isCanceled = false;
-        this.world.after(clock.worldTime(milliseconds), scope, () => isCanceled || callback());
-        return () => {
-          isCanceled = true;
-        };
-      },
-    };
   }
 
   /** Breaks one direction or both. */

@@ -367,11 +367,53 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/monitor/monitors.ts',
-        find: 'this.reports.conditionOf(peer)?.isActive === true',
-        replace: '!this.hasSteppedAside(peer)',
+        find: 'return condition?.isActive === true && condition.isCurrent;',
+        replace: 'return condition !== undefined && !this.hasSteppedAside(peer);',
       },
     ],
     seeds: 20,
     expect: ['coverage'],
+  },
+  {
+    name: 'probes-while-catching-up',
+    plants: 'A member runs health checks as soon as it has a leader.',
+    why: 'Version 0.7.0 did this, so a restarted member probed removed instances and failed healthy ones.',
+    edits: [
+      {
+        file: 'src/server/registry/checks/health-checks.ts',
+        find: 'if (replica.isCurrent && !this.instances.isOutdated) return true;',
+        replace: 'if (replica.status().leader !== undefined) return true;',
+      },
+    ],
+    seeds: 20,
+    expect: ['old state'],
+  },
+  {
+    name: 'current-without-a-leader',
+    plants: 'A member stays current while it has no leader, since it learns of no entries that it lacks.',
+    why: 'Its state ages during a partition, and only a read barrier shows by how much.',
+    edits: [
+      {
+        file: 'src/replica/catch-up-tracker.ts',
+        find: 'if (!hasLeader || !this.isCurrent) {',
+        replace: 'if (!this.isCurrent) {',
+      },
+    ],
+    seeds: 60,
+    expect: ['old state'],
+  },
+  {
+    name: 'probes-after-a-pause',
+    plants: 'A probe that is due starts without asking whether the member is still current.',
+    why: 'The timers of a paused process all fire when it resumes, before its work is reassigned.',
+    edits: [
+      {
+        file: 'src/probes/check-loop.ts',
+        find: '(this.options.isPaused?.() ? this.skip() : this.attempt())',
+        replace: 'this.attempt()',
+      },
+    ],
+    seeds: 60,
+    expect: ['old state'],
   },
 ];

@@ -37,6 +37,7 @@ const activeRoundMs = 1_000;
 const idleRoundMs = 60_000;
 
 export class LostHosts {
+  readonly waitsUntilCurrent = true;
   /** The nodes that have an agent but no lease. */
   private readonly lost = new Set<string>();
   private readonly queue = new CommandQueue(true);
@@ -100,7 +101,7 @@ export class LostHosts {
     if (this.lost.size === 0) {
       clearInterval(this.timer);
       this.timer = undefined;
-    } else if (this.replica.status().role !== 'leader') this.nextRoundAt = 0;
+    } else if (this.replica.status().role !== 'leader' || !this.replica.isCurrent) this.nextRoundAt = 0;
     else if (!this.isBusy && performance.now() >= this.nextRoundAt) {
       this.isBusy = true;
       void this.boundary

@@ -13,6 +13,7 @@ import type { Pool } from '../../../server/registry/checks/work-assignments.js';
 import type { ServiceIndex } from '../../../server/registry/service-index.js';
 import { allNodes, nodeAndId, ttlKey, ttlSpan } from '../names.js';
 import { planOf } from './check-plan.js';
+import { isSameDefinition } from './check-writes.js';
 import { ResultBatch } from './result-batch.js';
 import { ResultWriter } from './result-writer.js';
 
@@ -35,6 +36,8 @@ interface Holder {
 }
 
 export class CheckSource {
+  /** The engine decides when checks run. */
+  readonly waitsUntilCurrent = true;
   readonly task = 'consul-checks';
   private readonly pool: Pool;
   private readonly writer: ResultWriter;
@@ -135,7 +138,7 @@ export class CheckSource {
     const holder = this.holderOf(key, node);
     for (const [id, known] of holder.checks) {
       const record = wanted.get(id);
-      if (record && JSON.stringify(record.definition) === JSON.stringify(known.record.definition)) {
+      if (record && isSameDefinition(known.record, record.definition)) {
         known.record = record;
         known.handle.update(record);
       } else this.remove(key, holder, id);
@@ -163,16 +166,16 @@ export class CheckSource {
   private add(key: Key, holder: Holder, record: CheckRecord): void {
     const { engine, replica } = this.options;
     const plan = planOf(holder.node, record, () => replica.machine, holder.hasAgent);
-    const store = this.storeOf(holder, record.id);
+    const store = this.storeOf(holder, record);
     const handle = engine.add(key, record.id, { plan, state: record, store, host: holder.nodeAddress }, this.pool);
     holder.checks.set(record.id, { record, handle });
     if (plan.check.kind === 'ttl') this.byTtlKey.set(ttlKey(holder.node, record.id), handle);
   }
 
-  private storeOf({ node, results }: Holder, id: string): CheckStore {
+  private storeOf({ node, results }: Holder, { id, definition }: CheckRecord): CheckStore {
     const { writer } = this;
     return {
-      report: (status, output, done) => results.add(id, { status, output }, done),
+      report: (status, output, done) => results.add(id, { status, output, definition }, done),
       isRenewed: () => current(this.options.replica.machine, ttlKey(node, id)) !== undefined,
       expire: () => writer.expireTtl(node, id),
       deregister: (afterMs) => writer.removeCritical(node, id, afterMs),

@@ -17,9 +17,10 @@ import { hasRawKeys, isAccepted, keysUnder, mountKey, mountRecords } from './mou
 const checkMs = 1_000;
 
 export class MountKeeper {
+  readonly waitsUntilCurrent = true;
+  readonly periodic = { everyMs: checkMs, run: () => this.boundary.attempt('Consul mounts', () => this.check()) };
   private readonly queue = new CommandQueue();
   private readonly boundary: Boundary;
-  private timer: NodeJS.Timeout | undefined;
   private isWriting = false;
   private alarmSince: number | undefined;
 
@@ -32,17 +33,8 @@ export class MountKeeper {
     this.boundary = replica.faults.boundary('record-scan', log);
   }
 
-  start(): void {
-    this.timer = setInterval(() => this.boundary.attempt('Consul mounts', () => this.check()), checkMs).unref();
-  }
-
-  stop(): void {
-    clearInterval(this.timer);
-  }
-
   private check(): void {
     const { replica } = this;
-    if (replica.isBehind) return;
     this.updateAlarm(replica.machine);
     const { missing, obsolete } = this.differences(replica.machine);
     if (this.isWriting || missing.length + obsolete.length === 0) return;

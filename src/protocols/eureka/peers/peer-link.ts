@@ -64,10 +64,10 @@ export class PeerLink {
     this.peer.abort();
   }
 
-  /** Only the leader replicates, and a drill's copy never does. */
+  /** Only a current leader replicates, and a drill's copy never does. */
   private get isReplicating(): boolean {
     const { replica } = this.context.calls;
-    return !this.isStopped && !replica.machine.era.isDrill && replica.status().role === 'leader';
+    return !this.isStopped && !replica.machine.era.isDrill && replica.isCurrent && replica.status().role === 'leader';
   }
 
   private schedule(ms: number): void {

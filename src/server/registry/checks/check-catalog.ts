@@ -1,5 +1,7 @@
 /** Tracks which instances have health checks, either their own or inherited from their service. */
 import type { Key } from '../../../base/ids.js';
+import { parseObject } from '../../../base/json/json-object.js';
+import { checkedTargetOf } from '../../../core/model/checked-target.js';
 import { checksWithSecrets } from '../../../core/model/health-check.js';
 import { instanceFromVersion } from '../../../core/model/instance.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
@@ -8,12 +10,24 @@ import { type Check, checksOf } from '../../../probes/check.js';
 import type { HealthCheck, Instance } from '../../../wire/proto/gen/quorate.js';
 import type { InstanceMirror, InstanceSubscriber } from '../mirror.js';
 
+export interface CatalogEntry {
+  readonly instance: Instance;
+  readonly checks: readonly Check[];
+  /** See checkedTargetOf. */
+  readonly target: number;
+  /** True if only self-preservation keeps the instance. */
+  readonly hasExpired: boolean;
+}
+
+interface ServiceChecks {
+  readonly checks: readonly HealthCheck[];
+  /** The same, as they are stored. */
+  readonly json: unknown;
+}
+
 export interface CheckCatalogListener {
-  /**
-   * Called whenever an instance with at least one check is added or changed.
-   * @param hasExpired true if only self-preservation keeps the instance
-   */
-  onChecked(key: Key, instance: Instance, checks: readonly Check[], hasExpired: boolean): void;
+  /** Called whenever an instance with at least one check is added or changed. */
+  onChecked(key: Key, entry: CatalogEntry): void;
   /** Called when an instance previously passed to onChecked is removed or has no checks left. */
   onUnchecked(key: Key): void;
 }
@@ -24,7 +38,7 @@ export class CheckCatalog implements InstanceSubscriber {
   readonly task = 'health-checks';
   private readonly checked = new Set<Key>();
   /** Service-level checks, keyed by the key prefix of the service's instances. */
-  private readonly serviceChecks = new Map<Key, readonly HealthCheck[]>();
+  private readonly serviceChecks = new Map<Key, ServiceChecks>();
   private unsubscribe: () => void = () => {};
 
   constructor(
@@ -45,7 +59,7 @@ export class CheckCatalog implements InstanceSubscriber {
     const prefix = servicePrefix(namespace, service);
     const before = this.serviceChecks.has(prefix);
     const checks = checksWithSecrets(version);
-    if (checks.length > 0) this.serviceChecks.set(prefix, checks);
+    if (checks.length > 0) this.serviceChecks.set(prefix, { checks, json: parseObject(version.value)?.checks });
     else this.serviceChecks.delete(prefix);
     if (before || checks.length > 0) this.instances.redeliver(this, prefix);
   }
@@ -55,7 +69,7 @@ export class CheckCatalog implements InstanceSubscriber {
     const found = this.checkedInstance(version);
     if (found) {
       this.checked.add(key);
-      this.listener.onChecked(key, found.instance, found.checks, found.instance.lease !== version.lease);
+      this.listener.onChecked(key, found);
     } else this.onGone(key);
   }
 
@@ -64,19 +78,24 @@ export class CheckCatalog implements InstanceSubscriber {
   }
 
   /** Returns an instance and its checks, or undefined. Most instances have no checks and are not even parsed. */
-  private checkedInstance(version: KeyVersion): { instance: Instance; checks: readonly Check[] } | undefined {
+  private checkedInstance(version: KeyVersion): CatalogEntry | undefined {
     const inherited = this.checksOfService(version.key);
     const { buffer, byteOffset, byteLength } = version.value;
-    if (inherited.length === 0 && !Buffer.from(buffer, byteOffset, byteLength).includes(checksField)) return undefined;
+    if (!inherited && !Buffer.from(buffer, byteOffset, byteLength).includes(checksField)) return undefined;
     const instance = instanceFromVersion(version);
     if (instance.origin && instance.checks.length === 0) return undefined;
-    const checks = checksOf(instance, instance.checks.length > 0 ? checksWithSecrets(version) : inherited);
-    return checks.length > 0 ? { instance, checks } : undefined;
+    const checks = checksOf(
+      instance,
+      instance.checks.length > 0 ? checksWithSecrets(version) : (inherited?.checks ?? []),
+    );
+    if (checks.length === 0) return undefined;
+    const target = checkedTargetOf(parseObject(version.value) ?? {}, inherited?.json);
+    return { instance, checks, target, hasExpired: instance.lease !== version.lease };
   }
 
-  private checksOfService(key: Key): readonly HealthCheck[] {
-    if (this.serviceChecks.size === 0) return [];
+  private checksOfService(key: Key): ServiceChecks | undefined {
+    if (this.serviceChecks.size === 0) return undefined;
     const name = parseInstanceKey(key);
-    return (name && this.serviceChecks.get(servicePrefix(name.namespace, name.service))) ?? [];
+    return name && this.serviceChecks.get(servicePrefix(name.namespace, name.service));
   }
 }

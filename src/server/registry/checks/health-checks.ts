@@ -1,6 +1,6 @@
 /**
  * The health check engine for all protocols. Every member knows all checks. Each check is assigned by hashing to one
- * live member, which runs it only while in contact with a leader. Only health changes are written to the Raft log.
+ * live member, which runs it only while it is current. Only health changes are written to the Raft log.
  */
 
 import type { OwnerPath } from '../../../base/collections/fair-share.js';
@@ -27,7 +27,7 @@ import { Health } from '../../../wire/proto/gen/quorate/v1/Health.js';
 import type { Instance } from '../../../wire/proto/gen/quorate.js';
 import { InstanceMirror } from '../mirror.js';
 import { instanceCommands } from '../registrar.js';
-import { CheckCatalog, type CheckCatalogListener } from './check-catalog.js';
+import { type CatalogEntry, CheckCatalog, type CheckCatalogListener } from './check-catalog.js';
 import { CheckedInstance } from './checked-instance.js';
 import { ExpiredInstance } from './expired-instance.js';
 import { Trial, type TrialPlan, type TrialResult } from './trial.js';
@@ -37,11 +37,16 @@ import { type Pool, WorkAssignments } from './work-assignments.js';
 const warnIntervalMs = 60_000;
 
 export interface HealthChecksOptions {
-  readonly replica: Pick<Replica, 'memberId' | 'members' | 'machine' | 'hub' | 'status' | 'submit' | 'faults'>;
+  readonly replica: Pick<
+    Replica,
+    'memberId' | 'members' | 'machine' | 'hub' | 'status' | 'submit' | 'faults' | 'isCurrent'
+  >;
   /** The member's shared instance mirror. By default a private one is created. */
   readonly instances?: InstanceMirror;
-  /** Returns true if this member can reach the given member, and that one can report results to the leader. */
+  /** Returns true if this member can reach the given member, and that one is current and can report results. */
   readonly isConnected: (member: MemberId) => boolean;
+  /** Returns true if a peer's version would not take over this member's checks while it catches up. */
+  readonly hasOldPeer?: () => boolean;
   /** Returns true if the given learner is a read replica that keeps up, and so shares the checks. */
   readonly isCurrentReplica?: (member: MemberId) => boolean;
   readonly log: Log;
@@ -74,11 +79,14 @@ interface Subject {
   checks: readonly Check[];
   /** The serialized checks, used to detect changes. */
   signature: string;
+  /** See checkedTargetOf. */
+  target: number;
   /** Set while this member runs the instance's checks. */
   checked: CheckedInstance | ExpiredInstance | undefined;
 }
 
 export class HealthChecks implements CheckCatalogListener {
+  readonly waitsUntilCurrent = true;
   private readonly subjects = new Map<Key, Subject>();
   readonly clock: Clock;
   private readonly runtime: Omit<CheckRuntime, 'owner'>;
@@ -86,6 +94,7 @@ export class HealthChecks implements CheckCatalogListener {
   private readonly pool: Pool;
   /** A priority queue, so that client writes cannot delay health reports. */
   private readonly queue = new CommandQueue(true);
+  private readonly instances: InstanceMirror;
   private readonly catalog: CheckCatalog;
   private readonly assignments: WorkAssignments;
   private warnedAt = Number.NEGATIVE_INFINITY;
@@ -102,11 +111,13 @@ export class HealthChecks implements CheckCatalogListener {
       boundary,
       openProbe: options.openProbe ?? ((check, owner) => openProbe(check, policy, owner)),
       isHealing: () => this.assignments.isHealing,
+      isPaused: () => !this.mayAct(),
       onUnable: (subject, reason) => this.warnUnable(subject, reason),
     };
-    this.assignments = new WorkAssignments({ replica, isConnected, isCurrentReplica, clock: this.clock, boundary });
-    const { instances = new InstanceMirror(replica, (callback) => this.clock.after(0, callback)) } = options;
-    this.catalog = new CheckCatalog(instances, this);
+    const { clock, mayAct } = this;
+    this.assignments = new WorkAssignments({ replica, mayAct, isConnected, isCurrentReplica, clock, boundary });
+    this.instances = options.instances ?? new InstanceMirror(replica, (callback) => clock.after(0, callback));
+    this.catalog = new CheckCatalog(this.instances, this);
   }
 
   /** Call after the replica has started. */
@@ -136,22 +147,18 @@ export class HealthChecks implements CheckCatalogListener {
 
   /** Tries checks on a service's instances, without affecting their health. */
   tryChecks(owner: OwnerPath, plan: TrialPlan, done: (result: TrialResult) => void): Trial {
-    return new Trial(plan, { ...this.runtime, owner }, ({ example, ...counts }) =>
+    return new Trial(plan, { ...this.runtime, owner, isPaused: undefined }, ({ example, ...counts }) =>
       done({ ...counts, example: example && oneLine(example) }),
     );
   }
 
-  onChecked(
-    key: Key,
-    { namespace, service, id, port, lease, health }: Instance,
-    checks: readonly Check[],
-    hasExpired: boolean,
-  ): void {
+  onChecked(key: Key, { instance: listed, checks, target, hasExpired }: CatalogEntry): void {
+    const { namespace, service, id, port, lease, health } = listed;
     const instance = { namespace, service, id, port, lease, health, hasExpired };
     const signature = JSON.stringify([checks, hasExpired && [lease, health]]);
     const known = this.subjects.get(key);
     if (!known) {
-      const subject: Subject = { key, instance, checks, signature, checked: undefined };
+      const subject: Subject = { key, instance, checks, signature, target, checked: undefined };
       this.subjects.set(key, subject);
       const work = {
         begin: () => this.begin(subject),
@@ -163,6 +170,7 @@ export class HealthChecks implements CheckCatalogListener {
     }
     known.instance = instance;
     known.checks = checks;
+    known.target = target;
     if (known.signature !== signature) {
       known.signature = signature;
       if (known.checked) {
@@ -197,6 +205,13 @@ export class HealthChecks implements CheckCatalogListener {
     this.assignments.delete(storedName(key, id));
   }
 
+  private readonly mayAct = (): boolean => {
+    const { replica, hasOldPeer } = this.options;
+    if (replica.isCurrent && !this.instances.isOutdated) return true;
+    // Nobody else would run these checks, and a dead instance that keeps its traffic is worse than an outdated probe.
+    return hasOldPeer?.() === true && replica.status().leader !== undefined;
+  };
+
   /** Resolves "localhost" to the host that registered the check. */
   private locate(check: Check, host: string): AnyCheck {
     const { members, memberId } = this.options.replica;
@@ -222,7 +237,7 @@ export class HealthChecks implements CheckCatalogListener {
           ...common,
           known: verdictOf(instance),
           hurriesAtStart: true,
-          report: (verdict, reason, done) => this.report(subject.instance, verdict, reason, done),
+          report: (verdict, reason, done) => this.report(subject, verdict, reason, done),
         });
     subject.checked.start();
   }
@@ -233,7 +248,7 @@ export class HealthChecks implements CheckCatalogListener {
   }
 
   private report(
-    { namespace, service, id, lease }: Registered,
+    { instance: { namespace, service, id, lease }, target }: Pick<Subject, 'instance' | 'target'>,
     verdict: 'passing' | 'failing',
     reason: string,
     done: () => void,
@@ -250,18 +265,20 @@ export class HealthChecks implements CheckCatalogListener {
         reason: oneLine(reason),
         atMs: this.clock.wallMs(),
         lease: lease as LeaseId,
+        target,
       },
       done,
     );
   }
 
   /** The report names the internal lease that holds the instance, so that a new registration is left alone. */
-  private recoveryOf({ key, instance }: Subject): ((done: () => void) => void) | undefined {
+  private recoveryOf(subject: Subject): ((done: () => void) => void) | undefined {
+    const { key, instance } = subject;
     const { machine } = this.options.replica;
     const lease = machine.leaseOf(key);
     if (machine.level < since.heldRecovery || instance.health !== Health.FAILING) return undefined;
     if (!lease || machine.isClientLease(lease)) return undefined;
-    return (done) => this.report({ ...instance, lease }, 'passing', '', done);
+    return (done) => this.report({ ...subject, instance: { ...instance, lease } }, 'passing', '', done);
   }
 
   /** Names the expired lease, so that a new registration is left alone. */

@@ -1,6 +1,6 @@
 /**
- * Distributes work among the members. Each item is assigned by hashing to one live member, which runs it only while in
- * contact with a leader. If that member fails, another takes over.
+ * Distributes work among the members. Each item is assigned by hashing to one live member, which runs it only while it is
+ * current. If that member fails, another takes over.
  *
  * Members need not agree on who is live. As long as each counts only members that do take work, the one that ranks
  * highest for an item among those also ranks highest in its own view, so every item has an owner.
@@ -17,11 +17,6 @@ import { ownerOf } from './ownership.js';
 
 /** Interval between checks of which members are alive. The timer runs only while there is work. */
 const refreshIntervalMs = 250;
-/**
- * A member stops its work after this long without a leader. It continues through a normal election, which would
- * otherwise reset all threshold counters.
- */
-const leaderlessMs = 3_000;
 /** After a member is reachable again, the instances in its zone may take this long to be, and to register again. */
 const healingMs = 10_000;
 /** Work items reassigned per event loop turn. */
@@ -60,7 +55,9 @@ interface WorkItem {
 
 export interface WorkAssignmentsOptions {
   readonly replica: Pick<Replica, 'memberId' | 'members' | 'status' | 'machine'>;
-  /** Returns true if this member can reach the given member, and that one can report results to the leader. */
+  /** Returns true while this member's items are recent enough to act on. */
+  readonly mayAct: () => boolean;
+  /** Returns true if this member can reach the given member, and that one is current and can report results. */
   readonly isConnected: (member: MemberId) => boolean;
   /** Returns true if the given learner, which may be this member, is a read replica that keeps up. */
   readonly isCurrentReplica?: ((member: MemberId) => boolean) | undefined;
@@ -74,7 +71,6 @@ export class WorkAssignments {
   private live: readonly Owner[] = [];
   /** The members that share each non-empty pool. */
   private readonly pools = new Map<Pool, { owners: readonly Owner[]; items: number }>();
-  private leaderSeenAt = Number.NEGATIVE_INFINITY;
   private rejoinedAt = Number.NEGATIVE_INFINITY;
   private sweepRechecks = false;
   private sweep: Iterator<WorkItem> | undefined;
@@ -162,16 +158,15 @@ export class WorkAssignments {
 
   /**
    * Returns the voters and read replicas that this member considers alive, including itself. Returns none while it
-   * cannot report results.
+   * is behind, or cannot report results.
    */
   private alive(): readonly Owner[] {
-    const { replica, isConnected, isCurrentReplica, clock } = this.options;
+    const { replica, mayAct, isConnected, isCurrentReplica } = this.options;
     // The instances in a drill's copy belong to the original cluster.
-    if (replica.machine.era.isDrill) return [];
+    if (replica.machine.era.isDrill || !mayAct()) return [];
     const { leader, recovering } = replica.status();
-    const now = clock.now();
-    if (leader === undefined) return now - this.leaderSeenAt < leaderlessMs ? this.live : [];
-    this.leaderSeenAt = now;
+    // Work stays where it is during an election, because moving it resets its threshold counters.
+    if (leader === undefined) return this.live;
     if (recovering) return [];
     const alive = replica.members.filter(
       ({ id, learner }) => (!learner || isCurrentReplica?.(id)) && (id === replica.memberId || isConnected(id)),

@@ -1,6 +1,7 @@
 /** Documents through Consul's KV API. The namespace `prod` is mounted at `config/`. */
 
 import { expect, it, onTestFinished } from 'vitest';
+import { ComponentRunner } from '../../../../src/base/components.js';
 import { keyOfText, NO_LEASE } from '../../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../../src/base/levels.js';
 import { silentLog } from '../../../../src/base/log.js';
@@ -219,9 +220,9 @@ it('hides raw keys that come later, and forgets the mount once no member has it'
   expect((await consul.get('kv/config/web/limit?raw')).text).toBe('1');
   expect((await consul.get('kv/?keys')).json).toEqual(['config/web', 'config/web/db/url', 'config/web/limit']);
 
-  const withoutMounts = new MountKeeper(replica, [], undefined, silentLog);
-  withoutMounts.start();
-  onTestFinished(() => withoutMounts.stop());
+  const withoutMounts = new ComponentRunner([new MountKeeper(replica, [], undefined, silentLog)], replica);
+  await withoutMounts.start();
+  onTestFinished(() => withoutMounts.stop(0));
   await until('the record is deleted', () => records() === 0);
   await until('the mount is rejected', () => raised.alarms[0]?.message.includes('is rejected'));
 });

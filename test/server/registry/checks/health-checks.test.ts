@@ -13,6 +13,7 @@ import { settingsJson } from '../../../../src/core/model/service-settings.js';
 import type { Check } from '../../../../src/probes/check.js';
 import type { ProbeResult } from '../../../../src/probes/probe.js';
 import { HealthChecks } from '../../../../src/server/registry/checks/health-checks.js';
+import { InstanceMirror } from '../../../../src/server/registry/mirror.js';
 import {
   Instance,
   type InstanceIn,
@@ -30,14 +31,24 @@ class Member {
   readonly probes = new Map<number, FakeProbe>();
   readonly checks: HealthChecks;
   leader: MemberId | undefined = 1 as MemberId;
+  isCurrent = true;
+  hasOldPeer = false;
+  readonly mirror: InstanceMirror;
 
   constructor(
     private readonly world: World,
     readonly id: MemberId,
   ) {
     const { replica, clock } = world;
+    const isCurrent = () => this.isCurrent;
+    this.mirror = new InstanceMirror(replica, (callback) => clock.after(world.pageMs, callback));
     this.checks = new HealthChecks({
+      instances: this.mirror,
+      hasOldPeer: () => this.hasOldPeer,
       replica: {
+        get isCurrent() {
+          return isCurrent();
+        },
         memberId: id,
         members: replica.members,
         machine: replica.machine,
@@ -46,7 +57,7 @@ class Member {
         status: () => ({ ...replica.status(), leader: this.leader }),
         submit: (command, requestId, deadlineMs, done) => replica.submit(command, requestId, deadlineMs, done),
       },
-      isConnected: (other) => world.members.some((member) => member.id === other && member.leader !== undefined),
+      isConnected: (other) => world.members.some((member) => member.id === other && member.isCurrent),
       log: silentLog,
       clock,
       openProbe: (check) => ('port' in check ? this.open(check) : new FakeProbe(clock)),
@@ -56,6 +67,11 @@ class Member {
   /** The ports that this member is currently probing. */
   get ports(): number[] {
     return [...this.probes].flatMap(([port, { closed }]) => (closed === 0 ? [port] : [])).sort();
+  }
+
+  /** The number of probes that its latest checks have sent. */
+  get sent(): number {
+    return [...this.probes.values()].reduce((sum, { startTimes }) => sum + startTimes.length, 0);
   }
 
   private open(check: Check): FakeProbe {
@@ -78,6 +94,8 @@ class World {
   readonly members: Member[] = [];
   readonly down = new Set<number>();
   readonly silent = new Set<number>();
+  /** The time that a member takes to read a page of instances. */
+  pageMs = 0;
   private port = 5_000;
 
   /** Starts the health check engine on `count` members. */
@@ -189,13 +207,13 @@ describe('health checks', () => {
     const healths = () => Object.values(world.health());
     await world.pass(200);
     const cutOff = world.members[2] as Member;
-    cutOff.leader = undefined;
+    cutOff.isCurrent = false;
     for (const port of ports) world.silent.add(port);
     await world.pass(22_000);
     if (state === 'expired') world.replica.advance(60_001);
     await world.pass(500);
     expect(healths()).toEqual(ports.map(() => FAILING));
-    cutOff.leader = 1 as MemberId;
+    cutOff.isCurrent = true;
     world.silent.clear();
     await world.pass(600);
     expect(healths()).toEqual(ports.map(() => health));
@@ -250,15 +268,75 @@ describe('health checks', () => {
     const [first, ...others] = world.members;
     if (!first) throw new Error('there are members');
     const its = first.ports;
-    first.leader = undefined;
-    await world.pass(4_000);
+    first.isCurrent = false;
+    await world.pass(500);
     expect(first.ports).toEqual([]);
     expect(others.flatMap((member) => member.ports).sort()).toEqual(ports);
     expect(world.reports).toHaveLength(30);
-    first.leader = 1 as MemberId;
+    first.isCurrent = true;
     await world.pass(1_000);
     expect(first.ports).toEqual(its);
     expect(world.reports).toHaveLength(30);
+  });
+
+  it('send no probe that falls due before a member has noticed that it is behind', async () => {
+    world = await new World().start(1);
+    const [member] = world.members as [Member];
+    for (let i = 0; i < 50; i++) world.register(`i${i}`, { checks: [tcp] });
+    await world.pass(3_000);
+    const before = member.sent;
+    member.isCurrent = false;
+    await world.pass(3_000);
+    expect(member.sent).toBe(before);
+    member.isCurrent = true;
+    await world.pass(1_500);
+    expect(member.ports).toHaveLength(50);
+    expect(member.sent).toBeGreaterThanOrEqual(50);
+  });
+
+  it('wait after a Raft snapshot until the instances have been read again', async () => {
+    world = await new World().start(1);
+    const [member] = world.members as [Member];
+    const { port } = world.register('a', { checks: [tcp] });
+    await world.pass(2_000);
+    const before = member.sent;
+    world.pageMs = 3_000;
+    member.mirror.onCompacted();
+    await world.pass(2_500);
+    expect(member.sent).toBe(before);
+    await world.pass(10_000);
+    expect(member.ports).toEqual([port]);
+  });
+
+  it('keep running on a member that is behind if an older peer would not take them over', async () => {
+    world = await new World().start(1);
+    const [member] = world.members as [Member];
+    Object.assign(member, { isCurrent: false, hasOldPeer: true });
+    world.register('a', { checks: [tcp] });
+    await world.pass(500);
+    expect(world.health()).toEqual({ a: PASSING });
+  });
+
+  it.each(['its own', "its service's"])('change nothing with a late result of %s replaced check', async (whose) => {
+    world = await new World().start(1);
+    world.replica.level = since.replacedChecks;
+    const { port, lease } = world.register('a');
+    const checkPath = (path: string) => {
+      const checks = [{ ...tcp, tcp: undefined, http: { path }, fall: 1 }];
+      if (whose === 'its own') world.register('a', { port, lease, checks });
+      else world.settings({ checks });
+    };
+    checkPath('/old');
+    world.down.add(port);
+    await world.pass(1_500);
+    expect(world.health()).toEqual({ a: FAILING });
+    const late = world.replica.submitted.find(({ kind }) => kind === 'setHealth') as SetHealthCommand;
+    world.down.clear();
+    checkPath('/new');
+    await world.pass(3_000);
+    expect(world.health()).toEqual({ a: PASSING });
+    world.replica.apply(late);
+    expect(world.health()).toEqual({ a: PASSING });
   });
 
   it('keep their counters across an election', async () => {

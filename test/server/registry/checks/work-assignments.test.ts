@@ -39,6 +39,7 @@ function cluster(level: number) {
         machine,
         faults,
         hub,
+        isCurrent: true,
         status: () => replica.status(),
         submit: replica.submit,
       },

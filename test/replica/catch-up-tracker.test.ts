@@ -1,0 +1,139 @@
+/** When a member is current, and what its peers make of that. */
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { since } from '../../src/base/levels.js';
+import { DiskReport } from '../../src/wire/proto/gen/internal.js';
+import type { Delivery } from '../support/memory-transport.js';
+import { MemoryCluster, type TestMember, tickMs } from './harness.js';
+
+const limitTicks = 3_000 / tickMs;
+let cluster: MemoryCluster;
+let leader: TestMember;
+let member: TestMember;
+
+beforeEach(async () => {
+  cluster = await MemoryCluster.start();
+  await cluster.until('all are current', () => cluster.members.every(({ running }) => running.isCurrent));
+  leader = await cluster.elected();
+  [member] = cluster.followers as [TestMember];
+});
+afterEach(() => cluster.stop());
+
+const isEntries = ({ to, message, what }: Delivery) =>
+  to === member.id && (message?.kind === 'appendRequest' || what === 'snapshot');
+
+/** The member gets heartbeats and reports, but no entries. */
+function withholdEntries(): void {
+  cluster.passes = (delivery) => !isEntries(delivery);
+}
+
+async function write(key: string): Promise<void> {
+  const response = leader.put(key);
+  await cluster.until('the write is acknowledged', () => response.status === 'OK');
+}
+
+async function expectDuring(ticks: number, isCurrent: boolean): Promise<void> {
+  for (let i = 0; i < ticks; i++) {
+    expect(member.running.isCurrent, `tick ${i}`).toBe(isCurrent);
+    await cluster.tick();
+  }
+}
+
+async function expectToCatchUp(): Promise<void> {
+  cluster.heal();
+  await cluster.until('it is current', () => member.running.isCurrent);
+  expect(member.versionOf('missed')).toBe(1);
+  await cluster.until('the leader leaves work to it', () => leader.running.isActivePeer(member.id), 2);
+}
+
+it.each(['its data', 'no data'])('waits after a start with %s until it has what it missed', async (data) => {
+  await member.stop();
+  if (data === 'no data') member.loseData();
+  await write('missed');
+  withholdEntries();
+  await member.start();
+  await expectDuring(2 * limitTicks, false);
+  expect(member.running.status().leader).toBe(leader.id);
+  expect(leader.running.isActivePeer(member.id)).toBe(false);
+  await expectToCatchUp();
+});
+
+it('ends 3 s into a partition, and a leader is not enough when that heals', async () => {
+  cluster.isolate(member);
+  await write('missed');
+  await cluster.until('it has given up on the leader', () => member.running.status().leader === undefined);
+  await expectDuring(limitTicks - 2, true);
+  await cluster.tick(3);
+  expect(member.running.isCurrent).toBe(false);
+  withholdEntries();
+  await expectDuring(limitTicks, false);
+  expect(member.running.status().leader).toBe(leader.id);
+  await expectToCatchUp();
+});
+
+it('lasts through an election', async () => {
+  await leader.crash();
+  await expectDuring(3 * limitTicks, true);
+  expect(cluster.leader).toBeDefined();
+});
+
+it('lasts while the member keeps lagging by a second', async () => {
+  const held: { at: number; delivery: Delivery }[] = [];
+  cluster.passes = (delivery) => !(isEntries(delivery) && held.push({ at: cluster.now, delivery }));
+  for (let i = 0; i < 4 * limitTicks; i++) {
+    leader.put('busy');
+    while (held[0] && cluster.now - held[0].at >= 1_000) held.shift()?.delivery.run();
+    await expectDuring(1, true);
+  }
+  expect(leader.versionOf('busy') - member.versionOf('busy')).toBeGreaterThan(15);
+});
+
+it('ends when replication has fallen far behind, although heartbeats arrive', async () => {
+  withholdEntries();
+  await write('missed');
+  await cluster.until('it is not current', () => !member.running.isCurrent, limitTicks + 1_300 / tickMs);
+  await cluster.until('the leader takes its work', () => !leader.running.isActivePeer(member.id), 2);
+  await expectDuring(limitTicks, false);
+  await expectToCatchUp();
+});
+
+it('ends with a pause of the process, before its next tick', async () => {
+  cluster.now += 3_000;
+  expect(member.running.isCurrent).toBe(false);
+  await cluster.until('it is current', () => member.running.isCurrent, 2);
+});
+
+it('costs no messages while the member keeps up', async () => {
+  let barriers = 0;
+  cluster.passes = ({ message }) => {
+    if (message?.kind === 'readIndexRequest') barriers++;
+    return true;
+  };
+  await write('key');
+  await expectDuring(3 * limitTicks, true);
+  expect(barriers).toBe(0);
+});
+
+it('tells older versions to take over its checks, and newer ones that the quorum can still count on it', async () => {
+  await member.stop();
+  await write('missed');
+  const reports: DiskReport[] = [];
+  cluster.passes = (delivery) => {
+    const { from, message } = delivery;
+    if (from === member.id && message?.kind === 'disk') reports.push(DiskReport.decode(message.data));
+    return !isEntries(delivery);
+  };
+  await member.start();
+  await cluster.tick(limitTicks);
+  expect(new Set(reports.map(({ active }) => active))).toEqual(new Set([false]));
+  expect(leader.running.components.monitors.isFitToLead(member.id)).toBe(true);
+  expect(member.running.hasPeerWithoutReports).toBe(false);
+});
+
+it('knows of a peer that is too old to read its reports', async () => {
+  const old = new MemoryCluster({ knownLevel: since.stepAside - 1 });
+  await old.member(1).start();
+  expect(old.member(1).running.hasPeerWithoutReports).toBe(false);
+  await old.member(2).start();
+  expect(old.member(1).running.hasPeerWithoutReports).toBe(true);
+  await old.stop();
+});
