@@ -19,6 +19,9 @@ export interface Query {
 /** By default, the backend responds with 200 after 50 ms. */
 export type Behavior = (query: Query) => { readonly status?: number; readonly ms?: number } | false;
 
+/** The time for one change of canaries to reach both servers. */
+const handoverMs = 1_000;
+
 export class Shop {
   readonly document: string;
   behavior: Behavior = () => false;
@@ -32,6 +35,7 @@ export class Shop {
   /** The ports of its servers. */
   ports: readonly string[] = [];
   private readonly changedAtMs = new Map<string, number>();
+  private readonly heldAtMs = new Map<string, number>();
   private readonly processes = new Map<string, ChildProcess>();
   private isStopped = false;
   private readonly backend = createServer({ keepAliveTimeout: 0 }, ({ url = '' }, response) => {
@@ -40,7 +44,7 @@ export class Shop {
     if (isNew) this.reached.add(from);
     if (isNew !== this.holding.has(from)) this.changedAtMs.set(from, Date.now());
     this.holding[isNew ? 'add' : 'delete'](from);
-    this.mostHolding = Math.max(this.mostHolding, this.holding.size);
+    if (isNew) this.noteHolder(from);
     const { status = 200, ms = 50 } = this.behavior({ from, isNew, path }) || {};
     setTimeout(() => response.writeHead(status, { 'content-length': 0 }).end(), ms).unref();
   });
@@ -149,5 +153,13 @@ export class Shop {
     child.stderr?.resume();
     this.processes.set(name, child);
     return child;
+  }
+
+  /** A former canary stays in `holding` until its next query, so only servers that were seen since then count. */
+  private noteHolder(from: string): void {
+    this.heldAtMs.set(from, Date.now());
+    const sinceMs = (this.changedAtMs.get(from) ?? 0) + handoverMs;
+    const others = [...this.heldAtMs].filter(([name, atMs]) => name !== from && atMs > sinceMs);
+    this.mostHolding = Math.max(this.mostHolding, 1 + others.length);
   }
 }
