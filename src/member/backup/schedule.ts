@@ -25,14 +25,7 @@ const catchUpPauseMs = 200;
 
 type Source = Pick<
   Replica,
-  | 'clusterId'
-  | 'memberId'
-  | 'memberName'
-  | 'differsFromMajority'
-  | 'isCurrent'
- 
-  | 'readBarrier'
-  | 'openSnapshot'
+  'clusterId' | 'memberId' | 'memberName' | 'differsFromMajority' | 'isCurrent' | 'readBarrier' | 'openSnapshot'
 > & { status(): { readonly leader: number | undefined } };
 
 export class SnapshotSchedule {

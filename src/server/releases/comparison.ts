@@ -127,6 +127,7 @@ export function burstsIn(intervals: readonly CallCounts[], last: number): Share 
     const [before = noCalls, counts = noCalls] = [intervals[at - 1], intervals[at]];
     if (counts.calls < minCalls) continue;
     share.of++;
+    // Most intervals have no errors, so the first condition saves the comparison.
     if (counts.errors >= minErrors && isAbove('errors', counts, before, burstMargin)) share.hits++;
   }
   return share;

@@ -1,4 +1,4 @@
-/** What the comparisons report about a consumer, and what an investigation remembers of it. */
+/** The types of a consumer's failure, shared by the comparisons and the investigation. */
 import type { Outcome, Reference } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 

@@ -1,6 +1,6 @@
 /**
  * Judges canaries that have almost no requests. Their requests may hang, which an older library cannot report, or the release
- * may drive their callers away. But a few callers with long-lived connections also leave instances idle by chance.
+ * may drive their callers away. But a few callers with long-lived connections also leave instances idle at random.
  */
 import { type CallCounts, sumOfCounts } from '../../base/documents/outcomes.js';
 import { limits } from '../../base/limits.js';

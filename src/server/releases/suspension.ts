@@ -135,7 +135,7 @@ function recoveryOf(
   { suspects, setAside = [] }: Investigation,
   states: readonly SuspectState[],
 ): Experiment['recovery'] {
-  // Callers that move by chance may or may not come back, so neither shows anything.
+  // Callers that move at random may or may not come back, so neither shows anything.
   if (suspects.every(({ silence }) => silence?.mayBeChance) && !states.includes('dead')) return 'unknown';
   if (states.every((state) => state === 'recovering' || state === 'recovered')) return 'recovered';
   // Peers that stay down on the stable version are evidence of an outage, not against the release.

@@ -31,7 +31,7 @@ it(
       const receiver = await WebhookReceiver.start();
       site.onStop(() => receiver.close());
       const history = watchHealth(site, ['own', 'inherits']);
-  
+
       const at = (service: string, id: string) => ({
         namespace: 'prod',
         service,
@@ -68,8 +68,8 @@ it(
       for (const [old, name] of order.entries()) {
         const round = old + 1;
         // Three crashes in one service would start self-preservation.
-const id = `crash-${round}`;
-const gone = watchHealth(site, [id]);
+        const id = `crash-${round}`;
+        const gone = watchHealth(site, [id]);
         const input: CrasherInput = { endpoints: cluster.endpoints, token, instance: at(id, id), ttlMs };
         const crasher = await site.run(new URL('crasher.ts', import.meta.url), input, () => {});
         await site.until('the program has registered', () => gone.listed.has(id));
