@@ -247,6 +247,8 @@ export const since = {
   replacedChecks: 22,
   /** An administrator can replace the session signing key, which ends all sessions and their streams. */
   sessionKeyRotation: 22,
+  /** After an outage, an agent's lease tells whether its host has renewed, as an instance's own lease does. */
+  unrenewedHosts: 22,
 } as const;
 
 /** The highest feature level that this version supports. */

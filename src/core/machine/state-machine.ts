@@ -76,7 +76,7 @@ import { releaseCopies } from './registry/held-copies.js';
 import { InstanceStates } from './registry/instance-states.js';
 import { continueHealthResets } from './registry/passing.js';
 import { type ServiceState, ServiceTable } from './registry/services.js';
-import { releaseUnrenewed } from './registry/unrenewed.js';
+import { type OnLostHost, releaseUnrenewed, replacedOnLostHosts } from './registry/unrenewed.js';
 import { checkRelease } from './releases/releasing.js';
 import { pauseRevivedReleases } from './releases/revived.js';
 import { ReleaseTable } from './releases/table.js';
@@ -206,6 +206,10 @@ export class StateMachine {
   /** The end of the last restore or time without a quorum that instances have been through. */
   get resumption(): Resumption | undefined {
     return this.parts.resumption.last;
+  }
+  /** See registry/unrenewed.ts. Requires feature level `since.unrenewedHosts`. */
+  replacedOnLostHosts(lost: readonly OnLostHost[]): Key[] {
+    return replacedOnLostHosts(this.parts, lost);
   }
   /** The accounted memory of the state in bytes. It is the same on all members (footprint.ts). */
   get memoryBytes(): number {

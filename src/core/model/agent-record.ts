@@ -6,6 +6,7 @@
 import { asBuffer } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
 import { readAgentInstance, readNode } from './agent-record-reader.js';
+import { agentRoot } from './consul-keys.js';
 import type { KeyVersion } from './key-version.js';
 import { StoredFields } from './stored-fields.js';
 
@@ -164,6 +165,10 @@ export const nodeMaintenance = '_node_maintenance';
 
 export function nodeKey(name: string): Key {
   return `${nodeRoot}${keyPart(name)}` as Key;
+}
+
+export function agentKey(node: string): Key {
+  return `${agentRoot}${keyPart(node)}` as Key;
 }
 
 /** Percent-encodes arbitrary text for use in a key. A lone surrogate becomes U+FFFD. */

@@ -22,7 +22,7 @@ export const dependentsOn = (node: string) => prefixRange(`${claimRoot}checks/${
 export const serviceKey = (node: string, id: string): Key => `${serviceRoot}${part(node)}/${part(id)}` as Key;
 export const checkKey = (node: string, id: string): Key => `${checkRoot}${part(node)}/${part(id)}` as Key;
 export const ttlKey = (node: string, id: string): Key => `${ttlRoot}${part(node)}/${part(id)}` as Key;
-export const agentKey = (node: string): Key => `${agentRoot}${part(node)}` as Key;
+export { agentKey } from '../../core/model/agent-record.js';
 /** Exists if the node's agent stopped on purpose. It is not in the node's record, whose changes wake watchers. */
 export const stoppedKey = (node: string): Key => `${consulRoot}stopped/${part(node)}` as Key;
 export const servicesOf = (node: string) => prefixRange(`${serviceRoot}${part(node)}/` as Key);

@@ -13,6 +13,7 @@ import { isObject, parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import { wouldTrigger } from '../../../base/registry/self-preservation.js';
+import { agentRoot } from '../../model/consul-keys.js';
 import { REGISTRY_ROOT, SELF_PRESERVATION_ROOT, selfPreservationKey, serviceOf } from '../../model/registry-keys.js';
 import type { Batch } from '../batch.js';
 import type { KeyEntry } from '../kv/key-index.js';
@@ -108,6 +109,8 @@ class Expiry {
     for (const key of names) {
       const entry = keys.index.get(key);
       if (entry === undefined) continue;
+      if (level >= since.unrenewedHosts && key.startsWith(agentRoot))
+        this.parts.resumption.onAgentExpired(key, isUnrenewed(this.parts, lease));
       if (!key.startsWith(REGISTRY_ROOT)) keys.delete(key, entry);
       else if (
         defersOverflow &&

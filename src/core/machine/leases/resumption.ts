@@ -4,6 +4,7 @@
  *
  * Cluster time stands still during an outage, so one shows as a jump in its distance from the leader's wall clock.
  */
+import type { Key } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { RecordMap } from '../auth/record-map.js';
 import type { Journal } from '../kv/journal.js';
@@ -14,9 +15,11 @@ export const RESUMPTION_RECORD = 'resumption/';
 export interface Resumption {
   /** Renewals after this cluster time prove that a process has outlived the outage. */
   readonly clock: number;
-  /** The same moment in Unix milliseconds, or the end of the reconnect storms that followed, which extend leases. */
+  /** The same moment in Unix milliseconds. At feature level 21, the end of the reconnect storms that followed. */
   readonly wallMs: number;
   readonly revision: number;
+  /** The cluster time at which a member was last overloaded, for rules that run outside a log entry. */
+  readonly overloadedAt?: number;
 }
 
 interface Stored {
@@ -39,14 +42,17 @@ const minOutageMs = 2_000;
 const driftMs = 250;
 /** Keep-alives that waited in a member during the outage are applied within this time, and prove nothing. */
 const backlogMs = 1_000;
-/** A reconnect storm that starts later comes too late to extend an agent's unrenewed lease. */
+/** Feature level 21 only: a reconnect storm that starts later comes too late to extend an agent's unrenewed lease. */
 const maxCalmMs = 15_000;
 
 export class ResumptionTable {
   private readonly records: RecordMap<Stored>;
+  /** The keys of the agents whose leases have expired without a renewal since the last outage. */
+  private readonly unrenewedAgents: RecordMap<Key>;
 
   constructor(journal: Journal) {
     this.records = new RecordMap(journal, RESUMPTION_RECORD);
+    this.unrenewedAgents = new RecordMap(journal, 'unrenewed-agent/');
   }
 
   get last(): Resumption | undefined {
@@ -62,6 +68,7 @@ export class ResumptionTable {
     // Without leases, cluster time stands still in a healthy cluster too.
     if (leases.size === 0 || services.isEmpty) {
       this.records.delete('');
+      this.forgetAgents();
       return;
     }
     const known = this.records.get('');
@@ -69,6 +76,7 @@ export class ResumptionTable {
     if (isFork || (known && offsetMs - known.offsetMs >= minOutageMs)) {
       const last = { clock: clock + backlogMs, wallMs: wallMs + backlogMs, revision: keys.revision };
       this.records.set('', { offsetMs, last });
+      this.forgetAgents();
     } else if (!known || Math.abs(offsetMs - known.offsetMs) >= driftMs) this.records.set('', { ...known, offsetMs });
   }
 
@@ -80,14 +88,34 @@ export class ResumptionTable {
     if (level < since.stormRecovery) return;
     const known = this.records.get('');
     if (!known?.last) return;
+    if (level >= since.unrenewedHosts) {
+      if (overloadedAt - (known.last.overloadedAt ?? 0) >= driftMs)
+        this.records.set('', { ...known, last: { ...known.last, overloadedAt } });
+      return;
+    }
     const endMs = wallMs - (clock - overloadedAt) + backlogMs;
     const laterMs = endMs - known.last.wallMs;
     if (laterMs >= driftMs && laterMs <= maxCalmMs)
       this.records.set('', { ...known, last: { ...known.last, wallMs: endMs } });
   }
 
+  /** Call when an agent's lease expires. Its host outlives the lease, which alone knows when it was last renewed. */
+  onAgentExpired(key: Key, isUnrenewed: boolean): void {
+    if (isUnrenewed) this.unrenewedAgents.set(key, key);
+    else this.unrenewedAgents.delete(key);
+  }
+
+  hasExpiredUnrenewed(agent: Key): boolean {
+    return this.unrenewedAgents.get(agent) !== undefined;
+  }
+
+  private forgetAgents(): void {
+    if (this.unrenewedAgents.size > 0) for (const key of this.unrenewedAgents.all()) this.unrenewedAgents.delete(key);
+  }
+
   /** Restores a record from a snapshot. Ignores other records. */
   load(name: string, json: string): void {
     this.records.load(name, json);
+    this.unrenewedAgents.load(name, json);
   }
 }

@@ -2,12 +2,16 @@
  * Instances that have not renewed since an outage (leases/resumption.ts) expire together, as after a network failure.
  * But if another instance of their service has renewed, a deployment that the cluster missed is the likelier cause, so
  * self-preservation neither keeps nor counts them. Until then they are the best that consumers can get.
+ *
+ * An instance on an agent's host has no lease of its own, and renews with the agent's.
  */
+import { groupBy } from '../../../base/collections/group-by.js';
 import type { Key } from '../../../base/ids.js';
-import { parseObject } from '../../../base/json/json-object.js';
+import { isObject, type JsonObject, parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
-import { REGISTRY_ROOT, SELF_PRESERVATION_ROOT } from '../../model/registry-keys.js';
+import { agentKey, nodeKey } from '../../model/agent-record.js';
+import { REGISTRY_ROOT, SELF_PRESERVATION_ROOT, serviceOf } from '../../model/registry-keys.js';
 import type { Batch } from '../batch.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import { eachKey } from '../kv/range.js';
@@ -20,6 +24,12 @@ import type { ServiceState } from './services.js';
 const sweepMs = 1_000;
 /** Expired instances get this long to register again after the outage, and after a reconnect storm. */
 const graceMs = 10_000;
+
+/** An instance on a host whose agent's lease has expired. */
+export interface OnLostHost {
+  readonly key: Key;
+  readonly lostAtMs: number;
+}
 
 /** Returns true if the leader knows of another reason why live instances may fail to renew. */
 export function explainsSilence({ level, clock }: Parts, { partitioned, overload }: Batch): boolean {
@@ -35,15 +45,53 @@ export function isUnrenewed({ resumption: { last } }: Parts, { deadline, extende
 
 /** Returns true if a healthy local instance of the service has registered or renewed since the cluster resumed. */
 export function hasRenewedInstance(parts: Parts, service: string): boolean {
-  const { keys, leases, resumption } = parts;
+  const { keys, leases, resumption, level } = parts;
   return someKey(parts, `${REGISTRY_ROOT}${service}/`, (entry) => {
     const lease = leases.get(entry.lease);
     if (lease && (lease.ofMachine || isUnrenewed(parts, lease))) return false;
     const { value, createRevision } = keys.newest(entry);
-    if (!lease && createRevision <= (resumption.last?.revision ?? 0)) return false;
     const instance = parseObject(value) ?? {};
-    return conditionOfJson(instance) === 'serving' && regionOfJson(instance) === undefined;
+    if (conditionOfJson(instance) !== 'serving' || regionOfJson(instance) !== undefined) return false;
+    if (lease) return true;
+    const hasRenewed = level >= since.unrenewedHosts ? hasAgentRenewed(parts, instance) : undefined;
+    return hasRenewed ?? createRevision > (resumption.last?.revision ?? 0);
   });
+}
+
+/** Returns undefined if the instance's host has no agent. */
+function hasAgentRenewed(parts: Parts, instance: JsonObject): boolean | undefined {
+  const node = nodeOf(instance);
+  if (node === undefined) return undefined;
+  const agent = parts.keys.index.get(agentKey(node));
+  const lease = agent?.live ? parts.leases.get(agent.lease) : undefined;
+  if (lease) return !isUnrenewed(parts, lease);
+  return isObject(objectAt(parts, nodeKey(node)).agent) ? false : undefined;
+}
+
+/**
+ * Returns the unrenewed instances on lost hosts, in each service that has a renewed one. The leader ends their holds
+ * (protocols/consul/agent/host-holds.ts), as releaseUnrenewed does for instances with leases.
+ */
+export function replacedOnLostHosts(parts: Parts, lost: readonly OnLostHost[]): Key[] {
+  const { resumption, clock } = parts;
+  const { last } = resumption;
+  if (!last || (last.overloadedAt !== undefined && clock < last.overloadedAt + graceMs)) return [];
+  const isDue = ({ key, lostAtMs }: OnLostHost): boolean => {
+    const node = nodeOf(objectAt(parts, key));
+    if (node !== undefined && resumption.hasExpiredUnrenewed(agentKey(node))) return true;
+    return lostAtMs <= last.wallMs && clock >= last.clock + graceMs;
+  };
+  const byService = groupBy(lost.filter(isDue), ({ key }) => serviceOf(key, REGISTRY_ROOT.length));
+  return [...byService].flatMap(([name, due]) => (hasRenewedInstance(parts, name) ? due.map(({ key }) => key) : []));
+}
+
+function nodeOf({ agent }: JsonObject): string | undefined {
+  return isObject(agent) && typeof agent.node === 'string' ? agent.node : undefined;
+}
+
+function objectAt({ keys }: Parts, key: Key): JsonObject {
+  const entry = keys.index.get(key);
+  return (entry?.live ? parseObject(keys.newest(entry).value) : undefined) ?? {};
 }
 
 /**

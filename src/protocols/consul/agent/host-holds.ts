@@ -2,18 +2,18 @@
 
 import { groupBy } from '../../../base/collections/group-by.js';
 import type { Key } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { hasRecovered, wouldTrigger } from '../../../base/registry/self-preservation.js';
+import type { OnLostHost } from '../../../core/machine/registry/unrenewed.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import { parseInstanceKey, REGISTRY_ROOT, serviceOf } from '../../../core/model/registry-keys.js';
 import { conditionAt } from '../../../server/registry/condition-at.js';
 import { recordsIn } from '../catalog/index-records.js';
 
-export interface LostInstance {
-  readonly key: Key;
-  readonly lostAtMs: number;
+export interface LostInstance extends OnLostHost {
   /** See AgentRecord. */
   readonly heldUntilMs: number | undefined;
 }
@@ -30,6 +30,12 @@ export interface Holds {
  * host that has. This is the rule of core/machine/registry/unrenewed.ts.
  */
 export function replacedAmong(machine: StateMachine, lost: readonly LostInstance[], now: number): Set<Key> {
+  if (machine.level < since.unrenewedHosts) return estimateReplaced(machine, lost, now);
+  return new Set(machine.replacedOnLostHosts(lost.filter(({ heldUntilMs }) => heldUntilMs !== 0)));
+}
+
+/** Older feature levels do not record which agents expired unrenewed, so this infers it from when they were lost. */
+function estimateReplaced(machine: StateMachine, lost: readonly LostInstance[], now: number): Set<Key> {
   const { resumption } = machine;
   if (!resumption || now <= resumption.wallMs) return new Set();
   const lastExpiryMs = resumption.wallMs + limits.agentLeaseMs;

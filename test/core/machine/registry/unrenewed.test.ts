@@ -140,7 +140,7 @@ function heldHosts({ machine, clock, outageMs }: Driver, lostAfterMs: number): n
 /** An agent's lease, and the second in which delayed keep-alives prove nothing. */
 const lastLossMs = limits.agentLeaseMs + 1_000;
 
-test("the same rule applies to the instances of agents' lost hosts", () => {
+test("below feature level 22, the time of its loss tells whether an agent's host has renewed", () => {
   const { driver, deploy } = start();
   driver.outageMs += 60_000;
   driver.advance(0);
