@@ -249,6 +249,8 @@ export const since = {
   sessionKeyRotation: 22,
   /** After an outage, an agent's lease tells whether its host has renewed, as an instance's own lease does. */
   unrenewedHosts: 22,
+  /** Connections that wait at a member without lease clients delay expiry until they are served, and are no overload. */
+  backlogWaits: 22,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -174,7 +174,8 @@ export function assembleApi(options: ApiOptions): Api {
     prometheus: options.releases && new Prometheus(options.releases.prometheus, isDrill),
     tls,
   });
-  const security = new PortSecurity({ port: 'client', tls, log, onSlow: () => options.connections.onSlowAccepts?.() });
+  const onSlow = (sinceMs: number) => options.connections.onSlowAccepts?.(sinceMs);
+  const security = new PortSecurity({ port: 'client', tls, log, onSlow });
   const port = new ClientPort({ ...options, calls, security });
   const releaseMetrics = new ReleaseMetrics(replica, calls.pollers);
   const scrapes = { lastAtMs: 0 };

@@ -225,7 +225,7 @@ async function openReplica(
     onUnrecoverable: (others) => fail(unrecoverable(self.dataDirectory, stored.loss, others)),
     onRemoved: context.onRemoved,
   });
-  connections.onSlowAccepts = () => replica.reportOverload();
+  connections.onSlowAccepts = (sinceMs) => replica.reportOverload(sinceMs);
   return { replica, transport };
 }
 

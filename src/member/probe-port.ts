@@ -27,7 +27,9 @@ export class ProbePort {
     this.side = new HttpServer(new OriginCheck(address, hosts, () => this.listener.onLoopback), calls);
     serveProbes(this.side, calls, isServing);
     serveMetrics(this.side);
-    this.listener = new Listener(address, connections, (socket, slot) => this.side.accept(socket, slot));
+    this.listener = new Listener(address, connections, (socket, slot) => this.side.accept(socket, slot), {
+      servesLeases: false,
+    });
   }
 
   /** @throws FatalError PORT */

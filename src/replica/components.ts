@@ -18,8 +18,10 @@ import { LeaderDuties } from './leader-duties.js';
 import { Loop } from './loop.js';
 import { Peers } from './membership/peers.js';
 import { Alarms } from './monitor/alarms.js';
+import { Backlogs } from './monitor/backlogs.js';
 import { Monitors } from './monitor/monitors.js';
 import { Overload } from './monitor/overload.js';
+import { SlowAccepts } from './monitor/slow-accepts.js';
 import { SlowDisk } from './monitor/slow-disk.js';
 import { Stages } from './monitor/stages.js';
 import { electionMsOf, type ReplicaOptions } from './options.js';
@@ -90,6 +92,8 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
   });
   const { quota, diskSpace } = monitors;
   const overload = new Overload(memberId, options, peers, alarms);
+  const backlogs = new Backlogs(memberId, options, peers);
+  const slowAccepts = new SlowAccepts({ overload, backlogs, machine, now });
   const stages = new Stages(now);
 
   // Storage.
@@ -106,13 +110,14 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
 
   // Requests.
   const reads = new ReadPath(options, { loop, consensus, monitors, callbacks, reaches, machine });
-  const leadership = new Leadership(electionMsOf(options), bounds.inflightBytes, wall, overload, stages);
+  const leadership = new Leadership(electionMsOf(options), bounds.inflightBytes, wall, overload, backlogs, stages);
   const writes = new WritePath(options, {
     loop,
     consensus,
     leadership,
     persister,
     stages,
+    slowAccepts,
     gate: new QuotaGate(quota, machine, new DiskGate(diskSpace, machine, now)),
     callbacks,
     readBarrier: (deadlineMs, done) => reads.barrier(deadlineMs, done),
@@ -173,7 +178,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
     peers,
     leaderDuties,
     monitors,
-    overload,
+    slowAccepts,
     drains,
     peerQueries,
     consistencyCheck,
@@ -189,6 +194,8 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
     callbacks,
     monitors,
     overload,
+    backlogs,
+    slowAccepts,
     stages,
     persister,
     consistencyCheck,

@@ -8,7 +8,7 @@ import type { LeaderDuties } from './leader-duties.js';
 import type { Loop } from './loop.js';
 import type { Peers } from './membership/peers.js';
 import type { Monitors } from './monitor/monitors.js';
-import type { Overload } from './monitor/overload.js';
+import type { SlowAccepts } from './monitor/slow-accepts.js';
 import type { ReplicaOptions } from './options.js';
 import type { PeerQueries } from './peer-queries.js';
 import type { SnapshotExchange } from './snapshots/exchange.js';
@@ -26,7 +26,7 @@ interface Dependencies {
   readonly peers: Pick<Peers, 'onMessage' | 'propagate' | 'upgrade'>;
   readonly leaderDuties: Pick<LeaderDuties, 'onConnected'>;
   readonly monitors: Pick<Monitors, 'isPaused' | 'onClock' | 'onReport' | 'onConnected' | 'onGone'>;
-  readonly overload: Pick<Overload, 'onReport'>;
+  readonly slowAccepts: Pick<SlowAccepts, 'onMessage'>;
   readonly drains: Pick<Drains, 'onMessage' | 'onConnected' | 'onDisconnected'>;
   readonly peerQueries: Pick<PeerQueries, 'onMessage' | 'onConnected' | 'onDisconnected'>;
   readonly consistencyCheck: Pick<ConsistencyCheck, 'onMessage' | 'onConnected'>;
@@ -81,7 +81,7 @@ export class PeerRouter {
         if (monitors.onReport(message) === 'paused') consensus.raft.peerGone(message.from);
         break;
       case 'overload':
-        deps.overload.onReport(message.from);
+        deps.slowAccepts.onMessage(message);
         break;
       default:
         if (monitors.isPaused) return;

@@ -133,9 +133,10 @@ export class MemberReplica implements Replica {
   }
 
   private runUpkeep(now: number): void {
-    const { consensus, persister, slowDisk, overload, leaderDuties, monitors, compactor } = this.components;
+    const { consensus, persister, slowDisk, overload, backlogs, leaderDuties, monitors, compactor } = this.components;
     if (persister.busy) slowDisk.onTick(consensus.raft, consensus.status, this.machine, now);
     overload.tick(now);
+    backlogs.tick(now);
     if (consensus.status.role === 'leader' && !monitors.isPaused) leaderDuties.tick(now);
     monitors.measure(now);
     compactor.tick(now);
@@ -229,10 +230,13 @@ export class MemberReplica implements Replica {
     if (this.components.consensus.status.role === 'leader') this.options.transport.flush(true);
   }
 
-  /** Call repeatedly while new connections wait long to be accepted. */
-  reportOverload(): void {
-    const { loop, overload } = this.components;
-    loop.attempt(() => overload.report());
+  /**
+   * Call repeatedly while new connections wait long to be accepted.
+   * @param sinceMs the connections that arrived before this time have been served. By default, none is known to be.
+   */
+  reportOverload(sinceMs = Number.NEGATIVE_INFINITY): void {
+    const { loop, slowAccepts } = this.components;
+    loop.attempt(() => slowAccepts.report(sinceMs));
     loop.schedule();
   }
 

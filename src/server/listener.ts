@@ -17,18 +17,22 @@ export class Listener {
   /** True if the listener is bound to a loopback address. Valid after open(). */
   onLoopback = false;
 
-  /** @param address host:port, with an IPv6 host in brackets; port 0 picks a free port */
+  /**
+   * @param address host:port, with an IPv6 host in brackets; port 0 picks a free port
+   * @param servesLeases false if no request on this port can renew a lease, so that a wait there is no overload
+   */
   constructor(
     private readonly address: string,
     private readonly all: Connections,
     onConnection: (socket: Socket, slot: Slot) => void,
+    { servesLeases = true } = {},
   ) {
     const backlog = new ListenBacklog(
       () => (this.server.listening ? (this.server.address() as AddressInfo) : undefined),
-      () => all.onSlowAccepts?.(),
+      (sinceMs) => all.onSlowAccepts?.(sinceMs),
     );
     this.server = createServer((socket) => {
-      backlog.onConnection();
+      if (servesLeases) backlog.onConnection();
       this.sockets.set(socket, { received: 0, sent: 0 });
       socket.on('close', () => {
         this.count(socket);

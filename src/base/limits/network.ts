@@ -22,6 +22,8 @@ export const networkLimits = {
   listenBacklog: 4_096,
   /** A member is overloaded while new connections wait this long to be accepted. */
   slowAcceptMs: 500,
+  /** A client may give up on a connection that waits longer than this, and try again. */
+  connectPatienceMs: 2_000,
   /** Connections whose TLS handshake or first request a port starts to serve per event loop turn. */
   newConnectionsPerTurn: 32,
   /** Timeouts for the first bytes on a client connection, for HTTP/1.1 request headers, and for the request body. */

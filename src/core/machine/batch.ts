@@ -27,8 +27,10 @@ export interface Run {
 
 /** The leader's notice that a member cannot keep up with new connections, or recently could not. */
 export interface OverloadNotice {
-  /** When a member was last overloaded. */
+  /** When a member was last overloaded, or 0 if the notice is only about a backlog. */
   readonly lastAt: ClusterTime;
+  /** A member that is not overloaded has yet to serve connections that arrived from then on. From feature level 22. */
+  readonly waitingSince?: ClusterTime;
   /** The members that are serving their clients, and since when they have done so without interruption. */
   readonly steady: readonly { readonly member: MemberId; readonly since: ClusterTime }[];
 }

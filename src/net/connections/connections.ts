@@ -33,6 +33,12 @@ export interface Slot {
   rejection(): string;
 }
 
+/**
+ * Called repeatedly while new connections wait long.
+ * @param sinceMs a performance.now() time. Connections that arrived before it were served before their clients gave up.
+ */
+export type SlowListener = (sinceMs: number) => void;
+
 export interface ConnectionsOptions {
   /** The connection limit across all ports. */
   readonly capacity: number;
@@ -43,8 +49,8 @@ export interface ConnectionsOptions {
 
 export class Connections {
   readonly capacity: number;
-  /** Called repeatedly while new connections wait long to be accepted on any port. */
-  onSlowAccepts: (() => void) | undefined;
+  /** Called while new connections wait long to be accepted on a port that serves leases. */
+  onSlowAccepts: SlowListener | undefined;
   /** Counts of closed connections: never sent a request, idle for longest, or rejected because all others were busy. */
   readonly closed = { silent: 0, resting: 0, refused: 0 };
   private readonly inactive = new Map<Socket, 'silent' | 'leaving'>();

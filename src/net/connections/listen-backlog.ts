@@ -6,6 +6,7 @@
  */
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
+import type { SlowListener } from './connections.js';
 
 /** A few slow turns, as at startup, are no sign of a backlog. */
 const minTurns = 4;
@@ -14,6 +15,8 @@ const loopbackOf: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '
 export class ListenBacklog {
   /** When the backlog was last seen empty, or the last probe ended. Undefined while the backlog is empty. */
   private busySince: number | undefined;
+  /** See SlowListener. The backlog is first in, first out, so a probe that was accepted vouches for all before it. */
+  private servedUntil = 0;
   private busyTurns = 0;
   private hasAcceptedInTurn = false;
   private probe: { readonly socket: Socket; readonly startedAt: number } | undefined;
@@ -21,7 +24,7 @@ export class ListenBacklog {
   /** @param address returns the address that the port is bound to, or undefined once it is closed */
   constructor(
     private readonly address: () => AddressInfo | undefined,
-    private readonly onSlow: () => void,
+    private readonly onSlow: SlowListener,
   ) {}
 
   /** Call for each accepted connection. */
@@ -29,6 +32,7 @@ export class ListenBacklog {
     this.hasAcceptedInTurn = true;
     if (this.busySince !== undefined) return;
     this.busySince = performance.now();
+    this.servedUntil = this.busySince;
     setImmediate(this.endTurn);
   }
 
@@ -45,7 +49,7 @@ export class ListenBacklog {
     if (++this.busyTurns < minTurns) return;
     const now = performance.now();
     if (now - (this.probe?.startedAt ?? this.busySince ?? now) < limits.slowAcceptMs) return;
-    if (this.probe) this.onSlow();
+    if (this.probe) this.onSlow(this.servedUntil);
     else this.startProbe(now);
   };
 
@@ -55,10 +59,11 @@ export class ListenBacklog {
     const socket = connect({ host: loopbackOf[bound.address] ?? bound.address, port: bound.port });
     this.probe = { socket, startedAt: now };
     socket.on('error', () => {});
-    socket.on('close', () => {
+    socket.on('close', (hadError) => {
       if (this.probe?.socket !== socket) return;
       this.probe = undefined;
       this.busySince = performance.now();
+      if (!hadError && this.busySince - now <= limits.connectPatienceMs) this.servedUntil = now;
     });
     // A port closes a connection that ends without a request as soon as it has accepted it.
     socket.unref().resume().end();

@@ -4,13 +4,16 @@
  */
 import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
+import type { SlowListener } from './connections.js';
 
 export class ConnectionPacer {
   private readonly waiting = new Map<Socket, { readonly serve: () => void; readonly since: number }>();
   private servedInTurn = 0;
+  /** See SlowListener. Undefined while no connection is waiting. */
+  private servedUntil: number | undefined;
 
   /** @param onSlow called in each turn while a connection has been waiting for long */
-  constructor(private readonly onSlow?: () => void) {}
+  constructor(private readonly onSlow?: SlowListener) {}
 
   /** Calls `serve` in this turn or a later one, in the order of arrival, unless the socket closes first. */
   add(socket: Socket, serve: () => void): void {
@@ -26,12 +29,15 @@ export class ConnectionPacer {
   private readonly startTurn = (): void => {
     this.servedInTurn = 0;
     for (const [socket, { serve, since }] of this.waiting) {
+      const waitMs = performance.now() - since;
+      if (this.servedUntil === undefined || waitMs <= limits.connectPatienceMs) this.servedUntil = since;
       if (this.servedInTurn >= limits.newConnectionsPerTurn) {
-        if (performance.now() - since >= limits.slowAcceptMs) this.onSlow?.();
+        if (waitMs >= limits.slowAcceptMs) this.onSlow?.(this.servedUntil);
         return;
       }
       this.waiting.delete(socket);
       if (!socket.destroyed) this.run(serve);
     }
+    this.servedUntil = undefined;
   };
 }

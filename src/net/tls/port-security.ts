@@ -7,6 +7,7 @@ import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import type { Log } from '../../base/log.js';
 import { ThrottledLog } from '../../base/throttled-log.js';
+import type { SlowListener } from '../connections/connections.js';
 import { ConnectionPacer } from '../connections/pacer.js';
 import { detectProtocol, type Protocol } from '../connections/protocol.js';
 import type { ClientCertificates } from './client-certificates.js';
@@ -36,7 +37,7 @@ export interface PortSecurityOptions {
   readonly tls: PortTls | undefined;
   readonly log: Log;
   /** Called repeatedly while new connections wait long to be served. */
-  readonly onSlow?: () => void;
+  readonly onSlow?: SlowListener;
 }
 
 /** Receives an accepted connection, positioned at the first byte of its application protocol. */

@@ -14,7 +14,7 @@ import type { Log } from '../../base/log.js';
 import { sharedLookup } from '../../base/system/host-lookup.js';
 import { ThrottledLog } from '../../base/throttled-log.js';
 import { DRILL_MESSAGE } from '../../core/model/era.js';
-import type { Connections } from '../../net/connections/connections.js';
+import type { Connections, Slot } from '../../net/connections/connections.js';
 import type { GrpcServer } from '../../net/grpc/server.js';
 import type { MetricsPage } from '../../net/http/metrics-page.js';
 import { PortSecurity, type PortTls } from '../../net/tls/port-security.js';
@@ -131,7 +131,7 @@ export class XdsPort {
 
   private async listen(): Promise<void> {
     const { address, connections } = this.options;
-    const listener = new Listener(address, connections, (accepted, slot) => {
+    const onConnection = (accepted: Socket, slot: Slot): void => {
       if (!this.admit(accepted)) return;
       this.security.accept(accepted, (socket, protocol) => {
         if (protocol !== 'http2') return void socket.destroy();
@@ -143,7 +143,8 @@ export class XdsPort {
           () => slot.rejection(),
         );
       });
-    });
+    };
+    const listener = new Listener(address, connections, onConnection, { servesLeases: false });
     await listener.open('xds');
     if (this.isClosed) listener.destroy();
     else this.listener = listener;

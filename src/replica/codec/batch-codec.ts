@@ -37,7 +37,7 @@ export function encodeBatch(
   partitioned = false,
 ): Uint8Array {
   const lengths = runs.map(runLength);
-  const notice = overload && NoticeMessage.encode({ lastAt: overload.lastAt, steady: [...overload.steady] });
+  const notice = overload && NoticeMessage.encode({ ...overload, steady: [...overload.steady] });
   let total = 2 * fixed64Bytes + (notice ? sectionSize(notice.length) : 0) + (partitioned ? fieldSize(1) : 0);
   for (const length of lengths) total += sectionSize(length);
   const writer = new WireWriter(total);
@@ -105,11 +105,12 @@ export function decodeBatch(entry: Entry): Batch {
 
 function readNotice(reader: Reader, bytes: Buffer): OverloadNotice {
   const end = reader.enter();
-  const { lastAt, steady } = NoticeMessage.decode(bytes.subarray(reader.pos, end));
+  const { lastAt, steady, waitingSince } = NoticeMessage.decode(bytes.subarray(reader.pos, end));
   reader.pos = end;
   return {
     lastAt: lastAt as ClusterTime,
     steady: steady.map(({ member, since }) => ({ member: member as MemberId, since: since as ClusterTime })),
+    ...(waitingSince > 0 && { waitingSince: waitingSince as ClusterTime }),
   };
 }
 

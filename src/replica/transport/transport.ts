@@ -42,7 +42,11 @@ export interface ClockMessage extends Omit<ChangeMessage, 'kind'> {
 export interface DiskMessage extends Omit<ChangeMessage, 'kind'> {
   readonly kind: 'disk';
 }
-/** Reports that the sender is overloaded. It has no response, and its token and data are unused. */
+/**
+ * Reports that the sender is overloaded, and has no response. If `isResponse` is set, it reports only a backlog
+ * (monitor/backlogs.ts): the token is the longest wait in milliseconds, or 0 at the end. Versions before 0.8.0 take
+ * either for an overload.
+ */
 export interface OverloadMessage extends Omit<ChangeMessage, 'kind'> {
   readonly kind: 'overload';
 }

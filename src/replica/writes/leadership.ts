@@ -7,6 +7,7 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { OriginState } from '../../core/machine/types.js';
 import type { Raft } from '../../core/raft/raft.js';
 import { type EncodedRun, encodeBatch, inspectBatch } from '../codec/batch-codec.js';
+import type { Backlogs } from '../monitor/backlogs.js';
 import type { Overload } from '../monitor/overload.js';
 import type { Stages } from '../monitor/stages.js';
 import { ClusterClock } from './cluster-clock.js';
@@ -46,6 +47,7 @@ export class Leadership {
     private readonly maxUnappliedBytes: number,
     private readonly wall: () => number,
     private readonly overload: Pick<Overload, 'calmMs'>,
+    private readonly backlogs: Pick<Backlogs, 'longestWaitMs'>,
     private readonly stages?: Stages,
   ) {
     this.clock = new ClusterClock(electionMs);
@@ -159,7 +161,13 @@ export class Leadership {
 
   private overloadNotice({ level }: StateMachine, stamp: ClusterTime, now: number): OverloadNotice | undefined {
     const calmMs = this.overload.calmMs(now);
-    if (calmMs >= LEASE_EXTENSION.reconnectMs || level < since.leaseExtension) return undefined;
-    return { lastAt: clusterTime(Math.max(0, stamp - Math.floor(calmMs))), steady: this.steady.list };
+    const isRecent = calmMs < LEASE_EXTENSION.reconnectMs && level >= since.leaseExtension;
+    const waitMs = level >= since.backlogWaits ? this.backlogs.longestWaitMs(now) : undefined;
+    if (!isRecent && waitMs === undefined) return undefined;
+    return {
+      lastAt: clusterTime(isRecent ? Math.max(0, stamp - Math.floor(calmMs)) : 0),
+      steady: this.steady.list,
+      ...(waitMs !== undefined && { waitingSince: clusterTime(Math.max(1, stamp - Math.ceil(waitMs))) }),
+    };
   }
 }

@@ -10,6 +10,7 @@ import { encodeCommand } from '../codec/command-codec.js';
 import type { Consensus } from '../consensus.js';
 import { stoppingError } from '../errors.js';
 import type { Loop } from '../loop.js';
+import type { SlowAccepts } from '../monitor/slow-accepts.js';
 import type { Stages } from '../monitor/stages.js';
 import { electionMsOf, type ReplicaOptions } from '../options.js';
 import type { Persister } from '../persister.js';
@@ -27,6 +28,7 @@ interface Dependencies {
   readonly leadership: Pick<Leadership, 'add' | 'propose'>;
   readonly persister: Pick<Persister, 'busy'>;
   readonly stages: Pick<Stages, 'queue'>;
+  readonly slowAccepts: Pick<SlowAccepts, 'onCommand'>;
   readonly gate: QuotaGate;
   readonly callbacks: Boundary;
   readonly readBarrier: RetryLookup['readBarrier'];
@@ -88,6 +90,7 @@ export class WritePath {
     principal = ANONYMOUS,
     fingerprint = 0,
   ): Waiting {
+    this.deps.slowAccepts.onCommand(command);
     const machine = this.deps.machine();
     const { level } = machine;
     const named = level >= since.users ? principal : ANONYMOUS;

@@ -9,11 +9,12 @@ const nothing = new Int32Array(new SharedArrayBuffer(4));
 
 /** Opens a port that needs 10 ms for each connection. */
 async function slowPort() {
-  const port = { number: 0, accepted: 0, isSlow: false };
+  const port = { number: 0, accepted: 0, isSlow: false, reported: new Set<number>() };
   const backlog = new ListenBacklog(
     () => server.address() as AddressInfo,
-    () => {
+    (sinceMs) => {
       port.isSlow = true;
+      port.reported.add(sinceMs);
     },
   );
   const server = createServer((socket) => {
@@ -45,6 +46,21 @@ test('reports a long backlog, but not a steady stream of connections that are ac
 
   await Promise.all(Array.from({ length: 150 }, () => visit(port.number)));
   expect(port.isSlow).toBe(true);
+});
+
+test('never vouches for a connection that is still waiting', async () => {
+  const port = await slowPort();
+  const keepVisiting = async () => {
+    for (let visits = 0; port.reported.size < 2 && visits < 20; visits++) {
+      const visited = visit(port.number);
+      await nextTurn();
+      const dialedAt = performance.now();
+      await visited;
+      expect(Math.max(...port.reported)).toBeLessThan(dialedAt);
+    }
+  };
+  await Promise.all(Array.from({ length: 80 }, keepVisiting));
+  expect(port.reported.size).toBeGreaterThan(1);
 });
 
 test('does not probe because of a single long turn', async () => {

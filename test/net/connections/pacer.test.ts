@@ -52,6 +52,23 @@ test('keeps the order of arrival, skips closed connections, and reports a long w
   now.mockReturnValue(limits.slowAcceptMs);
   await nextTurn();
   await nextTurn();
-  expect(onSlow).toHaveBeenCalledOnce();
+  expect(onSlow).toHaveBeenCalledExactlyOnceWith(0);
   expect(served).toEqual([...sockets.keys()].filter((i) => i !== 40));
+});
+
+test.each([
+  { waitMs: limits.connectPatienceMs, servedUntil: 100 },
+  { waitMs: limits.connectPatienceMs + 1, servedUntil: 0 },
+])('after a wait of $waitMs ms, vouches for the connections before $servedUntil', async ({ waitMs, servedUntil }) => {
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const onSlow = vi.fn();
+  const pacer = new ConnectionPacer(onSlow);
+  for (let i = 0; i < 3 * limits.newConnectionsPerTurn; i++) {
+    now.mockReturnValue(i < 2 * limits.newConnectionsPerTurn ? 0 : 100);
+    pacer.add(new Socket(), () => {});
+  }
+  now.mockReturnValue(100 + waitMs);
+  await nextTurn();
+  expect(onSlow).toHaveBeenCalledExactlyOnceWith(servedUntil);
 });

@@ -115,3 +115,81 @@ test('an older feature level slows cluster time instead', async () => {
   await grantThrough(healthy);
   expect(await ttlsLived()).toBe(10);
 });
+
+/** Grants the lease through the busy member, which then restarts. Returns the time of the grant. */
+async function restartAfterGrant(options?: Options): Promise<number> {
+  await start(options);
+  await grantThrough(busy);
+  const grantedAt = cluster.now;
+  await busy.stop();
+  await busy.start();
+  await cluster.tick(5);
+  return grantedAt;
+}
+
+const exists = () => leader.running.machine.leaseTimes(id) !== undefined;
+const alarmed = () => cluster.members.filter(({ running }) => running.alarms.some(({ kind }) => kind === 'overload'));
+
+/** Lets time pass while the busy member has yet to serve the connections that arrived since `sinceMs`. */
+async function lag(ms: number, sinceMs: () => number): Promise<void> {
+  for (const end = cluster.now + ms; cluster.now < end; await cluster.tick(1)) busy.running.reportOverload(sinceMs());
+}
+
+/** Lets time pass until this long after `fromMs`. */
+const idleUntil = (fromMs: number, ms: number) => cluster.tick(Math.ceil((fromMs + ms - cluster.now) / tickMs));
+
+test('redials of a restarted member raise no alarm, and a lease that is due after them expires on time', async () => {
+  const grantedAt = await restartAfterGrant();
+  await lag(200, () => grantedAt);
+  expect(alarmed()).toEqual([]);
+  await idleUntil(grantedAt, ttlMs + 3 * tickMs);
+  expect(exists()).toBe(false);
+});
+
+test('a renewal that waits behind redials keeps its lease, and makes a further wait an overload', async () => {
+  const grantedAt = await restartAfterGrant();
+  await lag(3 * ttlMs, () => grantedAt);
+  expect([exists(), alarmed()]).toEqual([true, []]);
+  await renewThrough(busy);
+  await lag(500, () => cluster.now - 500);
+  expect([exists(), alarmed().length]).toEqual([true, 3]);
+});
+
+test('a dead lease expires once the connections from before its deadline are served, although more arrive', async () => {
+  const grantedAt = await restartAfterGrant();
+  await lag(grantedAt + ttlMs + 1_000 - cluster.now, () => cluster.now - 1_000);
+  expect(exists()).toBe(true);
+  await lag(3_000, () => cluster.now - 1_000);
+  expect([exists(), alarmed()]).toEqual([false, []]);
+});
+
+test('redials do not delay the expiry of a lease whose member has been serving', async () => {
+  await start();
+  await grantThrough(healthy);
+  const grantedAt = cluster.now;
+  await lag(ttlMs + 3 * tickMs, () => grantedAt);
+  expect(exists()).toBe(false);
+});
+
+test('a lease waits for 10 s for a member that falls silent before it has served its connections', async () => {
+  const grantedAt = await restartAfterGrant();
+  await lag(200, () => grantedAt);
+  const silentAt = cluster.now;
+  cluster.isolate(busy);
+  await idleUntil(silentAt, 9_000);
+  expect(exists()).toBe(true);
+  await idleUntil(silentAt, 11_000);
+  expect(exists()).toBe(false);
+});
+
+test('connections that have waited for 15 s are an overload, whatever they carry', async () => {
+  await restartAfterGrant();
+  await lag(200, () => cluster.now - 15_000);
+  expect(alarmed()).toHaveLength(3);
+});
+
+test('at an older feature level, redials are an overload', async () => {
+  const grantedAt = await restartAfterGrant({ knownLevel: 21 });
+  await lag(200, () => grantedAt);
+  expect(alarmed()).toHaveLength(3);
+});

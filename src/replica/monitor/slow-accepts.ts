@@ -1,0 +1,62 @@
+/** Decides whether connections that wait at a member are an overload (overload.ts) or only a backlog (backlogs.ts). */
+import { since } from '../../base/levels.js';
+import type { Command } from '../../core/machine/commands/all.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
+import type { OverloadMessage } from '../transport/transport.js';
+import type { Backlogs } from './backlogs.js';
+import type { Overload } from './overload.js';
+
+/** After this long, clients have given up and are backing off, and an operator should know. */
+const maxWaitMs = 15_000;
+
+interface Dependencies {
+  readonly overload: Pick<Overload, 'report' | 'onReport'>;
+  readonly backlogs: Pick<Backlogs, 'report' | 'onReport'>;
+  machine(): Pick<StateMachine, 'level' | 'appliedIndex'>;
+  now(): number;
+}
+
+export class SlowAccepts {
+  /** True once this process has been asked to grant or renew a lease. Until then, its waiting clients probably have none. */
+  private servesLeases = false;
+
+  constructor(private readonly deps: Dependencies) {}
+
+  /** Call for each command that this member submits. */
+  onCommand(command: Command): void {
+    this.servesLeases ||= usesLease(command);
+  }
+
+  /** @param sinceMs connections that have arrived at this member since then may be waiting */
+  report(sinceMs: number): void {
+    const { overload, backlogs, now } = this.deps;
+    if (this.servesLeases || this.isOlderLevel || now() - sinceMs >= maxWaitMs) overload.report();
+    else backlogs.report(sinceMs);
+  }
+
+  onMessage({ from, token: waitMs, isResponse: isBacklog }: OverloadMessage): void {
+    const { overload, backlogs } = this.deps;
+    if (!isBacklog || this.isOlderLevel) overload.onReport(from);
+    else backlogs.onReport(from, waitMs || undefined);
+  }
+
+  /** A member with an empty disk does not know the feature level, and leaves that decision to its peers. */
+  private get isOlderLevel(): boolean {
+    const { appliedIndex, level } = this.deps.machine();
+    return appliedIndex > 0 && level < since.backlogWaits;
+  }
+}
+
+function usesLease(command: Command): boolean {
+  switch (command.kind) {
+    case 'leaseGrant':
+    case 'leaseKeepAlive':
+    case 'register':
+    case 'znodeSession':
+      return true;
+    case 'txn':
+      return command.registry !== undefined && command.registry.grants.length + command.registry.renewals.length > 0;
+    default:
+      return false;
+  }
+}

@@ -1,0 +1,63 @@
+import { expect, test, vi } from 'vitest';
+import { index, type MemberId } from '../../../src/base/ids.js';
+import { since } from '../../../src/base/levels.js';
+import type { Command } from '../../../src/core/machine/commands/all.js';
+import type { RegistryChanges } from '../../../src/core/machine/types.js';
+import { Backlogs } from '../../../src/replica/monitor/backlogs.js';
+import { SlowAccepts } from '../../../src/replica/monitor/slow-accepts.js';
+import { grant, keepAlive, leaseId, put, register, txn } from '../../core/machine/builders.js';
+
+const [self, other] = [1, 2] as [MemberId, MemberId];
+
+function setUp(level: number = since.backlogWaits, applied = 1) {
+  let now = 500;
+  const options = { transport: { send: () => {} }, scheduler: { now: () => now } };
+  const overload = { report: vi.fn(), onReport: vi.fn() };
+  const backlogs = new Backlogs(self, options, { list: [{ id: self }, { id: other }] });
+  const machine = () => ({ level, appliedIndex: index(applied) });
+  /** Lets one turn of this length pass, and returns the wait that the leader would act on. */
+  const turn = (ms: number) => {
+    now += ms;
+    backlogs.tick(now);
+    return backlogs.longestWaitMs(now);
+  };
+  return { overload, turn, accepts: new SlowAccepts({ overload, backlogs, machine, now: () => now }) };
+}
+
+const consul = (changes: Partial<RegistryChanges>): Command => ({
+  ...txn([], []),
+  registry: { grants: [], renewals: [], releases: [], instances: [], nodeFaults: [], ...changes },
+});
+
+test.each([
+  ['a lease grant', grant('a', 5_000), true],
+  ['a keep-alive', keepAlive('a'), true],
+  ['a registration', register('a', {}, ''), true],
+  ['a ZooKeeper session', { kind: 'znodeSession' } as Command, true],
+  ['a new Consul session', consul({ grants: [{ id: leaseId('a'), ttlMs: 5_000 }] }), true],
+  ["a Consul TTL check's update", consul({ renewals: [leaseId('a')] }), true],
+  ['another Consul write', consul({}), false],
+  ['a put', put('a', 'b'), false],
+])('whether a wait is an overload after %s', (_name, command, isOverload) => {
+  const { overload, accepts, turn } = setUp();
+  accepts.onCommand(command);
+  accepts.report(0);
+  expect([overload.report.mock.calls.length, turn(100)]).toEqual(isOverload ? [1, undefined] : [0, 600]);
+});
+
+test('a backlog outlasts long turns, in which the last handshakes make no progress', () => {
+  const { accepts, turn } = setUp();
+  accepts.report(0);
+  expect([turn(3_000), turn(3_000)]).toEqual([3_500, 6_500]);
+  for (let ms = 0; ms < 2_000; ms += 50) turn(50);
+  expect(turn(50)).toBeUndefined();
+});
+
+test('a member with an empty disk reports a backlog, which a peer at an older level takes for an overload', () => {
+  const empty = setUp(1, 0);
+  empty.accepts.report(0);
+  expect(empty.turn(100)).toBe(600);
+  const peer = setUp(since.backlogWaits - 1);
+  peer.accepts.onMessage({ kind: 'overload', from: other, to: self, token: 9, isResponse: true, data: Buffer.of() });
+  expect(peer.overload.onReport).toHaveBeenCalledWith(other);
+});
